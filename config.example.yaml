@@ -249,17 +249,23 @@ clusters:
     scratch: false
     # A roll works on one node after the other. `os patch`, `os reboot` and procedures with `roll:
     # true` are rolls. These keys add your own steps for each node. Write them like the steps of a
-    # procedure, but without `on`. Default: no steps. See docs/os-updates.md.
+    # procedure. A step runs on the node whose turn it is, unless `on` names a host of any cluster.
+    # {NODE} and {ADDRESS} stand for the node whose turn it is. Default: no steps.
+    # See docs/os-updates.md.
     roll:
+      # How many plain hosts may be out of service at once, as a number or a percentage such as 25%.
+      # Hosts that are at work, drained, unhealthy or unreachable all count. ALS nodes always go one
+      # at a time. Default: 1.
+      max_unavailable: ""
       # Steps that take the node out of service before the work. Example:
-      #   [{name: leave the pool, run: [touch, /var/www/draining]}]
+      #   [{name: leave the pool, on: lb1, run: [lbctl, disable, "{NODE}"]}]
       drain: []
       # Read-only checks that show whether a node is healthy. On plain hosts, `status` runs them
       # too. Example:
       #   [{name: it answers, run: [curl, -fs, "http://localhost/health"], patience: 5m}]
       healthy: []
       # Steps that put the node back into service when it is healthy again. Example:
-      #   [{name: join the pool, run: [rm, -f, /var/www/draining]}]
+      #   [{name: join the pool, on: lb1, run: [lbctl, enable, "{NODE}"]}]
       undrain: []
       # How long alsbot waits before it starts on the next node. Default: 0s.
       pause: 0s

@@ -1,6 +1,7 @@
 package als
 
 import (
+	"slices"
 	"time"
 
 	"alsbot/als/kato"
@@ -322,12 +323,30 @@ func RollProgress(p Plan, rs Results) []NodeProgress { return roll.Progress(p, r
 // HealthProbes returns the probes for a step of the phase PhaseOthers or PhaseHealthy.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func HealthProbes(c Cluster, p Plan, s Step) []Step { return roll.HealthProbes(c, p, s) }
+func HealthProbes(c Cluster, p Plan, s Step) []Step {
+	return roll.ChecklistOf(c, p.Health).Probes(checkedBy(c, s)...)
+}
+
+// checkedBy returns the nodes that have to be healthy in a roll with a budget of 1: the others before a turn, and the node itself after it.
+func checkedBy(c Cluster, s Step) []string {
+	if s.Turn.Phase != PhaseOthers {
+		return []string{s.Turn.Node}
+	}
+	return slices.DeleteFunc(c.NodeNames(), func(node string) bool { return node == s.Turn.Node })
+}
 
 // Unhealthy says, as a clause, why the results of HealthProbes don't let a step end. It returns "" if they do.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Unhealthy(c Cluster, p Plan, s Step, rs Results) string { return roll.Unhealthy(c, p, s, rs) }
+func Unhealthy(c Cluster, p Plan, s Step, rs Results) string {
+	checklist := roll.ChecklistOf(c, p.Health)
+	for _, node := range checkedBy(c, s) {
+		if why := checklist.Unhealthy(rs, node); why != "" {
+			return why
+		}
+	}
+	return ""
+}
 
 // BootProbe returns the probe whose output BootID reads.
 //

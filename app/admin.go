@@ -152,7 +152,7 @@ func (ad *admin) local() http.Handler {
 		// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
 		run.Origin.ResponseURL = ""
 		run.Approvers = approval.Approvers()
-		ad.replyRun(r, w, run, err)
+		ad.replyRun(r, w, withoutScriptsIfHuge(run), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
 		if _, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id")); err != nil {
@@ -226,6 +226,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
 	for i := range found.Runs {
+		found.Runs[i] = withoutScriptsIfHuge(found.Runs[i])
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 	replyTo(r, w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
@@ -260,4 +261,28 @@ func say(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(code)
 	_, _ = w.Write([]byte(text)) // the client may be gone
+}
+
+// maxHostsWithScripts is the largest cluster whose runs are sent with the text of their scripts, which each host's steps repeat.
+const maxHostsWithScripts = 400
+
+// withoutScriptsIfHuge returns a run of a very large cluster with "" in place of each script's text. It changes the run's plan.
+func withoutScriptsIfHuge(r runs.Run) runs.Run {
+	if len(r.Cluster.Nodes) <= maxHostsWithScripts || r.Plan == nil {
+		return r
+	}
+	drop := func(s *kernel.Step) {
+		if s.IsScript() {
+			s.Argv[2] = ""
+		}
+	}
+	for i := range r.Steps {
+		drop(&r.Steps[i].Step)
+	}
+	for _, steps := range [][]kernel.Step{r.Plan.Steps, r.Plan.Verify} {
+		for i := range steps {
+			drop(&steps[i])
+		}
+	}
+	return r
 }

@@ -65,6 +65,7 @@ func (r *report) check(c *Config) {
 	r.checkNotices(c)
 	r.checkNotify(c)
 	c.Watch.check(r)
+	r.checkDelegates(c)
 	r.checkProcedures(c)
 	r.checkHooks(c)
 	r.oneOf("log.format", c.Log.Format, "text", "json")

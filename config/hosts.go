@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -24,6 +25,25 @@ type Roll struct {
 	Healthy []Step        `koanf:"healthy"` // These steps only read.
 	Undrain []Step        `koanf:"undrain"`
 	Pause   time.Duration `koanf:"pause"` // Pause is the time between two nodes.
+	// MaxUnavailable is how many plain hosts may be out of service at once, as a number or a percentage. Empty means 1.
+	MaxUnavailable string `koanf:"max_unavailable" json:",omitempty"`
+}
+
+// budgetForm matches a value of max_unavailable. Its groups are the number and the percent sign.
+var budgetForm = form(`^([0-9]{1,6}) ?(%?)$`)
+
+// Budget returns how many of the cluster's nodes may be out of service at once. A percentage is rounded down, to at least 1.
+// ALS nodes go one at a time.
+func (c Cluster) Budget() int {
+	parts := budgetForm().FindStringSubmatch(c.Roll.MaxUnavailable)
+	if parts == nil || !c.IsHosts() {
+		return 1
+	}
+	budget, _ := strconv.Atoi(parts[1]) // The pattern has matched a few digits.
+	if parts[2] == "%" {
+		budget = len(c.Hosts) * budget / 100
+	}
+	return max(budget, 1)
 }
 
 // OS limits what alsbot does to the operating system of a cluster's nodes.

@@ -5,7 +5,9 @@ import (
 	"net/netip"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 
 	"alsbot/internal/machine"
 )
@@ -88,28 +90,75 @@ func (c Cluster) checkHosts(r *report, list string) {
 // Endpoint returns the host's address in one spelling, so that addresses can be compared.
 func (h Host) Endpoint() string { return machine.Endpoint(h.Address) }
 
+// rollPart is one list of steps of a roll, with its key.
+type rollPart struct {
+	key   string
+	steps []Step
+}
+
+func (r Roll) parts() []rollPart {
+	return []rollPart{{"drain", r.Drain}, {"healthy", r.Healthy}, {"undrain", r.Undrain}}
+}
+
 func (c Cluster) checkRoll(r *report, p string) {
-	commands := tasks{report: r}
-	for _, part := range []struct {
-		key   string
-		steps []Step
-	}{{"drain", c.Roll.Drain}, {"healthy", c.Roll.Healthy}, {"undrain", c.Roll.Undrain}} {
+	c.checkBudget(r, p+".max_unavailable")
+	commands := tasks{report: r, forNode: true}
+	for _, part := range c.Roll.parts() {
 		for i, s := range part.steps {
 			own := at(p+"."+part.key, i)
 			commands.check(own, p, s.Name, onAll, s.Run) // Names are unique in the whole roll, because secrets are found by name.
 			commands.expect(own, s.Expect)
 			r.checkPatience(own, s)
 			switch {
-			case s.On != "":
-				r.add(own+".on", "can't be set: the step runs on each node in its turn. Remove it")
 			case s.Reboots || s.Produces != "" || s.Always:
 				r.add(own, "can't have reboots, produces or always: those are for the steps of a procedure")
 			case part.key == "healthy" && s.Tolerate:
 				r.add(own+".tolerate", "would count a failed check as healthy: remove it, or remove the check")
 			case part.key == "healthy" && s.Secret != "":
 				r.add(own+".secret", "can't be sent: a health check has no stdin")
-			case !c.IsHosts() && s.Secret != "":
+			case !c.IsHosts() && s.Secret != "" && (s.On == "" || s.On == onCore):
 				r.add(own+".secret", "can be sent only to plain hosts, whose addresses are in this config: keep it in a file on the nodes")
+			}
+		}
+	}
+}
+
+func (c Cluster) checkBudget(r *report, p string) {
+	budget := c.Roll.MaxUnavailable
+	parts := budgetForm().FindStringSubmatch(budget)
+	if parts == nil {
+		if budget != "" {
+			r.add(p, "%s isn't a number of hosts or a percentage: write it like 5 or 25%%", shown(budget))
+		}
+		return
+	}
+	switch number, _ := strconv.Atoi(parts[1]); {
+	case number == 0:
+		r.add(p, "%s would let no host have its turn: write 1 for one host at a time", shown(budget))
+	case number > 100 && parts[2] == "%":
+		r.add(p, "%s is more than all hosts: write at most 100%%", shown(budget))
+	}
+}
+
+// checkDelegates checks the `on` of the steps of all rolls, which may name a host of any cluster.
+func (r *report) checkDelegates(c *Config) {
+	machines := sync.OnceValue(func() *machine.Index { return c.resolveMachines().index })
+	for i, cl := range c.Clusters {
+		for _, part := range cl.Roll.parts() {
+			for k, s := range part.steps {
+				if s.On == "" {
+					continue
+				}
+				p := at(at("clusters", i)+".roll."+part.key, k) + ".on"
+				switch found := machines().Find(cl.Name, s.On); len(found) {
+				case 0:
+					r.add(p, "%s isn't a host of any cluster%s: write one host's name, or remove the key to run the step on each node",
+						shown(s.On), suggest(s.On, c.allHostNames()))
+				case 1:
+				default:
+					r.add(p, "%s is a host of @%s, and another one of @%s: write %s@%s or %[4]s@%[3]s",
+						shown(s.On), found[0].Cluster, found[1].Cluster, s.On, found[0].Cluster)
+				}
 			}
 		}
 	}

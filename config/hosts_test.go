@@ -1,6 +1,7 @@
 package config_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -78,6 +79,27 @@ func TestClustersOfHostsShareOnlyWhatTheyList(t *testing.T) {
 		c := load(t, withHosts+strings.Replace(other, "ADDRESS", address, 1))
 		if got := strings.Contains(strings.Join(c.Warnings, "\n"), "share a queue"); got != want {
 			t.Errorf("%s: the warnings are %q", address, c.Warnings)
+		}
+	}
+}
+
+func TestABudgetIsRoundedDownToAtLeastOne(t *testing.T) {
+	for budget, want := range map[string]int{`""`: 1, "1": 1, "7": 7, "25%": 1, "99%": 1, "100%": 2, `"100 %"`: 2} {
+		if got := load(t, withHosts+"    roll: {max_unavailable: "+budget+"}").Clusters[1].Budget(); got != want {
+			t.Errorf("%s of two hosts is %d, want %d", budget, got, want)
+		}
+	}
+}
+
+func TestMoreHostsThanARollTakesAreAWarning(t *testing.T) {
+	for count, want := range map[int]bool{1000: false, 1001: true} {
+		var hosts strings.Builder
+		for i := range count {
+			fmt.Fprintf(&hosts, "      - {name: web%d, address: \"web%[1]d:22\"}\n", i)
+		}
+		c := load(t, strings.Replace(withHosts, twoHosts, hosts.String(), 1))
+		if got := strings.Contains(strings.Join(c.Warnings, "\n"), "a roll takes up to 1000"); got != want {
+			t.Errorf("%d hosts: the warnings are %q", count, c.Warnings)
 		}
 	}
 }

@@ -128,6 +128,8 @@ type tasks struct {
 	*report
 	params map[string]Param
 	hosts  []string // hosts has the names of the plain hosts of all clusters.
+	// forNode is true for the steps of a roll, in which {NODE} and {ADDRESS} stand for the node whose turn it is.
+	forNode bool
 }
 
 // check checks the name, the `on` and the words of one command. The name must be unique in list.
@@ -197,6 +199,7 @@ func (t *tasks) word(p string, run []string, i int, word string) {
 		name := m[2]
 		hasDollar := m[1] != ""
 		_, isParam := t.params[name]
+		isParam = isParam || t.forNode && !hasDollar && (name == "NODE" || name == "ADDRESS")
 		known := isParam || slices.Contains(inserts, name)
 		switch {
 		case !known && isScript && hasDollar: // The name is a shell variable, not a parameter.

@@ -26,6 +26,9 @@ func shown(value string) string { return secret.Shown(value) }
 // monitoring.newrelic.license_key. It returns "" if that key isn't set or
 // isn't a secret.
 func (c *Config) Secret(path string) Secret {
+	if path == "" { // Most steps have no secret, and the search would visit every host.
+		return ""
+	}
 	var found Secret
 	c.eachSecret(func(at string, s Secret) {
 		if at == path {

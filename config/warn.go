@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/machine"
+
 	"alsbot/config/internal/window"
 )
 
@@ -67,6 +69,10 @@ func (c *Config) warn() {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
 		c.warnApproval(p, cl)
+		if len(cl.Hosts) > machine.MaxHosts {
+			c.warnf("%s.hosts: %s has %d hosts, and a roll takes up to %d: choose hosts with --node, or divide the cluster",
+				p, cl.Name, len(cl.Hosts), machine.MaxHosts)
+		}
 		// Rehearsals wipe a scratch cluster. Without a list of allowed nodes, its core may name those of another cluster.
 		if cl.Scratch && len(cl.Nodes) == 0 {
 			c.warnf("%s.nodes: is empty: if %s was cloned from another cluster, a rehearsal could wipe that one", p, cl.Name)

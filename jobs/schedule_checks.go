@@ -2,14 +2,16 @@ package jobs
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/reach"
 )
 
 // scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out
@@ -51,13 +53,28 @@ func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Sche
 func commandProblem(cfg *config.Config, all kernel.Catalogue, s config.Schedule) error {
 	r, err := policy.ScheduledRun(cfg, all, s)
 	c, _ := cfg.Cluster(s.Cluster)
-	if node := r.Request.Flag("node"); c.IsHosts() && node != "" && !slices.Contains(c.HostNames(), node) {
-		return fmt.Errorf("@%s has no host %s: write one of %s", c.Name, node, strings.Join(c.HostNames(), ", "))
+	if c.IsHosts() {
+		if err := unknownHosts(r.Request, c); err != nil {
+			return err
+		}
 	}
 	if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !policy.IsScratch(cfg, s.Cluster) {
 		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
 			s.Command, s.Cluster)
 	}
+	return err
+}
+
+// unknownHosts says why the --node and --skip of a request choose no hosts of a cluster.
+func unknownHosts(req kernel.Request, c config.Cluster) error {
+	for _, flag := range []string{kernel.FlagNode, kernel.FlagSkip} {
+		for word := range strings.SplitSeq(req.Flag(flag), ",") {
+			if _, known := c.Host(word); !known && word != "" && !strings.HasPrefix(word, kernel.RolePrefix) {
+				return fmt.Errorf("@%s has no host %s: write one of %s", c.Name, word, prose.List(c.HostNames()))
+			}
+		}
+	}
+	_, err := roll.Choose(req, kernel.Cluster{Name: c.Name, Kind: kernel.HostsCluster, Nodes: reach.Hosts(c)})
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/openitem"
+	"alsbot/internal/pieces"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/runs"
@@ -32,7 +33,7 @@ const (
 // RecordOS is the EndHook that records what a run has read of the operating system's updates. A reading of some nodes replaces
 // only those. The whole then keeps the age of its oldest part.
 func RecordOS(tx store.Tx, r *runs.Run) error {
-	if r.Verdict == nil || r.Verdict.Data.OS == nil {
+	if r.Verdict == nil || r.Verdict.Data.OS == nil || len(r.Verdict.Data.OS.Nodes) == 0 {
 		return nil
 	}
 	key := r.Request.Cluster + "/" + string(subjectOS)
@@ -57,8 +58,17 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 	}
 	stored.Cluster = kernel.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}
 	stored.Verdict = &kernel.Verdict{Data: kernel.Data{OS: &seen}}
-	return lastReadings.Put(tx, key, stored)
+	if len(seen.Nodes) <= kernel.FewHosts {
+		return errors.Join(lastReadings.Put(tx, key, stored), manyNodes.Delete(tx, key))
+	}
+	nodes := seen.Nodes
+	seen.Nodes = nil
+	return errors.Join(lastReadings.Put(tx, key, stored), manyNodes.Put(tx, key, nodes))
 }
+
+// manyNodes has the nodes of a reading of the operating system, if they are too many for its record. That record has none then.
+// The key is that of the reading.
+var manyNodes = pieces.Bucket[[]kernel.OSNode]{Name: "looks.hosts"}
 
 // withNodes returns an earlier reading with the nodes of a newer one.
 func withNodes(earlier, newer kernel.OSReading) kernel.OSReading {
@@ -78,11 +88,17 @@ func withNodes(earlier, newer kernel.OSReading) kernel.OSReading {
 
 // lastOS returns the recorded reading of a cluster, however old, or nil. It ignores one that a wrong clock has dated in the future.
 func lastOS(tx store.Tx, cluster string) (*Reading, error) {
-	r, ok, err := lastReadings.Get(tx, cluster+"/"+string(subjectOS))
+	key := cluster + "/" + string(subjectOS)
+	r, ok, err := lastReadings.Get(tx, key)
 	core, unknown := runs.Core(tx, cluster)
 	if !ok || r.Verdict == nil || r.Verdict.Data.OS == nil || !runs.SameCore(r.Cluster.Core, core) ||
 		r.Started.After(time.Now().Add(time.Minute)) {
 		return nil, errors.Join(err, unknown)
+	}
+	if seen := r.Verdict.Data.OS; len(seen.Nodes) == 0 {
+		if seen.Nodes, err = manyNodes.Get(tx, key); err != nil {
+			return nil, err
+		}
 	}
 	reading := Reading{Run: r.ID, At: r.Started, Data: r.Verdict.Data, InRecords: r.Text == inRecords, lastChange: r.Cluster.Changed}
 	return &reading, errors.Join(err, unknown)
@@ -162,13 +178,18 @@ func (c Cluster) lastUpdates() (u Updates) {
 	}
 	seen := c.OS.Data.OS
 	u.At = seen.At
+	unread := map[string]bool{}
+	for _, host := range c.Hosts {
+		unread[host] = true
+	}
 	for _, n := range seen.Nodes {
-		if !c.IsHosts() || slices.Contains(c.Hosts, n.Node) {
+		if !c.IsHosts() || unread[n.Node] {
 			u.add(n)
 		}
+		delete(unread, n.Node)
 	}
 	for _, host := range c.Hosts {
-		if !slices.ContainsFunc(seen.Nodes, func(n kernel.OSNode) bool { return n.Node == host }) {
+		if unread[host] {
 			u.Unknown = append(u.Unknown, host+" hasn't been read")
 		}
 	}
@@ -189,7 +210,11 @@ func (u *Updates) add(n kernel.OSNode) {
 	note(&u.Unsupported, n.Unsupported)
 	note(&u.Reboot, n.Reboot == kernel.RebootNeeded)
 	if n.Unknown != "" {
-		u.Unknown = append(u.Unknown, n.Node+": "+strings.TrimSuffix(printed.Printable(n.Unknown, maxReason), "."))
+		reason := strings.TrimSuffix(printed.Printable(n.Unknown, maxReason), ".")
+		if !strings.HasPrefix(reason, n.Node+" ") {
+			reason = n.Node + ": " + reason
+		}
+		u.Unknown = append(u.Unknown, reason)
 		return
 	}
 	if n.OldCodeUnknown != "" {

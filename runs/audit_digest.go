@@ -102,7 +102,7 @@ func coveredPlan(r Run) any {
 	for _, f := range r.Plan.Facts {
 		shown = append(shown, f.Name, f.Value)
 	}
-	return []any{shown, r.Plan.Notes, coveredArgv(r.Plan.Verify)}
+	return []any{shown, r.Plan.Notes, coveredArgv(r.Plan, r.Plan.Verify)}
 }
 
 type coveredStep struct {
@@ -115,7 +115,11 @@ type coveredStep struct {
 	Expect           *kernel.Expect `json:",omitempty"`
 }
 
-func coveredArgv(steps []kernel.Step) (all []coveredStep) {
+// coveredArgv covers the commands of some steps. plan is the run's plan, or nil.
+func coveredArgv(plan *kernel.Plan, steps []kernel.Step) (all []coveredStep) {
+	if plan != nil {
+		steps = kernel.AsDigested(plan.Format, steps)
+	}
 	for _, s := range steps {
 		c := coveredStep{s.ResultKey(), s.Name, s.Node, s.Argv, s.Secret, s.Always, s.Tolerate, nil, nil, s.Expect}
 		if s.Save != nil {
@@ -139,7 +143,7 @@ func coveredSteps(r Run) any {
 		ids = append(ids, s.ID, s.Blob)
 		steps = append(steps, s.Step)
 	}
-	return []any{ids, coveredArgv(steps)}
+	return []any{ids, coveredArgv(r.Plan, steps)}
 }
 
 // coveredExits covers how the steps ended, but only for a final run. While a run is open, its steps change without audit entries.
@@ -166,6 +170,9 @@ func coveredVerdict(r Run) any {
 	v := []string{string(r.Verdict.Outcome), r.Verdict.Summary, r.Verdict.Report}
 	if r.LookedAgain != nil {
 		v = append(v, stamp(r.LookedAgain.At), r.LookedAgain.Text)
+	}
+	if r.Verdict.Sheet != "" {
+		v = append(v, r.Verdict.Sheet)
 	}
 	return v
 }

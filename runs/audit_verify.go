@@ -121,8 +121,12 @@ func (v *verifier) records(tx store.Tx) error {
 
 // record counts a record, or returns what is wrong with it.
 func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
-	var r Run
-	if err := json.Unmarshal(raw, &r); err != nil {
+	var outline packedRun
+	if err := json.Unmarshal(raw, &outline); err != nil {
+		return fmt.Errorf("its record can't be read: %w", err)
+	}
+	r, err := complete(tx, outline)
+	if err != nil {
 		return fmt.Errorf("its record can't be read: %w", err)
 	}
 	en, logged := v.newest[id]

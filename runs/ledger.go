@@ -17,7 +17,7 @@ const ApprovalsBucket = "approvals"
 
 // The buckets of runs. Keys that hold times are in UTC and sort as text.
 var (
-	records   = runBucket{store.Bucket[Run]{Name: "runs"}}    // The key is the run's ID.
+	records   = runBucket{storedRuns.Name}                    // The key is the run's ID.
 	byTime    = store.Bucket[string]{Name: "runs.time"}       // time/ID → ID
 	byCluster = store.Bucket[string]{Name: "runs.cluster"}    // cluster/time/ID → ID
 	active    = store.Bucket[State]{Name: "runs.active"}      // The keys are the IDs of the runs that aren't final.
@@ -74,14 +74,23 @@ const maxIDLength = 64
 
 // must reads a run and returns a *NotFoundError if there is none.
 func must(tx store.Tx, id string) (Run, error) {
-	if id == "" || len(id) > maxIDLength {
-		return Run{}, &NotFoundError{ID: strings.ToValidUTF8(id[:min(len(id), maxIDLength)], "")}
+	outline, err := mustOutline(tx, id)
+	if err != nil {
+		return outline.run(), err
 	}
-	r, ok, err := records.Get(tx, id)
+	return complete(tx, outline)
+}
+
+// mustOutline is must for the run's own record. On a small cluster, that has the whole run.
+func mustOutline(tx store.Tx, id string) (packedRun, error) {
+	if id == "" || len(id) > maxIDLength {
+		return packedRun{}, &NotFoundError{ID: strings.ToValidUTF8(id[:min(len(id), maxIDLength)], "")}
+	}
+	outline, ok, err := storedRuns.Get(tx, id)
 	if err == nil && !ok {
 		err = &NotFoundError{ID: id}
 	}
-	return r, err
+	return outline, err
 }
 
 // Load reads a run, and its approval if it has one. The error is a
@@ -187,6 +196,11 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
+	if r.Verdict != nil && r.Verdict.Sheet != "" {
+		if err := Tell(tx, Outgoing{Kind: TellSheet, Run: r.ID}); err != nil {
+			return err
+		}
+	}
 	if r.Verdict != nil && r.Verdict.File != nil && r.State == Succeeded {
 		if err := Tell(tx, Outgoing{Kind: TellFile, Run: r.ID, Cluster: r.Request.Cluster}); err != nil {
 			return err
@@ -202,16 +216,18 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 // Amend changes a run's details without changing its state or its message. It writes an audit entry only if the run's digest
 // changes, for example when a step ends after its run.
 func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
-	return l.st.Update(ctx, func(tx store.Tx) error {
-		r, err := must(tx, id)
-		if err != nil {
-			return err
-		}
-		return revise(tx, r, System, func(tx store.Tx) error {
-			traces := r.traces()
-			fn(&r)
-			return errors.Join(records.Put(tx, id, r), recordTurns(tx, &r, traces))
-		})
+	return l.st.Update(ctx, func(tx store.Tx) error { return amend(tx, id, fn) })
+}
+
+func amend(tx store.Tx, id string, fn func(r *Run)) error {
+	r, err := must(tx, id)
+	if err != nil {
+		return err
+	}
+	return revise(tx, r, System, func(tx store.Tx) error {
+		traces := r.traces()
+		fn(&r)
+		return errors.Join(records.Put(tx, id, r), recordTurns(tx, &r, traces))
 	})
 }
 

@@ -149,7 +149,7 @@ type head struct {
 // Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
 // needs its plan.
 func Head(tx store.Tx, id string) (Run, bool, error) {
-	h, ok, err := store.Bucket[head](records.Bucket).Get(tx, id)
+	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
 	if h.State == Failed && h.Started.IsZero() {
 		return Get(tx, id)
 	}

@@ -2,29 +2,57 @@ package runs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"alsbot/als"
 	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 )
 
-// Lose ends a run because the outcome of step i is unknown. The run blocks its queue until a person acknowledges it.
+// Lose ends a run because the outcome of step i is unknown. So is that of every other step in flight, since nothing follows those
+// any more. The run blocks its queue until a person acknowledges it.
 func (r *Run) Lose(i int, why string) {
-	s := &r.Steps[i]
-	s.Ended = time.Now().UTC().Round(0)
-	s.Trouble = why
+	now := time.Now().UTC().Round(0)
+	var others []string
+	for k := range r.Steps {
+		s := &r.Steps[k]
+		switch {
+		case k == i:
+			s.Trouble = why
+		case s.InFlight():
+			s.Trouble = "the run has ended meanwhile"
+			others = append(others, s.Step.Node)
+		default:
+			continue
+		}
+		s.Ended = now
+		s.Unknown = true
+	}
 	r.State = Lost
-	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. The later steps didn't run, and alsbot won't rerun anything%s", s.Step.Name, s.Step.Node, why, r.notCleaned(i))
+	r.Troubled = nil
+	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. ",
+		r.Steps[i].Step.Name, r.Steps[i].Step.Node, why)
+	if len(others) > 0 {
+		r.Trouble += "The outcome on " + prose.Series(others) + " is unknown too. "
+	}
+	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.notCleaned(i)
 	r.Next = kernel.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
 		r.ShownBy(), kernel.Typed("output "+r.ID), kernel.Typed("acknowledge "+r.ID))
 }
 
-// LostStep returns the index of the step with the unknown outcome, which is
-// the last that was sent; -1 if there is none.
+// LostStep returns the index of the first step with an unknown outcome; -1 if there is none.
 func (r *Run) LostStep() int {
+	if r.State != Lost {
+		return -1
+	}
+	if i := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Unknown && s.OnNode() && s.Exit == nil }); i >= 0 {
+		return i
+	}
+	// Earlier releases didn't mark the step. They sent one step at a time, so it is the last one.
 	last := r.lastChange()
-	if r.State != Lost || last < 0 || r.Steps[last].Exit != nil {
+	if last < 0 || r.Steps[last].Exit != nil {
 		return -1
 	}
 	return last

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"alsbot/internal/leftroles"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/roll"
 	"alsbot/internal/turn"
 	"alsbot/store"
@@ -17,13 +19,19 @@ import (
 
 // This file writes the open items of machines, in the transaction of the step or the reading that changes them.
 
-// itemCommand returns a request as the items of machines name it: without its cluster, time and reason.
+// itemCommand returns a request as the items of machines name it: without its cluster, time and reason, and without the hosts
+// that it skips.
 func itemCommand(req kernel.Request) string {
+	req = req.Plain()
 	req.Cluster = ""
 	req.Reason = ""
 	req.Dry = false
-	return kernel.Command(req.Plain())
+	delete(req.Flags, kernel.FlagSkip)
+	return kernel.Command(req)
 }
+
+// nodeFlag matches the flag that chooses nodes, in the command of an item.
+var nodeFlag = regexp.MustCompile(` --` + kernel.FlagNode + ` \S+`)
 
 // rollsLeft returns what a plan needs to tell its own items in the records of a cluster's machines from those of others.
 func rollsLeft(tx store.Tx, req kernel.Request, machines map[string]machine.Record) (turn.Left, error) {
@@ -147,11 +155,14 @@ func (r *Run) noteRebootDue(record *machine.Record, t roll.Trace) {
 	record.Open(item)
 }
 
-// completes reports whether a turn that has ended healthy completes an unfinished change. The same command does. So does a built-in
-// command with other packages or flags, if it has changed the machine, because it starts only from a consistent state.
+// completes reports whether a turn that has ended healthy completes an unfinished change. The same command does. If it has changed
+// the machine, so does that command with another --node, and a built-in command with other packages or flags, which starts only
+// from a consistent state.
 func (r *Run) completes(item machine.Item, t roll.Trace) bool {
 	sameBuiltIn := r.Request.Definition == "" && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
-	return item.Command == itemCommand(r.Request) || sameBuiltIn && t.Changed
+	withoutNodes := func(command string) string { return nodeFlag.ReplaceAllString(command, "") }
+	sameWork := withoutNodes(item.Command) == withoutNodes(itemCommand(r.Request))
+	return item.Command == itemCommand(r.Request) || (sameBuiltIn || sameWork) && t.Changed
 }
 
 // recordMachines records what an ended run has seen of its machines.
@@ -165,6 +176,7 @@ func recordMachines(tx store.Tx, r *Run) (err error) {
 			}))
 		}
 	}
+	err = errors.Join(err, recordLeftOut(tx, r))
 	switch {
 	case r.Verdict == nil:
 		return err
@@ -172,6 +184,22 @@ func recordMachines(tx store.Tx, r *Run) (err error) {
 		return errors.Join(err, RecordMachines(tx, r.Cluster, r.Verdict.Data))
 	}
 	return errors.Join(err, recordOS(tx, r, r.Verdict.Data.OS), recordHealth(tx, r.Cluster, r.Verdict.Data.Roles))
+}
+
+// recordLeftOut keeps the hosts in sight that `os patch` has left out. Each counts as lacking updates until a reading says otherwise.
+func recordLeftOut(tx store.Tx, r *Run) (err error) {
+	patches := r.Request.Operation == ospatch.Patch.Name && r.Request.Definition == "" && !r.Request.Dry
+	if !patches || r.Plan == nil || r.State != Succeeded && r.Started.IsZero() {
+		return nil
+	}
+	for _, host := range r.LeftOut() {
+		err = errors.Join(err, machinestore.Update(tx, r.machineName(host), func(record *machine.Record) {
+			if !record.Has(machine.Updates) {
+				record.Open(machine.Item{Kind: machine.Updates, Since: time.Now().UTC().Round(0), Run: r.ID, Unread: true})
+			}
+		}))
+	}
+	return err
 }
 
 // RecordMachines changes the records of a cluster's machines by what a read has found. If a change has ended on the cluster since

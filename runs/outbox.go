@@ -19,6 +19,7 @@ type Kind string
 const (
 	TellRun      Kind = "run"      // Update the run's message.
 	TellApproval Kind = "approval" // Update the message of the approval request.
+	TellSheet    Kind = "sheet"    // Post the table of all hosts as a file in the run's thread.
 	TellOutput   Kind = "output"   // Post the run's output in its thread.
 	TellFile     Kind = "file"     // Send the file of the run's verdict to the requester.
 	TellPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.

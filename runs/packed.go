@@ -24,15 +24,62 @@ type packedRun struct {
 	Words []string `json:"argv_words,omitempty"`
 	// Compressed has the bulk of a run that has ended, if the record couldn't hold it otherwise.
 	Compressed []byte `json:"compressed,omitempty"`
+	// Layout is set if this is only the outline of a run on a large cluster.
+	Layout *layout `json:"layout,omitempty"`
 }
 
-// runBucket stores large runs packed. Run.UnmarshalJSON reads every form.
-type runBucket struct{ store.Bucket[Run] }
+// UnmarshalJSON reads a stored run, and restores what pack or compress has taken out of it.
+func (p *packedRun) UnmarshalJSON(b []byte) error {
+	type fields packedRun // This type has no methods, so decoding it doesn't lead here again.
+	if p.plainRun == nil {
+		p.plainRun = &plainRun{}
+	}
+	err := json.Unmarshal(b, (*fields)(p))
+	if err == nil {
+		err = p.unpack()
+	}
+	if err != nil {
+		return fmt.Errorf("reading a run: %w", err)
+	}
+	p.Words = nil
+	p.Compressed = nil
+	// Earlier versions stored offers only in the verdict. Those become the run's if the run and the verdict have the same advice.
+	if v := p.Verdict; v != nil && len(v.Next.Offers) > 0 && p.Next.Text == v.Next.Text {
+		p.Next = v.Next
+	}
+	return nil
+}
+
+// run returns the run, or the zero Run if none was read.
+func (p packedRun) run() Run {
+	if p.plainRun == nil {
+		return Run{}
+	}
+	return Run(*p.plainRun)
+}
+
+// storedRuns has the runs in the form in which they are stored. The key is the run's ID.
+var storedRuns = store.Bucket[packedRun]{Name: "runs"}
+
+// runBucket reads and writes whole runs, in whichever form the store has them.
+type runBucket struct{ Name string }
+
+// Get returns a run, and whether it exists.
+func (runBucket) Get(tx store.Tx, id string) (Run, bool, error) {
+	outline, ok, err := storedRuns.Get(tx, id)
+	if !ok || err != nil {
+		return outline.run(), false, err
+	}
+	r, err := complete(tx, outline)
+	return r, err == nil, err
+}
 
 // Put stores a run. A run that has ended is compressed if it doesn't fit otherwise, so that a full record has room for its end.
-func (b runBucket) Put(tx store.Tx, id string, r Run) error {
-	stored := store.Bucket[packedRun]{Name: b.Name}
-	err := stored.Put(tx, id, storedForm(r))
+func (runBucket) Put(tx store.Tx, id string, r Run) error {
+	if r.isStoredInParts() {
+		return putLarge(tx, r)
+	}
+	err := storedRuns.Put(tx, id, storedForm(r))
 	if !errors.Is(err, store.ErrTooLong) || !r.State.Final() {
 		return err
 	}
@@ -40,7 +87,12 @@ func (b runBucket) Put(tx store.Tx, id string, r Run) error {
 	if err != nil {
 		return err
 	}
-	return stored.Put(tx, id, compressed)
+	return storedRuns.Put(tx, id, compressed)
+}
+
+// Delete removes a run with all its records.
+func (runBucket) Delete(tx store.Tx, id string) error {
+	return errors.Join(storedRuns.Delete(tx, id), deleteParts(tx, id))
 }
 
 // storedForm returns a run as the store gets it, which is packed if its commands are large.
@@ -57,8 +109,11 @@ func storedForm(r Run) packedRun {
 	return pack(r)
 }
 
-// RecordSize returns how many bytes the record of an open run takes in the store, which keeps up to store.MaxValue.
+// RecordSize returns how many bytes the largest record of an open run takes in the store, which keeps up to store.MaxValue.
 func (r Run) RecordSize() (int, error) {
+	if r.isStoredInParts() {
+		return largestRecord(r)
+	}
 	record, err := json.Marshal(storedForm(r))
 	if err != nil {
 		return 0, fmt.Errorf("measuring the record of run %s: %w", r.ID, err)

@@ -19,7 +19,7 @@ import (
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
-	"inventories", nights.Name, machinestore.NamesBucket,
+	"inventories", "looks.hosts", moreHosts.Name, nights.Name, machinestore.NamesBucket,
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and

@@ -15,6 +15,14 @@ func (r Run) RollProgress() []als.NodeProgress {
 	return roll.Progress(*r.Plan, r.resultsOf(r.Steps))
 }
 
+// LeftOut returns the hosts that the run's roll has left out: those that were skipped, and those that didn't answer.
+func (r Run) LeftOut() []string {
+	if r.Plan == nil {
+		return nil
+	}
+	return roll.LeftOut(*r.Plan, r.resultsOf(r.Steps))
+}
+
 // resultsOf returns the results, without output, of those of the run's steps that have been sent or have ended.
 func (r *Run) resultsOf(steps []StepRecord) (results kernel.Results) {
 	for _, s := range steps {
@@ -37,6 +45,7 @@ func (s StepRecord) Result() kernel.Result {
 	res.Fix = s.Fix
 	res.Began = s.Started
 	res.Reboot = s.Reboot
+	res.LeftOut = s.LeftOut
 	if s.Exit != nil {
 		res.Exit = *s.Exit
 	}

@@ -5,8 +5,6 @@
 package runs
 
 import (
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -91,6 +89,8 @@ type Run struct {
 	Remark string `json:"remark,omitempty"`
 	// Unheard is the time since which the node of a running run is unreachable.
 	Unheard time.Time `json:"unheard,omitzero"`
+	// Troubled has the IDs of the steps under way that have caused a Remark. A roll starts no new turn while there is one.
+	Troubled []string `json:"troubled,omitempty"`
 	// Unsure is the time since which a waiting run can't look up the rights of its requester or approvers.
 	Unsure time.Time `json:"unsure,omitzero"`
 	// Cancel records who requested the cancellation.
@@ -185,21 +185,9 @@ func (r Run) Offers() []string {
 	return r.Next.Offers[:min(len(r.Next.Offers), kernel.MaxOffers)]
 }
 
-// UnmarshalJSON also reads runs of earlier versions, which stored offers only in the verdict. Those offers become the run's if the
-// run and the verdict have the same advice.
+// UnmarshalJSON reads a run in each form that a version of alsbot has stored in one record.
 func (r *Run) UnmarshalJSON(b []byte) error {
-	stored := packedRun{plainRun: (*plainRun)(r)}
-	err := json.Unmarshal(b, &stored)
-	if err == nil {
-		err = stored.unpack()
-	}
-	if err != nil {
-		return fmt.Errorf("reading a run: %w", err)
-	}
-	if v := r.Verdict; v != nil && len(v.Next.Offers) > 0 && r.Next.Text == v.Next.Text {
-		r.Next = v.Next
-	}
-	return nil
+	return (&packedRun{plainRun: (*plainRun)(r)}).UnmarshalJSON(b)
 }
 
 // Printed returns how many bytes the run's steps have printed.
@@ -211,52 +199,14 @@ func (r *Run) Printed() int64 {
 	return n
 }
 
-// InFlight returns the index of the step whose command may be running on its node, or -1. Repeatable steps don't count.
+// InFlight returns the index of a step whose command may be running on its node, or -1. Repeatable steps don't count.
+// A roll may have several. One that is Troubled comes first then.
 func (r *Run) InFlight() int {
-	return slices.IndexFunc(r.Steps, func(s StepRecord) bool {
-		return s.Sent && s.Ended.IsZero() && !s.Step.Repeatable
-	})
-}
-
-// Broken reports whether a failure before step i, or a cancel, keeps it from
-// running.
-func (r *Run) Broken(i int) bool {
-	return r.Cancel != nil || slices.ContainsFunc(r.Steps[:i], StepRecord.Bad)
-}
-
-// Skips reports whether step i is skipped because of an earlier failure or a cancellation. A clean-up step still runs if the
-// command has begun. Before that, it could undo somebody else's work. Hooks after the command always run. In a roll, the
-// turn of the clean-up step's own node must have begun.
-func (r *Run) Skips(i int) bool {
-	step := r.Steps[i].Step
-	switch {
-	case !r.Broken(i):
-		return false
-	case !step.Always:
-		return true
-	case step.OfHook():
-		return false
+	troubled := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.InFlight() && slices.Contains(r.Troubled, s.ID) })
+	if troubled >= 0 {
+		return troubled
 	}
-	began := func(earlier StepRecord) bool {
-		sameTurn := step.Turn.Node == "" || earlier.Step.Turn.Node == step.Turn.Node
-		return earlier.Begun && !earlier.Step.OfHook() && sameTurn
-	}
-	return !slices.ContainsFunc(r.Steps[:i], began)
-}
-
-// Verifying reports whether the steps of a running run have ended, as far as
-// the record knows, and only the verification is left. The steps of a read are
-// recorded with its verdict, so a read never reports true.
-func (r Run) Verifying() bool {
-	if r.State != Running || len(r.Steps) == 0 {
-		return false
-	}
-	for i, s := range r.Steps {
-		if s.Ended.IsZero() && (!s.Started.IsZero() || !r.Skips(i)) {
-			return false
-		}
-	}
-	return true
+	return slices.IndexFunc(r.Steps, StepRecord.InFlight)
 }
 
 // RightsKnown clears the note that rights could not be looked up.
@@ -308,15 +258,22 @@ type StepRecord struct {
 	// Watched is when alsbot last attended to a step that waits. After a longer absence than ten minutes, such a step is Late too.
 	Watched time.Time   `json:"watched,omitzero"`
 	Reboot  turn.Reboot `json:"reboot,omitzero"`
+	// LeftOut is set in the first step of a turn that a roll has passed over, because its host didn't answer. That is no failure.
+	LeftOut bool `json:"left_out,omitempty"`
+	// Unknown is true if the run has ended without knowing the outcome of this step, until alsbot finds that out.
+	Unknown bool `json:"unknown,omitempty"`
 }
 
 // Bad reports whether a step has failed in a way that ends the run.
 func (s StepRecord) Bad() bool {
-	if s.Ended.IsZero() || s.Step.Tolerate {
+	if s.Ended.IsZero() || s.Step.Tolerate || s.LeftOut {
 		return false
 	}
 	return s.Trouble != "" || s.Exit == nil || *s.Exit != roll.GoodExit(s.Step)
 }
+
+// InFlight reports whether the step's command may be running on its node. A repeatable step ends with its connection.
+func (s StepRecord) InFlight() bool { return s.OnNode() && s.Ended.IsZero() }
 
 // OnNode reports whether a step may have files on its node.
 // A repeatable step runs as a plain SSH command, which leaves none.

@@ -79,6 +79,7 @@ type rolesCheck struct {
 	verdict kernel.Verdict
 	down    roleStates // down is nil if the roles couldn't be read.
 	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
+	work    hostsAtWork
 }
 
 // checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
@@ -93,7 +94,7 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 	var was alertState
 	var contact report.Contact
 	if err := u.st.View(ctx, func(tx store.Tx) error { // Searching the runs can take long, and must not hold up writes.
-		var alertsErr, contactErr, changesErr error
+		var alertsErr, contactErr, changesErr, workErr error
 		was, _, alertsErr = alerts.Get(tx, c.Name)
 		contact, contactErr = report.ReadContact(tx, c.Name)
 		// The runs are searched only if they may explain something: roles that can't be read (nil), or roles that are down.
@@ -104,7 +105,10 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 			}
 			check.changes, changesErr = changesSince(tx, c.Name, since)
 		}
-		return errors.Join(alertsErr, contactErr, changesErr)
+		if contact.Lost() || check.down == nil || len(check.down) > 0 {
+			check.work, workErr = atWorkOn(tx, u.cfg, c)
+		}
+		return errors.Join(alertsErr, contactErr, changesErr, workErr)
 	}); err != nil {
 		return err
 	}
@@ -112,6 +116,9 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 		a := alerter{cfg: u.cfg, tx: tx, cluster: c, alertState: was, now: time.Now()}
 		if zone, err := time.LoadLocation(c.Zone); err == nil {
 			a.now = a.now.In(zone)
+		}
+		if contact.Lost() && check.work.rebooting { // The machine still has time to return.
+			return nil
 		}
 		err := a.noteContact(contact)
 		if !contact.Lost() {

@@ -8,8 +8,10 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/config"
 	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -41,6 +43,8 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 	if c.down == nil && len(atWork) == 0 && !hasPrimary(stopped) {
 		return []string{unreadable}
 	}
+	// A guarded roll explains only the nodes whose turn it is.
+	atWork = slices.DeleteFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil })
 	for role, state := range c.down {
 		if c.inTurn(role) {
 			continue
@@ -53,11 +57,62 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 	return found
 }
 
-// inTurn reports whether a run is at work on the plain host of a check. The run may know the host under another cluster's name.
-func (c rolesCheck) inTurn(check string) bool {
-	return c.hosts && slices.ContainsFunc(c.verdict.Data.OpenItems, func(item machine.Shown) bool {
-		return item.AtWork && item.OutOfService() && strings.HasSuffix(check, " on "+item.Node)
-	})
+// inTurn reports whether a roll is at work on the node of a role or of a host's check.
+func (c rolesCheck) inTurn(role string) bool {
+	node := role[strings.LastIndex(role, " on ")+len(" on "):]
+	return c.work.nodes[node] || c.work.nodes[kernel.Core] // Without the core, no role works.
+}
+
+// hostsAtWork says what the run that holds a cluster's queue is doing to the cluster's machines. The run may know them under
+// another cluster's names.
+type hostsAtWork struct {
+	nodes map[string]bool // nodes has those whose turn in a guarded roll has begun, and hasn't failed or ended.
+	// rebooting is true while alsbot waits for the core or one of the plain hosts to return from a reboot that it has ordered.
+	rebooting bool
+}
+
+func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWork, err error) {
+	const exceptNoRun = ""
+	id, err := runs.Holder(tx, c.Name, exceptNoRun)
+	if id == "" || err != nil {
+		return work, err
+	}
+	r, _, err := runs.Get(tx, id)
+	if r.State != runs.Running || err != nil {
+		return work, err
+	}
+	machines := cfg.Machines()
+	ids := machines.IDs()
+	// ownName returns what this cluster calls a node of the run, if it is the core or a plain host.
+	ownName := func(node string) (string, bool) {
+		for _, name := range machines.Names(ids[machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}]) {
+			if name.Cluster == c.Name {
+				return name.Node, true
+			}
+		}
+		return "", false
+	}
+	work.nodes = map[string]bool{}
+	for i, skipped := range r.Skipped() {
+		s := &r.Steps[i]
+		node := s.Step.Turn.Node
+		if s.Reboot.State == turn.Ordered && s.Ended.IsZero() {
+			_, isOwn := ownName(s.Step.Node)
+			work.rebooting = work.rebooting || isOwn
+		}
+		// A turn is at work from its first step on, for as long as one of its steps is left.
+		isLeft := s.Ended.IsZero() && !skipped && s.Step.Turn.Phase != turn.Pause
+		hasBegun := s.Sent || i > 0 && !r.Steps[i-1].Ended.IsZero() && r.Steps[i-1].Step.Turn.Node == node
+		if r.Plan.Roll == nil || node == "" || !isLeft || !hasBegun {
+			continue
+		}
+		if name, isOwn := ownName(node); isOwn {
+			work.nodes[name] = true
+		} else if r.Request.Cluster == c.Name { // The config doesn't list the other nodes of ALS.
+			work.nodes[node] = true
+		}
+	}
+	return work, nil
 }
 
 // changesSince returns the runs that have changed a cluster's roles since a time, in the order in which they started.

@@ -4,12 +4,16 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/executor"
+	"alsbot/internal/fanout"
 	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -23,7 +27,7 @@ type remoteFiles struct {
 	// Notified is true once the channel knows that a run somebody gave up on
 	// still runs.
 	Notified bool `json:"told,omitempty"`
-	// Found is true once the node's final answer about a lost step has been posted. The record stays while another node of the run
+	// Found is true once the final answer about each lost step has been posted. The record stays while another node of the run
 	// can't be cleaned.
 	Found bool `json:"found,omitempty"`
 }
@@ -59,20 +63,44 @@ func (u *Upkeep) clean(ctx context.Context, r runs.Run, down unreachable) {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return
 	}
-	allClean := true
+	var left atomic.Bool
+	var mu sync.Mutex // guards down
+	byNode := map[string][]runs.StepRecord{}
 	for _, s := range r.Steps {
-		if s.OnNode() && !u.cleanStep(ctx, &r, s, down) {
-			allClean = false
-		}
-		if s.Ended.IsZero() && s.Step.RemovesTemporary() && !u.removeTemporary(ctx, &r, s, down) {
-			allClean = false
-		}
+		byNode[s.Step.Node] = append(byNode[s.Step.Node], s)
 	}
-	if !allClean || ctx.Err() != nil {
+	before := maps.Clone(down)
+	fanout.Each(slices.Sorted(maps.Keys(byNode)), func(node string) string { return node }, func(_ int, node string) {
+		silent := unreachable{}
+		if t, err := u.prober.Target(r.Cluster, node); err == nil && before[t] {
+			silent[t] = true
+		}
+		if !u.cleanNode(ctx, &r, byNode[node], silent) {
+			left.Store(true)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		maps.Copy(down, silent)
+	})
+	if left.Load() || ctx.Err() != nil {
 		return
 	}
 	u.logUnlessDone(ctx, "noting that the nodes of run "+r.ID+" are clean",
 		u.st.Update(ctx, func(tx store.Tx) error { return remoteFilesOf.Delete(tx, r.ID) }))
+}
+
+// cleanNode removes the files of some steps from their node, and reports whether all are gone.
+func (u *Upkeep) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRecord, down unreachable) bool {
+	allClean := true
+	for _, s := range steps {
+		if s.OnNode() && !u.cleanStep(ctx, r, s, down) {
+			allClean = false
+		}
+		if s.Ended.IsZero() && s.Step.RemovesTemporary() && !u.removeTemporary(ctx, r, s, down) {
+			allClean = false
+		}
+	}
+	return allClean
 }
 
 // cleanStep removes one step's files from its node, and reports whether they
@@ -168,21 +196,28 @@ func (u *Upkeep) cleanup(ctx context.Context) error {
 	return errors.Join(err, clusters.Wait())
 }
 
-// outcomeKnown finds out what became of a lost step, if the run has one. It
+// outcomeKnown finds out what became of the lost steps of a run. It
 // returns false as long as there may be more to learn.
 func (u *Upkeep) outcomeKnown(ctx context.Context, r *runs.Run, down unreachable) bool {
-	i := r.LostStep()
-	if i < 0 {
+	first := r.LostStep()
+	if first < 0 {
 		return true
 	}
 	var left remoteFiles
 	err := u.st.View(ctx, func(tx store.Tx) (err error) { left, _, err = remoteFilesOf.Get(tx, r.ID); return err })
-	if err != nil || left.Found { // With Found, the node's final answer has already been posted.
+	if err != nil || left.Found { // With Found, the final answers of the nodes have already been posted.
 		return err == nil
 	}
-	known, err := u.resolveLostStep(ctx, r, i, down)
-	if err != nil && ctx.Err() == nil {
-		u.logNode(r, r.Steps[i], err)
+	allKnown := true
+	for i, s := range r.Steps {
+		if i != first && (!s.Unknown || !s.OnNode()) {
+			continue
+		}
+		known, err := u.resolveLostStep(ctx, r, i, down)
+		if err != nil && ctx.Err() == nil {
+			u.logNode(r, s, err)
+		}
+		allKnown = allKnown && known
 	}
-	return known
+	return allKnown
 }

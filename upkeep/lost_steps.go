@@ -73,6 +73,8 @@ func stateOf(held []executor.Held, id string) executor.State {
 // recordOutcome records what became of a lost step, and tells people.
 func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
 	r.Steps[i].Trouble += "; later, alsbot found that it " + what
+	r.Steps[i].Unknown = false
+	allFound := !slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Unknown && s.OnNode() })
 	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, stored *runs.Run) error {
 		stored.Steps[i] = r.Steps[i]
 		stored.Trouble += ". Later, alsbot found that it " + what
@@ -80,7 +82,7 @@ func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what str
 			kernel.Typed("output "+r.ID), r.ShownBy())
 		text := fmt.Sprintf("Run %s (%s) %s. To see whether it worked, %s.", r.ID, r.Brief(), what, stored.Next.Text)
 		return errors.Join(
-			remoteFilesOf.Put(tx, r.ID, remoteFiles{Notified: true, Found: true}),
+			remoteFilesOf.Put(tx, r.ID, remoteFiles{Notified: true, Found: allFound}),
 			runs.Record(tx, runs.System, "found", r.ID, what),
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}), runs.Tell(tx, runs.Outgoing{Kind: runs.TellOutput, Run: r.ID}),
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Text: text}))

@@ -18,6 +18,10 @@ const (
 	// update.
 	restartTime = 10 * time.Second
 
+	// A run is read every pollEvery. A large one costs alsbot more to read, so each of its steps adds pollPerStep.
+	pollEvery   = 300 * time.Millisecond
+	pollPerStep = 500 * time.Microsecond
+
 	quickRun     = time.Second      // A shorter run or step prints no progress.
 	measureEvery = 3 * time.Second  // The size of a growing archive is read this often.
 	repeatEvery  = 30 * time.Second // A step's line is repeated with the new size this often.
@@ -29,7 +33,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	p := working(errOut, "run "+id)
 	defer p.end()
 	out = p.above(out)
-	tick := time.NewTicker(300 * time.Millisecond)
+	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	story := narrator{out: out, accepted: accepted}
 	var archive meter
@@ -56,6 +60,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 			return err
 		}
 		answered = time.Now()
+		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
 		if r.IsSequence() {
 			story.members(ctx, l, r)
 		} else {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -112,7 +113,7 @@ const unconfirmedStatus = 5
 func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if r.Verdict != nil {
 		show(out, r.Verdict.Summary)
-		showRaw(out, r.Verdict.Report)
+		showRaw(out, cmp.Or(r.Verdict.Sheet, r.Verdict.Report)) // A terminal has room for all hosts.
 	}
 	show(out, r.Trouble)
 	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole

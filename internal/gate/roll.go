@@ -22,7 +22,7 @@ func (q question) rollInTime() *Answer {
 	if step.Turn.Phase == turn.Healthy || step.Turn.Phase == turn.Undrain || step.Always || onlyAsks {
 		return nil
 	}
-	if !wasAbsent(q.run.Steps[:q.Step], q.now) {
+	if !wasAbsent(q.run.Steps, q.now) {
 		return nil
 	}
 	return q.absent()
@@ -34,14 +34,22 @@ func (q question) absent() *Answer {
 }
 
 // wasAbsent reports whether alsbot has left some steps unattended for long. Waiting for a reboot, or in a pause, is no absence.
+// Turns overlap and needn't begin in their order, so a step is compared only with the earlier steps of its own turn.
 func wasAbsent(steps []runs.StepRecord, now time.Time) bool {
-	var last time.Time
-	for _, s := range steps {
+	var last, lastInTurn time.Time
+	for i := range steps {
+		s := &steps[i]
+		if i > 0 && s.Step.Turn.Node != steps[i-1].Step.Turn.Node {
+			lastInTurn = time.Time{}
+		}
 		// A step is Late if alsbot noticed its end, or came back to its wait, only after a long absence.
-		if s.Late || !last.IsZero() && s.Started.Sub(last) > StartBy {
+		if s.Late || !lastInTurn.IsZero() && s.Started.Sub(lastInTurn) > StartBy {
 			return true
 		}
-		last = latest(last, s.Ended)
+		if !s.Ended.IsZero() { // Watched is later than Ended if the next step had to wait for another turn's step on the same host.
+			lastInTurn = latest(lastInTurn, latest(s.Ended, s.Watched))
+			last = latest(last, lastInTurn)
+		}
 	}
 	return !last.IsZero() && now.Sub(last) > StartBy
 }

@@ -52,6 +52,8 @@ func placeholder(k kernel.Kind) string {
 		return "IP"
 	case kernel.KindHost:
 		return "HOST"
+	case kernel.KindHosts:
+		return "HOSTS"
 	case kernel.KindRole:
 		return "ROLE"
 	case kernel.KindPath:

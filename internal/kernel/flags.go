@@ -8,6 +8,9 @@ import (
 // FlagNode names the node that a request is about. Several families take it.
 const FlagNode = "node"
 
+// FlagSkip names the plain hosts that a request leaves out.
+const FlagSkip = "skip"
+
 // Flags that every change takes.
 const (
 	FlagAt         = "at"

@@ -18,6 +18,13 @@ const (
 // IsHosts reports whether the cluster consists of plain hosts, which have neither kato nor a core.
 func (c Cluster) IsHosts() bool { return c.Kind == HostsCluster }
 
+// FewHosts is the size up to which a cluster is small. alsbot then lists each host, and checks them all before each turn of a roll.
+const FewHosts = 10
+
+// IsLarge reports whether the cluster has more than FewHosts plain hosts. Its runs are stored in parts, and its messages count the
+// hosts that are alike.
+func (c Cluster) IsLarge() bool { return c.IsHosts() && len(c.Nodes) > FewHosts }
+
 // Kinds says which kinds of cluster have an operation.
 type Kinds int
 
@@ -40,13 +47,21 @@ func (k Kinds) Has(kind ClusterKind) bool {
 	}
 }
 
-// Roll has the config's tasks around the work on each node of a roll. They run on the node whose turn it is.
+// Roll has the config's tasks around the work on each node of a roll. A task runs on the node whose turn it is, unless its On names
+// a host. A host of another cluster is written as OfCluster returns it.
 type Roll struct {
 	Drain   []Task        `json:"drain,omitempty"`
 	Healthy []Task        `json:"healthy,omitempty"` // These tasks only read.
 	Undrain []Task        `json:"undrain,omitempty"`
 	Pause   time.Duration `json:"pause,omitempty"` // Pause is the time between two nodes.
+	// MaxUnavailable is how many hosts may be out of service at once. 0 means 1.
+	MaxUnavailable int `json:"max_unavailable,omitempty"`
+	// Addresses has each plain host's address, without its port. Only planning needs it, so it is no part of a record.
+	Addresses map[string]string `json:"-"`
 }
+
+// OfCluster returns the Node of a step that runs on a host of another cluster. No host has an @ in its name.
+func OfCluster(host, cluster string) string { return host + "@" + cluster }
 
 // OS has the config's limits on changes to the operating system.
 type OS struct {

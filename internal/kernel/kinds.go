@@ -8,6 +8,7 @@ import (
 // Kinds of values that only commands for plain hosts take.
 const (
 	KindHost     Kind = "host"      // the name of a host in the config
+	KindHosts    Kind = "hosts"     // names of hosts and role:NAME, with commas between them
 	KindHostRole Kind = "host-role" // a role that the config gives to hosts
 	KindUnit     Kind = "unit"      // a unit of systemd
 )
@@ -67,3 +68,37 @@ func (op Operation) forHosts() Operation {
 
 // Registered returns alsbot's operations for all kinds of cluster, without procedures.
 func Registered() Catalogue { return *platform.Operations }
+
+// ChoosesHosts gives an operation for plain hosts the flags --node and --skip, which take several hosts.
+func ChoosesHosts(op *Operation) {
+	at := slices.IndexFunc(op.Flags, func(f Flag) bool { return f.Name == FlagNode })
+	if at >= 0 {
+		op.Flags = slices.Delete(op.Flags, at, at+1)
+	}
+	op.Flags = slices.Insert(op.Flags, max(at, 0),
+		Flag{Name: FlagNode, Kind: KindHosts, Label: "Only these hosts", Help: "only these hosts, such as web1,web2 or role:web"},
+		Flag{Name: FlagSkip, Kind: KindHosts, Label: "Leave out", Help: "leave these hosts out, such as one that is switched off"})
+}
+
+// RolePrefix makes a word of a list of hosts stand for all hosts with a role.
+const RolePrefix = "role:"
+
+// checkHosts accepts a list of hosts and roles.
+func checkHosts(name, list string) error {
+	for word := range strings.SplitSeq(list, ",") {
+		role, isRole := strings.CutPrefix(word, RolePrefix)
+		var err error
+		switch {
+		case role == "":
+			err = Refuse(Advise("Type %s.", DescribeKind(KindHosts)), "%s lacks a name: %q", name, list)
+		case isRole:
+			err = CheckForm(name, KindHostRole, role)
+		default:
+			err = CheckForm(name, KindHost, word)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -2,6 +2,9 @@ package kernel
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
 	"slices"
 	"strings"
 	"time"
@@ -33,7 +36,7 @@ func (f Fact) StableKey() string {
 type Plan struct {
 	Operation string `json:"operation"`
 	// Format says what the digest covers: labels (0) or keys (1) in plans of earlier
-	// versions, and the wants too (2).
+	// versions, and the wants too (2). See CondensedFormat for 3.
 	Format int `json:"format,omitempty"`
 	// Version is the alsbot that made the plan; the digest doesn't cover it.
 	Version  string   `json:"version,omitempty"`
@@ -102,6 +105,40 @@ func (p Plan) FactByKey(key string) Fact {
 // PlanFormat is the format of the plans that operations make.
 const PlanFormat = 2
 
+// CondensedFormat is the format of plans for large clusters. It is PlanFormat, but digests cover each command through its hash.
+// A thousand hosts get the same scripts, which would otherwise be encoded again for each step.
+const CondensedFormat = 3
+
+// AsDigested returns steps as the digests of a format cover them.
+func AsDigested(format int, steps []Step) []Step {
+	if format < CondensedFormat {
+		return steps
+	}
+	const longWord = 200
+	hashOfLong := map[string][sha256.Size]byte{}
+	steps = slices.Clone(steps)
+	var text []byte
+	for i := range steps {
+		text = text[:0]
+		for _, word := range steps[i].Argv {
+			text = binary.AppendUvarint(text, uint64(len(word)))
+			if len(word) < longWord {
+				text = append(text, word...)
+				continue
+			}
+			hash, known := hashOfLong[word]
+			if !known {
+				hash = sha256.Sum256([]byte(word))
+				hashOfLong[word] = hash
+			}
+			text = append(text, hash[:]...)
+		}
+		hash := sha256.Sum256(text)
+		steps[i].Argv = []string{hex.EncodeToString(hash[:])}
+	}
+	return steps
+}
+
 // NewPlan returns a plan for a request that does nothing yet.
 func NewPlan(r Request, effect Effect) Plan {
 	return Plan{Operation: r.Operation, Format: PlanFormat, Effect: effect}
@@ -156,7 +193,8 @@ func (p Plan) DigestAs(format int) string {
 		Nothing   bool
 		Wants     []string   `json:",omitempty"`
 		Health    []digested `json:",omitempty"`
-	}{format, p.Operation, p.Effect, digestible(p.Steps), facts, findings, p.Targets, p.Backup, p.Nothing != "", wants, digestible(p.Health)})
+	}{format, p.Operation, p.Effect, digestible(AsDigested(format, p.Steps)), facts, findings, p.Targets, p.Backup, p.Nothing != "",
+		wants, digestible(p.Health)})
 }
 
 // digested is what the digest covers of a step. The last two fields are left out where they aren't set, as in earlier releases.

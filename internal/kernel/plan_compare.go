@@ -65,14 +65,14 @@ func sharedFacts(others, facts []Fact) []Fact {
 	})
 }
 
-// SameCommands reports whether two plans run the same on the same nodes.
+// SameCommands reports whether two plans run the same on the same nodes, and b on no more of them at once than a.
 func SameCommands(a, b Plan) bool {
 	// Expect counts only for an Enforced step, where it decides whether the run continues. Otherwise only the verdict reads it.
 	same := func(a, b Step) bool {
 		return a.Node == b.Node && slices.Equal(a.Argv, b.Argv) && a.Secret == b.Secret && a.Always == b.Always &&
 			a.Conduct == b.Conduct && (!a.Enforced || DigestOf(a.Expect) == DigestOf(b.Expect))
 	}
-	return slices.EqualFunc(a.Steps, b.Steps, same) && slices.EqualFunc(a.Health, b.Health, same)
+	return slices.EqualFunc(a.Steps, b.Steps, same) && slices.EqualFunc(a.Health, b.Health, same) && b.Roll.AtOnce() <= a.Roll.AtOnce()
 }
 
 // factDifferences says how facts differ, in the order of the present plan, which has the main fact first.
@@ -149,9 +149,13 @@ func (p Plan) Moved(now Target) string {
 // node that both plans use. A node that only one of them uses shows in its
 // steps.
 func targetDifferences(shown, now []Target) (diff []string) {
+	present := make(map[string]Target, len(now))
+	for _, t := range now {
+		present[t.Node] = t
+	}
 	for _, before := range shown {
-		if i := slices.IndexFunc(now, func(t Target) bool { return t.Node == before.Node }); i >= 0 {
-			diff = append(diff, factDifferences("", before.settings(), now[i].settings())...)
+		if t, used := present[before.Node]; used {
+			diff = append(diff, factDifferences("", before.settings(), t.settings())...)
 		}
 	}
 	return diff

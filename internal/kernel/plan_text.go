@@ -29,8 +29,16 @@ func (p Plan) Shown(said, command func(string) string) string {
 		head("Commands, in this order (%d)", len(p.Steps))
 	}
 	scripts := shownScripts{}
+	firstWith := map[string]int{} // firstWith has the number of the first step with each text.
 	for i, s := range p.Steps {
-		fmt.Fprintf(&b, "%d. %s, on %s\n%s", i+1, s.Name, NodeName(s.Node), command(s.whole()+scripts.show(s, fmt.Sprint("command ", i+1))))
+		fmt.Fprintf(&b, "%d. %s, on %s\n", i+1, s.Name, NodeName(s.Node))
+		text := s.whole() + scripts.show(s, fmt.Sprint("command ", i+1))
+		if first := firstWith[text]; first > 0 && p.Format >= CondensedFormat { // Many hosts get the same long commands.
+			fmt.Fprintf(&b, "   the same as command %d\n", first)
+			continue
+		}
+		firstWith[text] = i + 1
+		b.WriteString(command(text))
 	}
 	if len(p.Health) > 0 {
 		head("Health checks")

@@ -31,6 +31,8 @@ type Result struct {
 	Began time.Time `json:"began,omitzero"`
 	// Reboot says what has become of a step that reboots its node.
 	Reboot turn.Reboot `json:"reboot,omitzero"`
+	// LeftOut is true for the first step of a turn that a roll has passed over, because its host didn't answer.
+	LeftOut bool `json:"left_out,omitempty"`
 }
 
 // OK reports whether the step ended by itself with status 0.
@@ -55,6 +57,15 @@ func (rs Results) Find(key, node string) (Result, bool) {
 
 // Of returns the last result of a step, on any node if node is "".
 func (rs Results) Of(id StepID, node string) (Result, bool) { return rs.Find(id.Key, node) }
+
+// ByNode returns the results of each node, in their order. Searching those is quick, however many nodes a cluster has.
+func (rs Results) ByNode() map[string]Results {
+	byNode := map[string]Results{}
+	for _, r := range rs {
+		byNode[r.Node] = append(byNode[r.Node], r)
+	}
+	return byNode
+}
 
 // Unreached returns the nodes that some probe couldn't reach.
 func (rs Results) Unreached() (nodes []string) {

@@ -40,7 +40,7 @@ type Step struct {
 	// Repeatable marks a read that may run again at no cost. It may use a plain
 	// exec instead of the durable protocol.
 	Repeatable bool `json:"repeatable,omitempty"`
-	// Parallel lets a procedure's step run together with the same step on other nodes: see RunsWith.
+	// Parallel lets a step run together with the same step on other nodes: a procedure's read (see RunsWith), or a download.
 	Parallel bool `json:"parallel,omitempty"`
 	// Last marks a check that runs when all others of its list have ended, so
 	// that its answer is as new as it can be: others may take hours. If none does, the planner runs it with them, unless it is VeryLast.
@@ -257,8 +257,10 @@ var (
 
 // UniqueSteps keeps only the first of the steps that have the same key and node.
 func UniqueSteps(steps []Step) (out []Step) {
+	seen := map[[2]string]bool{}
 	for _, s := range steps {
-		if !slices.ContainsFunc(out, func(have Step) bool { return have.Key == s.Key && have.Node == s.Node }) {
+		if id := [2]string{s.Key, s.Node}; !seen[id] {
+			seen[id] = true
 			out = append(out, s)
 		}
 	}

@@ -37,7 +37,7 @@ type Task struct {
 	Name string // Name must be unique within its list of tasks.
 	// Key is the key of the task's steps. If it is empty, the key is made from Name. Checks with the same key run only once.
 	Key string `json:",omitempty"`
-	// On is core, all, role:NAME, an IP or a host's name. It is empty in the tasks of a cluster's Roll.
+	// On is core, all, role:NAME, an IP or a host's name. In the tasks of a cluster's Roll, it is empty or names one host.
 	On     string
 	Run    []string
 	Expect Expect

@@ -31,7 +31,7 @@ func maxLength(k Kind) int {
 	switch k {
 	case KindPath, KindArchive, KindSource, KindFile:
 		return 255
-	case KindWords:
+	case KindWords, KindHosts:
 		return MaxText
 	default:
 		return 64
@@ -47,6 +47,8 @@ func DescribeKind(k Kind) Advice {
 		return Advise("a node's IP address as kato names it, such as 10.0.0.12; %s lists them", Typed("nodes"))
 	case KindHost:
 		return Advise("the name of a host, such as web1; %s lists them", Typed("status"))
+	case KindHosts:
+		return Advise("names of hosts with commas and no blanks, such as web1,web2, or a role such as role:web")
 	case KindHostRole:
 		return Advise("a role that alsbot's config gives to hosts, such as web")
 	case KindUnit:
@@ -100,6 +102,8 @@ func CheckForm(name string, k Kind, v string) error {
 		return Refuse(next, "%s can't contain %q: %q", name, v[i:i+n], v)
 	}
 	switch k {
+	case KindHosts:
+		return checkHosts(name, v)
 	case KindUnit:
 		return checkPattern(unitPattern, next, name, "isn't a unit's name", v)
 	case KindRole, KindHostRole:

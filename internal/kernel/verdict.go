@@ -45,6 +45,9 @@ type Verdict struct {
 	// that shows tables; nil if there is none.
 	Table [][]string `json:"table,omitempty"`
 	Next  Advice     `json:"next,omitzero"` // what to type or do next
+	// Sheet is a table with a row for each host of a large cluster, as plain text. Report then counts the hosts that are alike.
+	// Slack gets it as a file.
+	Sheet string `json:"sheet,omitempty"`
 	// Whole is true if Report has all that the output says. The output need not
 	// be shown then.
 	Whole bool `json:"whole,omitempty"`

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -160,4 +161,32 @@ func Marked(marks []string) (ids []ID) {
 		}
 	}
 	return ids
+}
+
+// MaxHosts is how many hosts one roll may work on.
+const MaxHosts = 1000
+
+// Find returns the machines that a cluster's config means by "host" or "host@cluster". A name of the cluster's own hides all others.
+// Each machine is returned once, under the name that the cluster has for it, if it has one. The core of another cluster is found
+// only as "core@cluster".
+func (x *Index) Find(from, typed string) (found []Name) {
+	node, cluster, qualified := strings.Cut(typed, "@")
+	var ids []ID
+	for _, name := range slices.Sorted(maps.Keys(x.listings)) {
+		for _, one := range x.listings[name] {
+			switch {
+			case one.Node != node, qualified && name != cluster:
+			case name == from:
+				return []Name{one.Name}
+			case (qualified || node != "core") && !slices.Contains(ids, one.ID):
+				ids = append(ids, one.ID)
+				own := slices.IndexFunc(x.names[one.ID], func(other Name) bool { return other.Cluster == from })
+				if own >= 0 {
+					one.Name = x.names[one.ID][own]
+				}
+				found = append(found, one.Name)
+			}
+		}
+	}
+	return found
 }

@@ -49,6 +49,8 @@ type Item struct {
 	BootID string `json:"boot_id,omitempty"`
 	// Futile is true if a reboot didn't help: the machine still needs one. alsbot orders no other for the same Subjects.
 	Futile bool `json:"futile,omitempty"`
+	// Unread is true if the machine only may lack security updates: Run has left it out, and nothing has read its updates since.
+	Unread bool `json:"unread,omitempty"`
 	// Remedy says what ends the old code of services. It is empty if `os patch` restarts at least one of them.
 	Remedy Remedy `json:"remedy,omitempty"`
 }

@@ -51,12 +51,13 @@ func (l List) Statements() []Statement {
 		kind                   machine.Kind
 		run                    string
 		atWork, byHand, futile bool
+		unread                 bool
 		remedy                 machine.Remedy
 	}
 	var order []sameness
 	groups := map[sameness][]machine.Shown{}
 	for _, item := range l.sorted() {
-		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, remedy: item.Remedy}
+		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy}
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
@@ -218,6 +219,13 @@ func (l List) word(items []machine.Shown) Statement {
 			next("To run the new code", onCluster("os", "patch"))
 		}
 
+	case first.Unread:
+		s.Label = "left out of os patch"
+		s.beginsWithName = true
+		s.Text = fmt.Sprintf("%s may lack security updates, because os patch has left %s out", nodes, itOrThem(len(names)))
+		s.Problem = l.Hosts
+		next("To find out", onCluster("os", "status"))
+
 	case first.ByHand:
 		s.Label = "security updates held back"
 		s.Text = "security updates are held back on " + nodes
@@ -235,6 +243,13 @@ func (l List) word(items []machine.Shown) Statement {
 		next("To install the updates", onCluster("os", "patch"))
 	}
 	return s
+}
+
+func itOrThem(count int) string {
+	if count == 1 {
+		return "it"
+	}
+	return "them"
 }
 
 // HowItEnded says, as a predicate, what became of a change that has ended in a state.

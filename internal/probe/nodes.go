@@ -3,6 +3,7 @@ package probe
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/internal/kernel"
@@ -47,21 +48,28 @@ func twoCores(nodes []kato.Node) []kernel.Finding {
 			"If one is gone, run %s on the core.", kernel.Typed("addresses"), kernel.Typed("kato node remove --skip-detach IP"))}}
 }
 
+// FindingUnreachable is the key of the finding that MergeUnreachable makes. Its subjects are the nodes.
+const FindingUnreachable = "unreachable"
+
 // MergeUnreachable replaces the findings about unreachable nodes by one, if one of them stops the plan. Each check that
 // needs such a node would otherwise report it in its own words.
 func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
 	status, _ := ReadStatus(c, checks, RolesID)
 	nodes := slices.DeleteFunc(status.Nodes(kernel.AnyRole), func(node string) bool { return !status.Silent(node) })
 	nodes = prose.Unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == kernel.Core })...))
-	about := func(f kernel.Finding) bool {
-		return slices.ContainsFunc(nodes, func(node string) bool {
-			return regexp.MustCompile(`\b` + regexp.QuoteMeta(node) + `\b`).MatchString(f.Text)
-		})
+	if len(nodes) == 0 {
+		return
 	}
+	var quoted []string
+	for _, node := range nodes {
+		quoted = append(quoted, regexp.QuoteMeta(node))
+	}
+	anyNode := regexp.MustCompile(`\b(` + strings.Join(quoted, "|") + `)\b`)
+	about := func(f kernel.Finding) bool { return anyNode.MatchString(f.Text) }
 	if !slices.ContainsFunc(p.Findings, func(f kernel.Finding) bool { return f.Level == kernel.Stop && about(f) }) {
 		return
 	}
-	once := kernel.Finding{Level: kernel.Stop, Key: "unreachable", Subjects: nodes,
+	once := kernel.Finding{Level: kernel.Stop, Key: FindingUnreachable, Subjects: nodes,
 		Text: prose.UpToThree(nodes) + " " + prose.IsOrAre(len(nodes)) + " unreachable. Nothing changed",
 		Fix: kernel.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
 			kernel.Typed("kato node remove --skip-detach "+nodes[0]))}

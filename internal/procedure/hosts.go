@@ -11,7 +11,11 @@ import (
 // This file has what differs for procedures and hooks on plain hosts.
 
 // adaptToHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
+// A roll also gets --node and --skip.
 func (p Procedure) adaptToHosts(op *kernel.Operation) {
+	if p.Roll {
+		kernel.ChoosesHosts(op)
+	}
 	words := []string{p.Name}
 	for i, param := range op.Params {
 		chooses := func(t kernel.Task) bool { return t.On == "{"+param.Name+"}" }

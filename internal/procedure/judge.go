@@ -22,10 +22,11 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		tolerated []string
 		fix       kernel.Advice // This is the first advice that a failed step or verification has.
 	)
+	byNode := rs.ByNode()
 	// record adds steps to the table and to the state. It returns a text for each failure that isn't tolerated.
 	record := func(steps []kernel.Step, good string) (bad []string) {
 		for _, s := range steps {
-			result, ran := rs.Find(s.ResultKey(), s.Node)
+			result, ran := byNode[s.Node].Find(s.ResultKey(), s.Node)
 			f, _ := failure.Why(result, failure.ExpectationOf(s))
 			why := f.Reason
 			rows = append(rows, []string{s.Name, kernel.NodeName(s.Node), cmp.Or(why, good)})

@@ -127,7 +127,11 @@ func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, er
 	if p.Once {
 		tasks = slices.Concat(tasks, p.Verify)
 	}
-	needs, err := p.needs(tasks, c, values)
+	choice, err := p.choose(r, c, nil)
+	if err != nil {
+		return nil, err
+	}
+	needs, err := p.needs(tasks, c, values, choice)
 	probes := append(precheck.Probes(c, needs), file.probes()...)
 	if p.Roll {
 		probes = append(probes, roll.Checks(c)...)
@@ -136,15 +140,18 @@ func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, er
 }
 
 // needs turns tasks into preconditions, one for each node of each task.
-func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, values kernel.Placeholders) ([]precheck.Need, error) {
+func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, values kernel.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
 	var needs []precheck.Need
+	isConcerned := p.concerned(c, values, choice)
 	for _, t := range tasks {
 		steps, err := p.steps("check", []kernel.Task{t}, c, values)
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range steps {
-			needs = append(needs, precheck.CommandNeed(s, t.Level, t.Why, t.Fix))
+			if isConcerned(s.Node) {
+				needs = append(needs, precheck.CommandNeed(s, t.Level, t.Why, t.Fix))
+			}
 		}
 	}
 	return needs, nil
@@ -157,7 +164,7 @@ func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Res
 		return ""
 	}
 	values, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
-	needs, err := p.needs(p.Verify, c, values)
+	needs, err := p.needs(p.Verify, c, values, roll.Choice{})
 	findings, met := precheck.Evaluate(c, needs, rs)
 	if err != nil || len(findings) > 0 {
 		return ""
@@ -185,7 +192,11 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 			out.Facts = append(out.Facts, f)
 		}
 	}
-	if err := p.check(&out, c, values, rs); err != nil {
+	choice, err := p.choose(r, c, rs)
+	if err != nil {
+		return out, err
+	}
+	if err := p.check(&out, c, values, rs, choice); err != nil {
 		return out, err
 	}
 	file, err := p.neededFile(r, c, values)
@@ -196,13 +207,13 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 	if _, stopped := out.Stopped(); stopped {
 		return out, nil
 	}
-	if out, err = p.withSteps(out, c, values); err != nil {
+	if out, err = p.withSteps(out, c, values, choice); err != nil {
 		return out, err
 	}
 	if p.Roll {
-		out, err = rolled(out, c, rs)
-		if err != nil || out.Nothing != "" {
-			return out, err
+		out = rolled(out, c, rs, choice)
+		if out.Nothing != "" {
+			return out, nil
 		}
 	}
 	if !p.Roll && len(c.Covered) > 0 { // A sequence changes each machine once.
@@ -218,13 +229,15 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 }
 
 // withSteps returns a plan with the procedure's steps and verifications.
-func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Placeholders) (_ kernel.Plan, err error) {
+func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Placeholders, choice roll.Choice) (_ kernel.Plan, err error) {
 	if out.Steps, err = p.steps("step", p.Steps, c, values); err != nil {
 		return out, err
 	}
 	if out.Verify, err = p.steps("verify", p.Verify, c, values); err != nil {
 		return out, err
 	}
+	isConcerned := p.concerned(c, values, choice)
+	out.Verify = slices.DeleteFunc(out.Verify, func(s kernel.Step) bool { return !isConcerned(s.Node) })
 	for _, t := range p.Verify {
 		out.Patience = max(out.Patience, t.Patience)
 	}
@@ -244,8 +257,8 @@ func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Pl
 }
 
 // check adds a finding to the plan for each check that has failed, and one note that names the others.
-func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, values kernel.Placeholders, rs kernel.Results) error {
-	needs, err := p.needs(p.Checks, c, values)
+func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, values kernel.Placeholders, rs kernel.Results, choice roll.Choice) error {
+	needs, err := p.needs(p.Checks, c, values, choice)
 	findings, met := precheck.Evaluate(c, needs, rs)
 	out.Findings = append(out.Findings, findings...)
 	if len(met) > 0 {

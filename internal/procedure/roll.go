@@ -8,33 +8,71 @@ import (
 	"alsbot/internal/roll"
 )
 
-// rolled returns a plan whose steps run node by node. Each node gets the steps whose `on` names it, in the procedure's order.
-func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+// choose returns the nodes that a request for a rolling procedure is about. Before the checks have run, rs is nil.
+// Any other procedure has the zero Choice, which excludes no node.
+func (p Procedure) choose(r kernel.Request, c kernel.Cluster, rs kernel.Results) (roll.Choice, error) {
+	if !p.Roll {
+		return roll.Choice{}, nil
+	}
 	// With no node named, this only refuses a cluster whose list of nodes is unknown.
 	if err := c.RequireListedNode(""); err != nil {
-		return out, err
+		return roll.Choice{}, err
 	}
+	choice, err := roll.ChooseForWork(r, c)
+	if rs == nil {
+		return choice, err
+	}
+	return choice.Reachable(c, rs), err
+}
+
+// concerned returns a test for the nodes on which a procedure's checks and verifications run. Those of a roll leave out the hosts
+// that it must do without, and the hosts that would have had a turn if the request had chosen them.
+func (p Procedure) concerned(c kernel.Cluster, values kernel.Placeholders, choice roll.Choice) func(node string) bool {
+	if !p.Roll || !c.IsHosts() {
+		return func(string) bool { return true }
+	}
+	notChosen := map[string]bool{}
+	steps, _ := p.steps("step", p.Steps, c, values) // The plan reports an error.
+	for _, s := range steps {
+		notChosen[s.Node] = true
+	}
+	for _, node := range choice.Nodes {
+		delete(notChosen, node)
+	}
+	return func(node string) bool { return !notChosen[node] && !choice.Excludes(node) }
+}
+
+// rolled returns a plan whose steps run node by node. Each node gets the steps whose `on` names it, in the procedure's order.
+func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results, choice roll.Choice) kernel.Plan {
+	stepsOn := map[string][]kernel.Step{}
+	for _, s := range out.Steps {
+		stepsOn[s.Node] = append(stepsOn[s.Node], s)
+	}
+	choice.LeftOut = slices.DeleteFunc(slices.Clone(choice.LeftOut), func(node string) bool { return stepsOn[node] == nil })
 	// No check can see a procedure's work as done, so Repeats makes a retry leave out what the earlier run has done.
-	work := roll.Work{Repeats: true}
+	work := roll.Work{Choice: choice, Repeats: true}
 	for _, node := range roll.Order(c) {
-		own := slices.DeleteFunc(slices.Clone(out.Steps), func(s kernel.Step) bool { return s.Node != c.StepNode(node) })
-		if len(own) > 0 {
+		if own := stepsOn[c.StepNode(node)]; len(own) > 0 && slices.Contains(choice.Nodes, node) {
 			work.Turns = append(work.Turns, roll.Turn{Node: node, Steps: own})
 		}
 	}
 	out.Steps = nil
 	roll.Plan(&out, c, rs, work)
+	if pace := roll.Pace(out); pace != "" {
+		out.Brief.Extent = pace + " " + kernel.DurationNoteOf(out)
+	}
 	if len(out.Steps) == 0 {
 		out.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, out, nil), " "))
 		out.Nothing = strings.TrimSuffix(out.Nothing, ".")
 	}
-	return out, nil
+	return out
 }
 
 // judgeConfigured judges a procedure of the config, which may be a roll or reboot nodes.
 func judgeConfigured(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	byNode := rs.ByNode()
 	ran := func(s kernel.Step) bool {
-		_, found := rs.Find(s.Key, s.Node)
+		_, found := byNode[s.Node].Find(s.Key, s.Node)
 		return found
 	}
 	// The table leaves out a roll's own waits, and the steps of turns that didn't run. Conclude reports on those.
@@ -42,12 +80,15 @@ func judgeConfigured(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kerne
 	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool {
 		return s.Turn.Node != "" && (s.Turn.Waits() || !ran(s))
 	})
+	leftOut := roll.LeftOut(p, rs)
+	commands.Verify = slices.DeleteFunc(slices.Clone(p.Verify), func(s kernel.Step) bool { return slices.Contains(leftOut, s.Node) })
 	v := withDelivery(judgeProcedure(r, c, commands, rs), c, p, rs)
 	first := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Turn.Node != "" })
 	switch {
 	case first < 0 && !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Reboots }):
 		return v
-	case first > 0 && !ran(p.Steps[first]) && v.Outcome == kernel.Failed: // The backup couldn't be brought, so the roll never began.
+	case first > 0 && !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Turn.Node != "" && ran(s) }) &&
+		v.Outcome == kernel.Failed: // The backup couldn't be brought, so the roll never began.
 		return v
 	}
 	return roll.Conclude(v, c, p, rs)

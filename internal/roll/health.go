@@ -11,7 +11,6 @@ import (
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 const (
@@ -32,7 +31,7 @@ func Checks(c kernel.Cluster) (probes []kernel.Step) {
 	}
 	for _, node := range c.NodeNames() {
 		probes = append(probes, BootProbe(c.StepNode(node)))
-		for _, s := range taskSteps(c, "roll-check", c.Roll.Healthy, c.StepNode(node)) {
+		for _, s := range taskSteps(c, "roll-check", c.Roll.Healthy, node) {
 			s.Repeatable = true
 			s.Tolerate = true
 			// A check fails as soon as it doesn't meet its Expect, and has no patience of its own.
@@ -40,7 +39,10 @@ func Checks(c kernel.Cluster) (probes []kernel.Step) {
 			probes = append(probes, s)
 		}
 	}
-	return probes
+	for _, host := range delegates(c) {
+		probes = append(probes, BootProbe(host))
+	}
+	return kernel.UniqueSteps(probes)
 }
 
 // healthPatience returns how long a node may take to become healthy.
@@ -54,68 +56,90 @@ func healthPatience(c kernel.Cluster) (longest time.Duration) {
 	return cmp.Or(longest, defaultPatience)
 }
 
-// checkedBy returns the nodes whose health a step waits for.
-func checkedBy(c kernel.Cluster, s kernel.Step) []string {
-	return slices.DeleteFunc(c.NodeNames(), func(node string) bool {
-		// Before a turn, the other nodes must be healthy. After it, the node itself must be.
-		if s.Turn.Phase == turn.Others {
-			return node == s.Turn.Node
-		}
-		return node != s.Turn.Node
-	})
+// Health is what the checks have found of one node. The zero value is a healthy node.
+type Health struct {
+	Why    string // Why says, as a clause, what is wrong. A state that can't be read is wrong too.
+	Fix    kernel.Advice
+	Silent bool // alsbot couldn't run a command on the node.
 }
 
-// HealthProbes returns those of a plan's health checks that a step of the phase Others or Healthy needs.
-func HealthProbes(c kernel.Cluster, p kernel.Plan, s kernel.Step) []kernel.Step {
-	nodes := map[string]bool{}
-	for _, node := range checkedBy(c, s) {
-		nodes[c.StepNode(node)] = true
+// clause says that a node isn't healthy, and why. It returns "" for a healthy node.
+func (h Health) clause(node string) string {
+	if h.Why == "" {
+		return ""
 	}
-	return slices.DeleteFunc(slices.Clone(p.Health), func(check kernel.Step) bool {
-		needed := len(nodes) > 0 && (nodes[check.Node] || check.Key == probe.RolesID.Key)
-		return !needed
-	})
+	return kernel.NodeName(node) + " isn't healthy: " + h.Why
 }
 
-// Unhealthy says, as a clause, why the results of HealthProbes don't let a step end. It returns "" if they do.
-func Unhealthy(c kernel.Cluster, p kernel.Plan, s kernel.Step, rs kernel.Results) string {
-	f, _ := firstUnwell(c, p.Health, checkedBy(c, s), rs)
-	return f.Text
+// Checklist has the probes of Checks by node.
+type Checklist struct {
+	cluster kernel.Cluster
+	roles   []kernel.Step            // On ALS, one probe reads the roles of all nodes.
+	ofNode  map[string][]kernel.Step // The key is the node as steps name it.
 }
 
-// firstUnwell returns a finding about the first of some nodes that isn't healthy. A state that can't be read counts as unhealthy.
-func firstUnwell(c kernel.Cluster, checks []kernel.Step, nodes []string, rs kernel.Results) (f kernel.Finding, found bool) {
+// ChecklistOf sorts the probes of Checks, such as those in Plan.Health.
+func ChecklistOf(c kernel.Cluster, checks []kernel.Step) Checklist {
+	list := Checklist{cluster: c, ofNode: map[string][]kernel.Step{}}
+	for _, check := range checks {
+		if check.Key == probe.RolesID.Key {
+			list.roles = append(list.roles, check)
+		} else {
+			list.ofNode[subjectOf(check)] = append(list.ofNode[subjectOf(check)], check)
+		}
+	}
+	return list
+}
+
+// Probes returns the probes that show whether some nodes are healthy.
+func (list Checklist) Probes(nodes ...string) (probes []kernel.Step) {
 	for _, node := range nodes {
-		why, fix := failedCheck(checks, c.StepNode(node), rs)
-		if why == "" && !c.IsHosts() {
-			why = rolesDown(c, node, rs)
-		}
-		if why != "" {
-			return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node},
-				Text: kernel.NodeName(node) + " isn't healthy: " + why, Fix: fix}, true
-		}
+		probes = append(probes, list.ofNode[list.cluster.StepNode(node)]...)
 	}
-	return f, false
+	if len(nodes) == 0 {
+		return nil
+	}
+	return slices.Concat(list.roles, probes)
 }
 
-// failedCheck says why the first of a node's checks has failed, and what to do. It returns "" if all have passed. It skips the
-// check of the roles.
-func failedCheck(checks []kernel.Step, on string, rs kernel.Results) (why string, fix kernel.Advice) {
-	for _, s := range checks {
-		if s.Node != on || s.Key == probe.RolesID.Key {
-			continue
+// Read returns the health of some nodes, from the results of their Probes.
+func (list Checklist) Read(rs kernel.Results, nodes ...string) map[string]Health {
+	c := list.cluster
+	about := map[string]kernel.Results{}
+	for _, r := range rs {
+		subject := subjectOf(kernel.Step{Key: r.Key, Node: r.Node})
+		about[subject] = append(about[subject], r)
+	}
+	checked := make(map[string]Health, len(nodes))
+	for _, node := range nodes {
+		h := failedCheck(list.ofNode[c.StepNode(node)], about[c.StepNode(node)])
+		if h.Why == "" && !c.IsHosts() {
+			h.Why = rolesDown(c, node, rs)
 		}
-		r, _ := rs.Find(s.Key, on)
+		checked[node] = h
+	}
+	return checked
+}
+
+// Unhealthy says, as a clause, why the results of a node's Probes don't show a healthy node. It returns "" if they do.
+func (list Checklist) Unhealthy(rs kernel.Results, node string) string {
+	return list.Read(rs, node)[node].clause(node)
+}
+
+// failedCheck says why the first of a node's checks has failed, and what to do.
+func failedCheck(checks []kernel.Step, rs kernel.Results) Health {
+	for _, s := range checks {
+		r, _ := rs.Find(s.Key, s.Node)
 		switch f, failed := failure.Why(r, failure.ExpectationOf(s)); {
 		case !failed:
 		// This probe only tests the contact with the node, and is no check of the config that could be named.
 		case s.Key == probeBoot.Key:
-			return f.Reason, f.Fix
+			return Health{Why: f.Reason, Fix: f.Fix, Silent: true}
 		default:
-			return "the check “" + s.Name + "” failed (" + f.Reason + ")", f.Fix
+			return Health{Why: "the check “" + s.Name + "” failed (" + f.Reason + ")", Fix: f.Fix}
 		}
 	}
-	return "", fix
+	return Health{}
 }
 
 // rolesDown lists the roles of an ALS node that don't run, or says that they can't be read. It returns "" if all run.
@@ -133,38 +157,23 @@ func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
 	return prose.List(down)
 }
 
-// stopIfUnwell stops a plan whose roll couldn't get past its first turn. The first node itself may be unwell, since the work may be
-// its repair. That doesn't hold if the same command has failed on it before. If no node leaves service, only those with a turn count.
-func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, turns []Turn) {
-	first := turns[0]
-	hasWork := slices.ContainsFunc(turns, func(t Turn) bool { return len(t.Steps) > 0 })
-	nodes := slices.DeleteFunc(Order(c), func(node string) bool {
-		if !hasWork {
-			return !slices.ContainsFunc(turns, func(t Turn) bool { return t.Node == node })
-		}
-		contact, _ := rs.Of(probeBoot, c.StepNode(node))
-		mayBeUnwell := node == first.Node && len(first.Steps) > 0 && stoppedAt(c, node) == "" && contact.OK()
-		return mayBeUnwell
-	})
-	f, found := firstUnwell(c, p.Health, nodes, rs)
-	if !found {
-		return
-	}
-	if run := stoppedAt(c, f.Subjects[0]); run != "" {
-		f.Text += ". Run " + run + " stopped there"
-	}
-	f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", kernel.NodeName(f.Subjects[0]))).
-		And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))
-	p.Findings.Add(f)
-}
-
-// FailedHosts returns the plain hosts that have failed one of Checks. rs may lack those results.
-func FailedHosts(c kernel.Cluster, rs kernel.Results) (hosts []string) {
-	for _, check := range Checks(c) {
-		r, ran := rs.Find(check.Key, check.Node)
-		if _, failed := failure.Why(r, failure.ExpectationOf(check)); ran && failed {
-			hosts = append(hosts, check.Node)
+// FailedHosts returns the plain hosts that have failed one of Checks. rs may lack those results, or have them for some hosts only.
+func FailedHosts(c kernel.Cluster, rs kernel.Results) []string {
+	var checked []string
+	for _, r := range rs {
+		if r.Key == probeBoot.Key {
+			checked = append(checked, r.Node)
 		}
 	}
-	return prose.Unique(hosts)
+	if len(checked) == 0 {
+		return nil
+	}
+	// A delegate is asked only whether it answers, unless all hosts are checked.
+	if hosts := only(c.NodeNames(), checked); len(hosts) == len(c.Nodes) {
+		checked = hosts
+	} else {
+		checked = without(hosts, delegates(c))
+	}
+	health := ChecklistOf(c, Checks(c)).Read(rs, checked...)
+	return slices.DeleteFunc(checked, func(host string) bool { return health[host].Why == "" })
 }

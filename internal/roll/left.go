@@ -55,19 +55,26 @@ func stoppedAt(c kernel.Cluster, node string) (run string) {
 	return ""
 }
 
-// withLeftNodes gives a turn to each node that is drained, or at which the same command has stopped. The turns without steps come
-// first, and then those of the other drained nodes, so that no node leaves service before they are back.
-func withLeftNodes(p *kernel.Plan, c kernel.Cluster, turns []Turn) []Turn {
+// withLeftNodes gives a turn to each node that is drained, or at which the same command has stopped, unless the request must do
+// without it. The turns without steps come first, and then those of the other drained nodes, so that no node leaves service before
+// they are back.
+func withLeftNodes(p *kernel.Plan, c kernel.Cluster, choice Choice, turns []Turn) []Turn {
 	var idle, busy []Turn
 	for _, node := range Order(c) {
 		item, drained := drainedItem(c, node)
+		if !drained && stoppedAt(c, node) == "" || choice.Excludes(node) {
+			continue
+		}
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
 		switch {
-		case drained && c.Scheduled && item.Command != c.History.Rolls.Command:
-			// Nobody has seen this request. The node stays out, and so no other node may leave service.
+		case drained && c.Scheduled && item.Command != c.History.Rolls.Command: // Nobody has seen this request.
 			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
+			if i >= 0 {
+				p.Roll.LeftOut = append(p.Roll.LeftOut, node)
+				turns = slices.Delete(turns, i, i+1)
+			}
 			continue
-		case i < 0 && (drained || stoppedAt(c, node) != ""):
+		case i < 0:
 			idle = append(idle, Turn{Node: node})
 		case drained:
 			busy = append(busy, turns[i])
@@ -81,12 +88,13 @@ func withLeftNodes(p *kernel.Plan, c kernel.Cluster, turns []Turn) []Turn {
 	return slices.Concat(idle, busy, turns)
 }
 
-// keepDrained adds the finding about a node that another command has drained. It stops a plan that has work.
+// keepDrained adds the finding about a node that another command has drained. It stops a plan that has work, if the budget has no
+// room beside that node.
 func keepDrained(p *kernel.Plan, c kernel.Cluster, node string, item machine.Item, hasWork bool) {
 	f := kernel.Finding{Level: kernel.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
 		Text: stillDrained(node, item) + ". A schedule doesn't put it back in service",
 		Fix:  kernel.Advise("Check %s, then type %s.", kernel.NodeName(node), c.Command("undrain", node))}
-	if hasWork {
+	if hasWork && c.Roll.MaxUnavailable <= 1 {
 		f.Level = kernel.Stop
 		f.Text += ", and takes no other node out"
 	}

@@ -1,13 +1,16 @@
-// Package roll plans work on one node after the other, and says how far it has come. Each node's turn is:
+// Package roll plans work on one node after the other, or on a few hosts at a time, and says how far it has come. Each node's turn is:
 //
-//	the other nodes are healthy → drain → the steps → reboot → further steps → this node is healthy → undrain → pause
+//	enough other nodes are healthy → drain → the steps → reboot → further steps → this node is healthy → undrain → pause
 //
-// An operation adds Checks to its own checks, calls Plan with a Turn for each node in Order, and passes its verdict through Conclude.
+// An operation takes its nodes from ChooseForWork, adds Checks to its own checks, calls Plan with a Turn for each node in Order, and
+// passes its verdict through Conclude. Fleet.Next says whose turn may begin.
 package roll
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"alsbot/internal/kernel"
@@ -30,7 +33,8 @@ type Turn struct {
 
 // Work is what an operation wants of a roll.
 type Work struct {
-	Turns []Turn // in the order of the roll; leave out the nodes that need nothing
+	Choice Choice // Choice is the result of Choice.Reachable.
+	Turns  []Turn // in the order of the roll; leave out the nodes that need nothing
 	// Repeats is for work that the checks can't see as done, such as `os reboot --all`. A retry then leaves out what the earlier
 	// run has done.
 	Repeats bool
@@ -67,7 +71,7 @@ func Order(c kernel.Cluster) []string {
 	return nodes
 }
 
-// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops it if a node isn't healthy. rs must have the
+// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops it if it couldn't get through. rs must have the
 // results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
 // nothing to do, and the caller says so.
 func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
@@ -75,24 +79,59 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
-	p.Roll = &turn.Roll{Drained: Drained(c)}
-	turns := remaining(p, c, rs, w)
+	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
+		Command: w.Choice.command}
+	byNode := rs.ByNode()
+	turns := remaining(p, c, byNode, w)
 	for i := range turns {
-		turns[i].Steps = ownSteps(p, c, rs, turns[i])
+		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
 	}
 	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
-	turns = withLeftNodes(p, c, turns)
-	if len(turns) == 0 {
-		return
-	}
+	turns = withLeftNodes(p, c, w.Choice, withDelegatesLast(p, c, turns))
 	var order []string
 	for i, t := range turns {
 		order = append(order, kernel.NodeName(t.Node))
 		p.Steps = append(p.Steps, turnSteps(c, t, i == len(turns)-1)...)
 	}
+	noteLeftOut(p, c)
+	if len(turns) == 0 {
+		return
+	}
 	p.Health = Checks(c)
-	p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
-	stopIfUnwell(p, c, rs, turns)
+	noteOrder(p, c, order)
+	stopIfDelegateIsDown(p, c, rs)
+	if _, stopped := p.Stopped(); !stopped {
+		tryOut(p, c, ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...))
+	}
+}
+
+// factBudget is the key of the fact that says how many hosts may be out of service at once. A budget of 1 has none.
+const factBudget = "roll-budget"
+
+// noteOrder gives a plan its budget, and the facts that say in which order and how many at once.
+func noteOrder(p *kernel.Plan, c kernel.Cluster, order []string) {
+	budget := kernel.Fact{Key: factBudget, Name: "out of service at once"}
+	if c.IsHosts() && c.Roll.MaxUnavailable > 1 {
+		p.Roll.Budget = c.Roll.MaxUnavailable
+		budget.Value = "up to " + strconv.Itoa(p.Roll.Budget)
+	}
+	if c.Planned != nil && c.Planned.Roll.AtOnce() >= p.Roll.AtOnce() { // An approval holds for a smaller budget too.
+		budget.Value = c.Planned.FactByKey(factBudget).Value
+	}
+	if budget.Value == "" {
+		p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
+		return
+	}
+	p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "in this order", Value: strings.Join(order, ", ")}, budget)
+}
+
+// Pace says in a sentence how many hosts of a plan go at once. It returns "" if they go one after the other.
+func Pace(p kernel.Plan) string {
+	hosts := len(p.FactByKey(FactOrder).Items())
+	if p.Roll.AtOnce() == 1 || hosts <= 2 {
+		return ""
+	}
+	return fmt.Sprintf("%d hosts: the first alone, then up to %d at once.", hosts, min(p.Roll.AtOnce(), hosts-1))
 }
 
 // turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.
@@ -108,13 +147,13 @@ func turnSteps(c kernel.Cluster, t Turn, last bool) (steps []kernel.Step) {
 		others := stepOthers.Probe(on, []string{"health", "checks"})
 		others.Patience = min(healthPatience(c), othersPatience)
 		add(turn.Others, others)
-		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, on)...)
+		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, t.Node)...)
 		add(turn.Work, t.Steps...)
 	}
 	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
 	healthy.Patience = healthPatience(c)
 	add(turn.Healthy, healthy)
-	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, on)...)
+	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, t.Node)...)
 	if c.Roll.Pause > 0 && !last {
 		pause := stepPause.Probe(on, []string{"wait", c.Roll.Pause.String()})
 		pause.Patience = c.Roll.Pause
@@ -127,42 +166,6 @@ func turnSteps(c kernel.Cluster, t Turn, last bool) (steps []kernel.Step) {
 // such a roll, because people use it to repair a cluster. The operation's Holds decides whether the next node may follow.
 func Bare(node string, s kernel.Step) kernel.Step {
 	s.Turn = turn.Part{Node: node, Phase: turn.Work}
-	return s
-}
-
-// taskSteps returns the steps of the config's tasks on one node.
-func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string) (steps []kernel.Step) {
-	values := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
-	for _, t := range tasks {
-		var argv []string
-		for _, word := range t.Run {
-			argv = append(argv, values.Fill(word))
-		}
-		s := kernel.StepID{Key: prefix + ":" + t.Name, Label: t.Name}.Step(node, argv)
-		s.Expect = &t.Expect
-		s.Limit = t.Limit
-		s.Always = t.Always
-		s.Tolerate = t.Tolerate
-		s.Secret = t.Secret
-		steps = append(steps, WithConduct(s, t))
-	}
-	return steps
-}
-
-// WithConduct returns a step with what the config's `reboots`, `expect` and `patience` say about it. A step with patience runs
-// again until it ends as expected, unless it reboots.
-func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
-	if t.Reboots {
-		// The new boot ID is what counts.
-		s.Reboots = true
-		s.Patience = cmp.Or(t.Patience, RebootPatience)
-		s.Expect = nil
-		return s
-	}
-	// A step that waits, or expects more than status 0, fails as soon as it misses its Expect, and not only in the verdict.
-	s.Enforced = t.Patience > 0 || t.Expect.Exit != 0 || t.Expect.Match != ""
-	s.Patience = t.Patience
-	s.Repeatable = s.Repeatable || t.Patience > 0
 	return s
 }
 

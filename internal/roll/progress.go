@@ -1,11 +1,13 @@
 package roll
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"alsbot/internal/failure"
 	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/internal/turn"
 )
@@ -19,14 +21,14 @@ func Progress(p kernel.Plan, rs kernel.Results) (all []turn.Progress) {
 	}
 	var order []string
 	steps := map[string][]kernel.Step{}
-	for _, s := range p.Steps {
-		if node := s.Turn.Node; node != "" && s.Turn.Phase != turn.Pause {
-			if steps[node] == nil {
-				order = append(order, node)
-			}
-			steps[node] = append(steps[node], s)
+	for _, ofTurn := range turnsOf(p) {
+		node := ofTurn[0].Turn.Node
+		if steps[node] == nil {
+			order = append(order, node)
 		}
+		steps[node] = append(steps[node], ofTurn...)
 	}
+	results := resultsByTurn(p, rs)
 	for _, was := range earlier {
 		if steps[was.Node] == nil {
 			all = append(all, was)
@@ -38,9 +40,41 @@ func Progress(p kernel.Plan, rs kernel.Results) (all []turn.Progress) {
 		if at.State == turn.Done { // Another roll has drained the node since.
 			at.State = turn.Begun
 		}
-		all = append(all, advanced(at, steps[node], rs))
+		all = append(all, advanced(at, steps[node], results[node]))
 	}
 	return all
+}
+
+// turnsOf returns the steps of each turn, in the order of the plan.
+func turnsOf(p kernel.Plan) (turns [][]kernel.Step) {
+	for first := 0; first < len(p.Steps); {
+		node := p.Steps[first].Turn.Node
+		end := first + 1
+		for end < len(p.Steps) && p.Steps[end].Turn.Node == node {
+			end++
+		}
+		if node != "" {
+			turns = append(turns, p.Steps[first:end])
+		}
+		first = end
+	}
+	return turns
+}
+
+// resultsByTurn returns the results of each node's turn, wherever its steps have run.
+func resultsByTurn(p kernel.Plan, rs kernel.Results) map[string]kernel.Results {
+	last := make(map[[2]string]int, len(rs))
+	for i := range rs {
+		last[[2]string{rs[i].Key, rs[i].Node}] = i
+	}
+	byTurn := map[string]kernel.Results{}
+	for i := range p.Steps {
+		s := &p.Steps[i]
+		if at, ran := last[[2]string{s.ResultKey(), s.Node}]; ran && s.Turn.Node != "" {
+			byTurn[s.Turn.Node] = append(byTurn[s.Turn.Node], rs[at])
+		}
+	}
+	return byTurn
 }
 
 // advanced returns a node's progress after the steps of its turn.
@@ -48,6 +82,13 @@ func advanced(at turn.Progress, steps []kernel.Step, rs kernel.Results) turn.Pro
 	complete, worked := true, true
 	for _, s := range steps {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
+		if r.LeftOut {
+			at.State = turn.LeftOut
+			return at
+		}
+		if s.Turn.Phase == turn.Pause {
+			continue
+		}
 		if ran && !r.NotBegun && s.Turn.Disturbs() {
 			at.State = turn.Begun
 			if s.Turn.Phase == turn.Drain {
@@ -108,14 +149,46 @@ func Unmet(s kernel.Step, r kernel.Result) string {
 	return f.Reason
 }
 
-// StoppedAt returns the first step of a roll that has failed or didn't run. stopped is false if the roll went through.
+// StoppedAt returns the step at which a roll has stopped: the first that has failed, or else the first that didn't run. stopped is
+// false if the roll went through.
 func StoppedAt(p kernel.Plan, rs kernel.Results) (s kernel.Step, stopped bool) {
-	for _, s := range p.Steps {
-		if r, ran := rs.Find(s.ResultKey(), s.Node); s.Turn.Node != "" && !passed(s, r, ran) {
-			return s, true
+	all := stops(p, rs)
+	if len(all) == 0 {
+		return s, false
+	}
+	return all[0].step, true
+}
+
+// stop is the step at which a turn has ended early.
+type stop struct {
+	step   kernel.Step
+	result kernel.Result
+	ran    bool
+}
+
+// stops returns where each incomplete turn has ended. Failures within a turn come first, then the check that has kept a turn from
+// beginning, and then the steps that didn't run. A turn that was left out is no stop.
+func stops(p kernel.Plan, rs kernel.Results) []stop {
+	var failed, refused, notRun []stop
+	results := resultsByTurn(p, rs)
+	for _, steps := range turnsOf(p) {
+		for _, s := range steps {
+			r, ran := results[s.Turn.Node].Find(s.ResultKey(), s.Node)
+			switch {
+			case passed(s, r, ran):
+				continue
+			case r.LeftOut:
+			case !ran:
+				notRun = append(notRun, stop{s, r, ran})
+			case s.Turn.Phase == turn.Others:
+				refused = append(refused, stop{s, r, ran})
+			default:
+				failed = append(failed, stop{s, r, ran})
+			}
+			break
 		}
 	}
-	return s, false
+	return slices.Concat(failed, refused, notRun)
 }
 
 // NodesIn returns the nodes whose turn is in a state.
@@ -152,13 +225,18 @@ func RebootedNow(p kernel.Plan, rs kernel.Results) []string {
 // Otherwise the verdict fails, and says why, in what state the failed node was left, and which nodes are done or untouched.
 // If one of the operation's own steps has failed, the verdict's own Account.Wrong and Next are kept, where it has them.
 func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	if s, stopped := StoppedAt(p, rs); stopped {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
+	if all := stops(p, rs); len(all) > 0 {
+		s := all[0].step
+		r := all[0].result
+		ran := all[0].ran
 		explained := ran && !r.NotBegun && s.Turn.Phase == turn.Work && !s.Reboots && len(v.Account.Wrong) > 0
 		if !explained {
 			v.Account.Wrong = []string{whyStopped(s, r, ran)}
 			v.Account.Cause = ""
 			v.Next = r.Fix.AsSentence()
+		}
+		if others := otherFailures(all); len(others) > 0 {
+			v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
 		}
 		v.Outcome = kernel.Failed
 		// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
@@ -178,11 +256,55 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	if v.Outcome == kernel.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
 		v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
 	}
+	if hosts := LeftOut(p, rs); len(hosts) > 0 {
+		v.AddRemark(leftOutText(*p.Roll, hosts), catchUp(c, *p.Roll, hosts))
+	}
 	for _, sentence := range NeedingReboot(c, p, rs) {
 		v.AddRemark(sentence, kernel.Advice{})
 	}
+	if c.IsLarge() && p.Roll != nil {
+		v.Sheet = sheet(p, rs) + "\n" + v.Report
+		v.Report = ""
+		v.Table = nil
+	}
 	return v.WithSummary()
 }
+
+// otherFailures returns the nodes whose turns have failed besides that of the first stop.
+func otherFailures(all []stop) (nodes []string) {
+	for _, other := range all[1:] {
+		if phase := other.step.Turn.Phase; other.ran && phase != turn.Others && phase != turn.Pause {
+			nodes = append(nodes, other.step.Turn.Node)
+		}
+	}
+	return nodes
+}
+
+// sheet returns a table of what a roll has done to each of its hosts.
+func sheet(p kernel.Plan, rs kernel.Results) string {
+	why := map[string]string{}
+	for _, at := range stops(p, rs) {
+		if at.ran {
+			why[at.step.Turn.Node] = printed.Printable(whyStopped(at.step, at.result, at.ran), maxCell)
+		}
+	}
+	states := map[turn.State]string{turn.Done: "done", turn.Begun: "stopped", turn.Untouched: "untouched", turn.LeftOut: "left out"}
+	rows := [][]string{{"HOST", "TURN", "REBOOT", "DRAINED", "WHY"}}
+	for _, host := range p.Roll.LeftOut {
+		rows = append(rows, []string{host, states[turn.LeftOut]})
+	}
+	for _, at := range Progress(p, rs) {
+		drained := "no"
+		if at.Drained {
+			drained = "yes"
+		}
+		rows = append(rows, []string{at.Node, states[at.State], cmp.Or(string(at.Reboot.State), "none"), drained, why[at.Node]})
+	}
+	return prose.Table(rows)
+}
+
+// maxCell limits the reason in a row of a sheet.
+const maxCell = 300
 
 // backInService returns the nodes that an earlier roll has left drained, and whose turn is complete now.
 func backInService(p kernel.Plan, rs kernel.Results) []string {
@@ -208,17 +330,36 @@ func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
 	return prose.Capitalized(f.Text)
 }
 
-// whatWasTouched has a sentence for the node at which a roll has stopped, one for those that are done, and one for the rest.
+// whatWasTouched says in what state the nodes are at which a roll has stopped, which are done, and which are untouched. Nodes in the
+// same state share a sentence.
 func whatWasTouched(all []turn.Progress) (sentences []string) {
+	type state struct {
+		begun, drained bool
+		reboot         turn.RebootState
+	}
+	var states []state
+	nodesIn := map[state][]string{}
 	var untouched []string
 	for _, at := range all {
+		now := state{begun: at.State == turn.Begun, drained: at.Drained}
+		if now.begun && (at.Reboot.State == turn.Rebooted || at.Reboot.State == turn.Ordered) {
+			now.reboot = at.Reboot.State
+		}
 		switch {
-		case at.State == turn.Begun:
-			sentences = append(sentences, leftAs(at))
-		case at.Drained:
-			sentences = append(sentences, kernel.NodeName(at.Node)+" is still drained")
+		case now.begun || now.drained:
+			if nodesIn[now] == nil {
+				states = append(states, now)
+			}
+			nodesIn[now] = append(nodesIn[now], at.Node)
 		case at.State == turn.Untouched:
 			untouched = append(untouched, at.Node)
+		}
+	}
+	for _, now := range states {
+		if nodes := nodesIn[now]; now.begun {
+			sentences = append(sentences, leftAs(nodes, now.reboot, now.drained))
+		} else {
+			sentences = append(sentences, nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained")
 		}
 	}
 	if done := NodesIn(turn.Done, all); len(done) > 0 {
@@ -230,19 +371,24 @@ func whatWasTouched(all []turn.Progress) (sentences []string) {
 	return sentences
 }
 
-// leftAs says in what state a roll has left the node at which it stopped.
-func leftAs(at turn.Progress) string {
-	text := kernel.NodeName(at.Node)
-	switch at.Reboot.State {
+// leftAs says in what state a roll has left some nodes at which it stopped.
+func leftAs(nodes []string, reboot turn.RebootState, drained bool) string {
+	var predicate string
+	switch reboot {
 	case turn.Rebooted:
-		text += " was rebooted"
+		predicate = " was rebooted"
 	case turn.Ordered:
-		text += " was told to reboot, hasn't been seen back"
+		predicate = " was told to reboot, hasn't been seen back"
 	default:
-		text += " wasn't rebooted"
+		predicate = " wasn't rebooted"
 	}
-	if at.Drained {
-		return text + " and is still drained"
+	if drained {
+		predicate += " and is still drained"
+	} else {
+		predicate = strings.Replace(predicate, ", ", " and ", 1)
 	}
-	return strings.Replace(text, ", ", " and ", 1)
+	if len(nodes) > 1 {
+		predicate = strings.NewReplacer(" was", " were", " hasn't", " haven't", " is ", " are ").Replace(predicate)
+	}
+	return nodeList(nodes) + predicate
 }

@@ -134,18 +134,29 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 	return slices.DeleteFunc(steps, reboots)
 }
 
-// NeedingReboot returns a sentence for each node that needs a reboot and that alsbot has spared. Without results, it knows only
+// NeedingReboot returns sentences about the nodes that need a reboot and that alsbot has spared. Without results, it knows only
 // the nodes that were to reboot in any case. Use it so where Plan has added no step.
 func NeedingReboot(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (sentences []string) {
+	planned := map[string]bool{}
+	for i := range p.Steps {
+		planned[p.Steps[i].Node] = planned[p.Steps[i].Node] || p.Steps[i].Reboots
+	}
+	byNode := rs.ByNode()
+	var nodes []string
 	for _, node := range Order(c) {
 		on := c.StepNode(node)
-		planned := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Reboots && s.Node == on })
-		noticed := slices.ContainsFunc(rs, func(r kernel.Result) bool { return r.Node == on && r.Reboot.State == turn.Spared })
+		noticed := slices.ContainsFunc(byNode[on], func(r kernel.Result) bool { return r.Reboot.State == turn.Spared })
 		sparedByPlan := p.Roll != nil && slices.Contains(p.Roll.Spared, node)
-		needsUnplanned := !planned && saysNeeded(rs, probeNeeded.Key, on)
+		needsUnplanned := !planned[on] && saysNeeded(byNode[on], probeNeeded.Key, on)
 		if noticed || needsUnplanned || sparedByPlan {
-			sentences = append(sentences, kernel.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
+			nodes = append(nodes, node)
 		}
+	}
+	if len(nodes) > kernel.MaxProblems {
+		return []string{nodeList(nodes) + " need a reboot by hand, because alsbot must not reboot them."}
+	}
+	for _, node := range nodes {
+		sentences = append(sentences, kernel.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
 	}
 	return sentences
 }

@@ -12,7 +12,7 @@ import (
 // This file continues work that leaves no trace on the machines, from the progress of the run that a retry names.
 
 // remaining returns the turns without the work that the run before a retry has done, and notes that run's progress in the plan.
-func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (turns []Turn) {
+func remaining(p *kernel.Plan, c kernel.Cluster, byNode map[string]kernel.Results, w Work) (turns []Turn) {
 	earlier := c.History.Rolls
 	if !w.Repeats {
 		return slices.Clone(w.Turns)
@@ -20,10 +20,13 @@ func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (tur
 	var done []string
 	for _, t := range w.Turns {
 		was := progressOf(earlier.Nodes, t.Node)
+		if was.State == turn.LeftOut {
+			was.State = turn.Untouched
+		}
 		if item, open := Owed(c, t.Node).Find(machine.Unfinished); open && !slices.Contains(earlier.Continued, item.Run) {
 			was = turn.Progress{Node: t.Node, State: turn.Untouched} // Another run has begun the same work there since.
 		}
-		if now := bootID(c, rs, t.Node); was.Reboot.State == turn.Ordered && now != "" && now != was.Reboot.From {
+		if now := bootID(c, byNode[c.StepNode(t.Node)], t.Node); was.Reboot.State == turn.Ordered && now != "" && now != was.Reboot.From {
 			was.Reboot.State = turn.Rebooted // The node has returned after alsbot gave up on it.
 		}
 		switch {

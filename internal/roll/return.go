@@ -1,10 +1,7 @@
 package roll
 
 import (
-	"slices"
-
 	"alsbot/internal/kernel"
-	"alsbot/internal/probe"
 	"alsbot/internal/turn"
 )
 
@@ -12,12 +9,13 @@ import (
 
 // ChecksOf returns those of Checks that show whether one node is healthy.
 func ChecksOf(c kernel.Cluster, node string) []kernel.Step {
-	return slices.DeleteFunc(Checks(c), func(s kernel.Step) bool { return s.Node != c.StepNode(node) && s.Key != probe.RolesID.Key })
+	return ChecklistOf(c, Checks(c)).Probes(node)
 }
 
 // Unwell returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
 func Unwell(c kernel.Cluster, node string, rs kernel.Results) (f kernel.Finding, unwell bool) {
-	return firstUnwell(c, ChecksOf(c, node), []string{node}, rs)
+	h := ChecklistOf(c, Checks(c)).Read(rs, node)[node]
+	return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
 }
 
 // PlanReturn adds the end of a node's turn to a plan: the health check and the undrain steps. The other nodes don't matter.

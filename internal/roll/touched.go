@@ -3,7 +3,6 @@ package roll
 import (
 	"slices"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/turn"
 )
 
@@ -11,11 +10,15 @@ import (
 // no result on record, so the node whose turn it was only may be drained.
 func Touched(all []turn.Progress) (sentences []string) {
 	all = slices.Clone(all)
+	var doubtful []string
 	for i, at := range all {
 		if at.State == turn.Begun && at.Drained {
-			sentences = append(sentences, kernel.NodeName(at.Node)+" may still be drained")
+			doubtful = append(doubtful, at.Node)
 			all[i].Drained = false
 		}
+	}
+	if len(doubtful) > 0 {
+		sentences = append(sentences, nodeList(doubtful)+" may still be drained")
 	}
 	return append(sentences, whatWasTouched(all)...)
 }

@@ -1,4 +1,4 @@
-// Package turn has the stored data of a roll. A roll works on one node after the other, and a turn is all that it does for one
+// Package turn has the stored data of a roll. A roll works on a few nodes at a time, and a turn is all that it does for one
 // node. Package roll makes and reads these values.
 package turn
 
@@ -9,7 +9,7 @@ type Phase string
 
 // The phases, in their order.
 const (
-	Others  Phase = "others" // alsbot checks that the other nodes are healthy.
+	Others  Phase = "others" // alsbot checks that enough other nodes are healthy.
 	Drain   Phase = "drain"
 	Work    Phase = "work"    // The operation's own steps run, and the node may reboot.
 	Healthy Phase = "healthy" // alsbot waits until the node is healthy.
@@ -37,6 +37,26 @@ type Roll struct {
 	Drained []string `json:"drained,omitempty"`
 	// Spared has the nodes that were to reboot in any case, and that alsbot must not reboot.
 	Spared []string `json:"spared,omitempty"`
+
+	// Budget is how many nodes may be out of service at once. Use AtOnce, because 0 means 1.
+	Budget int `json:"budget,omitempty"`
+	// Named has the hosts that --node names one by one, and Skipped those of --skip.
+	Named   []string `json:"named,omitempty"`
+	Skipped []string `json:"skipped,omitempty"`
+	// LeftOut has the hosts that the request is about and that get no turn: they are skipped, unreachable, or stay drained.
+	LeftOut []string `json:"left_out,omitempty"`
+	// Alone has the nodes that run steps for the turns of others, such as a load balancer. No other turn is at work beside theirs.
+	Alone []string `json:"alone,omitempty"`
+	// Command is the request without its hosts, cluster and time. It is the start of the command that catches up on LeftOut.
+	Command string `json:"command,omitempty"`
+}
+
+// AtOnce returns how many nodes may be out of service at once. It is 1 for a plan that is no guarded roll, whose Roll is nil.
+func (r *Roll) AtOnce() int {
+	if r == nil {
+		return 1
+	}
+	return max(r.Budget, 1)
 }
 
 // Reboot is the record of a step that reboots its node.
@@ -76,6 +96,7 @@ const (
 	Untouched State = "untouched"
 	Begun     State = "begun" // In a run that has ended, the roll has stopped at this node.
 	Done      State = "done"
+	LeftOut   State = "left_out" // The host didn't answer when its turn had come, and the roll went on without it.
 )
 
 // Progress is what a roll has done to one node.

@@ -77,6 +77,13 @@ func (k Names) Choices(kind kernel.Kind, names kernel.Named) []Choice {
 	if kind == kernel.KindRole {
 		return k.Roles
 	}
+	if kind == kernel.KindHosts {
+		var roles []Choice
+		for _, role := range k.Named[namesHostRole] {
+			roles = append(roles, Choice{kernel.RolePrefix + role.Value, kernel.RolePrefix + role.Value})
+		}
+		return append(roles, k.Named[namesHost]...)
+	}
 	if kind == kernel.KindHost || kind == kernel.KindHostRole {
 		return k.Named[kernel.Named(kind)]
 	}

@@ -36,6 +36,7 @@ var messageKinds = map[runs.Kind]messageKind{
 	runs.TellApproval: {send: (*attempt).sendApproval, route: toOwnChannel},
 	runs.TellPlan:     {send: (*attempt).sendPlan, route: toOwnQueue},
 	runs.TellOutput:   {send: (*attempt).sendOutput, route: toThread},
+	runs.TellSheet:    {send: (*attempt).sendSheet, route: toThread},
 	runs.TellFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // A slow node must not delay other messages.
 	runs.TellFollowUp: {send: (*attempt).sendFollowUp, route: toThread, maxTexts: maxTextsPerMessage},
 	runs.TellNotice:   {send: (*attempt).sendEndNotice, route: toThread},

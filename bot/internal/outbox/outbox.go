@@ -96,6 +96,7 @@ const (
 	progressEvery      = 3 * time.Second        // the shortest time between two updates of one run's progress
 	backlog            = 20                     // With up to this many waiting rows, the outbox is scanned at every change.
 	rescanPerRow       = 200 * time.Microsecond // Scans of a backlog pause this long for each row, to use little CPU.
+	progressPerHost    = 30 * time.Millisecond  // An update reads the whole run, so a run on more hosts gets fewer.
 	storePause         = 2 * time.Second        // the pause after an error of the store
 )
 
@@ -136,6 +137,7 @@ type message struct {
 	at          *slackapi.MessageRef
 	inTx        func(store.Tx) error
 	afterCommit func()
+	hosts       int // how many hosts the run has whose progress was shown
 }
 
 // result says how an attempt to send a message has ended.
@@ -337,6 +339,7 @@ func (s *Sender) finish(done result) {
 	s.active--
 	s.countFile(done.msg, -1)
 	delete(s.inFlight, done.msg.key)
+	s.slowDownProgress(done.msg)
 	q := s.queue(done.msg.queue)
 	q.busy = false
 	if done.err == nil {

@@ -59,6 +59,7 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 	if r.State.Final() {
 		return nil
 	}
+	s.msg.hosts = len(r.Cluster.Nodes)
 	at, ok, err := s.index.find(ctx, s.msg.key)
 	if err != nil || !ok || at.TS == "" {
 		return err
@@ -74,6 +75,18 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 		return err
 	}
 	return s.update(ctx, at, m)
+}
+
+// slowDownProgress puts off the next update of a message that has just shown the progress of a run on very many hosts.
+func (s *Sender) slowDownProgress(shown *message) {
+	longer := time.Duration(shown.hosts)*progressPerHost - progressEvery
+	if longer <= 0 {
+		return
+	}
+	s.shownAt[shown.key] = time.Now().Add(longer)
+	if _, waits := s.dirty[shown.key]; waits {
+		s.dirty[shown.key] = s.shownAt[shown.key]
+	}
 }
 
 // resync marks the messages of all unfinished runs and open requests as outdated, when alsbot starts. Slack may show a state that

@@ -135,15 +135,7 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		FileSize:       int(length),
 		SnippetType:    "text",
 	}, write)
-	failure := slackapi.Classify(err)
-	switch failure.Class {
-	case slackapi.Unanswered:
-		s.counts.failed++
-	case slackapi.Temporary:
-		s.counts.deferred++
-	case slackapi.Accepted, slackapi.Refused, slackapi.RateLimited:
-	}
-	if failure.Class == slackapi.Refused || s.counts.failed >= maxAttempts || s.counts.deferred >= maxDeferrals {
+	if s.givesUpUpload(err) {
 		s.log.Error("uploading a run's output; its end is posted instead", "run", r.ID, "error", err)
 		end := view.SplitOutput(strings.Trim(s.render.Cleaner.Text(string(tail)), "\n"))
 		end = end[max(0, len(end)-1):]

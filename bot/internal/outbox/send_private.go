@@ -34,7 +34,8 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 	}
 	answered := r.State == runs.Succeeded || r.OnGroup() && r.Verdict != nil // One failed cluster leaves the answers of the others.
 	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole
-	hasOutput := answered && r.Printed() > 0 && reportLacksOutput
+	hasSheet := r.Verdict != nil && r.Verdict.Sheet != ""
+	hasOutput := answered && r.Printed() > 0 && reportLacksOutput || hasSheet
 	answer := func(m view.Message) error {
 		if r.Origin.ResponseURL != "" {
 			return s.client.Respond(s.graceCtx, r.Origin.ResponseURL, m)

@@ -152,6 +152,26 @@ func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.Bloc
 	return e
 }
 
+// hostsSelect returns a list from which several hosts and roles are picked. given has those to preselect, with commas between them.
+func (rd Renderer) hostsSelect(choices []reply.Choice, given string) slack.BlockElement {
+	all := rd.choiceOptions(choices)
+	e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", all...)
+	if len(all) > maxOptions {
+		e = slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeExternal, plainText(typePart, 150), "value")
+		e.MinQueryLength = new(int)
+	}
+	for word := range strings.SplitSeq(given, ",") {
+		i := slices.IndexFunc(all, func(o *slack.OptionBlockObject) bool { return o.Value == word })
+		switch {
+		case i >= 0:
+			e.InitialOptions = append(e.InitialOptions, all[i])
+		case word != "": // Dropping an unknown name would change which hosts the command is for.
+			return textInput(given)
+		}
+	}
+	return e
+}
+
 func textInput(first string) *slack.PlainTextInputBlockElement {
 	e := slack.NewPlainTextInputBlockElement(nil, "value")
 	e.InitialValue = phrase.FirstRunes(first, maxLine)
@@ -219,7 +239,9 @@ func (rd Renderer) flagBlocks(f reply.Form, op kernel.Operation) []slack.Block {
 		if takesValue {
 			id := partFlag + " " + flag.Name + " " + op.Name
 			var e slack.BlockElement = textInput(f.Request.Flag(flag.Name))
-			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 {
+			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 && flag.Kind == kernel.KindHosts {
+				e = rd.hostsSelect(choices, f.Request.Flag(flag.Name))
+			} else if len(choices) > 0 {
 				e = rd.choiceSelect(choices, f.Request.Flag(flag.Name))
 			}
 			blocks = append(blocks, inputBlock(id, cmp.Or(flag.Label, phrase.SentenceCase(flag.Name)), flag.Help, !flag.Required, e))

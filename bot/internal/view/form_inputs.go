@@ -48,7 +48,8 @@ func FormRequest(values action.Inputs, catalogue kernel.Catalogue) kernel.Reques
 		if !takesValue && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
 			set(fl.Name, "")
 		}
-		if v := values.First(partFlag + " " + fl.Name + " " + op.Name); takesValue && v != "" {
+		// Only a list of hosts has several values.
+		if v := strings.Join(values[partFlag+" "+fl.Name+" "+op.Name], ","); takesValue && v != "" {
 			set(fl.Name, v)
 		}
 	}

@@ -41,8 +41,14 @@ func addWarnings(c *card, p kernel.Plan) (room int) {
 // addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
 func addPlan(c *card, p kernel.Plan, room int) {
 	var steps, wants, notes []string
+	length := 0
 	for i, s := range p.Steps {
-		steps = append(steps, stepText(c, i, s))
+		text := "…" // A step beyond the room is only counted.
+		if length <= room {
+			text = stepText(c, i, s)
+			length += utf8.RuneCountInString(text)
+		}
+		steps = append(steps, text)
 		if _, script := s.Script(); script {
 			c.truncated = true // The line shows only the script's name, and not its content.
 		}

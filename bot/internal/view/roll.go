@@ -1,10 +1,15 @@
 package view
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
+	"strings"
+	"time"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/internal/turn"
 	"alsbot/runs"
 )
@@ -12,43 +17,94 @@ import (
 // maxRollNames is the length of a list of nodes in a roll's progress. A longer list is abbreviated, so that it fits on a phone.
 const maxRollNames = 100
 
-// addRollProgress says how far a roll has come: the nodes that are done, the node whose turn it is, and the rest.
+// maxRollLines is how many lines a roll's progress has for the nodes at work. Nodes that do the same share one.
+const maxRollLines = 6
+
+// addRollProgress says how far a roll has come: the nodes that are done, those whose turn it is, and the rest.
 func addRollProgress(card *card, r runs.Run) {
-	all := r.RollProgress()
 	if r.State != runs.Running && r.State != runs.Lost {
 		return
 	}
+	all := r.RollProgress()
 	if len(all) == 0 || (len(all) == 1 && r.Plan.Roll == nil) {
 		return
 	}
-	var last runs.StepRecord
-	for _, s := range r.Steps {
-		if s.Sent && s.Step.Turn.Node != "" {
-			last = s
+	newest := map[string]*runs.StepRecord{} // newest has the last step that each turn has sent.
+	var pauseEnds time.Time
+	for i := range r.Steps {
+		s := &r.Steps[i]
+		if !s.Sent || s.Step.Turn.Node == "" {
+			continue
+		}
+		newest[s.Step.Turn.Node] = s
+		if ends := s.Started.Add(s.Step.Patience); s.Step.Turn.Phase == turn.Pause && s.Ended.IsZero() {
+			pauseEnds = cmp.Or(pauseEnds, ends)
 		}
 	}
-	var done, untouched []string
-	var lines [][]span
+	nodes := map[activity][]string{}
+	var atWork []activity
+	verifying := r.Verifying()
 	for _, at := range all {
-		switch name := kernel.NodeName(at.Node); {
-		case at.State == turn.Done:
-			done = append(done, name)
-		case at.State == turn.Begun || at.Node == last.Step.Turn.Node:
-			lines = append(lines, []span{card.text(turnText(r, at, last))})
-		default:
-			untouched = append(untouched, name)
+		doing := activityOf(r, at, newest[at.Node], verifying)
+		if nodes[doing] == nil && doing != done && doing != untouched && doing != leftOut {
+			atWork = append(atWork, doing)
+		}
+		nodes[doing] = append(nodes[doing], kernel.NodeName(at.Node))
+	}
+	if r.Plan.Roll != nil {
+		nodes[leftOut] = append(nodes[leftOut], r.Plan.Roll.LeftOut...)
+	}
+	var lines [][]span
+	add := func(doing activity) {
+		if len(nodes[doing]) > 0 {
+			lines = append(lines, []span{card.text(doing.icon + " " + rollNames(r, nodes[doing]) + ": " + doing.text)})
 		}
 	}
-	if len(done) > 0 {
-		lines = append([][]span{{card.text("✅ " + phrase.AbbreviateList(done, "nodes", maxRollNames) + ": done")}}, lines...)
+	add(done)
+	slices.SortStableFunc(atWork, func(a, b activity) int { return cmp.Compare(a.rank(), b.rank()) })
+	for _, doing := range atWork[:min(len(atWork), maxRollLines)] {
+		add(doing)
 	}
-	if last.Step.Turn.Phase == turn.Pause && last.Ended.IsZero() {
-		lines = append(lines, []span{card.text("🕒 Pause until "), date(last.Started.Add(last.Step.Patience))})
+	if len(atWork) > maxRollLines {
+		for _, doing := range atWork[maxRollLines:] {
+			nodes[otherWork] = append(nodes[otherWork], nodes[doing]...)
+		}
+		add(otherWork)
 	}
-	if len(untouched) > 0 {
-		lines = append(lines, []span{card.text("• " + phrase.AbbreviateList(untouched, "nodes", maxRollNames) + ": untouched")})
+	if !pauseEnds.IsZero() {
+		lines = append(lines, []span{card.text("🕒 Pause until "), date(pauseEnds)})
 	}
+	add(untouched)
+	add(leftOut)
 	card.lines(lines...)
+}
+
+// rollNames names the nodes of one line. In a large cluster, it counts them unless they are few.
+func rollNames(r runs.Run, nodes []string) string {
+	if r.Cluster.IsLarge() {
+		return prose.NameOrCount(nodes, "host")
+	}
+	return phrase.AbbreviateList(nodes, "nodes", maxRollNames)
+}
+
+// activity is what a line of a roll's progress says of its nodes.
+type activity struct{ icon, text string }
+
+const workIcon = "⏳"
+
+var (
+	done      = activity{"✅", "done"}
+	untouched = activity{"•", "untouched"}
+	leftOut   = activity{"⚠️", "left out"}
+	otherWork = activity{workIcon, "at other steps"}
+)
+
+// rank puts trouble before work that goes well.
+func (a activity) rank() int {
+	if a.icon == workIcon {
+		return 1
+	}
+	return 0
 }
 
 // rollTailLines is how many lines of output a running roll shows. More would push the states of its nodes off a phone's screen.
@@ -73,27 +129,42 @@ func withoutEmptySteps(r runs.Run, output string) string {
 	return emptySteps.ReplaceAllString(output, "$1")
 }
 
-// turnText says what is happening to a node whose turn isn't complete. last is the roll's newest step.
-func turnText(r runs.Run, at turn.Progress, last runs.StepRecord) string {
-	icon, doing := "⏳ ", last.Step.Name
-	switch phase := last.Step.Turn.Phase; {
-	case r.State == runs.Lost:
-		icon, doing = "❓ ", "outcome unknown"
-	case at.Node != last.Step.Turn.Node:
-		doing = "waiting for its turn"
-	case last.Bad() || r.Verifying():
-		icon, doing = "❌ ", "stopped"
+// activityOf says what is happening to a node. last is the newest step of its turn, or nil.
+func activityOf(r runs.Run, at turn.Progress, last *runs.StepRecord, verifying bool) activity {
+	doing := activity{icon: workIcon}
+	switch {
+	case at.State == turn.Done:
+		return done
+	case at.State == turn.LeftOut:
+		return leftOut
+	case last == nil && at.State == turn.Untouched:
+		return untouched
+	case last == nil: // An earlier run has begun the turn.
+		doing.text = "waiting for its turn"
+	case r.State == runs.Lost && !last.Bad(), r.State == runs.Lost && last.Exit == nil:
+		doing = activity{"❓", "outcome unknown"}
+	case last.Bad() || verifying:
+		doing = activity{"❌", "stopped"}
+	case slices.Contains(r.Troubled, last.ID):
+		doing = activity{"⚠️", taskName(last.Step) + ", held up"}
 	case last.Step.Reboots:
-		doing = "rebooting"
-	case phase == turn.Others:
-		doing = "checking the other nodes first"
-	case phase == turn.Healthy:
-		doing = "waiting until it is healthy"
+		doing.text = "rebooting"
+	case last.Step.Turn.Phase == turn.Others:
+		doing.text = "beginning its turn"
+	case last.Step.Turn.Phase == turn.Healthy:
+		doing.text = "waiting until it is healthy"
+	default:
+		doing.text = taskName(last.Step)
 	}
 	if at.Drained {
-		doing += " (drained)"
+		doing.text += " (drained)"
 	}
-	return icon + kernel.NodeName(at.Node) + ": " + doing
+	return doing
+}
+
+// taskName returns the name of a step without its node, which a step has in its name if it runs on another host.
+func taskName(s kernel.Step) string {
+	return strings.TrimSuffix(s.Name, " ("+kernel.NodeName(s.Turn.Node)+")")
 }
 
 // cancelInRoll says what a cancel does to a running step that it can't simply end. It returns "" for all other steps.

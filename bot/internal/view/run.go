@@ -260,7 +260,9 @@ func stepProgress(r runs.Run) string {
 	for _, s := range r.Steps {
 		if !s.Started.IsZero() {
 			begun++
-			last = s
+			if !s.Started.Before(last.Started) || r.Plan.Roll.AtOnce() == 1 {
+				last = s
+			}
 		}
 	}
 	total := len(r.Plan.Steps)

@@ -64,7 +64,11 @@ func summaryText(r runs.Run) string {
 
 // sentenceAbout is like Sentence, but a text that begins with the name of one of the run's hosts keeps that name's spelling.
 func sentenceAbout(r runs.Run, text string) string {
-	return phrase.SentenceKeeping(r.Cluster.NodeNames(), text)
+	names := r.Cluster.NodeNames()
+	if r.Plan != nil {
+		names = append(names, r.Plan.Unreached...) // A roll may need a host of another cluster.
+	}
+	return phrase.SentenceKeeping(names, text)
 }
 
 // runLabel returns the icon and the words for a run as it is now.

@@ -135,6 +135,9 @@ func extent(p kernel.Plan) string {
 	if len(order) == 1 {
 		return "Only on " + order[0] + ". " + kernel.DurationNoteOf(p)
 	}
+	if pace := roll.Pace(p); pace != "" {
+		return pace + " " + kernel.DurationNoteOf(p)
+	}
 	return "One after the other: " + prose.UpToThree(order) + ". " + kernel.DurationNoteOf(p)
 }
 

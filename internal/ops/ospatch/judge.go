@@ -12,12 +12,13 @@ import (
 
 // judgePatch compares dpkg's list of each node whose installation has run with the versions of the plan.
 func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	v, after := afterwards(r, c, rs)
+	v, after := afterwards(r, c, p, rs)
 	w := workOf(p)
 	var installed []node
 	var patched []string
+	installations := resultsOf(rs, stepInstall)
 	for _, n := range after {
-		result, ran := rs.Of(stepInstall, c.StepNode(n.listedName))
+		result, ran := installations[c.StepNode(n.listedName)]
 		if !ran {
 			continue
 		}
@@ -48,30 +49,34 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, kernel.Advice{})
 	}
+	restarts := resultsOf(rs, stepRestart)
 	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
-		restart, ran := rs.Of(stepRestart, c.StepNode(n.listedName))
+		restart, ran := restarts[c.StepNode(n.listedName)]
 		return !slices.Contains(patched, n.listedName) && (!ran || !restart.OK())
 	})
-	remarkOnReboots(&v, r, c, changed, roll.Rebooted(p, rs))
+	rebooted := roll.Rebooted(p, rs)
+	remarkOnReboots(&v, r, c, changed, rebooted)
 	if len(patched) > 0 && !c.IsHosts() {
 		v.Account.Remarks = append(v.Account.Remarks, baseImageNote)
 	}
-	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
+	remarkOnRepeatedNeed(&v, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
 	return conclude(v, c, p, rs)
 }
 
 // judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
 func judgeReboot(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	v, after := afterwards(r, c, rs)
+	v, after := afterwards(r, c, p, rs)
 	v.Account.Result = rebootResult(p, rs)
 	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
 	return conclude(v, c, p, rs)
 }
 
 // afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
-func afterwards(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Verdict, []node) {
+func afterwards(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) (kernel.Verdict, []node) {
 	names, _ := chosen(r, c) // The plan has refused an unknown node.
+	leftOut := roll.LeftOut(p, rs)
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
 	v := kernel.Verdict{Outcome: kernel.Succeeded}
 	nodes := readNodes(c, rs, stepAfter, names)
 	if _, read := rs.Of(stepAfter, ""); read {

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
 )
 
 const family = "operating system"
@@ -26,11 +27,8 @@ func (n node) name() string { return kernel.NodeName(n.listedName) }
 
 // chosen returns the nodes that a request is about, in the cluster's order.
 func chosen(r kernel.Request, c kernel.Cluster) ([]string, error) {
-	if !r.Has(kernel.FlagNode) {
-		return c.NodeNames(), nil
-	}
-	name := c.CanonicalName(r.Flag(kernel.FlagNode))
-	return []string{name}, c.RequireListedNode(name)
+	choice, err := roll.Choose(r, c)
+	return choice.Nodes, err
 }
 
 // probes returns the same read for some nodes. The reads run together, and a node that fails hinders no other.
@@ -43,11 +41,22 @@ func probes(c kernel.Cluster, id kernel.StepID, names []string, argv []string) (
 
 // readNodes reads the results of one step on some nodes. A node without a result has a problem.
 func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, names []string) (nodes []node) {
+	results := resultsOf(rs, id)
 	for _, name := range names {
-		result, _ := rs.Of(id, c.StepNode(name))
-		nodes = append(nodes, node{apt.Read(result), name})
+		nodes = append(nodes, node{apt.Read(results[c.StepNode(name)]), name})
 	}
 	return nodes
+}
+
+// resultsOf returns the last result of a step on each node, by the node as steps name it.
+func resultsOf(rs kernel.Results, id kernel.StepID) map[string]kernel.Result {
+	results := map[string]kernel.Result{}
+	for i := range rs {
+		if rs[i].Key == id.Key {
+			results[rs[i].Node] = rs[i]
+		}
+	}
+	return results
 }
 
 // namesOf returns the names of the nodes for which a condition holds.
@@ -68,8 +77,11 @@ func agree(names []string, one, several string) string {
 	return several
 }
 
-// command returns a command for people to type, with the cluster and the --node of a request.
+// command returns a command for people to type, with the cluster, the --node and the --skip of a request.
 func command(r kernel.Request, c kernel.Cluster, words ...string) kernel.Typed {
+	if r.Has(kernel.FlagSkip) {
+		words = append(words, "--"+kernel.FlagSkip, r.Flag(kernel.FlagSkip))
+	}
 	return c.Command(kernel.WithNode(r, words...)...)
 }
 

@@ -27,10 +27,10 @@ var (
 // Patch is `os patch`. dpkg's list of each node proves success.
 var Patch = kernel.Operation{
 	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
 	Summary: "install security updates node by node, and restart or reboot as needed",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
-	Detail: "alsbot updates one node at a time, and stops at the first failure. " +
+	Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
 		"Each node gets exactly the planned versions, or no update at all. " +
 		"No package is removed, and local config files are kept.\n" +
 		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
@@ -94,10 +94,11 @@ func (w work) nodes(c kernel.Cluster) []string {
 // patchChecks returns the reads that planPatch needs. A first plan asks apt what it would install. A later plan only checks that
 // the planned versions can still be installed.
 func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-	names, err := changeable(r, c)
+	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return nil, err
 	}
+	names := choice.Nodes
 	checks := roll.Checks(c)
 	if w, bound := boundWork(c); bound {
 		for _, name := range w.nodes(c) {
@@ -127,23 +128,19 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	return append(checks, readsOf(c, stepRead, names, scope, r.Args...)...), nil
 }
 
-// changeable returns the nodes that a request may change. It refuses if the list of nodes is unknown, because the core alone would
-// then be taken for the whole cluster.
-func changeable(r kernel.Request, c kernel.Cluster) ([]string, error) {
-	if !c.HasNodeList() {
-		return nil, kernel.Refuse(kernel.Advise("Type %s to see why.", c.Command("nodes")), "alsbot couldn't read which nodes @%s has", c.Name)
-	}
-	return chosen(r, c)
-}
-
 // planPatch plans the downloads, and then the installation and reboot of one node after the other.
 func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Restart)
-	names, err := chosen(r, c)
+	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return p, err
 	}
+	choice = choice.Reachable(c, rs)
+	names := choice.Nodes
 	w, bound := boundWork(c)
+	for _, name := range choice.LeftOut {
+		delete(w, name)
+	}
 	var nodes []node
 	var restarts []string
 	if bound {
@@ -161,8 +158,9 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	addRoll(&p, r, c, rs, w, restarts)
-	if len(p.Steps) == 0 {
+	addRoll(&p, r, c, rs, choice, w, restarts)
+	if p.FactByKey(roll.FactOrder).Value == "" {
+		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
@@ -170,7 +168,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
 	p.Brief = patchBrief(r, c, p, w)
-	if bound {
+	if bound && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
 	return p, nil
@@ -190,18 +188,21 @@ func freshWork(r kernel.Request, c kernel.Cluster, nodes []node, restarts []stri
 
 // addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
 // restarts has the nodes that have services to restart even if they get no packages.
-func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, w work, restarts []string) {
+func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, choice roll.Choice, w work, restarts []string) {
 	var turns []roll.Turn
+	byNode := rs.ByNode()
 	for _, name := range w.nodes(c) {
 		limits := limitsOf(r, c, name, w[name])
 		if len(w[name]) == 0 && !slices.Contains(restarts, name) {
-			turns = append(turns, rebootTurn(c, rs, name, apt.RebootNeedCommand(limits)))
+			turns = append(turns, rebootTurn(c, byNode[c.StepNode(name)], name, apt.RebootNeedCommand(limits)))
 			continue
 		}
 		first := idleStep(c, name)
 		if len(w[name]) > 0 {
 			on := c.StepNode(name)
-			p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit))
+			download := stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit)
+			download.Parallel = c.IsHosts()
+			p.Steps = append(p.Steps, download)
 			first = stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
 			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
 			first.Finishes = true
@@ -209,7 +210,7 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{first}, Reboot: !r.Has(flagNoReboot),
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
-	roll.Plan(p, c, rs, roll.Work{Turns: turns})
+	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns})
 }
 
 // nothingToInstall says why a request leads to no installation.

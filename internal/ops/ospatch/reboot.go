@@ -11,7 +11,7 @@ import (
 )
 
 // nodeHelp describes --node, which takes an IP address on ALS.
-const nodeHelp = "only this node; on plain hosts, give the host's name"
+const nodeHelp = "only this node; on plain hosts, names with commas or role:NAME, and --skip leaves hosts out"
 
 // idleLimit is longer than the script's own wait for dpkg's lock, so that the script can name the holder.
 const idleLimit = 30 * time.Minute
@@ -21,7 +21,7 @@ var stepIdle = kernel.StepID{Key: "os-idle", Label: "check that dpkg isn't at wo
 // Reboot is `os reboot`. A new boot ID of each node proves success.
 var Reboot = kernel.Operation{
 	Name: "os reboot", Also: "reboot", Family: family, Effect: kernel.FixedEffect(kernel.Restart),
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
 	Summary: "reboot the nodes that need it, one after the other",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
 	Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
@@ -32,8 +32,8 @@ var Reboot = kernel.Operation{
 	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag(nodeHelp)...),
 	Shows:   kernel.FixedShows("os status", "status"),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-		names, err := changeable(r, c)
-		return append(roll.Checks(c), readsOf(c, stepRead, names, apt.State)...), err
+		choice, err := roll.ChooseForWork(r, c)
+		return append(roll.Checks(c), readsOf(c, stepRead, choice.Nodes, apt.State)...), err
 	},
 	Plan:  planReboot,
 	Judge: judgeReboot,
@@ -41,10 +41,12 @@ var Reboot = kernel.Operation{
 
 func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Restart)
-	names, err := chosen(r, c)
+	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return p, err
 	}
+	choice = choice.Reachable(c, rs)
+	names := choice.Nodes
 	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(names, name) })
 	nodes := readNodes(c, rs, stepRead, inOrder)
 	checkNodes(&p, c, nodes)
@@ -53,16 +55,17 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	}
 	c = withReading(&p, c, nodes, rs, !r.Has(flagAll))
 	var turns []roll.Turn
+	byNode := rs.ByNode()
 	for _, n := range nodes {
 		if r.Has(flagAll) || rebootHelps(c, n) {
-			turns = append(turns, rebootTurn(c, rs, n.listedName, nil))
+			turns = append(turns, rebootTurn(c, byNode[c.StepNode(n.listedName)], n.listedName, nil))
 		}
 	}
 	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
 	}
 	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
-	roll.Plan(&p, c, rs, roll.Work{Turns: turns, Repeats: true})
+	roll.Plan(&p, c, rs, roll.Work{Choice: choice, Turns: turns, Repeats: true})
 	switch {
 	case len(p.Steps) > 0:
 		p.Verify = readsOf(c, stepAfter, names, apt.List)

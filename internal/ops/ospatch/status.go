@@ -15,7 +15,7 @@ import (
 // Status is `os status`, which lists the updates of each node.
 var Status = kernel.Operation{
 	Name: "os status", Also: "apt packages", Family: family, Effect: kernel.FixedEffect(kernel.Read),
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
 	Summary: "list each node's system updates, and whether it needs a reboot",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 62, Text: "waiting system updates"},
 	Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
@@ -44,14 +44,17 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		return v
 	}
 	var found []string
+	var rows [][]string
 	if name := r.Arg(0); name != "" {
-		found, v.Report, v.Next = packageStatus(r, c, nodes, name)
+		found, rows, v.Next = packageStatus(r, c, nodes, name)
+		v.Report = prose.Table(rows)
 		found = append(found, oldCodeClauses(c, nodes)...)
 	} else {
 		found, v.Next = waiting(r, c, nodes)
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
-		v.Report = statusTable(c, nodes) + updateLists(nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		rows = statusRows(c, nodes)
+		v.Report = prose.Table(slices.Concat([][]string{statusHeads}, rows)) + updateLists(nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 	}
 	if ended := endedClause(c, nodes); ended != "" {
 		found = append([]string{ended}, found...)
@@ -68,8 +71,47 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		v.Next = fix.Or(kernel.ReadOutput)
 		v.Report += unknownList(nodes)
 	}
+	if len(nodes) > kernel.FewHosts && c.IsHosts() {
+		v.Sheet = v.Report
+		counted := countAlike(rows)
+		if r.Arg(0) == "" {
+			counted = slices.Insert(counted, 0, statusHeads)
+		}
+		v.Report = prose.Table(counted) + "The file has each host, and each update.\n"
+	}
 	v.Summary = strings.Join(found, ". ") + "."
 	return v
+}
+
+// maxCountedRows is how many rows of a table fit on a phone.
+const maxCountedRows = 8
+
+// countAlike joins the rows that differ only in their first cell, the host. The rarest come first, and name their host if it is alone.
+func countAlike(rows [][]string) (counted [][]string) {
+	const between = "\x00"
+	var alike groups
+	for _, row := range rows {
+		alike.add(strings.Join(row[1:], between), row[0])
+	}
+	slices.SortStableFunc(alike.texts, func(a, b string) int { return cmp.Compare(len(alike.nodes[a]), len(alike.nodes[b])) })
+	var rest []string
+	for i, text := range alike.texts {
+		hosts := alike.nodes[text]
+		// The most common row is always shown, because it says what is normal.
+		if i >= maxCountedRows-1 && i < len(alike.texts)-1 {
+			rest = append(rest, hosts...)
+			continue
+		}
+		name := prose.Count(len(hosts), "host")
+		if len(hosts) <= 2 {
+			name = strings.Join(hosts, ",")
+		}
+		counted = append(counted, append([]string{name}, strings.Split(text, between)...))
+	}
+	if len(rest) > 0 {
+		counted = append(counted, []string{prose.Count(len(rest), "host"), "various"})
+	}
+	return counted
 }
 
 // isUnknown reports whether a node's updates couldn't be determined.
@@ -136,9 +178,11 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 	return found, next
 }
 
-// statusTable has a row for each node. It has only as many columns as fit on a phone, and the lists below it have the rest.
-func statusTable(c kernel.Cluster, nodes []node) string {
-	rows := [][]string{{"node", "security", "other", "reboot"}}
+// statusHeads has only as many columns as fit on a phone. The lists below the table have the rest.
+var statusHeads = []string{"node", "security", "other", "reboot"}
+
+// statusRows returns a row for each node.
+func statusRows(c kernel.Cluster, nodes []node) (rows [][]string) {
 	for _, n := range nodes {
 		counted := n.counted(c)
 		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
@@ -156,7 +200,7 @@ func statusTable(c kernel.Cluster, nodes []node) string {
 		}
 		rows = append(rows, row)
 	}
-	return prose.Table(rows)
+	return rows
 }
 
 // ageList says how old the package lists of the nodes are.
@@ -250,8 +294,7 @@ func unknownList(nodes []node) string {
 }
 
 // packageStatus says which version of one package each node has, and which update is waiting for it.
-func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string) (found []string, report string, next kernel.Advice) {
-	var rows [][]string
+func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string) (found []string, rows [][]string, next kernel.Advice) {
 	var states groups
 	for _, n := range nodes {
 		state := packageState(n, n.NameOf(name))
@@ -266,7 +309,7 @@ func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string
 	for _, state := range states.texts[:min(len(states.texts), kernel.MaxProblems)] {
 		found = append(found, name+" on "+prose.NameOrCount(states.nodes[state], "node")+": "+state)
 	}
-	return found, prose.Table(rows), next
+	return found, rows, next
 }
 
 // packageState says which version of a package a node has, and whether an update is waiting.

@@ -20,6 +20,10 @@ const (
 	maxStoredItems = 500
 	// maxListedHosts is the largest cluster whose healthy hosts are listed. Those of a larger one are counted.
 	maxListedHosts = 12
+	// maxOddHosts is how many hosts the report of a larger cluster lists for their problems.
+	maxOddHosts = 8
+	// maxListedOnRequest is the largest cluster whose hosts `nodes --all` lists in its message.
+	maxListedOnRequest = 99
 )
 
 // itemsOf returns the open items of a cluster.
@@ -64,28 +68,62 @@ func isEmpty(text string) bool { return text == "" }
 // passes the checks.
 func stillOpen(c kernel.Cluster, hosts []hostState) openitem.List {
 	return itemsOf(c).Where(func(item machine.Shown) bool {
-		passes := slices.ContainsFunc(hosts, func(h hostState) bool { return h.name == item.Node && !h.bad() })
-		over := item.Kind == machine.Unfinished && item.Acknowledged && passes
+		passes := func(h hostState) bool { return h.name == item.Node && !h.bad() }
+		over := item.Kind == machine.Unfinished && item.Acknowledged && slices.ContainsFunc(hosts, passes)
 		return !over
 	})
 }
 
-// worstFirst orders hosts: those that are out of service, those that fail, those with other items, and the healthy ones.
-func worstFirst(hosts []hostState, items openitem.List) []hostState {
-	outOfService := items.Where(machine.Shown.OutOfService).Nodes()
-	withItem := items.Nodes()
-	rank := func(h hostState) int {
-		switch {
-		case slices.Contains(outOfService, h.name):
-			return 0
-		case h.bad():
-			return 1
-		case slices.Contains(withItem, h.name):
-			return 2
-		}
-		return 3
+// listedHost is a host with what a table says about its open items.
+type listedHost struct {
+	hostState
+	open string // open has the labels of its items.
+	next kernel.Typed
+	rank rank
+}
+
+// rank orders the hosts of a table.
+type rank int
+
+const (
+	outOfService rank = iota
+	failing
+	rareItems   // Few other hosts have the same open items.
+	commonItems // Many other hosts have the same, so a report of a large cluster counts them.
+	healthy
+)
+
+// worstFirst returns the hosts in the order of their ranks.
+func worstFirst(hosts []hostState, items openitem.List) []listedHost {
+	itemsOf := map[string][]machine.Shown{}
+	for _, item := range items.Items {
+		itemsOf[item.Node] = append(itemsOf[item.Node], item)
 	}
-	return slices.SortedStableFunc(slices.Values(hosts), func(a, b hostState) int { return cmp.Compare(rank(a), rank(b)) })
+	all := make([]listedHost, len(hosts))
+	alike := map[string]int{}
+	for i, h := range hosts {
+		all[i] = listedHost{hostState: h, rank: healthy}
+		items.Items = itemsOf[h.name]
+		if statements := items.Statements(); len(statements) > 0 {
+			all[i].open = labels(statements)
+			all[i].next = statements[0].Do
+			alike[all[i].open]++
+		}
+	}
+	for i, h := range all {
+		switch {
+		case slices.ContainsFunc(itemsOf[h.name], machine.Shown.OutOfService):
+			all[i].rank = outOfService
+		case h.bad():
+			all[i].rank = failing
+		case h.open != "" && (alike[h.open] <= maxNamedHosts || len(hosts) <= maxListedHosts):
+			all[i].rank = rareItems
+		case h.open != "":
+			all[i].rank = commonItems
+		}
+	}
+	slices.SortStableFunc(all, func(a, b listedHost) int { return cmp.Compare(a.rank, b.rank) })
+	return all
 }
 
 // hostTable has the columns of an answer about plain hosts.
@@ -96,7 +134,7 @@ type hostTable struct {
 }
 
 // fill sets the table and the report of a verdict. If there are open items, each host's first row has them, with the next step.
-// The table is for programs too, so it has every host. The report of a large cluster ends before the healthy ones, and counts them.
+// The table is for programs too, so it has every host. The report of a large cluster has the worst hosts, and counts the others.
 func (t hostTable) fill(v *kernel.Verdict, hosts []hostState, items openitem.List) {
 	heads := t.heads
 	if len(items.Items) > 0 {
@@ -104,27 +142,58 @@ func (t hostTable) fill(v *kernel.Verdict, hosts []hostState, items openitem.Lis
 	}
 	v.Table = [][]string{heads}
 	listed := 1
-	counted := 0
-	for _, h := range worstFirst(hosts, items) {
-		statements := items.Of(h.name).Statements()
-		for i, row := range t.rowsOf(h) {
-			if i == 0 && len(statements) > 0 {
-				row = append(slices.Clip(row), labels(statements), string(statements[0].Do))
+	var counted []listedHost
+	listsAll := len(hosts) <= maxListedHosts || t.listAll && len(hosts) <= maxListedOnRequest
+	for nth, h := range worstFirst(hosts, items) {
+		for i, row := range t.rowsOf(h.hostState) {
+			if i == 0 && h.open != "" {
+				row = append(slices.Clip(row), h.open, string(h.next))
 			}
 			v.Table = append(v.Table, append(row, make([]string, len(heads)-len(row))...))
 		}
-		if h.bad() || len(statements) > 0 || t.listAll || len(hosts) <= maxListedHosts {
+		if listsAll || h.rank <= rareItems && nth < maxOddHosts {
 			listed = len(v.Table)
 		} else {
-			counted++
+			counted = append(counted, h)
 		}
 	}
-	switch {
-	case counted == 0:
-		v.Report = prose.Table(v.Table)
-	case listed > 1:
-		v.Report = prose.Table(v.Table[:listed]) + prose.Count(counted, "other host") + ": ok, with no open item\n"
+	if listed > 1 {
+		v.Report = prose.Table(v.Table[:listed])
 	}
+	if len(counted) == 0 {
+		return
+	}
+	if listed > 1 || counted[0].rank != healthy { // Otherwise the summary has said it all.
+		v.Report += countHosts(counted)
+	}
+	if t.listAll || counted[0].rank <= rareItems {
+		v.Sheet = prose.Table(v.Table)
+		v.Report += "The file has each host.\n"
+	}
+}
+
+// countHosts returns a line for each kind of host that a report doesn't list.
+func countHosts(hosts []listedHost) (text string) {
+	const various = "failing, or with various open items"
+	var kinds []string
+	count := map[string]int{}
+	for _, h := range hosts {
+		kind := h.open
+		switch {
+		case h.rank == healthy:
+			kind = "ok, with no open item"
+		case h.rank != commonItems, count[kind] == 0 && len(kinds) >= maxNamedHosts:
+			kind = various
+		}
+		if count[kind] == 0 {
+			kinds = append(kinds, kind)
+		}
+		count[kind]++
+	}
+	for _, kind := range kinds {
+		text += prose.Count(count[kind], "other host") + ": " + kind + "\n"
+	}
+	return text
 }
 
 func labels(statements []openitem.Statement) string {

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
+	"alsbot/internal/roll"
 )
 
 // This file has `status` for plain hosts: contact with each host, and the checks of the config's roll.healthy.
@@ -34,13 +35,11 @@ func planHostStatus(r kernel.Request, c kernel.Cluster) kernel.Plan {
 	p := kernel.NewReadPlan(r)
 	for _, host := range c.NodeNames() {
 		p.Steps = append(p.Steps, probe.Contact(host))
-		words := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
 		for _, t := range c.Roll.Healthy {
-			var argv []string
-			for _, word := range t.Run {
-				argv = append(argv, words.Fill(word))
+			if s, applies := roll.TaskStep(c, healthID(t), t, host); applies {
+				s.Repeatable = true
+				p.Steps = append(p.Steps, s.Tolerated().WithLimit(cmp.Or(t.Limit, kernel.ProbeLimit)))
 			}
-			p.Steps = append(p.Steps, healthID(t).Probe(host, argv).Tolerated().WithLimit(cmp.Or(t.Limit, kernel.ProbeLimit)))
 		}
 	}
 	return p
@@ -59,9 +58,9 @@ type hostState struct {
 }
 
 // readHost returns the state of a host from the results of planHostStatus.
-func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
+func readHost(c kernel.Cluster, host string, byNode map[string]kernel.Results) hostState {
 	h := hostState{name: host}
-	answer, _ := rs.Of(probe.ContactID, host)
+	answer, _ := byNode[host].Of(probe.ContactID, host)
 	if f, bad := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); bad {
 		h.silent = true
 		h.cause = f.Reason
@@ -70,7 +69,11 @@ func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 		return h
 	}
 	for _, t := range c.Roll.Healthy {
-		res, _ := rs.Of(healthID(t), host)
+		check, applies := roll.TaskStep(c, healthID(t), t, host)
+		if !applies {
+			continue
+		}
+		res, _ := byNode[check.Node].Find(check.Key, check.Node)
 		state := kernel.CheckPassed
 		if f, bad := failure.Why(res, failure.ExpectationOf(kernel.Step{Expect: &t.Expect})); bad {
 			state = "failed"
@@ -95,8 +98,9 @@ func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
 // judgeHosts says how the hosts are, and what they still need.
 func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Verdict {
 	var hosts, bad []hostState
+	byNode := rs.ByNode()
 	for _, host := range c.NodeNames() {
-		h := readHost(c, host, rs)
+		h := readHost(c, host, byNode)
 		hosts = append(hosts, h)
 		if h.bad() {
 			bad = append(bad, h)

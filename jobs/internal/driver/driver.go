@@ -49,7 +49,7 @@ func (p *Pool) Kick(id string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if d, ok := p.byRun[id]; ok {
-		d.nudge()
+		d.Nudge()
 		return
 	}
 	if p.start == nil {
@@ -82,8 +82,11 @@ type Driver struct {
 	Rights *gate.Rights
 }
 
-// nudge wakes the driver, now or when it next sleeps.
-func (d *Driver) nudge() {
+// Branch returns a driver for another goroutine that works on the same run. Kick wakes only d, so the caller passes that on.
+func (d *Driver) Branch() *Driver { return &Driver{Run: d.Run, Wake: make(chan struct{}, 1)} }
+
+// Nudge wakes the driver, now or when it next sleeps.
+func (d *Driver) Nudge() {
 	select {
 	case d.Wake <- struct{}{}:
 	default:
@@ -121,7 +124,7 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 			case <-probing.Done():
 			case <-d.Wake:
 				woken = true
-				switch now, _, err := ledger.Load(probing, r.ID); {
+				switch now, err := ledger.LoadOutline(probing, r.ID); {
 				case err != nil:
 				case now.State.Final():
 					cancel(ErrEnded)
@@ -131,7 +134,7 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 			}
 		}
 		if woken {
-			d.nudge()
+			d.Nudge()
 		}
 	}()
 	return probing, func() {

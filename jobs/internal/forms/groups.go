@@ -44,7 +44,9 @@ func (b *Builder) fitToGroup(f *reply.Form, members access.Clusters) {
 	}
 }
 
-func isNode(k kernel.Kind) bool { return k == kernel.KindIP || k == kernel.KindHost }
+func isNode(k kernel.Kind) bool {
+	return k == kernel.KindIP || k == kernel.KindHost || k == kernel.KindHosts
+}
 
 // canTake reports whether a group is worth offering for an operation. The engine still checks the command that is sent.
 func (b *Builder) canTake(g access.Group, op kernel.Operation, req kernel.Request) bool {

@@ -20,15 +20,16 @@ import (
 	"alsbot/store"
 )
 
-// RecordCore stores the marks of a cluster's core, and returns them.
+// RecordCore stores the marks of a cluster's core, and returns what runs.Core has of them.
 func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string, error) {
 	now := marksOf(c)
+	core, _ := runs.SplitMarks(now)
 	var before []string
-	err := st.View(ctx, func(tx store.Tx) (err error) { before, err = runs.Core(tx, c.Name); return err })
+	err := st.View(ctx, func(tx store.Tx) (err error) { before, err = runs.Marks(tx, c.Name); return err })
 	if err != nil || slices.Equal(before, now) {
-		return now, err
+		return core, err
 	}
-	return now, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, now) })
+	return core, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, now) })
 }
 
 // marksOf returns the marks by which a core is recognized: its address first, then its host keys.
@@ -48,7 +49,7 @@ func marksOf(c config.Cluster) (marks []string) {
 // address of the same machine.
 func putMarks(tx store.Tx, cluster string, now []string) error {
 	// The address is the first mark, so a list of one mark has no host key.
-	before, err := runs.Core(tx, cluster)
+	before, err := runs.Marks(tx, cluster)
 	if err != nil || slices.Equal(before, now) || len(now) == 1 && slices.Contains(before, now[0]) {
 		return err
 	}

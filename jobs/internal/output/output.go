@@ -36,31 +36,69 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 	if err != nil {
 		return nil, 0, false, err
 	}
+	if len(r.Steps) > maxSteps && r.Cluster.IsLarge() {
+		size = r.Printed()
+		tail, _, _, err = rd.excerptOf(ctx, r, newestSteps(r), max)
+		return tail, size, false, err
+	}
+	all := make([]int, len(r.Steps))
+	for i := range all {
+		all[i] = i
+	}
+	return rd.excerptOf(ctx, r, all, max)
+}
+
+// maxSteps is how many steps of a run on a large cluster share an excerpt.
+const maxSteps = 20
+
+// newestSteps returns the indexes of the maxSteps steps whose output matters most: those that have failed, and those that began last.
+// The most important one is last.
+func newestSteps(r runs.Run) (indexes []int) {
+	for i := range r.Steps {
+		if r.Steps[i].Sent && !r.Steps[i].Step.Turn.Waits() {
+			indexes = append(indexes, i)
+		}
+	}
+	slices.SortStableFunc(indexes, func(a, b int) int {
+		switch aFailed, bFailed := r.Steps[a].Bad(), r.Steps[b].Bad(); {
+		case aFailed == bFailed:
+			return r.Steps[a].Started.Compare(r.Steps[b].Started)
+		case aFailed:
+			return 1
+		}
+		return -1
+	})
+	return indexes[len(indexes)-min(len(indexes), maxSteps):]
+}
+
+// excerptOf is Excerpt for the steps with some indexes.
+func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max int) (tail []byte, size int64, whole bool, err error) {
 	whole = true
-	parts := make([][]byte, len(r.Steps))
-	rooms := make([]int, len(r.Steps))
-	for i, s := range r.Steps {
+	parts := make([][]byte, len(indexes))
+	rooms := make([]int, len(indexes))
+	for k, i := range indexes {
+		s := r.Steps[i]
 		if s.Size, err = rd.Store.BlobSize(ctx, s.Blob); err != nil {
 			return nil, 0, false, err
 		}
-		if parts[i], err = rd.Tail(ctx, s, max); err != nil {
+		if parts[k], err = rd.Tail(ctx, s, max); err != nil {
 			return nil, 0, false, err
 		}
-		unread := s.Size - int64(len(parts[i]))
+		unread := s.Size - int64(len(parts[k]))
 		whole = whole && unread == 0
-		if parts[i], err = io.ReadAll(withoutMarkers(r, i, bytes.NewReader(parts[i]))); err != nil {
+		if parts[k], err = io.ReadAll(withoutMarkers(r, i, bytes.NewReader(parts[k]))); err != nil {
 			return nil, 0, false, err
 		}
-		size += unread + int64(len(parts[i]))
+		size += unread + int64(len(parts[k]))
 		if len(r.Steps) == 1 {
-			return parts[i], size, whole, nil
+			return parts[k], size, whole, nil
 		}
 		var b bytes.Buffer
-		if err := writeLabelled(&b, r, i, bytes.NewReader(parts[i])); err != nil {
+		if err := writeLabelled(&b, r, i, bytes.NewReader(parts[k])); err != nil {
 			return nil, 0, false, err
 		}
-		parts[i] = b.Bytes()
-		rooms[i] = slackSize(b.Bytes())
+		parts[k] = b.Bytes()
+		rooms[k] = slackSize(b.Bytes())
 	}
 	// Share out max, the smallest output first, so that what a step doesn't need goes to the larger ones.
 	most := 0 // the largest share of a step with which all steps fit

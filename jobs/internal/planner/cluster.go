@@ -37,7 +37,7 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
-		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(c), OS: identity.OSOf(p.Config, c), OwnBootID: ownBootID(),
+		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c), OwnBootID: ownBootID(),
 	}
 	if c.IsHosts() {
 		cluster.Kato = ""

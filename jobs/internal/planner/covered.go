@@ -19,9 +19,20 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 	}
 	var place *runs.Place
 	var seq runs.Run
+	leftOut := map[machine.Name]bool{}
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
 		if place, err = placeOf(tx, r); place != nil {
 			seq, _, err = runs.Get(tx, place.Run)
+		}
+		for _, m := range seq.Members {
+			if m.State != runs.Succeeded || err != nil {
+				continue
+			}
+			var member runs.Run
+			member, _, err = runs.Get(tx, m.Run)
+			for _, host := range member.LeftOut() {
+				leftOut[machine.Name{Cluster: m.Cluster, Node: host}] = true
+			}
 		}
 		return err
 	})
@@ -34,7 +45,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 	}
 	for _, own := range machines.Of(c.Name) {
 		hadWork := func(other machine.Name) bool {
-			return done[other.Cluster] && p.isSameWork(r.Request.Operation, own.Name, other)
+			return done[other.Cluster] && !leftOut[other] && p.isSameWork(r.Request.Operation, own.Name, other)
 		}
 		if slices.ContainsFunc(machines.Names(own.ID), hadWork) {
 			nodes = append(nodes, own.Node)

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -10,18 +11,57 @@ import (
 	"alsbot/config"
 	"alsbot/internal/kernel"
 	"alsbot/internal/probe"
+	"alsbot/internal/roll"
 	"alsbot/jobs/internal/reach"
 )
 
 // rollOf converts the roll of a cluster in the config to the type that operations use.
-func rollOf(c config.Cluster) kernel.Roll {
+func rollOf(cfg *config.Config, c config.Cluster) kernel.Roll {
 	tasks := func(steps []config.Step) (out []kernel.Task) {
 		for _, s := range steps {
-			out = append(out, task(s, c.SecretOf(s)))
+			t := task(s, c.SecretOf(s))
+			t.On = delegateOf(cfg, c, s)
+			out = append(out, t)
 		}
 		return out
 	}
-	return kernel.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
+	out := kernel.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
+	if c.Budget() > 1 {
+		out.MaxUnavailable = c.Budget()
+	}
+	if c.IsHosts() {
+		out.Addresses = make(map[string]string, len(c.Hosts))
+	}
+	for _, h := range c.Hosts {
+		out.Addresses[h.Name], _, _ = net.SplitHostPort(h.Address) // The config has checked the address.
+	}
+	return out
+}
+
+// delegateOf returns the host on which a step of a cluster's roll runs, as steps name it. It returns "" for a step without `on`.
+func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
+	if s.On == "" {
+		return ""
+	}
+	found := cfg.Machines().Find(c.Name, s.On)
+	switch {
+	case len(found) != 1: // Loading the config refuses this. Otherwise nothing is reached under this name, and the plan stops.
+		return s.On
+	case found[0].Cluster == c.Name:
+		return found[0].Node
+	}
+	return kernel.OfCluster(found[0].Node, found[0].Cluster)
+}
+
+// offerSkip lets a plan that unreachable hosts have stopped offer the command that goes on without them.
+func offerSkip(op kernel.Operation, req kernel.Request, c kernel.Cluster, plan *kernel.Plan) {
+	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
+		return
+	}
+	forHosts, _ := kernel.Catalogue{op}.For(kernel.HostsCluster).Find(op.Name)
+	if slices.ContainsFunc(forHosts.Flags, func(f kernel.Flag) bool { return f.Name == kernel.FlagSkip }) {
+		roll.OfferSkip(&plan.Findings[0], req, c)
+	}
 }
 
 // ownBootID returns the boot ID of the alsbot host, or "" on a system that has none.

@@ -162,6 +162,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil)
 	plan.NoteElsewhere(cluster, seen)
 	plan.SayUnreachableOnce(cluster, seen)
+	offerSkip(op, r.Request, cluster, &plan)
 	plan.Unreached = seen.Unreached()
 	if err := p.recordUnwell(ctx, cluster, seen); err != nil {
 		return cluster, plan, err
@@ -176,6 +177,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	}
 	plan.Findings = append(found.Findings, plan.Findings...)
 	plan.Version = p.Version
+	if cluster.IsLarge() {
+		plan.Format = kernel.CondensedFormat
+	}
 	if err := p.addBindings(ctx, r, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}

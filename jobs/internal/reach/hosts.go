@@ -1,12 +1,11 @@
 package reach
 
 import (
-	"strings"
-
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 )
 
 // KindOf returns the kind of a configured cluster.
@@ -32,7 +31,7 @@ func hostTarget(c config.Cluster, name string) (executor.Target, error) {
 	t.Name, t.Addr = name+" (@"+c.Name+")", h.Address
 	if !ok {
 		return t, &kernel.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
-			Next: kernel.Advise("Its hosts are %s.", strings.Join(c.HostNames(), ", "))}
+			Next: kernel.Advise("Its hosts are %s.", prose.List(c.HostNames()))}
 	}
 	return t, nil
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/config"
@@ -15,12 +16,22 @@ import (
 )
 
 // Target returns how a node of a cluster is reached. It looks the cluster up in the config, and calls the function Target.
+// The node may be a host of another cluster, as kernel.OfCluster names it.
 func (p *Prober) Target(cluster kernel.Cluster, node string) (executor.Target, error) {
+	if host, other, foreign := strings.Cut(node, "@"); foreign && runsStepsOn(cluster.Roll, node) {
+		cluster = kernel.Cluster{Name: other}
+		node = host
+	}
 	c, ok := p.cfg.Cluster(cluster.Name)
 	if !ok {
 		return executor.Target{}, fmt.Errorf("cluster @%s is no longer in alsbot's config", cluster.Name)
 	}
 	return Target(c, cluster.Nodes, node)
+}
+
+// runsStepsOn reports whether the config has chosen a host for steps of a roll. No other name may lead to another cluster.
+func runsStepsOn(roll kernel.Roll, host string) bool {
+	return slices.ContainsFunc(slices.Concat(roll.Drain, roll.Healthy, roll.Undrain), func(t kernel.Task) bool { return t.On == host })
 }
 
 // Target returns how a node of a configured cluster is reached. Everything that

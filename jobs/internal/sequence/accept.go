@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"alsbot/config"
 	"alsbot/internal/gate"
@@ -66,7 +67,11 @@ func forOneCluster(seq runs.Run, op kernel.Operation, req kernel.Request) string
 	}
 	isNode := func(k kernel.Kind) bool { return k == kernel.KindIP || k == kernel.KindHost }
 	for _, f := range op.Flags {
-		if req.Has(f.Name) && isNode(f.Kind) {
+		// A role may exist in every cluster of a group.
+		namesHost := f.Kind == kernel.KindHosts && slices.ContainsFunc(strings.Split(req.Flag(f.Name), ","), func(word string) bool {
+			return !strings.HasPrefix(word, kernel.RolePrefix)
+		})
+		if req.Has(f.Name) && (isNode(f.Kind) || namesHost) {
 			return "--" + f.Name + " names a node of one cluster"
 		}
 	}

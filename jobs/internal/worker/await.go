@@ -15,7 +15,7 @@ import (
 	"alsbot/runs"
 )
 
-// This file has the steps that wait: for healthy nodes, in a pause, or for a command to end as expected.
+// This file has the steps that wait: for a healthy node, or for a command to end as expected.
 
 // watchEvery is how often a step that waits records that alsbot is still there.
 const watchEvery = time.Minute
@@ -39,14 +39,14 @@ func await(ctx context.Context, patience time.Duration, look obstacle) (string, 
 	}
 }
 
-// stillWatching records from time to time that alsbot is attending to step i, so that the next start can tell an absence from a
+// stillWatching records from time to time that alsbot is attending to a step, so that the next start can tell an absence from a
 // long wait.
-func (w *Worker) stillWatching(ctx context.Context, run string, i int, s *runs.StepRecord) error {
+func (w *Worker) stillWatching(ctx context.Context, run string, s *runs.StepRecord) error {
 	if time.Since(s.Started) < watchEvery || time.Since(s.Watched) < watchEvery {
 		return nil
 	}
 	s.Watched = time.Now().UTC().Round(0)
-	return w.putStep(ctx, run, i, *s)
+	return w.putStep(ctx, run, *s)
 }
 
 // resume prepares the steps of a change that an earlier attempt has left. It marks as late a step that has long been unattended, if
@@ -78,30 +78,21 @@ func (w *Worker) begin(ctx context.Context, r *runs.Run, i int) error {
 	s := &r.Steps[i]
 	s.Sent = true
 	s.Started = cmp.Or(s.Started, time.Now().UTC().Round(0))
-	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
+	if err := w.putStep(ctx, r.ID, *s); err != nil {
 		return err
 	}
 	w.Signal(r.ID)
 	return nil
 }
 
-// runWait carries out a step of a roll that sends no command of its own: a check of health, or a pause.
-func (w *Worker) runWait(ctx context.Context, d *driver.Driver, r *runs.Run, i int) error {
+// awaitHealth carries out the step of a turn that waits until its node is healthy.
+func (w *Worker) awaitHealth(ctx context.Context, d *driver.Driver, r *runs.Run, i int) error {
 	if err := w.begin(ctx, r, i); err != nil {
 		return err
 	}
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
-	var why string
-	var err error
-	if s := r.Steps[i]; s.Step.Turn.Phase == turn.Pause {
-		select {
-		case <-waiting.Done():
-		case <-time.After(min(s.Step.Patience, time.Until(s.Started.Add(s.Step.Patience)))):
-		}
-	} else {
-		why, err = await(waiting, s.Step.Patience, func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) })
-	}
+	why, err := await(waiting, r.Steps[i].Step.Patience, func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) })
 	switch cause := context.Cause(waiting); {
 	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
 		return cmp.Or(err, cause)
@@ -113,14 +104,14 @@ func (w *Worker) runWait(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 	return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
-// checkHealth is the obstacle of a step that waits for healthy nodes. Before a node's turn it also asks the gate. It does that last,
-// so that the answer is new when the node leaves service.
+// checkHealth is the obstacle of a step that waits for a healthy node.
 func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (why string, waits bool, err error) {
 	s := &r.Steps[i]
-	if err := w.stillWatching(ctx, r.ID, i, s); err != nil {
+	if err := w.stillWatching(ctx, r.ID, s); err != nil {
 		return "", false, err
 	}
-	probes := roll.HealthProbes(r.Cluster, *r.Plan, s.Step)
+	checklist := roll.ChecklistOf(r.Cluster, r.Plan.Health)
+	probes := checklist.Probes(s.Step.Turn.Node)
 	if moved := w.movedNode(*r, probes); moved != "" {
 		return "the config has changed: " + moved, false, nil
 	}
@@ -128,12 +119,7 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if err != nil {
 		return "", false, err
 	}
-	if s.Step.Turn.Phase == turn.Others { // This check of the other nodes begins a node's turn.
-		if ans, err := w.Recheck.Queues.ConsultGate(ctx, *r, gate.NextNode, gate.Found{}); err != nil || ans.Ends() {
-			return ans.Why, false, err
-		}
-	}
-	return roll.Unhealthy(r.Cluster, *r.Plan, s.Step, seen), true, nil
+	return checklist.Unhealthy(seen, s.Step.Turn.Node), true, nil
 }
 
 // readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.
@@ -149,7 +135,7 @@ func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecor
 		if recorder.onlyReads {
 			return "not yet", true, nil
 		}
-		return "not yet", true, w.stillWatching(ctx, recorder.run, recorder.i, recorder.rec)
+		return "not yet", true, w.stillWatching(ctx, recorder.run, recorder.rec)
 	})
 	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
 		recorder.setCut(why)

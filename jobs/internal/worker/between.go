@@ -10,34 +10,51 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/kernel"
 	"alsbot/internal/probe"
+	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/starter"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// mayBegin reports whether step i may begin. If it may not, only clean-up steps follow.
-func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, i int) (bool, error) {
-	if r.Steps[i].Sent {
+// maySend reports whether step i is needed, and whether the gate lets it be sent. If not, the step has ended.
+func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) {
+	s := &r.Steps[i]
+	if s.Sent && s.Step.Turn.Phase != turn.Others { // A check of the other nodes is made anew after a crash.
 		return true, nil
 	}
 	if skipped, err := w.skipNeedlessReboot(ctx, r, i); skipped || err != nil {
 		return false, err
 	}
-	withhold := func(why error) error {
-		r.Steps[i].Step.Tolerate = false // A withheld step stops the run, even if a failure of its command wouldn't.
-		return w.endStep(ctx, r, i, executor.Exit{}, why)
+	ans := w.Rules.MaySendStep(*r, i)
+	if !ans.Ends() {
+		return true, nil
 	}
-	if ans := w.Rules.MaySendStep(*r, i); ans.Ends() {
-		restored, err := w.restoredSince(ctx, r.Asked)
-		// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
-		if err == nil && restored && !r.Steps[i].Step.Always {
-			err = cmp.Or(w.markLost(ctx, r.ID, i, executor.Exit{Why: storeRestored}), driver.ErrEnded)
-		}
-		if err != nil {
-			return false, err
-		}
-		return false, withhold(notSent(ans))
+	restored, err := w.restoredSince(ctx, r.Asked)
+	// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
+	if err == nil && restored && !s.Step.Always {
+		err = cmp.Or(w.markLost(ctx, r.ID, lostStep{s.ID, executor.Exit{Why: storeRestored}}), driver.ErrEnded)
+	}
+	if err != nil {
+		return false, err
+	}
+	return false, w.withhold(ctx, r, i, notSent(ans))
+}
+
+// withhold ends step i without sending it.
+func (w *Worker) withhold(ctx context.Context, r *runs.Run, i int, why error) error {
+	r.Steps[i].Step.Tolerate = false // A withheld step stops the run, even if a failure of its command wouldn't.
+	return w.endStep(ctx, r, i, executor.Exit{}, why)
+}
+
+// mayBegin is maySend, and also checks the cluster where the plan wants that before step i. If the step may not begin, only clean-up
+// steps follow. r must be the whole run.
+func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, i int) (bool, error) {
+	if r.Steps[i].Sent {
+		return true, nil
+	}
+	if sends, err := w.maySend(ctx, r, i); !sends || err != nil {
+		return false, err
 	}
 	if r.Plan.FollowsHooks(i) {
 		again, err := w.afterHooks(ctx, d, *r)
@@ -45,7 +62,7 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Opera
 		case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrTooLong), ctx.Err() != nil:
 			return false, err
 		case err != nil:
-			return false, withhold(err)
+			return false, w.withhold(ctx, r, i, err)
 		}
 		*r = again
 	}
@@ -133,12 +150,10 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op ker
 	case err != nil, ctx.Err() != nil:
 		return false, ignoreIfDone(ctx, err)
 	case probing.Err() != nil: // The run was cancelled or ended, which the next step notices.
-		now, _, err := w.Ledger.Load(ctx, r.ID)
-		*r = now
-		return false, err
+		return false, w.refresh(ctx, r)
 	case why == "":
 		return false, nil
 	}
 	r.Steps[i].Trouble = why
-	return true, w.putStep(ctx, r.ID, i, r.Steps[i])
+	return true, w.putStep(ctx, r.ID, r.Steps[i])
 }

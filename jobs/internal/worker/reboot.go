@@ -33,6 +33,7 @@ const (
 type reboot struct {
 	w        *Worker
 	r        *runs.Run
+	step     int // step is the index in r.Steps.
 	recorder *stepRecorder
 
 	sent    bool          // The order may have reached the node.
@@ -72,8 +73,8 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 	if err != nil {
 		return w.endStep(ctx, r, i, executor.Exit{}, err)
 	}
-	b := &reboot{w: w, r: r, sent: s.Sent}
-	b.recorder = &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: target, attempted: time.Now()}
+	b := &reboot{w: w, r: r, step: i, sent: s.Sent}
+	b.recorder = &stepRecorder{w: w, ctx: ctx, run: r.ID, rec: s, target: target, attempted: time.Now()}
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
 	trouble, err := b.carryOut(ctx, waiting)
@@ -107,7 +108,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 		s.Reboot = turn.Reboot{State: turn.Ordered, From: from}
 		s.Place = RunsDirID(b.recorder.target)
 	}
-	if err := cmp.Or(b.recorder.loadEarlierOutput(), b.w.begin(ctx, b.r, b.recorder.i)); err != nil {
+	if err := cmp.Or(b.recorder.loadEarlierOutput(), b.w.begin(ctx, b.r, b.step)); err != nil {
 		return nil, err
 	}
 	for again := true; again && err == nil; {
@@ -117,7 +118,7 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 				return "", false, nil
 			}
 			again = waits
-			return trouble.Error(), waits && !b.running, b.w.stillWatching(ctx, b.r.ID, b.recorder.i, s)
+			return trouble.Error(), waits && !b.running, b.w.stillWatching(ctx, b.r.ID, s)
 		})
 		again = again && trouble != nil && b.running && waiting.Err() == nil // The patience counts from the end of the command.
 	}
@@ -138,7 +139,7 @@ func (w *Worker) adoptNeverReboot(ctx context.Context, r *runs.Run) error {
 		return nil
 	}
 	r.Cluster.OS.NeverReboot = spared
-	return w.Ledger.Amend(ctx, r.ID, func(stored *runs.Run) { stored.Cluster.OS.NeverReboot = spared })
+	return w.Ledger.AmendOutline(ctx, r.ID, func(stored *runs.Run) { stored.Cluster.OS.NeverReboot = spared })
 }
 
 // firstBootID reads the ID that the node has before the order.

@@ -30,7 +30,7 @@ const storeRestored = "alsbot's store was restored since this began"
 func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (executor.Exit, error) {
 	switch s := r.Steps[i].Step; {
 	case s.Turn.Waits():
-		return executor.Exit{}, w.runWait(ctx, d, r, i)
+		return executor.Exit{}, w.awaitHealth(ctx, d, r, i)
 	case s.Reboots:
 		return executor.Exit{}, w.runReboot(ctx, d, r, i)
 	case s.Repeatable:
@@ -57,8 +57,8 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	// Find the node, and check that it is still the machine that the plan names.
 	target, err := w.target(r.Cluster, record.Step)
 	target = TargetAsSent(target, *record)
-	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: record, target: target,
-		maybeSent: sentBefore, stale: r.Remark != "", onlyReads: r.Effect == kernel.Read, attempted: time.Now()}
+	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, rec: record, target: target,
+		maybeSent: sentBefore, claimed: record.Begun, stale: r.Remark != "", onlyReads: r.Effect == kernel.Read, attempted: time.Now()}
 	if err == nil {
 		err = checkTarget(r, *record, target)
 	}
@@ -73,7 +73,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	record.Sent = true
 	record.Place = RunsDirID(target)
 	if r.Effect != kernel.Read {
-		if err := w.putStep(ctx, r.ID, i, *record); err != nil {
+		if err := w.putStep(ctx, r.ID, *record); err != nil {
 			return executor.Exit{}, err
 		}
 		w.Signal(r.ID) // Show the step now, because it may print nothing for hours.
@@ -228,7 +228,7 @@ func (w *Worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
 // interruption returns driver.ErrCancelled or driver.ErrEnded if a person has cancelled or ended the run of a step, and otherwise
 // nil.
 func (w *Worker) interruption(ctx context.Context, recorder *stepRecorder) error {
-	r, _, err := w.Ledger.Load(ctx, recorder.run)
+	r, err := w.Ledger.LoadOutline(ctx, recorder.run)
 	switch {
 	case err != nil:
 		return nil
@@ -242,15 +242,9 @@ func (w *Worker) interruption(ctx context.Context, recorder *stepRecorder) error
 
 // putStep stores the record of one step. It returns driver.ErrEnded if the run has ended and the step has not, which means that
 // somebody gave up on the run.
-func (w *Worker) putStep(ctx context.Context, id string, i int, s runs.StepRecord) error {
-	gone := false
-	err := w.Ledger.Amend(ctx, id, func(r *runs.Run) {
-		gone = r.State.Final() && s.Ended.IsZero()
-		if !gone {
-			r.Steps[i] = s
-		}
-	})
-	if err == nil && gone {
+func (w *Worker) putStep(ctx context.Context, id string, s runs.StepRecord) error {
+	givenUp, err := w.Ledger.PutStep(ctx, id, s)
+	if err == nil && givenUp {
 		return driver.ErrEnded
 	}
 	return err
@@ -273,7 +267,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	if r.Effect == kernel.Read {
 		return nil // The steps of a read are stored only with its verdict.
 	}
-	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
+	if err := w.putStep(ctx, r.ID, *s); err != nil {
 		return err
 	}
 	w.Signal(r.ID)

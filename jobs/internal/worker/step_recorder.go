@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,7 +30,6 @@ type stepRecorder struct {
 	w       *Worker
 	ctx     context.Context
 	run     string
-	i       int
 	rec     *runs.StepRecord
 	target  executor.Target
 
@@ -44,6 +44,7 @@ type stepRecorder struct {
 	grew      time.Time  // the time of the last output
 	cut       error      // why the step was ended
 	lost      bool       // the node was unreachable
+	claimed   bool       // the node has begun the command
 }
 
 func (k *stepRecorder) limit() time.Duration {
@@ -99,11 +100,14 @@ func (k *stepRecorder) Started() error {
 		k.stale = false
 		k.showLink(nil)
 	}
+	k.mu.Lock()
+	k.claimed = true
+	k.mu.Unlock()
 	if k.rec.Begun {
 		return nil
 	}
 	k.rec.Begun = true
-	return k.w.putStep(k.ctx, k.run, k.i, *k.rec)
+	return k.w.putStep(k.ctx, k.run, *k.rec)
 }
 
 // Output stores the bytes at offset, up to the most that a step may print. A
@@ -136,7 +140,7 @@ func (k *stepRecorder) Output(offset int64, p []byte) error {
 		return err
 	}
 	k.committed = now
-	return k.w.putStep(k.ctx, k.run, k.i, *k.rec)
+	return k.w.putStep(k.ctx, k.run, *k.rec)
 }
 
 // remember keeps the end of what was printed.
@@ -198,12 +202,24 @@ func (k *stepRecorder) Orphan() {
 
 // remark shows a text in the message of the step's run. The text "" removes an earlier remark.
 func (k *stepRecorder) remark(text string) {
-	k.amend(func(r *runs.Run) { r.Remark = text })
+	k.amend(func(r *runs.Run) { k.setRemark(r, text) })
+}
+
+// setRemark is remark within a transaction. A run has one remark, which stays while any step under way has a reason for one.
+func (k *stepRecorder) setRemark(r *runs.Run, text string) {
+	r.Troubled = slices.DeleteFunc(r.Troubled, func(step string) bool { return step == k.rec.ID })
+	if text != "" {
+		r.Troubled = append(r.Troubled, k.rec.ID)
+	}
+	r.Remark = text
+	if text == "" && len(r.Troubled) > 0 {
+		r.Remark = "a step on another host still has no contact, or has exceeded its time limit. No new turn begins meanwhile"
+	}
 }
 
 // amend changes the record of a run that still runs, and shows it.
 func (k *stepRecorder) amend(fn func(r *runs.Run)) {
-	err := k.w.Ledger.Amend(k.ctx, k.run, func(r *runs.Run) {
+	err := k.w.Ledger.AmendOutline(k.ctx, k.run, func(r *runs.Run) {
 		if !r.State.Final() {
 			fn(r)
 		}
@@ -237,21 +253,23 @@ func (k *stepRecorder) showLink(err error) {
 	}
 	k.amend(func(r *runs.Run) {
 		if err == nil {
-			r.Remark = ""
-			r.Unheard = time.Time{}
+			k.setRemark(r, "")
+			if len(r.Troubled) == 0 {
+				r.Unheard = time.Time{}
+			}
 			return
 		}
 		if r.Unheard.IsZero() {
 			r.Unheard = time.Now().UTC().Round(0)
 		}
-		r.Remark = err.Error()
+		k.setRemark(r, err.Error())
 		if of.Kind == executor.Interrupted {
 			r.Remark = k.target.Name + ": the connection was lost. The command may still be running there, and alsbot keeps trying"
 		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.lost = true
-		if by := k.startBy(); !k.maybeSent && !r.Steps[k.i].Begun && !by.IsZero() {
+		if by := k.startBy(); !k.maybeSent && !k.claimed && !by.IsZero() {
 			r.Remark += ". It will start by " + by.UTC().Format("15:04 MST") + ", or not at all"
 		}
 		r.Remark += fmt.Sprintf(". No contact since %s. If the node isn't back by %s, you can type `acknowledge %s`: "+

@@ -14,7 +14,7 @@ import (
 
 // This file runs the steps of a read that needn't wait for each other.
 
-// together returns how many steps run together from step i on. The steps of a change always run one after the other.
+// together returns how many steps run together from step i on. Only reads do: a change works on several hosts in lanes.
 func together(r runs.Run, i int) int {
 	n := 1
 	for r.Effect == kernel.Read && i+n < len(r.Steps) && !r.Steps[i+n].Sent && r.Steps[i+n].Step.RunsWith(r.Steps[i].Step) {

@@ -150,9 +150,9 @@ func conclude(r *runs.Run, v kernel.Verdict) {
 // outcome.
 func cutShort(r runs.Run) bool {
 	cancelled := r.Cancel.At
-	r.Cancel = nil // Skips then reports only the steps that the run would have left out without the cancel.
-	for i, s := range r.Steps {
-		if !s.Step.Always && !r.Skips(i) && (s.Ended.IsZero() || !s.Ended.Before(cancelled)) {
+	r.Cancel = nil // Skipped then reports only the steps that the run would have left out without the cancel.
+	for i, skipped := range r.Skipped() {
+		if s := &r.Steps[i]; !s.Step.Always && !skipped && (s.Ended.IsZero() || !s.Ended.Before(cancelled)) {
 			return true
 		}
 	}

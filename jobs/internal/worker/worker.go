@@ -2,10 +2,12 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -73,62 +75,115 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
 	resume(&r)
-	for i := range r.Steps {
-		s := &r.Steps[i]
-		if !s.Ended.IsZero() || r.Skips(i) && i != r.InFlight() {
-			continue
-		}
-		begins, err := w.mayBegin(ctx, d, op, &r, i)
+	for first := 0; first < len(r.Steps); {
+		end := endOfPart(&r, first)
+		lost, err := w.runPart(ctx, d, op, &r, first, end)
 		switch {
 		case ctx.Err() != nil, errors.Is(err, driver.ErrEnded):
-			return nil
+			return nil // The next start of alsbot attaches to the steps, unless a person has given up on them.
 		case err != nil:
 			return err
-		case !begins:
-			continue
+		case lost != nil:
+			return w.markLost(ctx, r.ID, *lost)
 		}
-		s = &r.Steps[i]
-		if s.Step.Weigh && !s.Sent { // The step's command takes figures from the results of the steps before it.
-			results, err := w.results(ctx, r)
-			if err != nil {
-				return err
-			}
-			s.Step = s.Step.Weighed(r.Request, r.Cluster, results)
-		}
-		var exit executor.Exit
-		if n := together(r, i); n > 1 {
-			err = w.readTogether(ctx, d, &r, i, n)
-		} else {
-			exit, err = w.runStep(ctx, d, &r, i)
-		}
-		switch {
-		case ctx.Err() != nil, errors.Is(err, driver.ErrEnded):
-			return nil // The next start of alsbot attaches to the step, unless a person has given up on it.
-		case err != nil:
-			return err
-		case exit.State == executor.Lost:
-			return w.markLost(ctx, r.ID, i, exit)
-		}
-		now, _, err := w.Ledger.Load(ctx, r.ID)
-		if err != nil || now.State.Final() {
-			return err
-		}
-		if r.Effect == kernel.Read {
-			now.Steps = r.Steps // The steps of a read are stored only with its verdict.
-		}
-		r = now
+		first = end
 	}
 	return w.judge(ctx, d, op, r)
 }
 
+// endOfPart returns the index after the part of a run that begins at step first. A part is all turns of a guarded roll, all
+// downloads, or one step.
+func endOfPart(r *runs.Run, first int) int {
+	end := first + 1
+	for _, belongs := range []func(*runs.Run, int) bool{isTurn, isDownload} {
+		for belongs(r, first) && end < len(r.Steps) && belongs(r, end) {
+			end++
+		}
+	}
+	return end
+}
+
+// runPart runs what is left of the steps from first up to end. It returns a step whose outcome is unknown, if there is one.
+func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, first, end int) (*lostStep, error) {
+	if !isTurn(r, first) && !isDownload(r, first) {
+		if !r.Steps[first].Ended.IsZero() || !isLeft(r.Steps[first], r.Skips(first)) {
+			return nil, nil
+		}
+		if begins, err := w.mayBegin(ctx, d, op, r, first); !begins || err != nil {
+			return nil, err
+		}
+		return w.carryOut(ctx, d, r, first)
+	}
+	untouched := !slices.ContainsFunc(r.Steps[first:end], func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() })
+	if untouched && !r.Skips(first) { // If the first step is withheld, it has failed, and that keeps all others from beginning.
+		if _, err := w.mayBegin(ctx, d, op, r, first); err != nil {
+			return nil, err
+		}
+	}
+	work := w.download
+	if isTurn(r, first) {
+		work = w.roll
+	}
+	lost, err := work(ctx, d, r, first, end)
+	return lost, cmp.Or(err, w.refresh(ctx, r))
+}
+
+// isLeft reports whether a step has yet to be run. A command that may be running is followed to its end even if it is skipped.
+func isLeft(s runs.StepRecord, skipped bool) bool {
+	return s.Ended.IsZero() && (!skipped || s.InFlight())
+}
+
+// carryOut runs step i, which may begin. It returns the step if its outcome is unknown.
+func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (lost *lostStep, err error) {
+	s := &r.Steps[i]
+	if s.Step.Weigh && !s.Sent { // The step's command takes figures from the results of the steps before it.
+		results, err := w.results(ctx, *r)
+		if err != nil {
+			return nil, err
+		}
+		s.Step = s.Step.Weighed(r.Request, r.Cluster, results)
+	}
+	var exit executor.Exit
+	if n := together(*r, i); n > 1 {
+		err = w.readTogether(ctx, d, r, i, n)
+	} else {
+		exit, err = w.runStep(ctx, d, r, i)
+	}
+	switch {
+	case ctx.Err() != nil, err != nil:
+		return nil, cmp.Or(ctx.Err(), err)
+	case exit.State == executor.Lost:
+		return &lostStep{s.ID, exit}, nil
+	}
+	return nil, w.refresh(ctx, r)
+}
+
+// refresh gives a run what others may have stored since it was read. It returns driver.ErrEnded if the run has ended.
+func (w *Worker) refresh(ctx context.Context, r *runs.Run) error {
+	now, err := w.Ledger.LoadOutline(ctx, r.ID)
+	if err != nil {
+		return err
+	}
+	if now.State.Final() {
+		return driver.ErrEnded
+	}
+	r.Cancel = now.Cancel
+	r.Remark = now.Remark
+	r.Unheard = now.Unheard
+	r.Troubled = now.Troubled
+	r.Cluster.OS.NeverReboot = now.Cluster.OS.NeverReboot
+	return nil
+}
+
 // markLost ends a run with an unknown outcome at a step, unless the run has already ended.
-func (w *Worker) markLost(ctx context.Context, id string, step int, exit executor.Exit) error {
+func (w *Worker) markLost(ctx context.Context, id string, lost lostStep) error {
 	_, err := w.Ledger.Transition(ctx, id, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State.Final() {
 			return runs.ErrUnchanged
 		}
-		r.Lose(step, exit.Why)
-		r.Steps[step].Over = exit.Over
+		step := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.ID == lost.id })
+		r.Lose(step, lost.exit.Why)
+		r.Steps[step].Over = lost.exit.Over
 		return nil
 	})
 	return err
@@ -146,7 +201,7 @@ func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored b
 // updates r and the stored output, but not the ledger. If the command has finished, an error concerns only its output.
 func (w *Worker) Collect(ctx context.Context, r *runs.Run, i int, t executor.Target) (executor.Exit, error) {
 	s := &r.Steps[i]
-	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: t}
+	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, rec: s, target: t}
 	if err := recorder.loadEarlierOutput(); err != nil {
 		return executor.Exit{}, err
 	}

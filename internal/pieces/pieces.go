@@ -1,0 +1,83 @@
+// Package pieces stores a value that grows with the number of hosts. The value is compressed and cut into records of a fixed size,
+// so no record grows with it.
+package pieces
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"alsbot/store"
+)
+
+// Size is the most bytes that a piece has, before JSON encodes them.
+const Size = 32 << 10
+
+// Bucket holds values of one type. The pieces of a value have the keys KEY/000000, KEY/000001, and so on.
+type Bucket[T any] struct{ Name string }
+
+func (b Bucket[T]) records() store.Bucket[[]byte] { return store.Bucket[[]byte]{Name: b.Name} }
+
+// Put stores a value in place of the one that the key had.
+func (b Bucket[T]) Put(tx store.Tx, key string, value T) error {
+	var compressed bytes.Buffer
+	writer, _ := gzip.NewWriterLevel(&compressed, gzip.BestSpeed) // The level is valid.
+	if err := errors.Join(json.NewEncoder(writer).Encode(value), writer.Close()); err != nil {
+		return fmt.Errorf("writing %s/%s to the store: %w", b.Name, key, err)
+	}
+	if err := b.Delete(tx, key); err != nil {
+		return err
+	}
+	number := 0
+	for piece := range slices.Chunk(compressed.Bytes(), Size) {
+		if err := b.records().Put(tx, fmt.Sprintf("%s/%06d", key, number), piece); err != nil {
+			return err
+		}
+		number++
+	}
+	return nil
+}
+
+// Get returns the value of a key. It is an error if the value is missing, or lacks a piece.
+func (b Bucket[T]) Get(tx store.Tx, key string) (value T, err error) {
+	var all []io.Reader
+	err = b.records().Scan(tx, store.Range{Prefix: key + "/"}, func(_ string, piece []byte) bool {
+		all = append(all, bytes.NewReader(piece))
+		return true
+	})
+	if err != nil {
+		return value, err
+	}
+	var text []byte
+	reader, err := gzip.NewReader(io.MultiReader(all...))
+	if err == nil {
+		text, err = io.ReadAll(reader) // Reading to the end verifies the checksum.
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &value)
+	}
+	if err != nil {
+		return value, fmt.Errorf("reading %s/%s from the store: its pieces are missing or damaged: %w", b.Name, key, err)
+	}
+	return value, nil
+}
+
+// Delete removes the value of a key. A missing value is no error.
+func (b Bucket[T]) Delete(tx store.Tx, key string) error { return DeleteBelow(tx, b.Name, key) }
+
+// DeleteBelow removes the records of a bucket whose keys begin with a key and a slash.
+func DeleteBelow(tx store.Tx, bucket, key string) error {
+	var keys []string
+	err := tx.Scan(bucket, key+"/", "", false, func(found string, _ []byte) bool {
+		keys = append(keys, found)
+		return true
+	})
+	for _, found := range keys {
+		err = errors.Join(err, tx.Delete(bucket, found))
+	}
+	return err
+}

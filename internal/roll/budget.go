@@ -1,0 +1,216 @@
+package roll
+
+import "slices"
+
+// This file decides which node may have its turn next. Planning and the running roll both ask Fleet.Next.
+
+// Stage says where a node's turn stands.
+type Stage int
+
+// The stages of a turn.
+const (
+	NoTurn Stage = iota // The roll leaves the node alone, or has passed it over.
+	Waiting
+	AtWork
+	Finished
+)
+
+// Host is what Next knows of one node.
+type Host struct {
+	Name  string
+	Roles []string
+	Stage Stage
+
+	Returns bool // Its turn has no work, and only puts it back in service.
+	Alone   bool // It runs steps for the turns of others, so no other turn may be at work beside its own.
+	Named   bool // --node names it, so it may go even as the last working host of a role.
+	Skipped bool // --skip names it, so it doesn't use the budget.
+
+	Drained bool // An earlier run has left it drained, and no turn has brought it back yet.
+	Unwell  bool // It has failed its last check.
+	Silent  bool // It is unwell because it doesn't answer, so it can't have a turn now.
+}
+
+// isOut reports whether the node serves nobody at present.
+func (h Host) isOut() bool { return h.Stage == AtWork || h.Drained || h.Unwell }
+
+// Fleet is the state of a roll.
+type Fleet struct {
+	Budget int    // Budget is how many nodes may be out of service at once.
+	Hosts  []Host // Hosts has all nodes of the cluster. Those with a turn are in the order of the plan.
+}
+
+// Reason says why Next has chosen a node, or why it has chosen none.
+type Reason int
+
+// The reasons. The last three stop the roll, unless the nodes recover.
+const (
+	Complete    Reason = iota // No turn is waiting.
+	MayGo                     // The node may have its turn now.
+	Busy                      // A turn that is at work has to end first.
+	PassOver                  // The node doesn't answer, nobody else is waiting, and the budget has room for it to stay out.
+	NoRoom                    // Nodes that are out of service use up the budget.
+	Relapsed                  // A node has become unwell after its turn.
+	LastOfARole               // The node is the last working host of a role.
+)
+
+// Decision is the answer of Next. Host and Cause are indexes into Fleet.Hosts.
+type Decision struct {
+	Reason Reason
+	Host   int    // Host is the node that may go, or that has to wait.
+	Cause  int    // Cause is the node that is in the way, for NoRoom and Relapsed.
+	Role   string // Role is set for LastOfARole.
+}
+
+// Next says which node may have its turn now. These are the rules:
+//
+//   - Nodes that are at work, drained, unhealthy or unreachable all use the budget, unless they are skipped.
+//   - Nodes that an earlier run has left come first. The first turn with work goes alone.
+//   - A node that is unwell after its turn stops the roll.
+//   - Of the hosts that share a role, at most half are out at once. One turn is allowed in any case, but not that of the last working host.
+//   - A node that is unwell already may go without room in the budget, since that takes nothing away. Healthy nodes are preferred.
+func (f Fleet) Next() Decision {
+	all := f.count()
+	if len(all.waiting) == 0 {
+		return Decision{Reason: Complete}
+	}
+	first := all.waiting[0]
+	next := f.Hosts[first]
+	busy := Decision{Reason: Busy, Host: first}
+	switch {
+	case all.atWork >= f.Budget, all.atWork > 0 && (!all.proven || all.exclusive):
+		return busy
+	case next.Returns:
+		return Decision{Reason: MayGo, Host: first}
+	case all.relapsed >= 0:
+		return Decision{Reason: Relapsed, Host: first, Cause: all.relapsed}
+	case next.Drained && !next.Silent && (!next.Alone || all.atWork == 0):
+		return Decision{Reason: MayGo, Host: first}
+	case all.bringsBack:
+		return busy
+	}
+	healthy, anyHealthy := f.nextHealthy(all)
+	if healthy.Reason == MayGo {
+		return healthy
+	}
+	if unwell := f.nextUnwell(all); unwell >= 0 && (all.atWork == 0 || !anyHealthy && !f.Hosts[unwell].Alone) {
+		return Decision{Reason: MayGo, Host: unwell}
+	}
+	switch {
+	case all.atWork > 0:
+		return busy
+	case anyHealthy:
+		return healthy
+	case all.used < f.Budget:
+		return Decision{Reason: PassOver, Host: first}
+	}
+	return Decision{Reason: NoRoom, Host: first, Cause: first}
+}
+
+// nextHealthy decides about the waiting nodes that are in service. found is false if there is none.
+func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
+	othersWait := slices.ContainsFunc(all.waiting, func(i int) bool { return !f.Hosts[i].Alone && !f.Hosts[i].Silent })
+	for _, i := range all.waiting {
+		h := f.Hosts[i]
+		if h.isOut() || h.Alone && (othersWait || all.atWork > 0) {
+			continue
+		}
+		if all.used >= f.Budget {
+			return Decision{Reason: NoRoom, Host: i, Cause: all.firstOut}, true
+		}
+		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canSpare(h) })
+		if full < 0 {
+			return Decision{Reason: MayGo, Host: i}, true
+		}
+		if !found {
+			d = Decision{Reason: LastOfARole, Host: i, Role: h.Roles[full]}
+			found = true
+		}
+	}
+	return d, found
+}
+
+// nextUnwell returns the first waiting node if it is out of service and answers, or else -1. A node that goes last isn't counted as
+// first. Nor is one that doesn't answer, while the budget has room.
+func (f Fleet) nextUnwell(all tally) int {
+	for _, i := range all.waiting {
+		switch h := f.Hosts[i]; {
+		case h.Silent && all.used < f.Budget, h.Alone && !h.isOut():
+		case h.isOut() && !h.Silent:
+			return i
+		default:
+			return -1
+		}
+	}
+	return -1
+}
+
+// tally has the sums that Next needs. Its nodes are indexes into Fleet.Hosts, or -1 for none.
+type tally struct {
+	waiting  []int
+	atWork   int
+	used     int // used is how much of the budget is taken.
+	firstOut int // firstOut uses the budget, and isn't at work.
+	relapsed int
+	roles    map[string]*roleTally
+
+	proven     bool // A turn with work has finished.
+	exclusive  bool // A node that goes alone is at work.
+	bringsBack bool // A node that an earlier run has drained is at work.
+}
+
+// roleTally counts the hosts that share a role.
+type roleTally struct{ hosts, out, atWork int }
+
+// canSpare reports whether a working host of the role may leave service.
+func (r roleTally) canSpare(h Host) bool {
+	if isLast := r.hosts > 1 && r.out == r.hosts-1; isLast {
+		return h.Named && r.atWork == 0
+	}
+	return r.atWork == 0 || r.out+1 <= r.hosts/2
+}
+
+func (f Fleet) count() tally {
+	all := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}}
+	for i, h := range f.Hosts {
+		switch h.Stage {
+		case Waiting:
+			all.waiting = append(all.waiting, i)
+		case AtWork:
+			all.atWork++
+			all.exclusive = all.exclusive || h.Alone
+			all.bringsBack = all.bringsBack || h.Drained
+		case Finished:
+			all.proven = all.proven || !h.Returns
+			if h.Unwell && all.relapsed < 0 {
+				all.relapsed = i
+			}
+		case NoTurn:
+		}
+		if h.isOut() && !h.Skipped {
+			all.used++
+			if h.Stage != AtWork && all.firstOut < 0 {
+				all.firstOut = i
+			}
+		}
+		all.addToRoles(h)
+	}
+	return all
+}
+
+func (all *tally) addToRoles(h Host) {
+	for _, name := range h.Roles {
+		role := all.roles[name]
+		if role == nil {
+			role = &roleTally{}
+			all.roles[name] = role
+		}
+		role.hosts++
+		if h.isOut() {
+			role.out++
+		}
+		if h.Stage == AtWork {
+			role.atWork++
+		}
+	}
+}

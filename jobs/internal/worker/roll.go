@@ -1,0 +1,293 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"alsbot/executor"
+	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
+	"alsbot/jobs/internal/driver"
+	"alsbot/runs"
+)
+
+// This file starts the turns of a guarded roll. roll.Fleet.Next chooses the node, and the gate decides whether any may go.
+//
+// Nothing of this is stored, apart from the steps. After a crash, the steps say which turns have begun, and all nodes are checked again.
+
+const (
+	// healthHolds is how long a node's last check counts. In a small cluster, all nodes are checked before each turn.
+	healthHolds = 5 * time.Minute
+	// recentHosts is how many of the hosts that finished last are checked before each turn. A bad update shows there first.
+	recentHosts = 3
+)
+
+// span is the place of a turn among the steps of its run: from first up to end.
+type span struct{ first, end int }
+
+// rolling is a guarded roll that is under way.
+type rolling struct {
+	*lanes
+	fleet roll.Fleet
+	turns []span // turns has the turn of each of the fleet's first hosts. The other hosts have none.
+	// hostOf has the index in the fleet of the host whose turn begins at an index of the run's steps.
+	hostOf map[int]int
+
+	checklist roll.Checklist
+	health    map[string]roll.Health
+	checkedAt map[string]time.Time
+	finished  []string // finished has the nodes whose turns this attempt has completed, the latest last.
+
+	delegates delegateLocks
+	// noTurnFollows is closed once no further turn will begin, which ends the pauses.
+	noTurnFollows chan struct{}
+	endPauses     func()
+}
+
+// isTurn reports whether a step of a run belongs to a turn of a guarded roll.
+func isTurn(r *runs.Run, i int) bool { return r.Plan.Roll != nil && r.Steps[i].Step.Turn.Node != "" }
+
+// roll runs the turns that the steps from first up to end consist of. It returns when no turn is at work, and none can begin.
+func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
+	ro := &rolling{
+		lanes: w.newLanes(d, r), fleet: roll.FleetOf(r.Cluster, *r.Plan), hostOf: map[int]int{},
+		checklist: roll.ChecklistOf(r.Cluster, r.Plan.Health), health: map[string]roll.Health{}, checkedAt: map[string]time.Time{},
+		delegates: delegateLocksOf(r), noTurnFollows: make(chan struct{}),
+	}
+	ro.endPauses = sync.OnceFunc(func() { close(ro.noTurnFollows) })
+	for i := first; i < end; i++ {
+		if i == first || r.Steps[i].Step.Turn.Node != r.Steps[i-1].Step.Turn.Node {
+			ro.hostOf[i] = len(ro.turns)
+			ro.turns = append(ro.turns, span{first: i})
+		}
+		ro.turns[len(ro.turns)-1].end = i + 1
+	}
+
+	// A turn that an earlier attempt has left may turn out to have failed, so it ends before any new one begins.
+	ro.resumeTurns(ctx)
+	for len(ro.atWork) > 0 {
+		ro.awaitTurn()
+	}
+	for {
+		if err := ro.startTurns(ctx); err != nil {
+			ro.err = cmp.Or(ro.err, err)
+			ro.halted.Store(true)
+		}
+		if len(ro.atWork) == 0 {
+			return ro.lost, ro.err
+		}
+		ro.awaitTurn()
+	}
+}
+
+// resumeTurns notes which turns earlier attempts have completed, and goes on with those that they have begun.
+func (ro *rolling) resumeTurns(ctx context.Context) {
+	skipped := ro.run.Skipped()
+	for host, at := range ro.turns {
+		steps := ro.run.Steps[at.first:at.end]
+		begun := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
+			return s.Step.Turn.Phase != turn.Others && (s.Sent || !s.Ended.IsZero())
+		})
+		left := false
+		for i, s := range steps {
+			left = left || isLeft(s, skipped[at.first+i])
+		}
+		switch {
+		case steps[0].LeftOut:
+			ro.fleet.Hosts[host].Stage = roll.NoTurn
+		case begun && left:
+			ro.startTurn(ctx, host)
+		case begun:
+			ro.fleet.Hosts[host].Finish() // If the turn has failed, the roll is halted, and nobody asks the fleet.
+		}
+	}
+}
+
+// awaitTurn waits until a turn has ended, and notes all that have.
+func (ro *rolling) awaitTurn() {
+	waits := func(h roll.Host) bool { return h.Stage == roll.Waiting }
+	if ro.halted.Load() || !slices.ContainsFunc(ro.fleet.Hosts, waits) {
+		ro.endPauses()
+	}
+	ro.noteEnd(ro.awaitEnd())
+	ro.noteEndedTurns()
+}
+
+func (ro *rolling) noteEndedTurns() {
+	for l := ro.justEnded(); l != nil; l = ro.justEnded() {
+		ro.noteEnd(l)
+	}
+}
+
+// noteEnd counts a lane's host as healthy. If its turn has failed instead, the roll is halted, and nobody asks the fleet.
+func (ro *rolling) noteEnd(l *lane) {
+	h := &ro.fleet.Hosts[ro.hostOf[l.first]]
+	h.Finish()
+	ro.finished = append(ro.finished, h.Name)
+	delete(ro.health, h.Name)
+	for _, s := range l.run.Steps {
+		if s.Step.Turn.Phase == turn.Healthy {
+			ro.checkedAt[h.Name] = s.Ended
+		}
+	}
+}
+
+// startTurns starts as many turns as there is room for. If none is at work and none can begin, it waits a little for the nodes to
+// recover, and then stops the roll.
+func (ro *rolling) startTurns(ctx context.Context) error {
+	var blockedSince time.Time
+	for {
+		if open, err := ro.isOpen(ctx); !open || err != nil {
+			return err
+		}
+		next := ro.fleet.Next()
+		if next.Reason == roll.Complete || next.Reason == roll.Busy {
+			return nil
+		}
+		if next.Reason == roll.MayGo && ro.fleet.Hosts[next.Host].Returns { // Bringing a node back needs nobody's leave.
+			ro.startTurn(ctx, next.Host)
+			continue
+		}
+		began := time.Now().UTC().Round(0)
+		checked, err := ro.checkBeforeTurns(ctx, next.Host)
+		if err != nil {
+			return err
+		}
+		ro.noteEndedTurns()
+		if open, err := ro.isOpen(ctx); !open || err != nil {
+			return err
+		}
+		next = ro.startChecked(ctx, checked, began)
+		switch {
+		case next.Reason == roll.MayGo: // The node that may go has yet to be checked.
+			continue
+		case len(ro.atWork) > 0, next.Reason == roll.Complete:
+			return nil
+		}
+		blockedSince = cmp.Or(blockedSince, began)
+		if time.Since(blockedSince) <= ro.run.Steps[ro.turns[next.Host].first].Step.Patience {
+			ro.driver.Sleep(ctx, verifyPause)
+			continue
+		}
+		if next.Reason != roll.PassOver {
+			return ro.stop(ctx, next.Host, errors.New(ro.fleet.Obstacle(next, ro.health)))
+		}
+		for ; next.Reason == roll.PassOver; next = ro.fleet.Next() {
+			if err := ro.passOver(ctx, next.Host); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// isOpen reports whether new turns may begin, as far as the run itself is concerned.
+func (ro *rolling) isOpen(ctx context.Context) (bool, error) {
+	if err := cmp.Or(ctx.Err(), ro.w.refresh(ctx, ro.run)); err != nil {
+		return false, err
+	}
+	// A step that has lost contact, or has exceeded its time limit, will probably fail.
+	inDoubt := len(ro.run.Troubled) > 0 && len(ro.atWork) > 0
+	return !ro.halted.Load() && ro.run.Cancel == nil && !inDoubt, nil
+}
+
+// checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes that it has
+// checked. If no turn may begin any more, it stops the roll at the turn of the host next.
+func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (checked []string, err error) {
+	if begins, err := ro.w.maySend(ctx, ro.run, ro.turns[next].first); !begins || err != nil {
+		ro.halted.Store(true)
+		return nil, err
+	}
+	checked = ro.dueForCheck()
+	probes := ro.checklist.Probes(checked...)
+	if moved := ro.w.movedNode(*ro.run, probes); moved != "" {
+		return nil, ro.stop(ctx, next, errors.New("the config has changed: "+moved))
+	}
+	began := time.Now()
+	probing, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
+	seen, err := ro.w.Prober.Probe(probing, ro.run.Cluster, probes)
+	decision := context.Cause(probing)
+	stop()
+	if errors.Is(decision, driver.ErrCancelled) {
+		return nil, ro.stop(ctx, next, decision)
+	}
+	if err := cmp.Or(decision, err); err != nil {
+		return nil, err
+	}
+	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
+	for _, node := range checked {
+		ro.checkedAt[node] = began
+	}
+	ro.fleet.See(ro.health)
+
+	// The gate is asked last, so that its answer is new when a node leaves service.
+	ans, err := ro.w.Recheck.Queues.ConsultGate(ctx, *ro.run, gate.NextNode, gate.Found{})
+	if err == nil && ans.Ends() {
+		return nil, ro.stop(ctx, next, errors.New(ans.Why))
+	}
+	return checked, err
+}
+
+// dueForCheck returns the nodes to check before the next turns: those that would go, those that finished last, and those whose
+// last check is too old. If none would go, it also returns the nodes that are in the way.
+func (ro *rolling) dueForCheck() (nodes []string) {
+	trial := roll.Fleet{Budget: ro.fleet.Budget, Hosts: slices.Clone(ro.fleet.Hosts)}
+	blocked := true
+	for next := trial.Next(); next.Reason == roll.MayGo; next = trial.Next() {
+		trial.Hosts[next.Host].Stage = roll.AtWork
+		blocked = false
+	}
+	recent := ro.finished[max(0, len(ro.finished)-recentHosts):]
+	checksAll := len(ro.fleet.Hosts) <= kernel.FewHosts || !ro.run.Cluster.IsHosts()
+	for i, h := range ro.fleet.Hosts {
+		countsForNothing := h.Skipped && len(h.Roles) == 0
+		if h.Stage == roll.AtWork || countsForNothing {
+			continue
+		}
+		wouldGo := trial.Hosts[i].Stage == roll.AtWork
+		outdated := time.Since(ro.checkedAt[h.Name]) > healthHolds
+		if checksAll || wouldGo || outdated || blocked && h.Unwell || slices.Contains(recent, h.Name) {
+			nodes = append(nodes, h.Name)
+		}
+	}
+	return nodes
+}
+
+// startChecked starts the turns that may begin, as long as their nodes have just been checked. It returns the first decision that it
+// hasn't carried out.
+func (ro *rolling) startChecked(ctx context.Context, checked []string, began time.Time) roll.Decision {
+	for {
+		next := ro.fleet.Next()
+		if next.Reason != roll.MayGo || !slices.Contains(checked, ro.fleet.Hosts[next.Host].Name) {
+			return next
+		}
+		if check := &ro.run.Steps[ro.turns[next.Host].first]; check.Step.Turn.Phase == turn.Others {
+			*check = runs.StepRecord{Step: check.Step, ID: check.ID, Blob: check.Blob, Sent: true, Exit: new(int),
+				Started: began, Ended: time.Now().UTC().Round(0)}
+		}
+		ro.startTurn(ctx, next.Host)
+	}
+}
+
+// stop records in the first step of a waiting turn why no further turn begins. The turns at work go on.
+func (ro *rolling) stop(ctx context.Context, host int, why error) error {
+	ro.halted.Store(true)
+	first := ro.turns[host].first
+	ro.run.Steps[first].Started = time.Now().UTC().Round(0)
+	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, why)
+}
+
+// passOver records that a host gets no turn, because it doesn't answer.
+func (ro *rolling) passOver(ctx context.Context, host int) error {
+	h := &ro.fleet.Hosts[host]
+	h.Stage = roll.NoTurn
+	first := ro.turns[host].first
+	ro.run.Steps[first].LeftOut = true
+	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, errors.New(ro.health[h.Name].Why))
+}
