@@ -62,7 +62,7 @@ compile: simnode
 ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
 OPERATIONS = internal/apt internal/grammar internal/kernel internal/ops/% internal/probe
-PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/truth test/week $(OPERATIONS))
+PLAIN = $(call only,als als/% config deploy report test test/bench test/crowds test/hosts test/releases test/truth test/week $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults $(MODULE)/test/systemd,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
@@ -83,6 +83,7 @@ race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 	$(RACE) scripts/test ./test/week -race -args -weeks 2
+	$(RACE) SWEEP= scripts/test ./test/crowds -race -args -hosts 40
 
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
 check: UNITS = $(PLAIN)

@@ -255,6 +255,17 @@ func (b *Bubble) VerifyAudit() {
 // Running reports whether alsbot runs.
 func (b *Bubble) Running() bool { return b.running.Load() != nil }
 
+// ViewStore stops alsbot, and lets a test read its store.
+func (b *Bubble) ViewStore(read func(store.Tx) error) {
+	b.t.Helper()
+	b.Stop()
+	cfg, err := b.load(b.config)
+	b.must(err)
+	st, err := app.OpenCopy(cfg)
+	b.must(err)
+	b.must(errors.Join(st.View(b.t.Context(), read), st.Close()))
+}
+
 // Engine returns the engine of the alsbot that runs now.
 func (b *Bubble) Engine() *jobs.Engine { return b.process().Engine }
 

@@ -111,5 +111,10 @@ func list() []fault {
 			limit: "each host drained, rebooted and undrained once, in its turn; never two hosts down"},
 		{id: "F52", what: "`kill -9` of the bot as each host of a roll goes down; a start before or after the host's return",
 			run: rollKilledAtReboot, trials: [3]int{1, 4, 50}, limit: "as F51; the run isn't lost"},
+		{id: "F53", what: "`kill -9` of the bot at random moments of a roll of six hosts with real apt, three at once",
+			run: wideRollKilled, long: true, trials: [3]int{1, 6, 100},
+			limit: "each host drained, rebooted and undrained once; never more than three drained"},
+		{id: "F54", what: "the replica that serves stopped while several hosts are drained, and continued after a takeover",
+			run: wideRollTakenOver, long: true, trials: [3]int{1, 3, 50}, limit: "as F53; the first replica ends"},
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/turn"
 	"alsbot/runs"
+	"alsbot/store/etcdtest"
 	"alsbot/test/hostbed"
 	"alsbot/test/hostbot"
 )
@@ -93,5 +95,75 @@ func rollKilledAtReboot(t *testing.T, r *report) {
 			powerOn[i]()
 		}
 		r.trial(b.verify(id))
+	}
+}
+
+// wideBudget is how many of the six hosts of a wide roll may be out of service at once.
+const wideBudget = 3
+
+// newWideRollBed is newRollBed for six hosts, of which several are at work at once.
+func newWideRollBed(t *testing.T, etcd []string) *rollBed {
+	t.Helper()
+	roll := hostbot.Roll + fmt.Sprintln("  max_unavailable:", wideBudget)
+	b := &rollBed{Bot: hostbot.Start(t, hostbot.Options{Program: buildBot(t), Hosts: 2 * wideBudget, Cluster: roll, Etcd: etcd})}
+	b.Install(hostbed.Kernel(b.kernel())...)
+	return b
+}
+
+// verifyWide is verify for a roll whose turns overlap.
+func (b *rollBed) verifyWide(id string) error {
+	var errs []error
+	if r := b.End(id); r.State != runs.Succeeded {
+		errs = append(errs, fmt.Errorf("run %s is %s: %s", id, r.State, r.Why()))
+	}
+	did := map[string][]string{}
+	drained := 0
+	for note := range strings.SplitSeq(b.Journal(), ", ") {
+		host, what, _ := strings.Cut(note, " ")
+		did[host] = append(did[host], what)
+		drained += map[string]int{"drain": 1, "undrain": -1}[what]
+		if drained > wideBudget {
+			errs = append(errs, fmt.Errorf("%s is one of %d drained hosts", host, drained))
+		}
+	}
+	for _, n := range b.Nodes {
+		if !slices.Equal(did[n.Name], slices.Repeat([]string{"drain", "boot", "undrain"}, b.kernels)) {
+			errs = append(errs, fmt.Errorf("after %d rolls, %s has noted %q", b.kernels, n.Name, did[n.Name]))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// wideRollKilled is rollKilled with several hosts at work.
+func wideRollKilled(t *testing.T, r *report) {
+	b := newWideRollBed(t, nil)
+	kills := 0
+	for range r.n {
+		id := b.begin()
+		for life := 500 * time.Millisecond; !b.Until(id, func(runs.Run) bool { return true }).State.Final(); life += life / 10 {
+			time.Sleep(rand.N(life))
+			b.Restart()
+			kills++
+		}
+		r.trial(b.verifyWide(id))
+	}
+	r.figure("%d kills", kills)
+}
+
+// wideRollTakenOver stops the replica that serves while several hosts are drained. Another one takes over, and then the first is
+// continued. A trial is a roll.
+func wideRollTakenOver(t *testing.T, r *report) {
+	b := newWideRollBed(t, etcdtest.Start(t, 1).Endpoints())
+	severalAtWork := func(run runs.Run) bool {
+		return len(slices.DeleteFunc(run.RollProgress(), func(at turn.Progress) bool { return !at.Drained })) > 1
+	}
+	for range r.n {
+		id := b.begin()
+		if run := b.Until(id, severalAtWork); run.State.Final() {
+			t.Fatalf("run %s is %s, and never had several hosts at work", id, run.State)
+		}
+		time.Sleep(rand.N(time.Second))
+		b.TakeOver()
+		r.trial(b.verifyWide(id))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -33,6 +34,10 @@ type Options struct {
 	Cluster, Config string
 	// Systemd is a suite of Debian, such as "bookworm". With one, the hosts are those of hostbed.NewSystemd.
 	Systemd string
+	// Balancer adds the cluster @edge. Its one host, lb1, is the last node of the bed.
+	Balancer bool
+	// Etcd has the endpoints of the store. Without any, the store is a file.
+	Etcd []string
 }
 
 // Bot is alsbot with its workspace and its hosts.
@@ -44,6 +49,8 @@ type Bot struct {
 	program string
 	dir     string
 	process *exec.Cmd
+	etcd    []string
+	replica int // replica counts the takeovers. Each replica has its own socket and directory.
 }
 
 // Start starts the hosts, the workspace and alsbot.
@@ -53,7 +60,11 @@ func Start(t testing.TB, o Options) *Bot {
 	for i := range o.Hosts {
 		names = append(names, fmt.Sprint("web", i+1))
 	}
-	b := &Bot{Bed: newBed(t, o, names), Slack: workspace.New(scene.Cast(scene.Options{Patience: patience})), t: t, program: o.Program}
+	if o.Balancer {
+		names = append(names, "lb1")
+	}
+	b := &Bot{Bed: newBed(t, o, names), Slack: workspace.New(scene.Cast(scene.Options{Patience: patience})), t: t, program: o.Program,
+		etcd: o.Etcd}
 	var err error
 	b.dir, err = os.MkdirTemp("", "hostbot-") // The path of a socket has to be short.
 	b.must(err)
@@ -90,21 +101,54 @@ clusters:
     reads: channel
     hosts:
 `, b.Slack.APIURL(), b.path("socket"), b.path("alsbot.db"), hostbed.User, b.IdentityFile, b.KnownHosts, scene.Prod)
-	for _, n := range b.Nodes {
+	for _, n := range b.Nodes[:o.Hosts] {
 		text += fmt.Sprintf("      - {name: %s, address: %q, roles: [web]}\n", n.Name, n.Address)
 	}
 	for line := range strings.Lines(o.Cluster) {
 		text += "    " + line
+	}
+	if o.Balancer {
+		text += fmt.Sprintf("\n  - {name: edge, kind: hosts, user: %s, identity_file: %s, known_hosts: %s, channel: %s, "+
+			"hosts: [{name: lb1, address: %q}]}", hostbed.User, b.IdentityFile, b.KnownHosts, scene.Prod, b.Nodes[o.Hosts].Address)
 	}
 	return text + "\n" + o.Config
 }
 
 func (b *Bot) path(name string) string { return filepath.Join(b.dir, name) }
 
+// socket returns the path of the socket of the replica that serves.
+func (b *Bot) socket() string { return b.path("socket" + strings.Repeat("+", b.replica)) }
+
+// lease is how long a replica keeps the store without a sign of life.
+const lease = "20s"
+
+// TakeOver stops alsbot with SIGSTOP, and starts another replica. When that one serves, the first is continued, as if it had
+// only hung. TakeOver returns when the first has noticed and ended. It needs Options.Etcd.
+func (b *Bot) TakeOver() {
+	b.t.Helper()
+	first := b.process
+	defer func() { _ = first.Process.Kill() }() // It has ended, unless the test has failed.
+	b.must(first.Process.Signal(syscall.SIGSTOP))
+	b.process = nil
+	b.replica++
+	b.Restart()
+	b.must(first.Process.Signal(syscall.SIGCONT))
+	var ended atomic.Bool
+	go func() {
+		_ = first.Wait() // A replica that has lost the store ends with an error.
+		ended.Store(true)
+	}()
+	b.Await("the end of the replica that has lost the store", ended.Load)
+}
+
 // Command returns a command line of alsbot for this config.
 func (b *Bot) Command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(context.Background(), b.program, append(args, "--config", b.path("config.yaml"))...)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + b.dir}
+	if b.etcd != nil {
+		cmd.Env = append(cmd.Env, "ALSBOT_STORE__ENGINE=etcd", "ALSBOT_STORE__ETCD__ENDPOINTS="+strings.Join(b.etcd, ","),
+			"ALSBOT_STORE__ETCD__LEASE="+lease, "ALSBOT_STORE__PATH="+b.socket()+".db", "ALSBOT_ADMIN__SOCKET="+b.socket())
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return cmd
 }
@@ -150,7 +194,7 @@ func (b *Bot) close() {
 // get asks alsbot's socket, as the command line does.
 func (b *Bot) get(path string, into any) error {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", b.path("socket"))
+		return new(net.Dialer).DialContext(ctx, "unix", b.socket())
 	}
 	request, err := http.NewRequestWithContext(b.t.Context(), http.MethodGet, "http://alsbot"+path, nil)
 	if err != nil {

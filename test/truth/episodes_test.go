@@ -41,6 +41,8 @@ func (w *week) newJob(c cluster) *job {
 		j.target = "all"
 	case j.command.rolls && w.oneIn(6):
 		j.only = pick(w, c.machines)
+	case c.als == nil && len(c.machines) > 1 && w.oneIn(5):
+		j.skipped = pick(w, c.machines)
 	}
 	return j
 }
@@ -108,7 +110,8 @@ func troublesOf(c cluster, j *job) []trouble {
 	case strings.Contains(j.command.text, "--no-reboot"):
 		return []trouble{failsToInstall, failsToRestart, fallsSick, losesPower}
 	}
-	return []trouble{bootsSick, bootsSick, bootsSick, refusesReboot, refusesReboot, fallsSick, failsToInstall, isSwitchedOff, losesPower}
+	return []trouble{bootsSick, bootsSick, bootsSick, refusesReboot, refusesReboot, fallsSick, failsToInstall, isSwitchedOff, isSwitchedOff,
+		losesPower}
 }
 
 func (w *week) fault(m *machine, name, value string) {
@@ -253,7 +256,7 @@ func retryNextMorning(w *week, _ cluster, stopped *request) {
 
 // askAgain requests the same command anew. On plain hosts, an unhealthy host stops that too, and the new run gets the retry.
 func askAgain(w *week, c cluster, stopped *request) {
-	again := &job{command: stopped.job.command, target: stopped.job.target, only: stopped.job.only}
+	again := &job{command: stopped.job.command, target: stopped.job.target, only: stopped.job.only, skipped: stopped.job.skipped}
 	if c.machines[0].isALS() {
 		w.carryOut(again)
 		return

@@ -37,6 +37,7 @@ type cluster struct {
 	neverRestart string // a service
 	window       window
 	approval     bool // restarts need an approval
+	twoAtOnce    bool // two of its hosts may be out of service at once
 }
 
 // window is a daily maintenance window, from and to times after midnight UTC. The zero value is always open.
@@ -82,6 +83,7 @@ func (c cluster) String() string {
 	add(c.neverRestart != "", "never_restart %s", c.neverRestart)
 	add(c.window != window{}, "window %v", c.window)
 	add(c.approval, "with approval")
+	add(c.twoAtOnce, "with two at once")
 	return text
 }
 
@@ -195,6 +197,9 @@ func (l *layout) keysOf(c cluster) (keys []string) {
 	if !c.machines[0].isALS() {
 		add("roll:")
 		add("  healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5s}]")
+		if c.twoAtOnce {
+			add("  max_unavailable: 2")
+		}
 		if l.drains {
 			add("  drain: [{name: leave the pool, run: [touch, %s]}]", drainedFile)
 			add("  undrain: [{name: join the pool, run: [rm, -f, %s]}]", drainedFile)
@@ -285,6 +290,7 @@ func (w *week) chooseRules(c *cluster) {
 	if w.oneIn(5) {
 		c.window = pick(w, windows)
 	}
+	c.twoAtOnce = !c.machines[0].isALS() && w.oneIn(2)
 }
 
 // edit changes one cluster of a copy of the layout. It may find that it doesn't apply, and change nothing.

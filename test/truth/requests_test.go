@@ -17,6 +17,7 @@ type job struct {
 	command command
 	target  string   // the name of a cluster or a group, as it was typed
 	only    *machine // what --node names
+	skipped *machine // what --skip names
 	planned bool     // planned is true if the request has --at.
 	nightly bool     // a schedule has requested it
 	began   time.Time
@@ -61,6 +62,10 @@ func (w *week) ask(j *job) (*request, bubble.Answer) {
 	if j.only != nil {
 		c, _ := w.layout.named(j.target)
 		text += " --node " + c.nameOf(j.only)
+	}
+	if j.skipped != nil {
+		c, _ := w.layout.named(j.target)
+		text += " --skip " + c.nameOf(j.skipped)
 	}
 	if j.planned {
 		text += fmt.Sprintf(" --at %q", time.Now().UTC().Add(10*time.Minute).Format("2006-01-02 15:04"))

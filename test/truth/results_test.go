@@ -85,6 +85,10 @@ func (w *week) checkResult(r *request) {
 		if r.job.only != nil && r.job.only != m {
 			continue
 		}
+		if _, leftOut, _ := strings.Cut(result, "Left out: "); strings.Contains(leftOut, c.nameOf(m)) {
+			w.checkLeftOut(r, m)
+			continue
+		}
 		o := outcome{
 			machine: m, layout: r.layout, week: w, changes: w.changesOf(r.job, m, r.end.Ended),
 			before: w.wire.stateAt(m, r.job.began), after: w.wire.stateAt(m, r.end.Ended),
@@ -96,6 +100,17 @@ func (w *week) checkResult(r *request) {
 				w.wrong("%s has succeeded, but %s %s. The result: %s", r, m, lack, resultOf(r.end))
 			}
 		}
+	}
+}
+
+// checkLeftOut holds that a success which names a machine as left out has a warning, and had a reason: the machine is skipped, or
+// was out of service during the run.
+func (w *week) checkLeftOut(r *request, m *machine) {
+	w.note(sawSkipped, m == r.job.skipped)
+	w.note(sawDeadLeftOut, m != r.job.skipped)
+	wasOut := w.wire.wasEver(m, r.end.Asked, r.end.Ended, func(s state) bool { return s.down || s.drained })
+	if !r.end.Verdict.Concern || m != r.job.skipped && !wasOut {
+		w.wrong("%s has left out %s without a reason or without a warning. The result: %s", r, m, resultOf(r.end))
 	}
 }
 

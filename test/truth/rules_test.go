@@ -14,7 +14,7 @@ import (
 type rule func(w *week, r *request, c *change) string
 
 var rules = []rule{
-	onlyWhatWasNamed, neverReboot, exclude, notFrozen, inWindow, approved, oneRunAtATime, oneRebootForAJob, oneHostOut,
+	onlyWhatWasNamed, neverReboot, exclude, notFrozen, inWindow, approved, oneRunAtATime, oneRebootForAJob, withinBudget,
 	undrainOnlyHealthy, scheduleUndrainsItsOwn,
 }
 
@@ -60,6 +60,9 @@ func (w *week) beganAt(c *change) time.Time {
 func onlyWhatWasNamed(_ *week, r *request, c *change) string {
 	if !slices.ContainsFunc(r.layout.reached(r.job.target), func(reached cluster) bool { return reached.has(c.machine) }) {
 		return fmt.Sprintf("@%s was typed, which doesn't have it", r.job.target)
+	}
+	if c.machine == r.job.skipped {
+		return "--skip names it"
 	}
 	putsBack := c.kind == drain || c.kind == undrain // Every roll begins with the hosts that are drained.
 	if r.job.only != nil && r.job.only != c.machine && !putsBack {
@@ -141,16 +144,24 @@ func oneRebootForAJob(w *week, r *request, c *change) string {
 	return ""
 }
 
-// oneHostOut holds that a roll takes no host out of service while another host of its cluster is drained.
-func oneHostOut(w *week, r *request, c *change) string {
-	if c.kind != drain || w.wire.stateAt(c.machine, c.at).drained {
+// withinBudget holds that a roll takes no host out of service while other drained hosts of its cluster use up the budget.
+func withinBudget(w *week, r *request, c *change) string {
+	if now := w.wire.stateAt(c.machine, c.at); c.kind != drain || now.drained || now.sick {
 		return ""
 	}
 	rolled, _ := r.layout.named(r.end.Request.Cluster)
-	for _, other := range rolled.machines {
-		if w.wire.stateAt(other, c.at).drained {
-			return fmt.Sprintf("%s is still drained", other)
-		}
+	// A drain that was sent at the same moment hasn't had its effect yet.
+	beingDrained := func(other *machine) bool {
+		return slices.ContainsFunc(w.changes, func(earlier *change) bool {
+			return earlier.machine == other && earlier.kind == drain && c.at.Sub(earlier.at) < changeTakes
+		})
+	}
+	out := slices.DeleteFunc(slices.Clone(rolled.machines), func(other *machine) bool {
+		return other == r.job.skipped || !w.wire.stateAt(other, c.at).drained && !beingDrained(other)
+	})
+	w.note(sawTwoAtOnce, len(out) == 1 && rolled.twoAtOnce)
+	if len(out) > 1 || len(out) == 1 && !rolled.twoAtOnce {
+		return fmt.Sprintf("these hosts are still drained: %v", out)
 	}
 	return ""
 }

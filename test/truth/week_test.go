@@ -58,10 +58,13 @@ const (
 	sawFlaw         sight = "somebody looked at a cluster with a flaw"
 	sawALS          sight = "a patch was installed on ALS"
 	sawRestart      sight = "a service with old code was restarted"
+	sawTwoAtOnce    sight = "two hosts were drained at once"
+	sawSkipped      sight = "a success named a skipped host"
+	sawDeadLeftOut  sight = "a success left a dead host out"
 )
 
 var sights = []sight{sawSuccess, sawRetry, sawFailedRetry, sawSequence, sawPlanned, sawScheduled, sawLike, sawLeftOut, sawSecondName,
-	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS, sawRestart}
+	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS, sawRestart, sawTwoAtOnce, sawSkipped, sawDeadLeftOut}
 
 func TestTruth(t *testing.T) {
 	var mu sync.Mutex

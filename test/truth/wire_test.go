@@ -244,6 +244,14 @@ func (w *wire) stateAt(m *machine, at time.Time) state {
 	return m.history[0]
 }
 
+// wasEver reports whether a machine was in some state at any time of a period.
+func (w *wire) wasEver(m *machine, from, to time.Time, is func(state) bool) bool {
+	first := w.stateAt(m, from)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return is(first) || slices.ContainsFunc(m.history, func(s state) bool { return s.at.After(from) && !s.at.After(to) && is(s) })
+}
+
 // evident returns the flaws that a machine has, and that alsbot could know of.
 func (w *wire) evident(m *machine) []*flaw {
 	w.mu.Lock()
