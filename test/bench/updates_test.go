@@ -28,7 +28,17 @@ func updatesOfEach(b *testing.B, f *figures) {
 		})
 	}
 	status("os status", fleetSize) // This dials every host and refreshes its lists.
-	ansible := ansibleOn(b, bot.Bed)
+	command := ansibleOn(b, bot.Bed)
+	ansible := func(arguments string, flags ...string) float64 {
+		var out strings.Builder
+		cmd := command("ansible", append([]string{"all", "-m", "apt", "-a", arguments}, flags...)...)
+		cmd.Stdout = &out
+		took := timeOf(b, cmd)
+		if n := strings.Count(out.String(), "| CHANGED"); n != fleetSize {
+			b.Fatalf("Ansible has found a change on %d hosts:\n%s", n, &out)
+		}
+		return took
+	}
 	ansible("update_cache=true")
 	for range rounds() {
 		beside := f.add("`os status` on 50 hosts with real apt, fresh lists", seconds, status("os status", fleetSize))
@@ -45,8 +55,8 @@ func updatesOfEach(b *testing.B, f *figures) {
 	}
 }
 
-// ansibleOn returns a function that times Ansible's module apt on all hosts at once, with pipelining and warm connections.
-func ansibleOn(b *testing.B, bed *hostbed.Bed) func(arguments string, flags ...string) float64 {
+// ansibleOn returns a function that makes a command of Ansible for all hosts at once, with pipelining and warm connections.
+func ansibleOn(b *testing.B, bed *hostbed.Bed) func(program string, args ...string) *exec.Cmd {
 	b.Helper()
 	dir, err := os.MkdirTemp("", "ansible-") // The path of a socket has to be short.
 	must(b, err)
@@ -57,17 +67,11 @@ func ansibleOn(b *testing.B, bed *hostbed.Bed) func(arguments string, flags ...s
 			strings.Replace(n.Address, ":", " ansible_port=", 1))
 	}
 	must(b, os.WriteFile(filepath.Join(dir, "hosts"), []byte(inventory.String()), 0o600))
-	return func(arguments string, flags ...string) float64 {
-		var out strings.Builder
-		cmd := exec.Command("ansible", append([]string{"all", "-i", filepath.Join(dir, "hosts"), "-f", fmt.Sprint(fleetSize), "--become",
-			"-u", hostbed.User, "--private-key", bed.IdentityFile, "-m", "apt", "-a", arguments}, flags...)...)
-		cmd.Stdout = &out
+	return func(program string, args ...string) *exec.Cmd {
+		cmd := exec.Command(program, append(args, "-i", filepath.Join(dir, "hosts"), "-f", fmt.Sprint(fleetSize), "--become",
+			"-u", hostbed.User, "--private-key", bed.IdentityFile)...)
 		cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_HOME="+dir, "ANSIBLE_PIPELINING=true", "ANSIBLE_TIMEOUT=120",
 			"ANSIBLE_SSH_ARGS=-F /dev/null -o ControlMaster=auto -o ControlPersist=10m -o UserKnownHostsFile="+bed.KnownHosts)
-		took := timeOf(b, cmd)
-		if n := strings.Count(out.String(), "| CHANGED"); n != fleetSize {
-			b.Fatalf("Ansible has found a change on %d hosts:\n%s", n, &out)
-		}
-		return took
+		return cmd
 	}
 }

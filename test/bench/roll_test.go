@@ -1,0 +1,94 @@
+package bench_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"alsbot/runs"
+	"alsbot/test/hostbed"
+	"alsbot/test/hostbot"
+)
+
+const rollSize = 40
+
+// quarterAtOnce is the roll of the benchmark. Its health check writes to the journal, so that the checks can be counted.
+const quarterAtOnce = `roll:
+  max_unavailable: 25%
+  healthy: [{name: it answers, run: [note, check]}]
+`
+
+// playbook does in Ansible what `os patch` does with quarterAtOnce.
+const playbook = `- hosts: all
+  gather_facts: false
+  serial: [1, "25%"]
+  tasks:
+    - apt: {upgrade: dist, update_cache: true}
+    - command: note check
+`
+
+// rollOfRealHosts measures `os patch` on 40 hosts with real apt, from the request to the result, beside Ansible with the same budget.
+// A roll takes more than a minute, so each is measured once.
+func rollOfRealHosts(b *testing.B, f *figures) {
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: rollSize, Cluster: quarterAtOnce, Config: "approval: {effects: [destroy]}"})
+	bot.Install(hostbed.Package{Name: "app", Version: "1"})
+	publish := func(version string) {
+		bot.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: version, Postinst: "sleep 10"})
+	}
+	allHave := func(version string) {
+		for _, n := range bot.Nodes {
+			if has := n.Versions()["app"]; has != version {
+				b.Fatalf("%s has app %s, want %s", n.Name, has, version)
+			}
+		}
+	}
+	ansible := ansibleOn(b, bot.Bed)
+	bot.End(bot.Ask("status")) // Both programs begin with warm connections.
+	checksBefore := strings.Count(bot.Journal(), "check")
+
+	publish("2")
+	ours := timed(1, func() {
+		if r := bot.End(bot.Ask("os patch")); r.State != runs.Succeeded {
+			b.Fatalf("os patch has %s: %s", r.State, r.Why())
+		}
+	})
+	allHave("2")
+	checks := float64(strings.Count(bot.Journal(), "check")-checksBefore) / rollSize
+
+	publish("3")
+	path := filepath.Join(b.TempDir(), "patch.yaml")
+	must(b, os.WriteFile(path, []byte(playbook), 0o600))
+	timeOf(b, ansible("ansible", "all", "-m", "ping"))
+	theirs := timeOf(b, ansible("ansible-playbook", path))
+	allHave("3")
+
+	f.add("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", seconds, ours)(
+		"Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: 0.8})
+	count := func(value float64) string { return fmt.Sprintf("%.1f", value) }
+	f.add("… health checks for each host", count, checks)("the limit", 12, goal{most: 1})
+}
+
+// rollOfManyHosts measures a roll of 1,000 simulated hosts beside one of 100. The figures are those of a test's process, so they
+// include the simulated hosts and Slack, and no SSH.
+func rollOfManyHosts(b *testing.B, f *figures) {
+	program := filepath.Join(b.TempDir(), "crowds")
+	timeOf(b, exec.Command("go", "test", "-c", "-vet=off", "-o", program, "../crowds"))
+	roll := func(hosts int) (processor, memory float64) {
+		cmd := exec.Command(program, "-test.run", "^TestARollOfManyHosts$", "-hosts", fmt.Sprint(hosts))
+		cmd.Env = append(os.Environ(), "GOGC=100")
+		timeOf(b, cmd)
+		usage, _ := cmd.ProcessState.SysUsage().(*syscall.Rusage)
+		return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), float64(usage.Maxrss) / 1024
+	}
+	mebibytes := func(value float64) string { return fmt.Sprintf("%.0f MiB", value) }
+	for range rounds() {
+		few, _ := roll(100)
+		many, memory := roll(1000)
+		f.add("`os patch` on 1,000 simulated hosts, processor time", seconds, many)("100 hosts", few, goal{most: 15})
+		f.add("… most memory", mebibytes, memory)("the limit", 300, goal{most: 1})
+	}
+}
