@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -18,6 +20,9 @@ type director struct {
 	scene    *scene.Scene
 	bot      process
 	replicas []*replica // instead of bot
+
+	addsFleet sync.Once
+	hasFleet  atomic.Bool
 }
 
 // start starts the bot, or all replicas.
@@ -81,7 +86,29 @@ func (d *director) controls() []workspace.Control {
 		{Name: "replace-library", Label: "Replace a library",
 			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
 			Do:   func(context.Context) error { return d.replaceLibrary() }},
+		{Name: "fleet", Label: "Add 40 hosts", State: d.fleetState, Do: d.addFleet,
+			Help: "Adds the cluster @fleet to #web, and restarts the bot. Its host " + scene.DeadHost + " is switched off."},
 	}...)
+}
+
+// addFleet starts @fleet, and has the bot read the config again.
+func (d *director) addFleet(ctx context.Context) (err error) {
+	d.addsFleet.Do(func() {
+		if err = d.scene.AddFleet(); err != nil {
+			return
+		}
+		d.kill()
+		err = d.start(ctx)
+		d.hasFleet.Store(err == nil)
+	})
+	return err
+}
+
+func (d *director) fleetState() string {
+	if d.hasFleet.Load() {
+		return "@fleet is there"
+	}
+	return ""
 }
 
 // replaceLibrary leaves nginx on each host of @web with a library that an update has replaced.

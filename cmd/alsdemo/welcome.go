@@ -20,6 +20,7 @@ var hints = []string{
 	"Press “Break web2” below. Then request the updates, and approve the request as Bob: /als os patch @web",
 	"The roll stops at web2. Press “Repair web2” below, press “Retry” in #web, and approve again as Bob.",
 	"Press “Replace a library” below. Then have nginx restarted, and approve the request as Bob: /als os patch @web",
+	"Press “Add 40 hosts” below. One of them is dead. Patch the others, ten at once, and approve as Bob: /als os patch @fleet",
 	"As Ann in #staging, patch the staging cluster, which needs no approval: /als patch install @staging",
 	"Press “Do the same on…” in the result, choose @prod-us, and request approval.",
 	"As Bob, list all changes. A CSV file arrives under “alsbot” in the sidebar: /als changes",

@@ -82,6 +82,7 @@ type Scene struct {
 	Fresh     *node.Cluster // nil without Options.Fresh
 	Staging   *node.Cluster // nil without Options.Stages
 	ProdUS    *node.Cluster // nil without Options.Stages
+	Fleet     *node.Cluster // nil before AddFleet
 	Workspace *workspace.Workspace
 	Config    string // path of the bot's config
 	Dir       string
@@ -270,7 +271,7 @@ func (s *Scene) Close() error {
 	if s.Workspace != nil {
 		errs = append(errs, s.Workspace.Close())
 	}
-	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web, s.Staging, s.ProdUS} {
+	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web, s.Staging, s.ProdUS, s.Fleet} {
 		if c != nil {
 			errs = append(errs, c.Close())
 		}
