@@ -54,6 +54,7 @@ func TestOneDeadHostHindersNoRead(t *testing.T) {
 	const who = "procedures: [{name: who, summary: s, effect: read, steps: [{name: ask, on: all, run: [id]}]}]"
 	bubble.Test(t, onlyHosts(who), func(t *testing.T, b *bubble.Bubble) {
 		ends(t, b, "status", runs.Succeeded, "All 3 hosts are healthy")
+		matches(t, ends(t, b, "logs web2", runs.Succeeded, "no entries of web2").Next.Text, "web2 is a host.*logs ssh --node web2")
 		b.Web.SetDown("web1", true)
 		if err := b.Web.Fault("unhealthy@web2", "1"); err != nil {
 			t.Fatal(err)

@@ -83,6 +83,9 @@ func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		v.Concern = true
 		v.Whole = true
 		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", r.Arg(0), prose.List(empty)))
+		if slices.Contains(c.NodeNames(), r.Arg(0)) {
+			v.Next = v.Next.Or(kernel.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), c.Command("logs", "ssh", "--node", r.Arg(0))))
+		}
 		v.Next = v.Next.Or(kernel.Advise("Check the unit's name."))
 	default:
 		v.Outcome = kernel.Failed
