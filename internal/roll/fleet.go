@@ -120,6 +120,12 @@ func unwellFinding(c kernel.Cluster, node, text string, fix kernel.Advice) kerne
 
 // roleWarnings warns of each role of which a turn would leave fewer than half of the hosts in service.
 func roleWarnings(f Fleet) (found []kernel.Finding) {
+	f.Hosts = slices.Clone(f.Hosts)
+	for i := range f.Hosts {
+		if h := &f.Hosts[i]; h.Stage == Waiting && h.Drained { // It is back before any other host leaves service.
+			h.Finish()
+		}
+	}
 	roles := f.count().roles
 	warned := map[string]bool{}
 	for _, h := range f.Hosts {
