@@ -98,7 +98,11 @@ func (d *director) addFleet(ctx context.Context) (err error) {
 			return
 		}
 		d.kill()
-		err = d.start(ctx)
+		slack := d.scene.Workspace
+		opened := slack.Opened()
+		if err = d.start(ctx); err == nil { // A command that is typed before the bot has connected would fail.
+			err = slack.Wait(ctx, func() bool { return slack.Opened() > opened && slack.Sockets() > 0 })
+		}
 		d.hasFleet.Store(err == nil)
 	})
 	return err

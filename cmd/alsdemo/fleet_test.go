@@ -27,7 +27,7 @@ func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
 	f.say("/als os status @fleet")
 	f.newestWith("The file has each host", "fleet os status")
 	f.say("/als os patch @fleet")
-	f.become(scene.Bob, inApprovals)
+	f.become(scene.Bob, inApprove)
 	f.newestWith("the first alone", "fleet request")
 	f.approve("@fleet")
 	f.become(scene.Ann, inWeb)
