@@ -94,7 +94,7 @@ func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
 		s.Nodes.SetDown("web2", true)
 		s.upToDate("os status", runs.Failed)
 		s.Nodes.SetDown("web2", false)
-		s.show(`LIST.*updates unknown: web2: .*HOME.*❓`)
+		s.show(`LIST.*updates unknown: web2 gave no answer.*HOME.*❓`)
 		s.must(os.WriteFile(s.Nodes.Path("web3", "/etc/os-release"), []byte("ID=ubuntu\nVERSION_ID=16.04\n"), 0o644))
 		s.upToDate("os status", runs.Succeeded)
 		s.show(`LIST.*the release on web3 is no longer supported.*HOME.*⚠️`)

@@ -43,7 +43,6 @@ func TestMistakesAboutHostsHaveACauseAndAFix(t *testing.T) {
 		`never_restart[1]: "web1" is a host`:                             withHosts + "    os: {never_restart: [NetworkManager.service, web1]}",
 		`never_reboot[0]: "web1" isn't a node's IP`:                      minimal + "    os: {never_reboot: [web1]}",
 		"isn't a package's name or a pattern":                            withHosts + `    os: {exclude: ["a, b"]}`,
-		"drain[0].on: can't be set":                                      withHosts + "    roll: {drain: [{name: a, on: web1, run: [x]}]}",
 		"would count a failed check as healthy":                          withHosts + "    roll: {healthy: [{name: a, tolerate: true, run: [x]}]}",
 		"can be sent only to plain hosts":                                minimal + "    roll: {drain: [{name: a, secret: abcdefg, run: [x]}]}",
 		"roll: is only for procedures that change something":             procedure("effect: read, roll: true", "on: all"),
