@@ -21,21 +21,21 @@ func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
 	if text := f.newestWith("39 other hosts", "fleet status"); !strings.Contains(text, scene.DeadHost+" is unreachable") {
 		t.Errorf("status says:\n%s", text)
 	}
-	if *shots == "" {
-		return
-	}
 	f.say("/als os status @fleet")
 	f.newestWith("The file has each host", "fleet os status")
 	f.say("/als os patch @fleet")
 	f.become(scene.Bob, inApprove)
 	f.newestWith("the first alone", "fleet request")
+	if *shots == "" {
+		return
+	}
 	f.approve("@fleet")
 	f.become(scene.Ann, inWeb)
 	f.newestWith("✅ app01: done", "fleet roll")
 	f.newestWith("hosts: done", "fleet roll later")
 	f.newestWith("To catch up", "fleet result")
 	f.say("/als daily @fleet")
-	f.newestWith("Daily", "fleet daily")
+	f.newestWith("Last 24 h", "fleet daily")
 	f.become(scene.Ann, inApp)
 	f.press("Home")
 	f.until("document.querySelector('#home').innerText.includes('@fleet')")

@@ -75,7 +75,11 @@ func browse(t *testing.T, address string) film {
 	if err := chromedp.Do(tab); err != nil { // starts the browser, which a deadline must not end
 		t.Fatalf("starting %s: %v", chromium, err)
 	}
-	limited, cancel := context.WithTimeout(tab, patience)
+	limit := patience
+	if *shots != "" { // Some conversations are followed to their end only for their pictures.
+		limit *= 3
+	}
+	limited, cancel := context.WithTimeout(tab, limit)
 	t.Cleanup(func() {
 		cancel()
 		closeTab()

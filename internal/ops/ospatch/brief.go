@@ -55,11 +55,11 @@ func patchBrief(r kernel.Request, c kernel.Cluster, p kernel.Plan, w work) kerne
 	names, changes := w.packageNames(c)
 	switch {
 	case len(names) == 0 && len(restartsOf(p)) == 0:
-		return kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
+		return kernel.Brief{Risk: outageRisk(c, p), Extent: extent(p)}
 	case len(names) == 0:
-		return kernel.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + rebootRisk(c, p), Extent: extent(p)}
+		return kernel.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: extent(p)}
 	}
-	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + rebootRisk(c, p), Extent: extent(p)}
+	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: extent(p)}
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}
@@ -81,7 +81,7 @@ func changeLines(changes []string) string {
 
 // rebootBrief asks only about the nodes that the plan reboots. A node that an earlier run has left drained may need no reboot.
 func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
-	b := kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
+	b := kernel.Brief{Risk: outageRisk(c, p), Extent: extent(p)}
 	names, _, _ := rebootsOf(p)
 	if len(names) > 0 {
 		b.What = prose.NameOrCount(names, "node")
@@ -113,6 +113,11 @@ func rebootsOf(p kernel.Plan) (names []string, certain, core bool) {
 	return prose.Unique(names), certain, core
 }
 
+// outageRisk says which nodes reboot, and how many go at once. That is part of the risk, because a request may fold its extent away.
+func outageRisk(c kernel.Cluster, p kernel.Plan) string {
+	return strings.TrimSpace(rebootRisk(c, p) + " " + roll.Pace(p))
+}
+
 // rebootRisk says which nodes a plan reboots, or may reboot.
 func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
 	names, certain, core := rebootsOf(p)
@@ -135,8 +140,8 @@ func extent(p kernel.Plan) string {
 	if len(order) == 1 {
 		return "Only on " + order[0] + ". " + kernel.DurationNoteOf(p)
 	}
-	if pace := roll.Pace(p); pace != "" {
-		return pace + " " + kernel.DurationNoteOf(p)
+	if roll.Pace(p) != "" { // The risk has the pace.
+		return kernel.DurationNoteOf(p)
 	}
 	return "One after the other: " + prose.UpToThree(order) + ". " + kernel.DurationNoteOf(p)
 }
