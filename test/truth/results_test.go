@@ -3,6 +3,7 @@ package truth
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -59,6 +60,9 @@ type outcome struct {
 	week     *week
 }
 
+// leftOutSentence matches the sentence of a result that names the machines which a roll has left out.
+var leftOutSentence = regexp.MustCompile(`Left out: [^.]*\.`)
+
 // checkResult judges a run that has ended.
 func (w *week) checkResult(r *request) {
 	w.note(sawFailedRetry, r.retry && r.end.State == runs.Failed)
@@ -85,7 +89,7 @@ func (w *week) checkResult(r *request) {
 		if r.job.only != nil && r.job.only != m {
 			continue
 		}
-		if _, leftOut, _ := strings.Cut(result, "Left out: "); strings.Contains(leftOut, c.nameOf(m)) {
+		if strings.Contains(leftOutSentence.FindString(result), c.nameOf(m)) {
 			w.checkLeftOut(r, m)
 			continue
 		}
