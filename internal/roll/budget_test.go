@@ -12,7 +12,8 @@ func randomFleet(random *rand.Rand) Fleet {
 	f := Fleet{Budget: 1 + random.IntN(8)}
 	sometimes := func() bool { return random.IntN(8) == 0 }
 	for i := range 1 + random.IntN(16) {
-		h := Host{Name: fmt.Sprint("host", i), Stage: Waiting, Named: sometimes(), Alone: sometimes() && sometimes(), Unwell: sometimes()}
+		h := Host{Name: fmt.Sprint("host", i), Stage: Waiting, Named: sometimes(), Alone: sometimes(), Unwell: sometimes()}
+		h.Alone = h.Alone && sometimes() // Few hosts go alone.
 		for _, role := range []string{"web", "db", "cache"} {
 			if random.IntN(3) == 0 {
 				h.Roles = append(h.Roles, role)

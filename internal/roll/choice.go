@@ -80,7 +80,8 @@ func hostsOf(c kernel.Cluster, list string) ([]string, error) {
 		role, isRole := strings.CutPrefix(word, kernel.RolePrefix)
 		switch {
 		case isRole && len(c.NodesWith(role)) == 0:
-			return nil, kernel.Refuse(kernel.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c))), "no host of @%s has the role %s", c.Name, role)
+			fix := kernel.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c)))
+			return nil, kernel.Refuse(fix, "no host of @%s has the role %s", c.Name, role)
 		case isRole:
 			for _, n := range c.NodesWith(role) {
 				hosts = append(hosts, n.Name())

@@ -84,7 +84,8 @@ func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		v.Whole = true
 		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", r.Arg(0), prose.List(empty)))
 		if slices.Contains(c.NodeNames(), r.Arg(0)) {
-			v.Next = v.Next.Or(kernel.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), c.Command("logs", "ssh", "--node", r.Arg(0))))
+			example := c.Command("logs", "ssh", "--node", r.Arg(0))
+			v.Next = v.Next.Or(kernel.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), example))
 		}
 		v.Next = v.Next.Or(kernel.Advise("Check the unit's name."))
 	default:

@@ -54,7 +54,8 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
 		rows = statusRows(c, nodes)
-		v.Report = prose.Table(slices.Concat([][]string{statusHeads}, rows)) + updateLists(nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		v.Report = prose.Table(slices.Concat([][]string{statusHeads}, rows))
+		v.Report += updateLists(nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 	}
 	if ended := endedClause(c, nodes); ended != "" {
 		found = append([]string{ended}, found...)
