@@ -93,8 +93,7 @@ const (
 // Read returns what the store knows about a cluster, except for the readings that ReadLooks adds.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	unheard, err := unheardRuns(tx, now)
-	c, bad := readRecords(tx, cfg, in, now)
-	c.Unheard = unheard[c.Name]
+	c, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
 	return c, errors.Join(err, bad)
 }
 
@@ -106,11 +105,10 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 	}
 	all := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
-		c, err := readRecords(tx, cfg, in, now)
+		c, err := readRecords(tx, cfg, in, unheard[in.Name], now)
 		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
 			return nil, err
 		}
-		c.Unheard = unheard[c.Name]
 		all = append(all, c)
 	}
 	return all, nil
@@ -127,9 +125,9 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 	})
 }
 
-// readRecords returns what the store keeps under a cluster's name.
-func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
-	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
+// readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
+func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, error) {
+	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard}
 	var err error
 	c.Met, _, err = Met.Get(tx, c.Name)
 	errs := []error{err} // A record that can't be read doesn't hide the others.

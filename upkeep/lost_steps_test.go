@@ -28,6 +28,7 @@ func givenUp(h *enginetest.Rig, export string) (id string) {
 	h.Fault("down@10.0.0.11", "yes")
 	h.Remarked(id, "10.0.0.11")
 	h.Away(time.Hour)
+	h.Pass(0) // The first watch after the start finds the run still running.
 	h.Remarked(id, "acknowledge "+id)
 	h.Ask("U0ANN", "acknowledge "+id)
 	h.Until(id, runs.Lost)
@@ -89,6 +90,9 @@ func TestGivingUpBringsNoNodeBack(t *testing.T) {
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		id := givenUp(h, "export cluster")
+		if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "the node of run "+id+" doesn't answer") {
+			t.Errorf("before anybody gave up, the channel heard %q", says)
+		}
 		h.Eventually(report.Watches.Name, "the watch of the node", func(tx store.Tx) (bool, error) {
 			_, there, err := report.Watches.Get(tx, "prod/node")
 			return there, err
