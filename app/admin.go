@@ -152,7 +152,7 @@ func (ad *admin) local() http.Handler {
 		// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
 		run.Origin.ResponseURL = ""
 		run.Approvers = approval.Approvers()
-		ad.replyRun(r, w, withoutScriptsIfHuge(run), err)
+		ad.replyRun(r, w, withoutScriptsIfHuge(withWholeReport(run)), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
 		if _, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id")); err != nil {
@@ -226,7 +226,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
 	for i := range found.Runs {
-		found.Runs[i] = withoutScriptsIfHuge(found.Runs[i])
+		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(found.Runs[i]))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 	replyTo(r, w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
@@ -261,6 +261,17 @@ func say(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(code)
 	_, _ = w.Write([]byte(text)) // the client may be gone
+}
+
+// withWholeReport returns a run whose report has every host. Only messages count the hosts that are alike, and programs read the report.
+func withWholeReport(r runs.Run) runs.Run {
+	if r.Verdict == nil || r.Verdict.Sheet == "" {
+		return r
+	}
+	whole := *r.Verdict
+	whole.Report = whole.Sheet
+	r.Verdict = &whole
+	return r
 }
 
 // maxHostsWithScripts is the largest cluster whose runs are sent with the text of their scripts, which each host's steps repeat.

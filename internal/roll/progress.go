@@ -264,8 +264,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	}
 	if c.IsLarge() && p.Roll != nil {
 		v.Sheet = sheet(p, rs) + "\n" + v.Report
-		v.Report = ""
-		v.Table = nil
+		v.Report = "" // The table stays for programs. A message shows only the rows that the report has.
 	}
 	return v.WithSummary()
 }

@@ -121,3 +121,14 @@ func TestMoreHostsThanARollTakesAreRefusedAtOnce(t *testing.T) {
 		s.ends(s.start("deploy --node role:db"), runs.Succeeded)
 	})
 }
+
+// A verdict keeps a table of up to 100 rows, so the cluster is only just large.
+func TestAProcedureOnManyHostsKeepsItsTableForPrograms(t *testing.T) {
+	onSite(t, setup{hosts: crowd.New().Add(12, "web"), budget: "25%"}, func(s site) {
+		id := s.start("deploy")
+		if table := s.ends(id, runs.Succeeded).Verdict.Table; len(table) <= 12 {
+			t.Errorf("the table has %d rows for 12 hosts", len(table))
+		}
+		s.fitsPhone("the result", s.message(scene.Prod, id))
+	})
+}
