@@ -32,6 +32,7 @@ import (
 	"time"
 
 	"alsbot/app"
+	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -243,12 +244,8 @@ func (b *Bubble) TryReload(c Config) error {
 // VerifyAudit stops alsbot, and fails the test unless `alsbot audit verify` would find the audit log intact.
 func (b *Bubble) VerifyAudit() {
 	b.t.Helper()
-	b.Stop()
-	cfg, err := b.load(b.config)
-	b.must(err)
-	st, err := app.OpenCopy(cfg)
-	b.must(err)
-	_, err = app.VerifyAudit(b.t.Context(), cfg, st, runs.AuditHead{})
+	cfg, st := b.stopAndOpenStore()
+	_, err := app.VerifyAudit(b.t.Context(), cfg, st, runs.AuditHead{})
 	b.must(errors.Join(err, st.Close()))
 }
 
@@ -258,12 +255,19 @@ func (b *Bubble) Running() bool { return b.running.Load() != nil }
 // ViewStore stops alsbot, and lets a test read its store.
 func (b *Bubble) ViewStore(read func(store.Tx) error) {
 	b.t.Helper()
+	_, st := b.stopAndOpenStore()
+	b.must(errors.Join(st.View(b.t.Context(), read), st.Close()))
+}
+
+// stopAndOpenStore stops alsbot, and returns its config and its store. The caller closes the store.
+func (b *Bubble) stopAndOpenStore() (*config.Config, store.Store) {
+	b.t.Helper()
 	b.Stop()
 	cfg, err := b.load(b.config)
 	b.must(err)
 	st, err := app.OpenCopy(cfg)
 	b.must(err)
-	b.must(errors.Join(st.View(b.t.Context(), read), st.Close()))
+	return cfg, st
 }
 
 // Engine returns the engine of the alsbot that runs now.
