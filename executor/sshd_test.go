@@ -16,6 +16,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -139,6 +140,7 @@ exec "$@"`
 func (s *sshd) start(t testing.TB) {
 	t.Helper()
 	s.process = s.command()
+	s.process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Signals to the server's group must not reach the tests.
 	var said bytes.Buffer
 	s.process.Stderr = &said
 	must(t, s.process.Start())
