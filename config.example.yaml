@@ -279,6 +279,12 @@ clusters:
       # Services that `os patch` doesn't restart when they run old code. alsbot reports them instead.
       # Write the names of systemd services, or patterns with * and ?. Default: none.
       never_restart: []     # e.g. [postgresql, "redis*"]
+      # Whether a node downloads each new update once, to read the CVE IDs in its changelog. An update
+      # that names a CVE is a security update. Default: true.
+      changelogs: true
+      # How long a security fix, or an urgent ALS patch, may wait before it is reported as late.
+      # Default: 14d.
+      max_age: 14d
     # Where backups go, and how long they stay. See docs/backups.md.
     backup:
       # The directory on the node for backups. Default: the login user's home directory.

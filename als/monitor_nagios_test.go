@@ -99,7 +99,7 @@ func TestPatchesBySeverity(t *testing.T) {
 	}
 	_, v := tell(t, testCluster(), "patch status", said{"patches": out(list)})
 	want := &kernel.PatchCount{Waiting: 7, Urgent: 4, Severities: map[string]int{"required": 1, "optional": 2, "recommended": 1, "critical": 1, "unknown": 2},
-		Names: []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6"}}
+		Names: []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6"}, Mild: []string{"p1", "p2", "p3"}}
 	if !reflect.DeepEqual(v.Data.Patches, want) {
 		t.Errorf("got %+v", v.Data.Patches)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // userInfo is the user and password in a URL.
@@ -18,13 +19,23 @@ func MaskURLs(text string) string { return userInfo().ReplaceAllString(text, ":/
 // hashed, so nobody can guess one from the digest, and a new secret alone
 // doesn't change it. It is a SHA-256 in hex.
 func (c *Config) Digest() (string, error) {
-	// The default of watch is left out, so that a config without that key has the same digest in every release. Replicas compare it.
+	// The defaults of newer keys are left out, so that a config without them has the same digest in every release. Replicas compare it.
 	told := struct {
 		Config
 		Watch *Watch `json:",omitempty"`
 	}{Config: *c}
 	if c.Watch.Every != usualWatchEvery {
 		told.Watch = &c.Watch
+	}
+	told.Clusters = slices.Clone(c.Clusters)
+	for i := range told.Clusters {
+		limits := &told.Clusters[i].OS
+		if limits.MaxAge == usualFixAge {
+			limits.MaxAge = 0
+		}
+		if limits.Changelogs != nil && *limits.Changelogs {
+			limits.Changelogs = nil
+		}
 	}
 	told.Path = ""
 	told.Warnings = nil

@@ -51,8 +51,15 @@ type OS struct {
 	Exclude     []string `koanf:"exclude"` // Exclude has patterns of package names, as path.Match reads them.
 	NeverReboot []string `koanf:"never_reboot"`
 	// NeverRestart has names or patterns of systemd services, with or without ".service".
-	NeverRestart []string `koanf:"never_restart"`
+	NeverRestart []string `koanf:"never_restart" json:",omitempty"`
+	// Changelogs lets nodes download the changelogs of their updates, which name the CVEs. nil means true.
+	Changelogs *bool `koanf:"changelogs" json:",omitempty"`
+	// MaxAge is how long a security fix may wait before it counts as late.
+	MaxAge time.Duration `koanf:"max_age" json:",omitempty"`
 }
+
+// usualFixAge is the default of os.max_age.
+const usualFixAge = 14 * 24 * time.Hour
 
 // IsHosts reports whether the cluster consists of plain hosts. A cluster that only lists hosts counts too, so that a mistake in
 // its kind leads to no further problems.

@@ -165,6 +165,9 @@ func (r *report) checkDelegates(c *Config) {
 }
 
 func (c Cluster) checkOS(r *report, p string) {
+	if c.OS.MaxAge <= 0 {
+		r.add(p+".max_age", "must be more than zero, such as 14d")
+	}
 	for i, pattern := range c.OS.Exclude {
 		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {
 			r.add(at(p+".exclude", i), `%s isn't a package's name or a pattern: write it like nginx or "postgresql*"`, shown(pattern))

@@ -19,6 +19,7 @@ import (
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/approval"
 	"alsbot/jobs/internal/builtin"
+	"alsbot/jobs/internal/changelogs"
 	"alsbot/jobs/internal/daily"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/forms"
@@ -51,6 +52,7 @@ type Engine struct {
 	rules     policy.Rules
 	rights    *access.Rights
 	prober    *reach.Prober
+	library   *changelogs.Library
 	queues    *queue.Manager
 	planner   *planner.Planner
 	recheck   *starter.Rechecker
@@ -115,12 +117,14 @@ func (e *Engine) assemble(o Options) {
 	e.rules = policy.Rules{Config: e.cfg, Commands: e.all}
 	e.rights = &access.Rights{Config: e.cfg, Directory: o.Directory, Log: e.log}
 	e.prober = reach.NewRecordingProber(o.Runner, contacts)
+	// A download that fails in the background says nothing about a cluster's health, so its prober records no contact.
+	e.library = changelogs.New(e.st, reach.NewProberOn(e.cfg, o.Runner), e.log)
 	e.queues = &queue.Manager{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Kick: e.Kick,
 	}
 	e.planner = &planner.Planner{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rules: e.rules, Rights: e.rights,
-		Queues: e.queues, Prober: e.prober, Version: o.Version,
+		Queues: e.queues, Prober: e.prober, Version: o.Version, Changelogs: e.library,
 	}
 	e.recheck = &starter.Rechecker{
 		Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
@@ -139,7 +143,7 @@ func (e *Engine) assemble(o Options) {
 	e.worker = &worker.Worker{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Runner: o.Runner,
 		Prober: e.prober, Contacts: contacts, Outputs: e.outputs, Recheck: e.recheck,
-		Courier: e.courier, Signal: e.signal,
+		Courier: e.courier, Signal: e.signal, Changelogs: e.library,
 	}
 	e.scheduler = &schedule.Scheduler{
 		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.all, Queues: e.queues, Kick: e.Kick,
@@ -179,6 +183,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	})
 	e.drivers.Open(func(d *driver.Driver) { g.Go(func() error { e.drive(gctx, d); return nil }) })
 	defer e.drivers.Close()
+	g.Go(func() error { return e.library.Run(gctx) })
 	g.Go(func() error {
 		if err := e.resume(gctx); err != nil {
 			return err

@@ -19,6 +19,10 @@ type Cluster struct {
 	Name  string        `json:"name"`
 	Met   time.Time     `json:"known"` // Met is when alsbot first saw the cluster in its config.
 	Limit time.Duration `json:"limit"` // Limit is the maximum age of the last good backup.
+	// MaxFixAge is how long a security fix or an urgent patch may wait.
+	MaxFixAge time.Duration `json:"max_fix_age,omitempty"`
+	// PatchesSince has when alsbot first saw each of kato's patches that are missing.
+	PatchesSince map[string]time.Time `json:"patches_since,omitempty"`
 
 	// Hosts has the names of plain hosts, and is empty for ALS. BackupProcedures has the procedures that back those hosts up.
 	Hosts            []string `json:"hosts,omitempty"`
@@ -127,7 +131,8 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 
 // readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, error) {
-	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard}
+	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
+		MaxFixAge: in.OS.MaxAge}
 	var err error
 	c.Met, _, err = Met.Get(tx, c.Name)
 	errs := []error{err} // A record that can't be read doesn't hide the others.
@@ -149,7 +154,8 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 		c.BackupProcedures = backupProcedures(cfg, in)
 		errs = append(errs, c.readProduced(tx, now))
 	} else {
-		errs = append(errs, c.readBackups(tx, cfg, now))
+		c.PatchesSince, err = patchesSince(tx, c.Name)
+		errs = append(errs, err, c.readBackups(tx, cfg, now))
 	}
 	c.Watches, err = c.watched(tx, now)
 	errs = append(errs, err)

@@ -25,6 +25,7 @@ type Concern struct {
 	Told     time.Time    `json:"told"` // Told is when the concern was last posted in the cluster's channel.
 	Do       kernel.Typed `json:"do,omitempty"`
 	Critical bool         `json:"critical,omitempty"`
+	Late     bool         `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
 }
 
 // These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.

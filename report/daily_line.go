@@ -24,7 +24,8 @@ func (d Day) details(now time.Time) string {
 	if d.Roles != nil {
 		roles = prose.Count(d.Roles.Down, "role") + " down"
 	}
-	return "@" + d.Name + ": " + d.backupWords(now, withBackupAge) + " · " + patchWords(d.Patches, names) + " · " + roles + d.osSuffix(now)
+	return "@" + d.Name + ": " + d.OldestFix().lead(now) + d.backupWords(now, withBackupAge) + " · " + patchWords(d.Patches, names) +
+		" · " + roles + d.osSuffix(now)
 }
 
 // osSuffix returns the end of an ALS cluster's line, which is about the operating system; "" if nobody has read that.
@@ -32,7 +33,7 @@ func (d Day) osSuffix(now time.Time) string {
 	if d.OS == nil {
 		return ""
 	}
-	return " · OS: " + d.osWords(now)
+	return " · OS: " + d.oldestUpdate().lead(now) + d.osWords(now)
 }
 
 // backupWords says how the last backup went: "backup 03:04 UTC, 1.2 GiB, verified, 2 copies". If the last export isn't good, the

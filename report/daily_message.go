@@ -138,7 +138,8 @@ func (d Daily) clusterLines(clusters []judgedDay, hasProblems bool, limits layou
 		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && limits.refer {
 			patches = "patches: as on @" + shown[k].Name
 		}
-		say("@" + c.Name + ": " + c.backupWords(d.now(), withoutBackupAge) + " · " + patches + c.osSuffix(d.now()))
+		lead := c.OldestFix().lead(d.now())
+		say("@" + c.Name + ": " + lead + c.backupWords(d.now(), withoutBackupAge) + " · " + patches + c.osSuffix(d.now()))
 	}
 	if !large {
 		return lines

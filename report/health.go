@@ -150,7 +150,7 @@ const (
 )
 
 // Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a drained machine;
-// a backup that failed, is late or is missing; a change that broke off; urgent patches; the rest.
+// a backup that failed, is late or is missing, or a fix that is late; a change that broke off; urgent patches; the rest.
 func (c Concern) Rank() int {
 	switch {
 	case c.Kind == Unreachable:
@@ -161,7 +161,7 @@ func (c Concern) Rank() int {
 		return rankRoles
 	case c.Kind == Drained:
 		return rankDrained
-	case c.Kind == Backup, c.Kind == export:
+	case c.Kind == Backup, c.Kind == export, c.Late:
 		return rankBackup
 	case c.Kind == Change:
 		return rankChange
@@ -306,7 +306,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	if c.IsHosts() {
 		list = append(list, c.Updates().concerns()...)
 	}
-	return list
+	return c.withLateFix(list, now)
 }
 
 // lasting returns the concerns that the hourly watch follows, each with the time at which it began.

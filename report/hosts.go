@@ -101,5 +101,5 @@ func (d Day) hostsLine(now time.Time, whole bool) string {
 	if d.HasBackups() {
 		hosts = d.backupWords(now, whole) + " · " + hosts
 	}
-	return "@" + d.Name + ": " + hosts + " · " + cmp.Or(d.osWords(now), "updates not read yet")
+	return "@" + d.Name + ": " + d.OldestFix().lead(now) + hosts + " · " + cmp.Or(d.osWords(now), "updates not read yet")
 }

@@ -42,6 +42,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 			list.Items = append(list.Items, machine.Shown{
 				Node:         node,
 				Item:         item,
+				Oldest:       records[node].OldestFix(item),
 				RunText:      run.Brief(),
 				RunState:     string(run.State),
 				AtWork:       run.ID != "" && !run.State.Final(),

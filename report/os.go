@@ -122,6 +122,8 @@ type Updates struct {
 	// At is when the oldest part was read.
 	At time.Time
 
+	// unread counts the other updates whose changelogs aren't known, on the node that has the most.
+	unread int
 	// unsorted names the archives without a security suite from which updates are waiting.
 	unsorted []string
 	// items has the reboots and the security updates that the machines need.
@@ -229,6 +231,7 @@ func (u *Updates) add(n kernel.OSNode) {
 	note(&u.RebootUnknown, n.Reboot == kernel.RebootUnknown)
 	u.Security = max(u.Security, n.Security)
 	u.Other = max(u.Other, n.Other)
+	u.unread = max(u.unread, n.Unread)
 	u.Names = append(u.Names, n.Names...)
 }
 
@@ -264,7 +267,9 @@ func (u Updates) String() string {
 	if len(clauses) == 0 {
 		clauses = append(clauses, "no security updates waiting")
 	}
-	if u.Other > 0 {
+	if u.unread > 0 {
+		clauses = append(clauses, prose.Count(u.Other, "other update")+", "+prose.Count(u.unread, "changelog")+" not read")
+	} else if u.Other > 0 {
 		clauses = append(clauses, prose.Count(u.Other, "other update"))
 	}
 	if n := len(u.RebootUnknown); n > 0 {

@@ -241,6 +241,7 @@ func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
 			}
 			if n.Unknown == "" {
 				record.SeeUpdates(n.SecurityNames, at)
+				record.Fixes = machine.Clocks(record.Fixes, n.Fixes, at)
 			}
 		}))
 	}

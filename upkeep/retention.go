@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"alsbot/internal/changelogstore"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -94,6 +95,7 @@ func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 	bad := []error{
 		update(func(tx store.Tx) error { return jobs.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
 		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
+		update(func(tx store.Tx) error { return changelogstore.Forget(tx, now) }),
 	}
 	for _, s := range u.cfg.Schedules {
 		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))

@@ -131,7 +131,7 @@ func judged(check string, w report.Cluster, now time.Time) finding {
 	case "backup":
 		return backupFinding(w, now).withConcerns(check, h)
 	case "patches":
-		seen := patchesFinding(w, h).withConcerns(check, h)
+		seen := patchesFinding(w, h).withAge(w, now).withConcerns(check, h)
 		command := "patch status"
 		if w.IsHosts() {
 			command = "os status"
@@ -177,6 +177,19 @@ func (f finding) withConcerns(check string, h report.Health) finding {
 			f.state = nagiosCritical
 		}
 	}
+	return f
+}
+
+// withAge adds how long the oldest fix has waited. Beyond os.max_age, the cluster's health makes that critical.
+func (f finding) withAge(w report.Cluster, now time.Time) finding {
+	if f.perf == "" || w.MaxFixAge == 0 { // Nothing was read, or an earlier alsbot has answered.
+		return f
+	}
+	oldest := w.OldestFix()
+	if words := oldest.Words(now); words != "" {
+		f.text += "; " + words
+	}
+	f.perf += fmt.Sprintf(" age=%.0fs;;%.0f;0", oldest.Age(now).Seconds(), w.MaxFixAge.Seconds())
 	return f
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/changelog"
 	"alsbot/internal/kernel"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
@@ -65,6 +66,8 @@ type Reading struct {
 	SecuritySource bool
 	Updates        []Update
 	Plan           []Package // what apt would install, sorted by name
+	// Origins has the source packages of the updates, where they have another name or version. Use SpanOf.
+	Origins map[string]Origin
 	// Unrefreshed has the sources whose lists couldn't be refreshed, while a security source could. Updates lacks what is new there.
 	Unrefreshed []FailedSource
 	// Proved says, by package, what becomes of each version that LikeCommand names for the node's release.
@@ -74,6 +77,8 @@ type Reading struct {
 	Changed   []string          // the packages whose line in dpkg's list an installation has changed
 	Kept      []string          // the new .dpkg-dist and .ucf-dist files
 	MarksLost bool              // apt's auto marks couldn't be restored
+
+	stale []string // stale has the sources of the replaced files that still run, and of the packages that ask for a reboot.
 }
 
 const (
@@ -85,6 +90,7 @@ const (
 var (
 	planLine   = regexp.MustCompile(`^Inst (` + namePattern + `) (?:\[(` + versionPattern + `)\] )?\((` + versionPattern + `) .*\)`)
 	updateLine = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (` + versionPattern + `) (security|other) ?(.*)$`)
+	sourceLine = regexp.MustCompile(`^(` + namePattern + `) (` + namePattern + `) (` + versionPattern + `)$`)
 	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) [a-z]+ ([a-z-]{1,20})$`)
 )
 
@@ -103,16 +109,22 @@ var heldWords = map[string]string{
 }
 
 // Read reads the result of ReadCommand or InstallCommand.
-func Read(res kernel.Result) Reading {
+func Read(res kernel.Result) Reading { return read(res, "") }
+
+// ReadUpdates is Read without the installed packages, which are most of the work.
+func ReadUpdates(res kernel.Result) Reading { return read(res, "have") }
+
+// read reads all lines but those that begin with the word skipped.
+func read(res kernel.Result, skipped string) Reading {
 	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
-		Proved: map[string]string{}}
+		Proved: map[string]string{}, Origins: map[string]Origin{}}
 	ended := false
 	understood := true
 	for _, line := range printed.Lines(res.Output) {
 		fields, ours := strings.CutPrefix(line, "apt:")
 		word, rest, _ := strings.Cut(fields, " ")
 		switch {
-		case !ours:
+		case !ours, word == skipped:
 		case word == "end":
 			ended = true
 		case word == "problem":
@@ -174,6 +186,12 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m := haveLine.FindStringSubmatch(rest); m != nil {
 			r.Installed[m[1]] = Installed{Version: m[2], State: m[3]}
 		}
+	case "source":
+		if m := sourceLine.FindStringSubmatch(rest); m != nil {
+			r.Origins[m[1]] = Origin{Source: m[2], Version: m[3]}
+		}
+	case "stale":
+		r.stale = append(r.stale, changelog.NameOf(printed.QuotedName(rest, 200)))
 	case "like":
 		name, state, _ := strings.Cut(rest, " ")
 		r.Proved[printed.QuotedName(name, 230)] = state

@@ -45,7 +45,7 @@ const (
 	State        Scope = "state"    // the state of dpkg, and whether a reboot is needed
 	List         Scope = "list"     // the updates, and the installed versions of the named packages
 	Proof        Scope = "proof"    // the updates, and the installed versions of all packages
-	PlanSecurity Scope = "security" // the security updates
+	PlanSecurity Scope = "security" // the security updates, and the named ones, each as NAME=VERSION
 	PlanAll      Scope = "all"      // all updates
 	PlanNamed    Scope = "named"    // the updates of the named packages
 )

@@ -47,6 +47,9 @@ func CountPatches(list kato.PatchList) *kernel.PatchCount {
 		n.Waiting++
 		if len(n.Names) < maxPatchNames && kernel.CheckValue("NAME", kernel.KindName, p.Name) == nil {
 			n.Names = append(n.Names, p.Name)
+			if kernel.Mild(s) {
+				n.Mild = append(n.Mild, p.Name)
+			}
 		}
 		n.Severities[s]++
 		if !kernel.Mild(s) {

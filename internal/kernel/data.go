@@ -13,6 +13,7 @@ type Data struct {
 	Roles       *RoleCount  `json:"role_count,omitempty"`
 	Patches     *PatchCount `json:"patch_count,omitempty"`
 	OS          *OSReading  `json:"os,omitempty"`
+	CVE         *CVEReading `json:"cve,omitempty"`
 	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
 	Version     string      `json:"version,omitempty"`     // kato's version
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive
@@ -49,6 +50,8 @@ type PatchCount struct {
 	// are there even when no patch has them.
 	Severities map[string]int `json:"severities"`
 	Names      []string       `json:"names,omitempty"` // at most 100
+	// Mild has those of Names that can wait.
+	Mild []string `json:"mild,omitempty"`
 	// Doubt says, as a clause, that kato's own count differs from its list; "" if it
 	// doesn't.
 	Doubt string    `json:"doubt,omitempty"`

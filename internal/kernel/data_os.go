@@ -31,6 +31,8 @@ type OSNode struct {
 	// Held counts the updates that are held back, and HeldSecurity the security updates among them.
 	Held         int `json:"held,omitempty"`
 	HeldSecurity int `json:"held_security,omitempty"`
+	// Unread counts the other updates whose changelogs aren't known. They may be security updates.
+	Unread int `json:"unread,omitempty"`
 	// Unsorted names the archives without a security suite from which updates are waiting. Other counts those updates.
 	Unsorted []string `json:"unsorted,omitempty"`
 	// Unrefreshed names the sources that couldn't be refreshed. The counts lack what is new there.
@@ -54,7 +56,29 @@ type OSNode struct {
 	BootID        string   `json:"-"`
 	// Processes is nil if the node's processes weren't read.
 	Processes *machine.Processes `json:"-"`
+	Fixes     machine.FixReading `json:"-"`
+	// Changed has the planned packages that the run has installed on the node. It is nil if the run can't tell.
+	Changed []string `json:"-"`
 }
+
+// CVEReading says how far the fix of one CVE has come on each node.
+type CVEReading struct {
+	ID    string                `json:"id"`
+	Nodes map[FixState][]string `json:"nodes"`
+}
+
+// FixState is how far the fix of a CVE has come on a node.
+type FixState string
+
+// The states of a fix.
+const (
+	FixRuns      FixState = "runs"
+	FixInstalled FixState = "installed" // The fix is installed, and doesn't run yet.
+	FixUnsure    FixState = "unsure"    // The fix is installed, and older code runs that may lack it.
+	FixWaiting   FixState = "waiting"
+	FixUnnamed   FixState = "unnamed" // No changelog names the ID, which doesn't mean that the node is safe.
+	FixUnknown   FixState = "unknown"
+)
 
 // RebootNeed returns what the node has said about a reboot, for its record.
 func (n OSNode) RebootNeed() machine.RebootNeed {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/backups"
+	"alsbot/internal/changelog"
 	"alsbot/internal/machine"
 	"alsbot/internal/turn"
 )
@@ -40,6 +41,10 @@ type History struct {
 	Machines map[string]machine.Record `json:"-"`
 	// Open has the same items as screens show them. It is read for each plan, and again for the verdict.
 	Open []machine.Shown `json:"-"`
+	// Changelogs has what the changelogs of the updates name, and Clocks since when each node's fixes have been waiting. Both are
+	// read for an operation that sets Operation.Changelogs, before its plan and again before its verdict.
+	Changelogs map[changelog.Span]changelog.Fixes `json:"-"`
+	Clocks     map[string][]machine.Fix           `json:"-"`
 	// Attempted has the package versions that the runs before a retry were to install.
 	Attempted []Software `json:"attempted,omitempty"`
 	// Rolls is what earlier rolls mean for the request.

@@ -72,6 +72,8 @@ type OS struct {
 	// NeverRestart has patterns of the units that alsbot doesn't restart. NeverRestartOn has further ones, as ExcludeOn does.
 	NeverRestart   []string            `json:"never_restart,omitempty"`
 	NeverRestartOn map[string][]string `json:"never_restart_on,omitempty"`
+	// NoChangelogs is true if os.changelogs is off.
+	NoChangelogs bool `json:"no_changelogs,omitempty"`
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

@@ -7,6 +7,7 @@ package kernel
 
 import (
 	"alsbot/als/state"
+	"alsbot/internal/changelog"
 )
 
 // Effect says how much an operation disturbs a cluster. Policy, approval and
@@ -54,6 +55,8 @@ const (
 	KindPerson  Kind = "person"  // a name or a mention
 	KindTime    Kind = "time"    // as package when reads it
 	KindWords   Kind = "words"   // the rest of the line: a command
+
+	KindPackageOrCVE Kind = "package or CVE" // as KindPackage, or an ID such as CVE-2026-1234
 )
 
 // Named says what an argument names, so that a form can offer what there is.
@@ -253,6 +256,10 @@ type Operation struct {
 
 	// Checks returns the read-only probes that Plan needs; nil stands for none.
 	Checks func(Request, Cluster) ([]Step, error)
+	// Changelogs says which changelogs Plan and Judge need in History, after some results; nil stands for none.
+	Changelogs func(Request, Cluster, Results) changelog.Needs
+	// Rechecks returns the checks that have to run again, now that History has those changelogs; nil stands for none.
+	Rechecks func(Request, Cluster, Results) []Step
 	// Plan turns the request and the results of Checks into steps, facts and
 	// findings. For the same state of the cluster it returns the same digest. An
 	// error is a refusal in words (see Refusal).

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/als/state"
+	"alsbot/internal/changelog"
 	"alsbot/internal/turn"
 )
 
@@ -72,6 +73,8 @@ type Plan struct {
 	Restore time.Duration `json:"restore,omitempty"`
 	// OS is what the checks have read of the operating system, if they have. It goes into the machines' records, and isn't stored.
 	OS *OSReading `json:"-"`
+	// Updates has the packages of `os patch` with their old versions and their changelogs. The digest doesn't cover it.
+	Updates *changelog.Planned `json:"updates,omitempty"`
 	// Roll is set for a guarded roll. Health then has the probes that show whether nodes are healthy, each once.
 	Roll   *turn.Roll `json:"roll,omitempty"`
 	Health []Step     `json:"health,omitempty"`

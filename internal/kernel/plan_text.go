@@ -24,7 +24,7 @@ func (p Plan) Shown(said, command func(string) string) string {
 	if p.Nothing != "" {
 		head("Nothing to do: %s", said(p.Nothing))
 	}
-	b.WriteString(said(findingsAndDetails(p)))
+	b.WriteString(said(findingsAndDetails(p) + changelogsOf(p)))
 	if len(p.Steps) > 0 {
 		head("Commands, in this order (%d)", len(p.Steps))
 	}
@@ -101,6 +101,29 @@ func findingsAndDetails(p Plan) string {
 		b.WriteString(f.whole())
 	}
 	return b.String()
+}
+
+// changelogsOf lists all CVE IDs that the changelogs of a plan's packages name.
+func changelogsOf(p Plan) string {
+	if p.Updates == nil {
+		return ""
+	}
+	const idsInALine = 6
+	var b strings.Builder
+	for _, source := range p.Updates.Sources {
+		if source.Fixes == nil {
+			continue
+		}
+		fmt.Fprintf(&b, " - %s %s (%s): the changelog %s\n", source.Name, source.Version, prose.JoinAll(source.Packages),
+			source.Fixes.Words(0))
+		for ids := range slices.Chunk(source.Fixes.CVEs, idsInALine) {
+			b.WriteString("   " + strings.Join(ids, " ") + "\n")
+		}
+	}
+	if b.Len() == 0 {
+		return ""
+	}
+	return "\nChangelogs\n" + b.String()
 }
 
 // whole shows how a node is reached.

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/als/kato"
+	"alsbot/internal/changelog"
 	"alsbot/internal/prose"
 )
 
@@ -65,6 +66,8 @@ func DescribeKind(k Kind) Advice {
 		return Advise("a version such as 1.3 or 3.4.2")
 	case KindPackage:
 		return Advise("the name of a package in lower case, such as openssl, without a version")
+	case KindPackageOrCVE:
+		return Advise("the name of a package in lower case, such as openssl, or an ID such as CVE-2026-1234")
 	case KindRun:
 		return Advise("the ID of a run; %s lists them", Typed("runs"))
 	case KindTime:
@@ -110,6 +113,11 @@ func CheckForm(name string, k Kind, v string) error {
 		return checkPattern(kato.RolePattern, next, name, "isn't a role's name", v)
 	case KindVersion:
 		return checkPattern(versionPattern, next, name, "isn't a version", v)
+	case KindPackageOrCVE:
+		if _, isCVE := changelog.ParseCVE(v); isCVE {
+			return nil
+		}
+		return checkPattern(packagePattern, next, name, "is neither a package's name nor a CVE ID", v)
 	case KindPackage:
 		return checkPattern(packagePattern, next, name, "isn't a package's name", v)
 	case KindSeconds:

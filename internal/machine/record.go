@@ -60,6 +60,8 @@ type Record struct {
 	// Items has the most urgent item first. Each command that is unfinished has its own item, and so has each run that
 	// left ALS roles. The other kinds occur once.
 	Items []Item `json:"items,omitempty"`
+	// Fixes has the clocks of the security fixes that don't run yet, the oldest first. They end with the last item.
+	Fixes []Fix `json:"fixes,omitempty"`
 }
 
 // Find returns the first open item of a kind.

@@ -6,6 +6,8 @@ type Shown struct {
 	Item
 	// Count is the number of security updates that `os patch` can install, or 0 if that is unknown.
 	Count int `json:"count,omitempty"`
+	// Oldest is the security fix that has waited longest for what ends the item, or nil.
+	Oldest *Fix `json:"oldest,omitempty"`
 	// RunText and RunState are the command and the state of the item's run, as long as alsbot keeps that run.
 	RunText  string `json:"run_text,omitempty"`
 	RunState string `json:"run_state,omitempty"`

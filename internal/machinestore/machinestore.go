@@ -161,19 +161,23 @@ func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.
 			to += behindCore + machine.ID(node)
 		}
 		if livesOn {
-			err = errors.Join(err, addItems(tx, to, record.Items))
+			err = errors.Join(err, merge(tx, to, record))
 		}
 	}
 	return err
 }
 
-func addItems(tx store.Tx, id machine.ID, items []machine.Item) error {
+// merge adds what a machine needed under its former ID to its record.
+func merge(tx store.Tx, id machine.ID, former machine.Record) error {
 	record, _, err := records.Get(tx, string(id))
 	if err != nil {
 		return err
 	}
-	for _, item := range items {
+	for _, item := range former.Items {
 		record.Open(item)
+	}
+	if len(record.Fixes) == 0 {
+		record.Fixes = former.Fixes
 	}
 	return put(tx, id, record)
 }

@@ -43,6 +43,8 @@ func (c *Crowd) workOf(h *Host, argv []string) work {
 		return work{takes: InstallTime, end: func() (string, int) { h.Deploys++; return "", 0 }}
 	case "apt-read":
 		return prints(h.state() + packageList()[h.Patched] + "apt:end\n")
+	case "apt-changelog":
+		return prints("apt:entry " + argv[1] + " 3.0.2-1~deb12u2 stable-security\napt:cve CVE-2026-1234\napt:reached\napt:end\n")
 	case "apt-install":
 		return c.install(h, argv[1], len(argv) > 2)
 	case "apt-restart":

@@ -20,7 +20,7 @@ import (
 )
 
 // aptScripts are the scripts that ReplayApt applies to. Each of them starts dozens of processes.
-var aptScripts = []string{"apt-read", "apt-install", "apt-restart", "reboot-needed"}
+var aptScripts = []string{"apt-read", "apt-install", "apt-restart", "apt-changelog", "apt-search", "reboot-needed"}
 
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
 var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs",
@@ -78,6 +78,9 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 		if !harmless && (!one || ip == cmd.Node) {
 			faults[name] = value
 		}
+	}
+	if cmd.Argv[3] == "apt-changelog" { // A changelog's dates count back from the present.
+		faults["now"] = time.Now().Format(time.DateTime)
 	}
 	machine := state.Nodes[cmd.Node]
 	key := sha256.Sum256(fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, before, faults, machine.Sudo, machine.DiskFree))

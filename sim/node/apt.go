@@ -13,7 +13,7 @@ import (
 func aptTools() map[string]func(*tool) int {
 	return map[string]func(*tool) int{
 		"dpkg": withPackages((*tool).dpkg), "dpkg-query": withPackages((*tool).dpkgQuery), "apt-cache": withPackages((*tool).aptCache),
-		"apt-mark": (*tool).aptMark, "apt-config": func(*tool) int { return 0 }, "apt": (*tool).unsimulated,
+		"dpkg-deb": (*tool).dpkgDeb, "apt-mark": (*tool).aptMark, "apt-config": func(*tool) int { return 0 }, "apt": (*tool).unsimulated,
 	}
 }
 
@@ -60,7 +60,7 @@ func (t *tool) aptUpdates(all []Package) int {
 		return 0
 	case command == "dist-upgrade" && simulated:
 		return t.simulate(slices.DeleteFunc(all, func(p Package) bool { return !p.outdated() }))
-	case command != "install":
+	case command != "install" && command != "download":
 		return t.unsimulated()
 	}
 	var chosen []Package
@@ -71,6 +71,8 @@ func (t *tool) aptUpdates(all []Package) int {
 			return t.fail(100, "E: Unable to locate package %s", name)
 		case version != all[i].Candidate:
 			return t.fail(100, "E: Version '%s' for '%s' was not found", version, name)
+		case command == "download":
+			return t.download(all[i])
 		case all[i].outdated():
 			chosen = append(chosen, all[i])
 		}
@@ -148,7 +150,7 @@ func (t *tool) aptCache(all []Package) int {
 		switch i := packageNamed(all, name); {
 		case i < 0:
 		case command == "show":
-			t.say("Package: %s\nVersion: %s\nInstalled-Size: 2048\nSize: 524288\n\n", name, all[i].Candidate)
+			t.say("Package: %s\nArchitecture: amd64\nVersion: %s\nInstalled-Size: 2048\nSize: 524288\n\n", name, all[i].Candidate)
 		default:
 			t.policy(all[i])
 		}

@@ -24,7 +24,7 @@ var (
 	guardedPath = regexp.MustCompile(`/(?:usr/)?s?bin/(` + strings.Join(guarded(), "|") + `)\b`)
 	fixedSearch = regexp.MustCompile(`(PATH=(?:["']|\\0047)?)/`)
 	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/(?:locks| )|/boot/|` + containerSigns +
-		`|/var/(?:cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
+		`|/usr/share/doc/\$|/var/(?:cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
 	plainPath = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
 )
 

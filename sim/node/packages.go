@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,7 +19,14 @@ type Package struct {
 	Candidate string `json:"candidate"`          // the newest version in the archive
 	Security  bool   `json:"security,omitempty"` // the candidate comes from the security source
 	Reboot    bool   `json:"reboot,omitempty"`   // the node needs a reboot after the candidate is installed
+	// Source is the source package, if that has another name.
+	Source string `json:"source,omitempty"`
+	// CVEs has the IDs that the candidate's entry in the changelog names. That entry is Waited days old.
+	CVEs   []string `json:"cves,omitempty"`
+	Waited int      `json:"waited,omitempty"`
 }
+
+func (p Package) source() string { return cmp.Or(p.Source, p.Name) }
 
 func (p Package) outdated() bool { return p.Installed != p.Candidate }
 
@@ -26,9 +34,9 @@ func (p Package) outdated() bool { return p.Installed != p.Candidate }
 func firstPackages() []Package {
 	return []Package{
 		{Name: "bash", Installed: "5.3-2ubuntu1", Candidate: "5.3-2ubuntu1"},
-		{Name: "curl", Installed: "8.18.0-1ubuntu2", Candidate: "8.18.0-1ubuntu2.1", Security: true},
+		{Name: "curl", Installed: "8.18.0-1ubuntu2", Candidate: "8.18.0-1ubuntu2.1", Security: true, CVEs: []string{"CVE-2026-2001"}},
 		{Name: "libc6", Installed: "2.43-2ubuntu2", Candidate: "2.43-2ubuntu2.1", Security: true, Reboot: true},
-		{Name: "openssl", Installed: "3.5.5-1ubuntu3", Candidate: "3.5.5-1ubuntu3.2", Security: true},
+		{Name: "openssl", Installed: "3.5.5-1ubuntu3", Candidate: "3.5.5-1ubuntu3.2", Security: true, CVEs: []string{"CVE-2026-1234", "CVE-2026-1235"}},
 		{Name: "tzdata", Installed: "2026a-1ubuntu1", Candidate: "2026c-0ubuntu1"},
 	}
 }
@@ -121,9 +129,12 @@ func (t *tool) dpkgQuery(all []Package) int {
 	if len(t.args) != 3 || t.args[0] != "-W" || t.args[1] != "-f" {
 		return t.unsimulated()
 	}
+	if err := writeChangelogs(t.root, all); err != nil {
+		return t.fail(2, "dpkg-query: %s", err)
+	}
 	for _, p := range all {
 		t.say("%s", strings.NewReplacer("${Package}", p.Name, "${Architecture}", "amd64", "${Status}", "install ok installed",
-			"${Version}", p.Installed, `\n`, "\n").Replace(t.args[2]))
+			"${Version}", p.Installed, "${Source}", p.Source, `\n`, "\n").Replace(t.args[2]))
 	}
 	return 0
 }

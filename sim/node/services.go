@@ -217,14 +217,28 @@ func (t *tool) queryFiles() int {
 	status := 0
 	for _, word := range t.args[1:] {
 		d, isUnit := daemonNamed(strings.TrimPrefix(word, "/usr/lib/systemd/system/"))
+		owner := ownerOf(word)
 		switch {
 		case t.args[0] == "-L":
 			t.say("/.\n%s\n", libraries()[word])
 		case isUnit:
 			t.say("%s: %s\n", d.name, word)
+		case owner != "":
+			t.say("%s:amd64: %s\n", owner, libraries()[owner])
 		default:
 			status = t.fail(1, "dpkg-query: no path found matching pattern %s", word)
 		}
 	}
 	return status
+}
+
+// ownerOf returns the package whose library a pattern of dpkg matches, or "". A star matches slashes too.
+func ownerOf(pattern string) string {
+	flat := strings.NewReplacer("/", ":")
+	for name, library := range libraries() {
+		if matches, _ := filepath.Match(flat.Replace(pattern), flat.Replace(library)); matches {
+			return name
+		}
+	}
+	return ""
 }

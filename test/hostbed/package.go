@@ -1,13 +1,18 @@
 package hostbed
 
 import (
+	"cmp"
+	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // Package describes a small Debian package for all architectures.
@@ -22,6 +27,10 @@ type Package struct {
 	File string
 	// Contents has further files, by path.
 	Contents map[string]string
+	// Changelog is the text of the package's changelog.Debian.gz, or of the file that ChangelogName names.
+	Changelog, ChangelogName string
+	// Links has symbolic links, by path.
+	Links map[string]string
 	// Postinst is shell code that runs when dpkg configures the package.
 	Postinst string
 	// Preinst runs before dpkg unpacks the package, and Postrm after dpkg has removed its files.
@@ -55,6 +64,13 @@ func (p Package) files() map[string]string {
 	if p.File != "" {
 		files[p.File] = p.Version + "\n"
 	}
+	if p.Changelog != "" {
+		var compressed strings.Builder
+		zip := gzip.NewWriter(&compressed)
+		_, _ = io.WriteString(zip, p.Changelog) // A builder takes everything.
+		_ = zip.Close()
+		files["usr/share/doc/"+p.Name+"/"+cmp.Or(p.ChangelogName, "changelog.Debian.gz")] = compressed.String()
+	}
 	script := p.Postinst
 	if p.Reboot {
 		script += "\necho '*** System restart required ***' >/run/reboot-required; echo " + p.Name + " >>/run/reboot-required.pkgs"
@@ -78,6 +94,12 @@ func (p Package) build(dir string) ([]byte, error) {
 			return nil, err
 		}
 	}
+	for name, target := range p.Links {
+		path := filepath.Join(dir, "tree", name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o750), os.Symlink(target, path)); err != nil {
+			return nil, err
+		}
+	}
 	cmd := exec.CommandContext(context.Background(), "sh", "-ec",
 		`chmod -R go+rX tree; find tree/DEBIAN -name 'p*' -exec chmod 755 {} +; dpkg-deb -Znone -b tree package.deb`)
 	cmd.Dir = dir
@@ -85,4 +107,10 @@ func (p Package) build(dir string) ([]byte, error) {
 		return nil, fmt.Errorf("dpkg-deb refuses %s: %w: %s", p.Name, err, output)
 	}
 	return os.ReadFile(filepath.Join(dir, "package.deb"))
+}
+
+// Entry returns an entry of a changelog that was written some days ago.
+func Entry(source, version string, suite Suite, daysAgo int, change string) string {
+	date := time.Now().AddDate(0, 0, -daysAgo).Add(-time.Hour).Format(time.RFC1123Z)
+	return fmt.Sprintf("%s (%s) %s; urgency=medium\n\n  * %s\n\n -- Nobody <nobody@example.org>  %s\n\n", source, version, suite, change, date)
 }

@@ -2,9 +2,11 @@ package truth
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
+	"alsbot/internal/kernel"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/scene"
@@ -61,6 +63,7 @@ func (w *week) checkScreens() {
 func (w *week) look(c cluster) {
 	w.checkReading(c, "patch status", patches)
 	w.checkReading(c, "status", service)
+	w.checkFix(c)
 	w.checkScreens()
 }
 
@@ -84,6 +87,44 @@ func (w *week) checkReading(c cluster, command string, read part) {
 			w.wrong("`%s @%s` is green, but %s %s. The answer: %s", command, c.name, d.machine, d.flaw.text, run.Verdict.Summary)
 		}
 	}
+}
+
+// checkFix holds that each answer about a CVE of openssl is true of its host. A host that changes during the question has no truth.
+func (w *week) checkFix(c cluster) {
+	if c.als != nil || w.Fresh != nil {
+		return
+	}
+	asked := time.Now()
+	id := w.say("os status CVE-2026-1234 @%s", c.name).Run
+	run := w.Run(id)
+	for ; !run.State.Final(); run = w.Run(id) {
+		w.Sleep(10 * time.Second)
+	}
+	w.tell("the question about a CVE has ended: %s. %s", run.State, resultOf(run))
+	if run.Verdict == nil || run.Verdict.Data.CVE == nil {
+		return
+	}
+	for _, m := range c.machines {
+		truth := fixState(w.wire.stateAt(m, asked))
+		answers := run.Verdict.Data.CVE.Nodes
+		said := slices.Contains(answers[truth], c.nameOf(m)) || slices.Contains(answers[kernel.FixUnknown], c.nameOf(m))
+		if !said && truth == fixState(w.wire.stateAt(m, time.Now())) {
+			w.wrong("the state of the fix on %s is %q. The answer: %s", m, truth, run.Verdict.Summary)
+		}
+	}
+}
+
+// fixState says how far the update of openssl has come on a machine.
+func fixState(s state) kernel.FixState {
+	if slices.Contains(s.updates(), "openssl") {
+		return kernel.FixWaiting
+	}
+	for _, libraries := range s.oldCode {
+		if slices.Contains(libraries, "openssl") {
+			return kernel.FixInstalled
+		}
+	}
+	return kernel.FixRuns
 }
 
 // checkListOfChanges holds that the list for auditors has every run that has changed a machine of a cluster, under whichever name.

@@ -67,6 +67,10 @@ var (
 		"`kind` is drained, unfinished, reboot, old_code or updates. `state` is in_progress while the item's run is at work, and else open.",
 		"cluster", "node", "kind", "state")
 
+	fixAge = desc("fix_age_seconds", "How long the oldest security fix has waited on plain hosts, or the oldest patch on ALS. "+
+		"0 if none is waiting. Absent before the first check.", "cluster")
+	fixMax = desc("fix_max_age_seconds", "Age at which a fix is late (`os.max_age` in the config).", "cluster")
+
 	health = desc("health", "1 for the current `state` (good, bad or unknown) of each `part` of a cluster's health. "+
 		"The parts are contact, roles, backup, patches, queue, freeze and maintenance.", "cluster", "part", "state")
 	healthAge = desc("health_age_seconds", "Time since alsbot last checked a `part` of a cluster's health. Absent before the first check.",
@@ -100,7 +104,7 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
 		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
 		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, openItem, health, healthAge, coreUnreachable,
-		outboxRows, outboxAge, storeSize,
+		fixAge, fixMax, outboxRows, outboxAge, storeSize,
 	} {
 		ch <- d
 	}
@@ -219,6 +223,10 @@ func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 	}
 	s.health(known)
 	s.openItems(known)
+	s.gauge(fixMax, c.OS.MaxAge.Seconds(), c.Name)
+	if oldest := known.OldestFix(); oldest.Name != "" || known.Patches != nil || known.IsHosts() && known.OS != nil {
+		s.gauge(fixAge, oldest.Age(s.now).Seconds(), c.Name)
+	}
 	if last := known.Backup; last != nil {
 		s.gauge(backupAge, s.since(last.At), c.Name)
 		s.gauge(backupSize, float64(last.Size), c.Name)

@@ -48,11 +48,13 @@ unlocked() {
 simulate() { unlocked apt-get -s $flags install "$@"; }
 versions() { printf '%s\n' "$1" | sed -n 's/^Inst \([^ ]*\) [^(]*(\([^ ]*\) .*/\1=\2/p'; }
 
-# Sets $packages to a line "NAME VERSION SELECTION STATE" for each package, named as apt names it.
+# Sets $packages to a line "NAME VERSION SELECTION STATE SOURCE SOURCE_VERSION" for each package, named as apt names it. dpkg gives
+# the source's name and version only where they differ from the package's.
 list_packages() {
-  packages=$(dpkg-query -W -f '${Package} ${Architecture} ${Status} ${Version}\n') || stop dpkg
+  packages=$(dpkg-query -W -f '${Package} ${Architecture} ${Status} ${Version} ${Source}\n') || stop dpkg
   packages=$(printf '%s\n' "$packages" | awk -v native="$native" '$5 != "not-installed" && $5 != "config-files" {
-    print $1 ($2 == native || $2 == "all" ? "" : ":" $2), $6, $3, $5 }')
+    gsub(/[()]/, "", $8)
+    print $1 ($2 == native || $2 == "all" ? "" : ":" $2), $6, $3, $5, ($7 == "" ? $1 : $7), ($8 == "" ? $6 : $8) }')
 }
 
 # Prints the ID and the name of a process that holds one of dpkg's locks. These are fcntl locks, which flock(1) doesn't see.

@@ -3,7 +3,8 @@
 #   exclude    the patterns of os.exclude
 #   only       if it isn't empty, only the files of these packages count
 #   restarted  the file with the units that alsbot has last restarted, until they are seen to run
-never='' exclude='' only='' restarted=/var/run/alsbot-restarted
+#   list_files  if it isn't empty, the answer also has a line "file PATH" for each replaced file that a service or process runs
+never='' exclude='' only='' list_files='' restarted=/var/run/alsbot-restarted
 
 # Prints what the kernel says about each process, in lines that begin with PID/FILE. Only the directories in which packages install
 # programs count, because some programs unpack a library elsewhere and delete it. The pattern is expanded by root, for hidepid.
@@ -22,14 +23,14 @@ list_processes() {
 # Prints "KIND NAME…" for what runs old code. A unit's line is "unit NAME SELF PIDS PROGRAM", and SELF is 1 if this script runs in
 # the unit. A line "own NAME" comes first for each unit in which alsbot runs. Lines of the input that are paths are the wanted files.
 group_processes() {
-  awk -v filtered="${only:+1}" '
+  awk -v filtered="${only:+1}" -v list_files="$list_files" '
     # A new version of a library has another number in its name, and /lib may be a link to /usr/lib.
     function stem(path) {
       sub(/ [(]deleted[)]$/, "", path); sub(/[.]dpkg-(new|tmp)$/, "", path); sub(/^\/usr/, "", path)
       sub(/(-[0-9.]+)?[.]so([.].*)?$/, ".so", path)
       return path
     }
-    function replaced(path) { if (!filtered || (stem(path) in wanted)) old[pid] = 1 }
+    function replaced(path) { if (!filtered || (stem(path) in wanted)) old[pid] = old[pid] " " word(stem(path)) }
     function unit_of(pid,   path, part, count, i) {
       path = cgroup[pid]
       if (top != "" && index(path, top "/") == 1) path = substr(path, length(top) + 1)
@@ -63,6 +64,7 @@ group_processes() {
       for (pid in old) {
         if (!(pid in command)) continue
         unit = systemd ? unit_of(pid) : ""
+        aside = containers + sessions
         if (space[pid] != "" && space[pid] != space[1]) containers++
         else if (unit ~ /^(docker|lxc|libpod|crio|cri-|kubepods|machine-)/ && unit !~ /[.]service$/) containers++
         else if ((pid in login) || unit ~ /^(session-.*[.]scope|(user|sshd?)@.*)$/) sessions++
@@ -71,7 +73,9 @@ group_processes() {
         else if (pid == 1) print "manager systemd"
         else if (unit !~ /[.]service$/) named["process " word(command[pid])] = 1
         else { pids[unit] = pids[unit] "," pid; sample[unit] = pid }
+        if (list_files && containers + sessions == aside) for (i = split(old[pid], paths, " "); i > 0; i--) files[paths[i]] = 1
       }
+      for (file in files) if (++listed <= 200) print "file", file
       for (unit in pids) print "unit", unit, (unit == unit_of("self")), pids[unit] ",", word(program[sample[unit]])
       for (line in named) if (++lines <= 20) print line
       if (sessions) print "sessions", sessions

@@ -2,7 +2,8 @@
 #   state      only the state of dpkg, and whether a reboot is needed
 #   list       also the updates, and the installed versions of the packages that follow
 #   proof      as list, with the installed versions of all packages
-#   security, all, named   as list, and what apt would install for these updates
+#   security   as list, and what apt would install for the security updates, and for the NAME=VERSION that follow
+#   all, named as list, and what apt would install for all updates, or for those of the packages that follow
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
 mode=$1 exclude=$2
 shift 2
@@ -17,14 +18,22 @@ describe_node() {
   [ -e /etc/os-release ] || release=$(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
   say release $release
   say architecture "$native"
+  list_files=1 replaced=''
   stale=$(old_code)
+  case $newline$stale in *"${newline}file "*)
+    replaced=$(of_class file "$stale")
+    stale=$(printf '%s\n' "$stale" | grep -v '^file ') ;;
+  esac
   report_old_code "$stale"
-  say reboot "$(reboot_need "$stale")"
+  reboot=$(reboot_need "$stale")
+  say reboot "$reboot"
   say boot "$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
   holder=$(lock_holder)
   list_packages
   if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem $left; fi
-  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " 'mode == "proof" || index(named, " " $1 " ")' | each have
+  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " 'mode == "proof" || index(named, " " $1 " ") {
+    print "apt:have", $1, $2, $3, $4 }'
+  report_stale_sources
   report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
     say unattended
@@ -34,6 +43,28 @@ describe_node() {
     org.freedesktop.login1.Manager KillUserProcesses 2>/dev/null)" = 'b true' ]; then
     root busctl --version >/dev/null 2>&1 || say logout-kills
   fi
+}
+
+# Reports the sources of the files in $replaced, and of the packages that ask for a reboot. A library has its version in its name.
+report_stale_sources() {
+  set --
+  for file in $replaced; do set -- "$@" "*$file" "*$file.*" "*${file%.so}-[0-9]*.so*"; done
+  owners=''
+  [ $# = 0 ] || owners=$(dpkg-query -S "$@" 2>/dev/null | sed '/diversion /d; s/: .*//; s/,//g; s/:[^ ]*//g')
+  case $reboot in 'yes packages '*) owners="$owners ${reboot#yes packages }" ;; esac
+  [ -n "$owners" ] || return 0
+  printf '%s\n' "$packages" | awk -v owners=" $(echo $owners) " '
+    { sub(/:.*/, "", $1) }
+    index(owners, " " $1 " ") && !said[$5]++ { print "apt:stale", $5 }'
+}
+
+# Reports the source of each update, unless it has the package's name and version.
+report_sources() {
+  [ -n "$updates" ] || return 0
+  printf '%s\n' "$updates" - "$packages" | awk '
+    $0 == "-" { installed = 1 }
+    !installed { waits[$1] = 1; next }
+    ($1 in waits) && ($5 != $1 || $6 "" != $2) { print "apt:source", $1, $5, $6 }'
 }
 
 # Prints "NAME INSTALLED CANDIDATE FIX MARK ARCHIVE" for each update. FIX is the newest version from a security source that the
@@ -166,7 +197,8 @@ take() {
 
 read_updates() {
   # A plan needs new lists, or people would approve versions that have left the archive.
-  case $mode in security | all | named | like) fresh=0 ;; *) fresh=600 ;; esac
+  # A plan of the security updates has names only if it repeats one that has just refreshed them.
+  case $mode,$* in security, | all,* | named,* | like,*) fresh=0 ;; *) fresh=600 ;; esac
   failure=$(refresh $fresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
   printf '%s\n' "$failure" | each unrefreshed
   say age "$(lists_age)"
@@ -185,6 +217,7 @@ read_updates() {
   } | read_policy) || stop simulation
   printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
   sort_updates
+  report_sources
   # The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.
   for name in $(printf '%s\n' "$upgrade" | awk '$1 == "Inst" && $3 ~ /^\[/ && $3 != "[" substr($4, 2) "]" { print $2 }'); do
     case $newline$updates in *"$newline$name "*) ;; *) stop simulation "apt-cache policy doesn't show the update of $name" ;; esac
@@ -202,7 +235,7 @@ plan() {
   set --
   for version in $taken; do
     case $mode in
-      security) among "$version" "$security" || continue ;;
+      security) among "$version" "$security $named" || continue ;;
       named) among "${version%%=*}" "$named" || continue ;;
     esac
     set -- "$@" "$version"
@@ -217,6 +250,6 @@ newline='
 '
 describe_node
 say described
-[ "$mode" = state ] || read_updates
+[ "$mode" = state ] || read_updates "$@"
 case $mode in security | all | named) plan ;; like) plan_like ;; esac
 say end

@@ -5,7 +5,9 @@ import (
 	"strconv"
 	"strings"
 
+	"alsbot/internal/changelog"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
@@ -39,20 +41,45 @@ func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
 	return facts
 }
 
-// packageNames returns the packages of all nodes, each once, and each with its new version. The old one wouldn't fit on a phone.
-func (w work) packageNames(c kernel.Cluster) (names, changes []string) {
+// packageNames returns the packages of all nodes, each once.
+func (w work) packageNames(c kernel.Cluster) (names []string) {
 	for _, name := range w.nodes(c) {
 		for _, p := range w[name] {
 			names = append(names, p.Name)
-			changes = append(changes, p.Name+" → "+p.Version)
 		}
 	}
-	return prose.Unique(names), prose.Unique(changes)
+	return prose.Unique(names)
+}
+
+// idsInBrief is how many CVE IDs of a source fit on a phone.
+const idsInBrief = 2
+
+// sourceLines returns a line for each source of some packages: its new version, its CVEs, and how long it has waited. The old
+// version wouldn't fit on a phone.
+func sourceLines(c kernel.Cluster, planned *changelog.Planned, packages []string) (lines []string) {
+	for _, source := range planned.Sources {
+		if !slices.ContainsFunc(source.Packages, func(name string) bool { return slices.Contains(packages, name) }) {
+			continue
+		}
+		parts := []string{source.Name + " → " + source.Version}
+		if !source.Waiting.IsZero() {
+			parts = append(parts, machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt()))
+		}
+		switch fixes := source.Fixes; {
+		case fixes == nil:
+		case len(fixes.CVEs) > 0:
+			parts = append(parts, fixes.Listed(idsInBrief))
+		case !fixes.IsKnown():
+			parts = append(parts, "CVEs unknown")
+		}
+		lines = append(lines, strings.Join(parts, " · "))
+	}
+	return lines
 }
 
 // patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
 func patchBrief(r kernel.Request, c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
-	names, changes := w.packageNames(c)
+	names := w.packageNames(c)
 	switch {
 	case len(names) == 0 && len(restartsOf(p)) == 0:
 		return kernel.Brief{Risk: outageRisk(c, p), Extent: extent(p)}
@@ -63,7 +90,7 @@ func patchBrief(r kernel.Request, c kernel.Cluster, p kernel.Plan, w work) kerne
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}
-	b.Extent += changeLines(changes)
+	b.Extent += changeLines(sourceLines(c, p.Updates, names))
 	return b
 }
 

@@ -35,6 +35,7 @@ func (n node) counted(c kernel.Cluster) kernel.OSNode {
 	if out.Unknown != "" {
 		return out
 	}
+	out.Fixes = n.fixes
 	out.Unsorted = unsortedArchives(n)
 	for _, source := range n.Unrefreshed {
 		out.Unrefreshed = append(out.Unrefreshed, source.Name)
@@ -51,6 +52,9 @@ func (n node) counted(c kernel.Cluster) kernel.OSNode {
 			out.Held++
 		case !u.Security:
 			out.Other++
+			if isOther(u) && !c.OS.NoChangelogs && !n.fixesOf(c, u.Package).IsKnown() {
+				out.Unread++
+			}
 		default:
 			out.Security++
 			if len(out.Names) < kernel.MaxOSNames {

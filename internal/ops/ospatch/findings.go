@@ -36,7 +36,7 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	if c.Like != nil {
 		checkReleases(p, c, nodes)
 		held = heldOfProved(nodes)
-	} else if len(r.Args) == 0 && !r.Has(flagAll) {
+	} else if wantsSecurityUpdates(r, c) {
 		// Only security updates are wanted, so apt must be able to tell them from the others. checkNodes has reported any problem.
 		i := slices.IndexFunc(nodes, isUnknown)
 		if i >= 0 && len(nodes[i].Problems) == 0 {
@@ -53,6 +53,11 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	}
 	for _, d := range patchDoubts(r, c, nodes) {
 		warn(d.key, d.clause, d.fix)
+	}
+	// The warning is volatile because the changelogs may arrive at any moment, and the plan's versions are what is approved.
+	if unread := unreadClause(c, nodes); unread != "" && wantsSecurityUpdates(r, c) {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: keptPrefix + "unread", Volatile: true, Text: unread,
+			Fix: kernel.Advise("Such an update is left out. To see why, type %s.", command(r, c, "os", "status"))})
 	}
 	if held != "" {
 		warn("held", held, kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status")))

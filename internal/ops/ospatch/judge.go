@@ -22,21 +22,21 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		if !ran {
 			continue
 		}
-		during := node{apt.Read(result), n.listedName}
+		during := node{Reading: apt.Read(result), listedName: n.listedName}
 		installed = append(installed, during)
 		if result.OK() {
 			prove(&v, c, w[n.listedName], during, n)
 			patched = append(patched, n.listedName)
 		}
 	}
-	names, _ := w.packageNames(c)
+	names := w.packageNames(c)
 	v.Account.Result = restartResult(c, p, rs) + rebootResult(p, rs)
 	if len(names) > 0 {
 		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
 			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
 	}
 	remarkOnInstalls(&v, w, installed)
-	noteNewer(v.Data.OS, installed)
+	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
 	v.Data.PackageInventory = inventoryOf(c, after)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/internal/roll"
 )
 
@@ -20,6 +21,9 @@ var stepRead = kernel.StepID{Key: "os", Label: "read the updates"}
 type node struct {
 	apt.Reading
 	listedName string // This is the name in Cluster.Nodes: an IP address on ALS, and the host's name on plain hosts.
+
+	fixes  machine.FixReading
+	clocks []machine.Fix // clocks has since when each fix has been waiting, the oldest first.
 }
 
 // name returns the node's name for messages.
@@ -43,7 +47,7 @@ func probes(c kernel.Cluster, id kernel.StepID, names []string, argv []string) (
 func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, names []string) (nodes []node) {
 	results := resultsOf(rs, id)
 	for _, name := range names {
-		nodes = append(nodes, node{apt.Read(results[c.StepNode(name)]), name})
+		nodes = append(nodes, node{Reading: apt.Read(results[c.StepNode(name)]), listedName: name}.withChangelogs(c))
 	}
 	return nodes
 }
@@ -89,6 +93,7 @@ func command(r kernel.Request, c kernel.Cluster, words ...string) kernel.Typed {
 type groups struct {
 	texts []string
 	nodes map[string][]string
+	below map[string][]string // below has further lines for some of the texts.
 }
 
 func (g *groups) add(text, node string) {

@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	patchName = "os patch"
+
 	flagAll      = "all"
 	flagNoReboot = "no-reboot"
 
@@ -26,13 +28,14 @@ var (
 
 // Patch is `os patch`. dpkg's list of each node proves success.
 var Patch = kernel.Operation{
-	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
+	Name: patchName, Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
 	Summary: "install security updates node by node, and restart or reboot as needed",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
 	Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
 		"Each node gets exactly the planned versions, or no update at all. " +
 		"No package is removed, and local config files are kept.\n" +
+		"A security update comes from a security source, or has a changelog that names a CVE.\n" +
 		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
 		"If a service can't be restarted safely, the host reboots.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
@@ -50,6 +53,8 @@ var Patch = kernel.Operation{
 	Shows:               kernel.FixedShows("os status", "status"),
 	LeavesPartialChange: func(s kernel.Step) bool { return s.Key != stepDownload.Key },
 	Checks:              patchChecks,
+	Changelogs:          changelogNeeds,
+	Rechecks:            replan,
 	Plan:                planPatch,
 	Judge:               judgePatch,
 }
@@ -146,6 +151,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	if bound {
 		checkBound(&p, c, w, rs)
 		restarts = restartsOf(*c.Planned)
+		p.Updates = UpdatesOf(c, *c.Planned)
 	} else {
 		nodes = readNodes(c, rs, stepRead, names)
 		checkFresh(&p, r, c, nodes)
@@ -154,6 +160,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
+		p.Updates = plannedUpdates(c, w, nodes)
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -161,6 +168,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	addRoll(&p, r, c, rs, choice, w, restarts)
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
+		p.Updates = nil
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil

@@ -35,8 +35,9 @@ var Reboot = kernel.Operation{
 		choice, err := roll.ChooseForWork(r, c)
 		return append(roll.Checks(c), readsOf(c, stepRead, choice.Nodes, apt.State)...), err
 	},
-	Plan:  planReboot,
-	Judge: judgeReboot,
+	Changelogs: changelogNeeds,
+	Plan:       planReboot,
+	Judge:      judgeReboot,
 }
 
 func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"alsbot/internal/changelog"
 	"alsbot/internal/kernel"
 )
 
@@ -60,19 +61,45 @@ func noteEarlier(reading *kernel.OSReading, attempted []kernel.Software, nodes [
 	}
 }
 
-// noteNewer records in a reading which planned packages each node had in a newer version during its installation.
-func noteNewer(reading *kernel.OSReading, installed []node) {
+// noteInstallations records in a reading which planned packages each installation has installed, also one that has failed half-way,
+// and which the node had in a newer version by then. The reading has the nodes of after, in that order.
+func noteInstallations(reading *kernel.OSReading, w work, installed, after []node) {
 	if reading == nil {
 		return
 	}
-	for _, n := range installed {
-		i := slices.IndexFunc(reading.Nodes, func(read kernel.OSNode) bool { return read.Node == n.listedName })
-		at := &reading.Nodes[i]
-		for name := range n.Newer {
-			at.Newer = append(at.Newer, name)
-		}
-		slices.Sort(at.Newer)
+	position := map[string]int{}
+	for i, n := range after {
+		position[n.listedName] = i
 	}
+	for _, during := range installed {
+		i := position[during.listedName]
+		noted := &reading.Nodes[i]
+		noted.Newer = slices.Sorted(maps.Keys(during.Newer))
+		// An installation that was killed has printed no list, and only the later reading says what it has done.
+		listed := len(during.Changed) > 0 || len(during.Problems) == 0
+		if !listed && !after[i].Described {
+			continue
+		}
+		noted.Changed = []string{}
+		for _, p := range w[during.listedName] {
+			has := after[i].Installed[p.Name]
+			isThere := has.State == "installed" && has.Version == p.Version || !after[i].Described && len(during.Problems) == 0
+			if isThere && (!listed || slices.Contains(during.Changed, p.Name)) {
+				noted.Changed = append(noted.Changed, p.Name)
+			}
+		}
+	}
+}
+
+// IsInstallation reports whether a step of `os patch` installs packages.
+func IsInstallation(s kernel.Step) bool { return s.Key == stepInstall.Key }
+
+// UpdatesOf returns the packages of a plan by node. A plan of an earlier alsbot has no old versions.
+func UpdatesOf(c kernel.Cluster, p kernel.Plan) *changelog.Planned {
+	if p.Updates != nil {
+		return p.Updates
+	}
+	return plannedUpdates(c, workOf(p), nil)
 }
 
 // inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.

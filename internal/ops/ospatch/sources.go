@@ -31,7 +31,7 @@ func doubtsOf(r kernel.Request, c kernel.Cluster, nodes []node) (doubts []doubt)
 // patchDoubts returns the doubts that matter to a request of `os patch`. Only a request for the security updates leaves out an
 // update because of its archive.
 func patchDoubts(r kernel.Request, c kernel.Cluster, nodes []node) []doubt {
-	wantsSecurity := len(r.Args) == 0 && !r.Has(flagAll) && c.Like == nil
+	wantsSecurity := wantsSecurityUpdates(r, c)
 	return slices.DeleteFunc(doubtsOf(r, c, nodes), func(d doubt) bool { return d.key == "unsorted" && !wantsSecurity })
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
+	"alsbot/internal/changelog"
 	"alsbot/internal/kernel"
 	"alsbot/internal/prose"
 )
@@ -20,15 +21,24 @@ var Status = kernel.Operation{
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 62, Text: "waiting system updates"},
 	Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
 		"It never takes apt's lock.\n" +
+		"CVE IDs come from the packages' changelogs. One node downloads each new one in the background, for the next reading.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Example: "os status @prod",
-	Params:  []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Help: "show the versions of this package"}},
-	Flags:   kernel.NodeFlag(nodeHelp),
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		names, err := chosen(r, c)
-		return kernel.NewReadPlan(r, readsOf(c, stepRead, names, apt.Proof)...), err
-	},
-	Judge: judgeStatus,
+	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackageOrCVE, Optional: true,
+		Help: "show the versions and CVEs of this package; with an ID such as CVE-2026-1234, show where its fix runs"}},
+	Flags:      kernel.NodeFlag(nodeHelp),
+	Changelogs: changelogNeeds,
+	Plan:       planStatus,
+	Judge:      judgeStatus,
+}
+
+func planStatus(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+	names, err := chosen(r, c)
+	if err != nil {
+		return kernel.NewReadPlan(r), err
+	}
+	searches, err := searchSteps(r, c, names)
+	return kernel.NewReadPlan(r, append(readsOf(c, stepRead, names, apt.Proof), searches...)...), err
 }
 
 func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
@@ -45,25 +55,28 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	}
 	var found []string
 	var rows [][]string
-	if name := r.Arg(0); name != "" {
-		found, rows, v.Next = packageStatus(r, c, nodes, name)
-		v.Report = prose.Table(rows)
+	_, asksForCVE := changelog.ParseCVE(r.Arg(0))
+	switch {
+	case asksForCVE:
+		found, rows = cveStatus(&v, r, c, nodes, rs)
+	case r.Arg(0) != "":
+		found, rows, v.Next = packageStatus(r, c, nodes, r.Arg(0))
 		found = append(found, oldCodeClauses(c, nodes)...)
-	} else {
+		v.Report = prose.Table(rows) + packageFixes(c, nodes, r.Arg(0))
+		v.Concern = needsAttention(c, nodes, v.Data.OS)
+	default:
 		found, v.Next = waiting(r, c, nodes)
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
 		rows = statusRows(c, nodes)
 		v.Report = prose.Table(slices.Concat([][]string{statusHeads}, rows))
-		v.Report += updateLists(nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		v.Report += updateLists(c, nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
 	if ended := endedClause(c, nodes); ended != "" {
 		found = append([]string{ended}, found...)
+		v.Concern = true
 	}
-	v.Concern = slices.ContainsFunc(v.Data.OS.Nodes, func(n kernel.OSNode) bool {
-		return n.Unsupported || n.Security+n.HeldSecurity > 0 || n.Reboot == kernel.RebootNeeded
-	})
-	v.Concern = v.Concern || len(oldCodeClauses(c, nodes)) > 0
 	found = append(found, withDoubts(&v, r, c, nodes)...)
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
@@ -82,6 +95,13 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	}
 	v.Summary = strings.Join(found, ". ") + "."
 	return v
+}
+
+// needsAttention reports whether a node lacks a security update, needs a reboot or runs old code.
+func needsAttention(c kernel.Cluster, nodes []node, reading *kernel.OSReading) bool {
+	return len(oldCodeClauses(c, nodes)) > 0 || slices.ContainsFunc(reading.Nodes, func(n kernel.OSNode) bool {
+		return n.Security+n.HeldSecurity > 0 || n.Reboot == kernel.RebootNeeded
+	})
 }
 
 // maxCountedRows is how many rows of a table fit on a phone.
@@ -156,7 +176,7 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []stri
 func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, next kernel.Advice) {
 	security, on := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held == "" })
 	held, _ := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held != "" })
-	other, _ := updateNames(nodes, func(u apt.Update) bool { return !u.Security && u.Held == "" && !isUnsorted(u) })
+	other, _ := updateNames(nodes, isOther)
 	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !inDoubt(n) && !n.Release.Ended(c.PlannedAt()) })
 	switch {
 	case len(security) > 0:
@@ -169,8 +189,14 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 	if len(held) > 0 {
 		found = append(found, prose.CountIs(len(held), "security update")+" held back: "+prose.UpToThree(held))
 	}
+	if clause := fixesClause(c, nodes); clause != "" {
+		found = append(found, clause)
+	}
 	if len(other) > 0 {
 		found = append(found, prose.CountIs(len(other), "other update")+" waiting")
+	}
+	if clause := unreadClause(c, nodes); clause != "" {
+		found = append(found, clause)
 	}
 	if names := namesOf(nodes, needsReboot); len(names) > 0 {
 		found = append(found, prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot")
@@ -221,29 +247,6 @@ func ageList(nodes []node) string {
 	return ages.section("Package lists", len(nodes))
 }
 
-// updateLists lists each update once, with the nodes that have it unless all do.
-func updateLists(nodes []node) string {
-	var security, other, held groups
-	for _, n := range nodes {
-		for _, u := range n.Updates {
-			switch {
-			case u.Held != "" && u.Security:
-				held.add(change(u.Package)+" (security): "+u.Held, n.name())
-			case u.Held != "":
-				held.add(change(u.Package)+": "+u.Held, n.name())
-			case u.Security:
-				security.add(change(u.Package), n.name())
-			case isUnsorted(u):
-				other.add(change(u.Package)+" from "+u.Unsorted+": may be a security update", n.name())
-			default:
-				other.add(change(u.Package), n.name())
-			}
-		}
-	}
-	return security.section("Security updates", len(nodes)) + held.section("Held back", len(nodes)) +
-		other.section("Other updates", len(nodes))
-}
-
 // change shows a package with its versions.
 func change(p apt.Package) string { return p.Name + " " + cmp.Or(p.Old, "(new)") + " → " + p.Version }
 
@@ -255,10 +258,14 @@ func (g *groups) section(heading string, all int) string {
 	var b strings.Builder
 	b.WriteString("\n" + heading + ":\n")
 	for _, text := range g.texts {
+		where := ""
 		if on := g.nodes[text]; len(on) < all {
-			text += " (" + prose.List(on) + ")"
+			where = " (" + prose.List(on) + ")"
 		}
-		b.WriteString("  " + text + "\n")
+		b.WriteString("  " + text + where + "\n")
+		for _, line := range g.below[text] {
+			b.WriteString("    " + line + "\n")
+		}
 	}
 	return b.String()
 }

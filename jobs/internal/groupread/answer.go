@@ -130,14 +130,15 @@ func (a answer) row() *kernel.Verdict {
 	v := a.verdict
 	d := v.Data
 	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
-	d.OS = nil // It has an entry for each node.
+	answersForEachNode := d.CVE != nil
+	d.OS, d.CVE = nil, nil // These have an entry for each node.
 	row := &kernel.Verdict{Outcome: kernel.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
 		Data: d, Whole: true}
 	if v.Outcome != kernel.Succeeded {
 		return row
 	}
 	row.Outcome = kernel.Succeeded
-	row.Whole = hasFigures || v.Whole && v.Report == ""
+	row.Whole = hasFigures && !answersForEachNode || v.Whole && v.Report == ""
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary = line

@@ -35,6 +35,9 @@ func (p *Planner) runChecks(ctx context.Context, op kernel.Operation, r runs.Run
 		seen, err = p.renewHistory(ctx, *cluster, checks, seen)
 	}
 	if err == nil {
+		seen, err = p.withChangelogs(ctx, op, r.Request, cluster, seen)
+	}
+	if err == nil {
 		err = p.addBackupsAtPath(ctx, r, restore.ReadAtPath(r.Request, seen), &cluster.History)
 	}
 	// Busy is the ID of another run that is at work on the cluster.
@@ -43,6 +46,16 @@ func (p *Planner) runChecks(ctx context.Context, op kernel.Operation, r runs.Run
 	}
 	cluster.Busy, err = p.holder(ctx, r) // Another run may have started during the checks.
 	return seen, err
+}
+
+// withChangelogs adds the changelogs of the updates that the checks have found, and runs the checks again that those affect.
+func (p *Planner) withChangelogs(ctx context.Context, op kernel.Operation, req kernel.Request, cluster *kernel.Cluster,
+	seen kernel.Results) (kernel.Results, error) {
+	if err := p.Changelogs.Consult(ctx, ctx, op, req, cluster, seen); err != nil || op.Rechecks == nil {
+		return seen, err
+	}
+	again, err := p.Prober.Probe(ctx, *cluster, op.Rechecks(req, *cluster, seen))
+	return append(seen, again...), err
 }
 
 // checksOf returns the checks of a run. kato's history waits for the other checks only if one of them may take long. Otherwise the

@@ -21,6 +21,7 @@ import (
 	"alsbot/internal/procedure"
 	"alsbot/internal/roll"
 	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/changelogs"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/queue"
@@ -41,6 +42,8 @@ type Planner struct {
 	Queues   *queue.Manager
 	Prober   *reach.Prober
 	Version  string // the version of this alsbot
+
+	Changelogs *changelogs.Library
 
 	disks   singleflight.Group // reads of directories on the alsbot host, by path
 	surveys sync.Map           // the result of each cluster's last survey, by the cluster's name

@@ -71,7 +71,11 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err err
 	if got.Results, err = rd.runSteps(ctx, one.Cluster, plan.Steps); err != nil {
 		return got, err
 	}
-	got.Verdict = queue.WithWorstFinding(rd.judge(ctx, op, *one, plan, got.Results), plan)
+	verdict, err := rd.judge(ctx, op, *one, plan, got.Results)
+	if err != nil {
+		return got, err
+	}
+	got.Verdict = queue.WithWorstFinding(verdict, plan)
 	return got, nil
 }
 

@@ -63,16 +63,21 @@ func (rd *Reader) runRound(ctx context.Context, c kernel.Cluster, round []kernel
 }
 
 // judge verifies a read until its verdict is clear, or the plan's patience is over.
-func (rd *Reader) judge(ctx context.Context, op kernel.Operation, one runs.Run, plan kernel.Plan, results kernel.Results) kernel.Verdict {
+func (rd *Reader) judge(ctx context.Context, op kernel.Operation, one runs.Run, plan kernel.Plan,
+	results kernel.Results) (kernel.Verdict, error) {
 	probes := slices.Clone(plan.Verify)
 	for i := range probes {
 		probes[i].Tolerate = true
 	}
 	for began := time.Now(); ; {
 		seen, _ := rd.Prober.Probe(ctx, one.Cluster, probes) // These probes report a failure in their results.
-		v := op.Conclude(one.Request, one.Cluster, plan, slices.Concat(results, seen))
+		seen = slices.Concat(results, seen)
+		if err := rd.Planner.Changelogs.Consult(ctx, ctx, op, one.Request, &one.Cluster, seen); err != nil {
+			return kernel.Verdict{}, err
+		}
+		v := op.Conclude(one.Request, one.Cluster, plan, seen)
 		if v.Outcome != kernel.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
-			return v
+			return v, nil
 		}
 	}
 }

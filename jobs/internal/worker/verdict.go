@@ -58,6 +58,9 @@ func (w *Worker) verify(ctx, probing context.Context, op kernel.Operation, r run
 			return kernel.Verdict{}, ignoreIfDone(ctx, err)
 		}
 		seen = append(results[:len(results):len(results)], seen...)
+		if err := w.Changelogs.Consult(ctx, probing, op, r.Request, &r.Cluster, seen); err != nil {
+			return kernel.Verdict{}, ignoreIfDone(ctx, err)
+		}
 		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, seen)
 		if verdict.Outcome != kernel.Waiting || r.Cancel != nil || time.Now().After(until) {
 			if probes := verdict.LogProbes(r.Cluster); len(probes) > 0 {

@@ -15,6 +15,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/kernel"
+	"alsbot/jobs/internal/changelogs"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/output"
 	"alsbot/jobs/internal/planner"
@@ -52,19 +53,20 @@ func (w *Worker) Written(ctx context.Context, id string) (int64, error) {
 
 // Worker runs the steps of runs on their nodes and judges the result.
 type Worker struct {
-	Config   *config.Config
-	Store    store.Store
-	Ledger   *runs.Ledger
-	Log      *slog.Logger
-	Commands kernel.Catalogue
-	Rules    policy.Rules
-	Runner   executor.Runner
-	Prober   *reach.Prober
-	Contacts *reach.ContactLog
-	Outputs  *output.Reader
-	Recheck  *starter.Rechecker
-	Courier  Courier
-	Signal   func(run string) // reports that a run has new output or a new step
+	Changelogs *changelogs.Library
+	Config     *config.Config
+	Store      store.Store
+	Ledger     *runs.Ledger
+	Log        *slog.Logger
+	Commands   kernel.Catalogue
+	Rules      policy.Rules
+	Runner     executor.Runner
+	Prober     *reach.Prober
+	Contacts   *reach.ContactLog
+	Outputs    *output.Reader
+	Recheck    *starter.Rechecker
+	Courier    Courier
+	Signal     func(run string) // reports that a run has new output or a new step
 }
 
 // Work runs the remaining steps of a running run, then verifies and judges the result. After a failed step or a cancel, only

@@ -1,0 +1,229 @@
+package apt
+
+import (
+	_ "embed"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/internal/changelog"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+)
+
+// This file reads the changelog of an update, and searches those of the installed packages.
+
+var (
+	//go:embed node/entries.sh
+	listingEntries string
+	//go:embed node/changelog.sh
+	fetchingChangelog string
+	//go:embed node/search.sh
+	searching string
+
+	changelogScript = script(beginning, listingEntries, fetchingChangelog)
+	searchScript    = script(beginning, comparingKernels, listingEntries, searching)
+)
+
+// Origin is the source package of an installed package.
+type Origin struct{ Source, Version string }
+
+var (
+	// decoration matches what the version of a package may have beyond that of its source: an epoch, and the number of a rebuild.
+	decoration = regexp.MustCompile(`^[0-9]+:|\+b[0-9]+$`)
+	// metaVersion matches the version of one of Ubuntu's older meta packages. Its groups are the kernel's version and its ABI.
+	metaVersion = regexp.MustCompile(`^([0-9]+\.[0-9]+\.[0-9]+)\.([0-9]+)\.[0-9]+`)
+	entryLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) ?(.*)$`)
+	namesLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (-|running|rebuilt|idle)$`)
+)
+
+// SpanOf returns the part of a changelog that an update of an installed package brings. The packages of one source share it.
+func (r Reading) SpanOf(p Package) changelog.Span {
+	origin, differs := r.Origins[p.Name]
+	if !differs {
+		bare, _, _ := strings.Cut(p.Name, ":")
+		origin = Origin{Source: bare, Version: p.Old}
+	}
+	to := p.Version
+	if strings.Contains(to, ":") || strings.Contains(to, "+b") {
+		to = decoration.ReplaceAllString(to, "")
+	}
+	return changelog.Span{Release: r.Release.String(), Source: origin.Source, From: origin.Version, To: to}
+}
+
+// StaleSources returns the source packages whose installed code doesn't run everywhere yet, as changelog.NameOf names them.
+func (r Reading) StaleSources() []string {
+	var sources []string
+	if len(r.OldCode.Stale) > 0 || r.Reboot == kernel.RebootNeeded {
+		sources = slices.Clone(r.stale)
+	}
+	if r.Reboot == kernel.RebootNeeded && slices.ContainsFunc(r.RebootReason, namesKernel) {
+		sources = append(sources, changelog.Kernel)
+	}
+	return sources
+}
+
+func namesKernel(reason string) bool {
+	return strings.HasPrefix(reason, "kernel ") || strings.HasPrefix(reason, "linux-")
+}
+
+// ChangelogCommand returns the command that reads a span on a node whose lists ReadCommand has refreshed.
+func ChangelogCommand(order changelog.Order) []string {
+	return kernel.Script(changelogScript, "apt-changelog", append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
+}
+
+// entry is what the script prints of one entry of a changelog.
+type entry struct {
+	source, version, suite string
+	cves                   []string
+	date                   time.Time
+}
+
+// firstChangelogYear is older than any changelog of Debian.
+const firstChangelogYear = 1993
+
+// ReadChangelog reads the result of ChangelogCommand.
+func ReadChangelog(order changelog.Order, res kernel.Result, now time.Time) changelog.Fixes {
+	if unknown, mayPass := changelogProblem(res); mayPass {
+		return changelog.Fixes{Read: now, Unknown: unknown, Failures: 1}
+	} else if unknown != "" {
+		return changelog.Fixes{Read: now, Unknown: unknown}
+	}
+	entries, reached := entriesOf(res)
+	if len(entries) == 0 && !reached {
+		return changelog.Fixes{Read: now, Unknown: "it isn't in Debian's format"}
+	}
+	fixes := changelog.Fixes{Read: now, Partial: !reached}
+	var lists [][]string
+	for _, e := range entries {
+		if e.isInstalled(order) {
+			fixes.Partial = false
+			break
+		}
+		lists = append(lists, e.cves)
+		isFix := len(e.cves) > 0 || strings.HasSuffix(e.suite, "-security")
+		plausible := e.date.Year() >= firstChangelogYear && !e.date.After(now)
+		if isFix && plausible && (fixes.Since.IsZero() || e.date.Before(fixes.Since)) {
+			fixes.Since = e.date
+		}
+	}
+	fixes.CVEs = changelog.Union(lists...)
+	if len(fixes.CVEs) > changelog.MaxCVEs {
+		fixes.CVEs = fixes.CVEs[:changelog.MaxCVEs]
+		fixes.Partial = true
+	}
+	return fixes
+}
+
+// isInstalled reports whether the node has the entry's version already. The entries of a signed kernel and of a meta package have
+// the versions of another source, which the installed package's own version follows.
+func (e entry) isInstalled(order changelog.Order) bool {
+	installed := order.From
+	if e.source != order.Source && changelog.NameOf(order.Source) == changelog.Kernel {
+		installed = metaVersion.ReplaceAllString(order.Old, "$1-$2.999999")
+	}
+	return CompareVersions(e.version, installed) <= 0
+}
+
+// changelogProblem says, as a clause, why a result has no changelog, and whether another attempt may end differently.
+func changelogProblem(res kernel.Result) (unknown string, mayPass bool) {
+	lines := printed.Lines(res.Output)
+	switch {
+	case res.Trouble != "":
+		return "the node didn't answer", true
+	case slices.Contains(lines, "apt:problem none"):
+		return "the package has none", false
+	case slices.Contains(lines, "apt:problem full"):
+		return "the node has no room for the download", true
+	case res.Exit != 0 || res.Cut || !slices.Contains(lines, "apt:end"):
+		return "the download failed", true
+	}
+	return "", false
+}
+
+// entriesOf returns the entries that a script has printed, and whether it has seen all above the installed version.
+func entriesOf(res kernel.Result) (entries []entry, reached bool) {
+	for _, line := range printed.Lines(res.Output) {
+		word, rest, _ := strings.Cut(line, " ")
+		switch {
+		case word == "apt:reached":
+			reached = true
+		case word == "apt:entry":
+			m := entryLine.FindStringSubmatch(rest)
+			if m == nil {
+				return entries, false
+			}
+			entries = append(entries, entry{source: m[1], version: m[2], suite: m[3]})
+		case len(entries) == 0:
+		case word == "apt:cve":
+			if id, ok := changelog.ParseCVE(rest); ok {
+				last := &entries[len(entries)-1]
+				last.cves = append(last.cves, id)
+			}
+		case word == "apt:date":
+			date, _ := time.Parse("2 Jan 2006 15:04:05 -0700", rest) // An entry without a date has the zero time.
+			entries[len(entries)-1].date = date.UTC()
+		}
+	}
+	return entries, reached
+}
+
+// SearchCommand returns the command that searches the changelogs of a node's installed packages for a CVE ID.
+func SearchCommand(id string) []string { return kernel.Script(searchScript, "apt-search", id) }
+
+// Place says whether an installed kernel is the one that runs. It is empty for other packages.
+type Place string
+
+// The places of a kernel.
+const (
+	RunningKernel Place = "running"
+	RebuiltKernel Place = "rebuilt" // An older build of the same kernel runs.
+	IdleKernel    Place = "idle"
+)
+
+// Hit is an installed source package whose changelog names an ID.
+type Hit struct {
+	Source  string // Source is as changelog.NameOf names it.
+	Version string // Version is that of the oldest entry that names the ID.
+	// Newest is true if that entry is the installed version, so that no older version has the fix.
+	Newest bool
+	Place  Place
+}
+
+// Search is what SearchCommand has found.
+type Search struct {
+	Whole    bool // Whole is true if the script has come to its end.
+	Hits     []Hit
+	Searched int      // Searched counts the source packages that have a changelog.
+	Without  []string // Without has those that have none.
+}
+
+// ReadSearch reads the result of SearchCommand.
+func ReadSearch(res kernel.Result) (s Search) {
+	for _, line := range printed.Lines(res.Output) {
+		word, rest, _ := strings.Cut(line, " ")
+		switch word {
+		case "apt:names":
+			m := namesLine.FindStringSubmatch(rest)
+			if m == nil {
+				return Search{}
+			}
+			s.Hits = append(s.Hits, Hit{Source: changelog.NameOf(m[1]), Version: m[2], Place: Place(strings.Trim(m[3], "-"))})
+		case "apt:entry":
+			if m := entryLine.FindStringSubmatch(rest); m != nil && len(s.Hits) > 0 {
+				last := &s.Hits[len(s.Hits)-1]
+				last.Newest = last.Version == m[2]
+				last.Version = m[2]
+			}
+		case "apt:without":
+			s.Without = append(s.Without, printed.QuotedName(rest, 80))
+		case "apt:searched":
+			s.Searched, _ = strconv.Atoi(rest) // Anything else counts as nothing searched.
+		case "apt:end":
+			s.Whole = res.OK() && !res.Cut
+		}
+	}
+	return s
+}

@@ -1,0 +1,197 @@
+package apt_test
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/changelog"
+	"alsbot/internal/kernel"
+	"alsbot/test/hostbed"
+)
+
+// resultOn runs a script inside a node. It doesn't log the output, which may be long.
+func resultOn(n *hostbed.Node, argv []string) kernel.Result {
+	output, err := n.Command(argv...).CombinedOutput()
+	result := kernel.Result{Output: output}
+	if exit := new(exec.ExitError); errors.As(err, &exit) {
+		result.Exit = exit.ExitCode()
+	}
+	return result
+}
+
+// changelogOf reads the changelog of an update, for which the named packages are offered.
+func changelogOf(t *testing.T, n *hostbed.Node, r apt.Reading, names ...string) changelog.Fixes {
+	t.Helper()
+	var order changelog.Order
+	for _, name := range names {
+		u, waits := r.Update(name)
+		if !waits {
+			t.Fatalf("%s has no update", name)
+		}
+		order.Span = r.SpanOf(u.Package)
+		order.Old = u.Old
+		order.Packages = append(order.Packages, u.Name+"="+u.Version)
+	}
+	result := resultOn(n, apt.ChangelogCommand(order))
+	t.Logf("%s: %.600s", names, result.Output)
+	return apt.ReadChangelog(order, result, time.Now())
+}
+
+func entry(source, version string, daysAgo int, change string) string {
+	return hostbed.Entry(source, version, hostbed.Updates, daysAgo, change)
+}
+
+// manyIDs returns a text that names a number of CVEs, one in a line.
+func manyIDs(count int) string {
+	var b strings.Builder
+	for i := range count {
+		fmt.Fprintf(&b, "\n    - a fix (CVE-2025-%d)", 10_000+i)
+	}
+	return b.String()
+}
+
+func TestChangelogsAreReadFromTheDebs(t *testing.T) {
+	hostbed.OnEachSystem(t, changelogsAreReadFromTheDebs)
+}
+
+func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
+	of := func(source string) []string { return []string{"Source: " + source} }
+	b.Install(append(inVersion("1", "plain", "native", "missing", "trimmed", "huge", "malformed", "hostile", "branch"),
+		hostbed.Package{Name: "libssl", Version: "1:1+b2", Fields: of("ssl (1)")},
+		hostbed.Package{Name: "libssl-dev", Version: "1", Fields: of("ssl")},
+		hostbed.Package{Name: "libssl-doc", Version: "1", Fields: of("ssl")},
+		hostbed.Package{Name: "linux-image-amd64", Version: "6.1.9-1", Fields: of("linux-signed-amd64 (6.1.9+1)")},
+		hostbed.Package{Name: "linux-image-generic", Version: "5.15.0.9.9", Fields: of("linux-meta")})...)
+	first := func(source string) string { return entry(source, "1", 400, "Fix CVE-2020-1111.") }
+	update := func(name, text string) hostbed.Package {
+		return hostbed.Package{Name: name, Version: "3", Changelog: text}
+	}
+	b.Publish(hostbed.Updates,
+		update("plain", entry("plain", "3", 2, "Fix CVE-2026-3333, and again CVE-2026-123456.")+
+			entry("plain", "2", 16, "Fix CVE-2026-123456; not CAN-2005-0001 or CVE-26-1.")+entry("plain", "1.5", 90, "Tidy up.")+first("plain")),
+		hostbed.Package{Name: "native", Version: "3", ChangelogName: "changelog.gz",
+			Changelog: hostbed.Entry("native", "3", hostbed.Security, 5, "A fix without an ID.") + first("native")},
+		update("missing", ""),
+		update("trimmed", entry("trimmed", "3", 1, "CVE-2026-4444")+"# Older entries have been removed from this changelog.\n"),
+		update("huge", entry("huge", "3", 3, manyIDs(changelog.MaxCVEs+5000))+first("huge")),
+		update("malformed", "2026-01-01  Somebody\n\n\t* main.c: CVE-2026-5555\n"),
+		update("hostile", entry("hostile", "3", -30, "<!channel> $(touch /tmp/owned) CVE-2026-6666\napt:cve CVE-2026-0000x\napt:problem none\n"+
+			strings.Repeat("x", 4987)+"CVE-2026-777777"+strings.Repeat("y", 1<<20))+first("hostile")),
+		update("branch", entry("branch", "3", 4, "CVE-2026-8888")+entry("branch", "0.9", 500, "CVE-2019-1111")),
+		hostbed.Package{Name: "libssl", Version: "1:3", Fields: of("ssl (3)"), Changelog: entry("ssl", "3", 7, "CVE-2026-1234") + first("ssl")},
+		hostbed.Package{Name: "libssl-dev", Version: "3", Fields: of("ssl"), Links: map[string]string{"usr/share/doc/libssl-dev": "libssl"}},
+		hostbed.Package{Name: "libssl-doc", Version: "3", Fields: of("ssl"),
+			Links: map[string]string{"usr/share/doc/libssl-doc/changelog.Debian.gz": "../libssl/changelog.Debian.gz"}},
+		hostbed.Package{Name: "linux-image-amd64", Version: "6.1.11-1", Fields: of("linux-signed-amd64 (6.1.11+1)"),
+			Depends: "linux-image-6.1.0-2-amd64", Links: map[string]string{"usr/share/doc/linux-image-amd64": "linux-image-6.1.0-2-amd64"}},
+		hostbed.Package{Name: "linux-image-6.1.0-2-amd64", Version: "6.1.11-1", ChangelogName: "changelog.gz",
+			Changelog: entry("linux-signed-amd64", "6.1.11+1", 1, "CVE-2026-9003") + entry("linux", "6.1.9-2", 9, "CVE-2026-9002") +
+				entry("linux", "6.1.9-1", 30, "CVE-2026-9001")},
+		hostbed.Package{Name: "linux-image-generic", Version: "5.15.0.11.10", Fields: of("linux-meta"), Depends: "linux-image-5.15.0-11-generic",
+			Changelog: entry("linux-meta", "5.15.0.11.10", 1, "Bump ABI.")},
+		hostbed.Package{Name: "linux-image-5.15.0-11-generic", Version: "5.15.0-11.12"},
+		hostbed.Package{Name: "linux-modules-5.15.0-11-generic", Version: "5.15.0-11.12",
+			Changelog: entry("linux", "5.15.0-11.12", 6, "CVE-2026-9005") + entry("linux", "5.15.0-9.10", 30, "CVE-2026-9004")},
+	)
+	r := run(t, n, apt.ReadCommand(apt.List, nil))
+	wantProblem(t, r, "")
+
+	const undated = -1
+	for _, c := range []struct {
+		name, words string
+		days        int
+	}{
+		{"plain", "names 2 CVEs: CVE-2026-3333, CVE-2026-123456", 16},
+		{"native", "names no CVE", 5},
+		{"missing", "is unknown: the package has none", undated},
+		{"trimmed", "names at least 1 CVE: CVE-2026-4444", 1},
+		{"huge", "names at least 10000 CVEs: CVE-2025-10000, CVE-2025-10001, …", undated},
+		{"malformed", "is unknown: it isn't in Debian's format", undated},
+		{"hostile", "names at least 2 CVEs: CVE-2026-6666, CVE-2026-0000", undated},
+		{"branch", "names 1 CVE: CVE-2026-8888", 4},
+		{"libssl", "names 1 CVE: CVE-2026-1234", 7},
+		{"libssl-dev", "names 1 CVE: CVE-2026-1234", 7},
+		{"libssl-doc", "names 1 CVE: CVE-2026-1234", 7},
+		{"linux-image-amd64", "names 2 CVEs: CVE-2026-9003, CVE-2026-9002", 9},
+		{"linux-image-generic", "names 1 CVE: CVE-2026-9005", 6},
+	} {
+		fixes := changelogOf(t, n, r, c.name)
+		days := undated
+		if !fixes.Since.IsZero() {
+			days = int(time.Since(fixes.Since).Hours()) / 24
+		}
+		if got := fixes.Words(2); got != c.words || days != c.days || fixes.Failures > 0 {
+			t.Errorf("the changelog of %s %s, and is %d days old; want %q and %d days", c.name, got, days, c.words, c.days)
+		}
+	}
+	library, _ := r.Update("libssl")
+	headers, _ := r.Update("libssl-dev")
+	if a, b := r.SpanOf(library.Package), r.SpanOf(headers.Package); a != b || a.Source != "ssl" || a.From != "1" {
+		t.Errorf("two packages of one source have the spans %v and %v", a, b)
+	}
+
+	n.Run("mount -t tmpfs -o size=512k,mode=755 small /var/cache/alsbot/apt/changelogs")
+	if fixes := changelogOf(t, n, r, "plain"); !strings.Contains(fixes.Unknown, "no room") || fixes.Failures == 0 {
+		t.Errorf("on a full disk, the changelog is %+v", fixes)
+	}
+	n.Run("umount /var/cache/alsbot/apt/changelogs; cd /var/cache/alsbot/apt/changelogs; mkdir left; touch -d '2 hours ago' left/a.deb left")
+	b.StopRepository()
+	if fixes := changelogOf(t, n, r, "plain"); fixes.Unknown != "the download failed" || fixes.Failures == 0 {
+		t.Errorf("without the archive, the changelog is %+v", fixes)
+	}
+	if left := n.Run("find /var/cache/alsbot/apt/changelogs -mindepth 1; find /var /tmp -name '*.deb' -o -name owned"); left != "" {
+		t.Errorf("the node has kept:\n%s", left)
+	}
+}
+
+func TestInstalledChangelogsAreSearched(t *testing.T) {
+	hostbed.OnEachSystem(t, installedChangelogsAreSearched)
+}
+
+func installedChangelogsAreSearched(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
+	const id = "CVE-2026-1234"
+	running := "linux-image-" + n.Run("uname -r")
+	b.Install(
+		hostbed.Package{Name: "early", Version: "3", Changelog: entry("early", "3", 1, "Tidy up.") + entry("early", "2", 9, "Mend "+id+".") +
+			entry("early", "1", 20, "Fix "+id)},
+		hostbed.Package{Name: "libnew", Version: "3", Fields: []string{"Source: new"}, Changelog: entry("new", "3", 1, "Fix "+id)},
+		hostbed.Package{Name: "a-tool", Version: "3", Fields: []string{"Source: new"}},
+		hostbed.Package{Name: "longer", Version: "3", Changelog: entry("longer", "3", 1, "Fix "+id+"5")},
+		hostbed.Package{Name: "bare", Version: "3"},
+		hostbed.Package{Name: "linux-libc-dev", Version: "9", Fields: []string{"Source: linux"}, Changelog: entry("linux", "9", 1, id)},
+		hostbed.Package{Name: strings.ToLower(running), Version: "8", Fields: []string{"Source: linux"}, Changelog: entry("linux", "8", 9, "Old.")},
+		hostbed.Package{Name: "linux-image-99.0-1", Version: "9", Fields: []string{"Source: linux"}, Changelog: entry("linux", "9", 1, id)},
+	)
+	found := apt.ReadSearch(resultOn(n, apt.SearchCommand(id)))
+	want := []apt.Hit{{Source: "early", Version: "1"}, {Source: "new", Version: "3", Newest: true},
+		{Source: "linux", Version: "9", Newest: true, Place: apt.IdleKernel}}
+	if !found.Whole || !slices.Equal(found.Hits, want) || !slices.Equal(found.Without, []string{"bare"}) || found.Searched != 5 {
+		t.Errorf("the search has found %+v", found)
+	}
+}
+
+func FuzzReadChangelog(f *testing.F) {
+	f.Add("apt:entry ssl 3 stable-security\napt:cve CVE-2026-1234\napt:date 1 Jan 2026 10:00:00 +0100\napt:reached\napt:end\n")
+	f.Add("apt:cve CVE-2026-1234\napt:entry ssl 3\napt:cve <!channel>\napt:date 1 Jan 9999 10:00:00 +0100\napt:end\n")
+	f.Add("apt:names ssl 3 -\napt:entry ssl 2 stable\napt:without x\napt:searched 3\napt:end\n")
+	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	f.Fuzz(func(t *testing.T, output string) {
+		result := kernel.Result{Output: []byte(output)}
+		apt.ReadSearch(result)
+		fixes := apt.ReadChangelog(changelog.Order{Span: changelog.Span{Source: "ssl", From: "1", To: "3"}}, result, now)
+		for _, id := range fixes.CVEs {
+			if parsed, ok := changelog.ParseCVE(id); !ok || parsed != id {
+				t.Errorf("%q is kept as an ID", id)
+			}
+		}
+		if fixes.Since.After(now) || len(fixes.CVEs) > changelog.MaxCVEs {
+			t.Errorf("the changelog has %d IDs and the date %s", len(fixes.CVEs), fixes.Since)
+		}
+	})
+}

@@ -1,0 +1,143 @@
+// Package changelog says what the changelogs of Debian packages name: CVE IDs and dates, and nothing else of their text. The package
+// is pure. Package apt reads a changelog on a node, and package changelogstore keeps the results.
+package changelog
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// MaxCVEs is how many IDs are kept of one changelog. Six uploads of a kernel name about 3,500.
+const MaxCVEs = 10_000
+
+var cveForm = regexp.MustCompile(`^CVE-[0-9]{4}-[0-9]{4,9}$`)
+
+// ParseCVE returns a CVE ID in capitals. ok is false if the word is no such ID.
+func ParseCVE(word string) (id string, ok bool) {
+	id = strings.ToUpper(word)
+	return id, cveForm.MatchString(id)
+}
+
+// Span is the part of a source package's changelog that lies above an installed version, up to a newer one.
+type Span struct {
+	Release string `json:"release,omitempty"` // Two distributions may use the same versions for different code.
+	Source  string `json:"source"`
+	From    string `json:"from"`
+	To      string `json:"to"`
+}
+
+// Key identifies the span in the store and in the audit log.
+func (s Span) Key() string { return s.Source + " " + s.From + " " + s.To + " " + s.Release }
+
+// Kernel is what alsbot calls all source packages of the Linux kernel.
+const Kernel = "linux"
+
+// NameOf returns the name under which people know a source package. The signed kernels and their meta packages are the kernel.
+func NameOf(source string) string {
+	if strings.HasPrefix(source, "linux-signed") || strings.HasPrefix(source, "linux-meta") {
+		return Kernel
+	}
+	return source
+}
+
+// Order says how a span can be read.
+type Order struct {
+	Span
+	// Old is the installed version of the first package. Only that says where to stop if a package has another source's changelog.
+	Old string
+	// Packages has NAME=VERSION for the source's packages. Any of them may have the changelog.
+	Packages []string
+	// Nodes has the nodes that can download those packages, as steps name them.
+	Nodes []string
+}
+
+// Needs is what an operation wants to know of changelogs.
+type Needs struct {
+	Orders []Order
+	// Wait is true if the answer is worth a short wait. Otherwise a changelog that isn't known is read for the next time.
+	Wait bool
+}
+
+// Fixes is what a span of a changelog names. The zero value stands for a changelog that isn't read yet.
+type Fixes struct {
+	CVEs []string `json:"cves,omitempty"` // CVEs has the IDs of the newest entries first.
+	// Since is the date of the oldest entry that names a CVE or is for a security suite. It is zero if there is no such entry.
+	Since time.Time `json:"since,omitzero"`
+	// Partial is true if the changelog may name more: it doesn't reach back to the installed version, or it is too long.
+	Partial bool `json:"partial,omitempty"`
+	// Unknown says, as a clause, why the changelog couldn't be read; "" if it could.
+	Unknown string `json:"unknown,omitempty"`
+	// Read is the time of the last attempt.
+	Read time.Time `json:"read,omitzero"`
+	// Failures counts the attempts that have failed for a reason that may pass. It is 0 if another attempt would give the same.
+	Failures int `json:"failures,omitempty"`
+}
+
+// IsKnown reports whether the changelog has been read.
+func (f Fixes) IsKnown() bool { return !f.Read.IsZero() && f.Unknown == "" }
+
+// Add returns what two changelogs name together. If only one of them is known, the result is partial.
+func (f Fixes) Add(other Fixes) Fixes {
+	if !f.IsKnown() {
+		f, other = other, f
+	}
+	if !other.IsKnown() {
+		f.Partial = f.IsKnown()
+		return f
+	}
+	f.CVEs = Union(f.CVEs, other.CVEs)
+	f.Partial = f.Partial || other.Partial
+	if f.Since.IsZero() || !other.Since.IsZero() && other.Since.Before(f.Since) {
+		f.Since = other.Since
+	}
+	return f
+}
+
+// Union returns the IDs of some lists in their order, each once.
+func Union(lists ...[]string) (all []string) {
+	seen := map[string]bool{}
+	for _, list := range lists {
+		for _, id := range list {
+			if !seen[id] {
+				seen[id] = true
+				all = append(all, id)
+			}
+		}
+	}
+	return all
+}
+
+// Words says what the changelog names, with at most some IDs: "names 5 CVEs: CVE-2026-1234, …". Its subject is the changelog.
+func (f Fixes) Words(most int) string {
+	switch {
+	case f.Read.IsZero():
+		return "isn't read yet"
+	case f.Unknown != "":
+		return "is unknown: " + f.Unknown
+	case len(f.CVEs) == 0 && f.Partial:
+		return "names no CVE, but is incomplete"
+	case len(f.CVEs) == 0:
+		return "names no CVE"
+	}
+	return "names " + f.Listed(most)
+}
+
+// Listed counts the CVEs, and gives at most some IDs. With most = 0, it only counts them.
+func (f Fixes) Listed(most int) string {
+	text := strconv.Itoa(len(f.CVEs)) + " CVEs"
+	if len(f.CVEs) == 1 {
+		text = "1 CVE"
+	}
+	if f.Partial {
+		text = "at least " + text
+	}
+	switch {
+	case most == 0:
+		return text
+	case len(f.CVEs) > most:
+		return text + ": " + strings.Join(f.CVEs[:most], ", ") + ", …"
+	}
+	return text + ": " + strings.Join(f.CVEs, ", ")
+}

@@ -1,0 +1,68 @@
+package changelog
+
+import (
+	"slices"
+	"time"
+)
+
+// Planned is what a run's first plan knows of its packages besides the new versions. No digest covers it.
+type Planned struct {
+	// Packages has each change of a package once.
+	Packages []Package `json:"packages"`
+	// Groups has the nodes that get the same packages.
+	Groups []Group `json:"groups"`
+	// Sources has what the changelogs named when the plan was made, the longest waiting fix first.
+	Sources []Source `json:"sources"`
+}
+
+// Package is one change of a package. A package that is new to its node has neither an old version nor a span.
+type Package struct {
+	Name string `json:"name"`
+	Old  string `json:"old,omitempty"`
+	New  string `json:"new"`
+	Span Span   `json:"span,omitzero"`
+}
+
+// Group has some nodes, and the indexes of their packages in Planned.Packages.
+type Group struct {
+	Nodes    []string `json:"nodes"`
+	Packages []int    `json:"packages"`
+}
+
+// Source is a new version of a source package, on any node.
+type Source struct {
+	Name     string   `json:"name"`
+	Version  string   `json:"version"`
+	Packages []string `json:"packages"`
+	// Fixes is nil for a package that is new to its nodes, and if os.changelogs is off.
+	Fixes *Fixes `json:"fixes,omitempty"`
+	// Waiting is since when the fix has been waiting. It is zero unless this is a security update.
+	Waiting time.Time `json:"waiting,omitzero"`
+	// Dated is true if Waiting comes from the changelog. Otherwise it is when alsbot first saw the update.
+	Dated bool `json:"dated,omitempty"`
+}
+
+// WaitingSince returns since when the fix of a package has been waiting, or the zero time if it is no security update.
+func (p *Planned) WaitingSince(one Package) time.Time {
+	for _, source := range p.Sources {
+		if slices.Contains(source.Packages, one.Name) && !source.Waiting.IsZero() {
+			return source.Waiting
+		}
+	}
+	return time.Time{}
+}
+
+// Installation is what one audit entry records of a run's packages. It has either hosts with the packages that each has got, or
+// what the changelogs of those packages name.
+type Installation struct {
+	Hosts    []Host    `json:"hosts,omitempty"`
+	Packages []Package `json:"packages,omitempty"`
+	// Fixes has the keys of spans. Since is when alsbot first saw a security update, if its changelog has no date.
+	Fixes map[string]Fixes `json:"fixes,omitempty"`
+}
+
+// Host is a host with the end of its installation.
+type Host struct {
+	Name string    `json:"name"`
+	Time time.Time `json:"time"`
+}
