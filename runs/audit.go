@@ -82,6 +82,11 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 		if en.Change, err = changeAt(rev.Tx, r, en.Action); err != nil {
 			return err
 		}
+		if r.State.Final() && en.Action == string(r.State) {
+			if err := noteInstalled(rev.Tx, r); err != nil {
+				return err
+			}
+		}
 		if err := auditlog.Append(rev.Tx, en); err != nil {
 			return err
 		}

@@ -31,6 +31,7 @@ func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 	case action != string(r.State): // Only the entry of a new state has that state as its action.
 	case r.State == Running:
 		c, err := ChangeOf(tx, r)
+		c.ByHost = r.patchesOS()
 		return &c, err
 	case r.State.Final() && r.Effect != kernel.Read && !r.Started.IsZero() && r.Verdict != nil:
 		c := &Change{}

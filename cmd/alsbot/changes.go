@@ -24,7 +24,7 @@ var periods = strings.Fields("last-quarter this-quarter last-month this-month la
 
 func (c *cli) changes() *cobra.Command {
 	var cluster, since, until string
-	var all, asCSV, asJSON bool
+	var all, byHost, asCSV, asJSON bool
 	cmd := &cobra.Command{
 		Use: "changes [PERIOD] [@CLUSTER]", Short: "list what was changed in a period, from the audit log", Args: cobra.ArbitraryArgs,
 		Long: "List every change that has started, with its patches or packages, requester, approvers, reason and result.\n" +
@@ -34,11 +34,16 @@ func (c *cli) changes() *cobra.Command {
 			"If the audit log's hash chain is broken, the header says so, and the exit status is 1.",
 		Example: `  alsbot changes last quarter @production
   alsbot changes --since 2026-07-01 --until 2026-09-30 --csv >changes.csv
+  alsbot changes last month --hosts --csv >packages.csv
   alsbot changes --json | jq -r '.changes[] | select(.broke_glass) | .run'`,
 		ValidArgsFunction: c.completeChanges,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req, err := changesRequest(args, cluster, since, until, all)
 			write := changesTable
+			if byHost && err == nil {
+				req.Flags[changes.FlagHosts] = []string{""}
+				write = hostsTable
+			}
 			switch {
 			case err != nil:
 				return err
@@ -46,6 +51,8 @@ func (c *cli) changes() *cobra.Command {
 				return usageError{errors.New("--csv and --json are two formats: give one")}
 			case asCSV:
 				write = changes.Report.WriteCSV
+			case asJSON && byHost:
+				write = changes.Report.WriteHostsJSON
 			case asJSON:
 				write = changes.Report.WriteJSON
 			}
@@ -55,6 +62,7 @@ func (c *cli) changes() *cobra.Command {
 	cmd.Flags().StringVar(&since, "since", "", `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`)
 	cmd.Flags().StringVar(&until, "until", "", "the end of the period; a date includes that whole day")
 	cmd.Flags().BoolVar(&all, "all", false, "also list the routine backups that have succeeded")
+	cmd.Flags().BoolVar(&byHost, "hosts", false, "list each package that os patch has installed on each host, with its CVEs and its age")
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV for a spreadsheet")
 	for _, flag := range []string{"since", "until"} { // Registering fails only for an unknown flag.
 		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(periods, cobra.ShellCompDirectiveNoFileComp))
@@ -147,35 +155,67 @@ func changesOfBot(ctx context.Context, cfg *config.Config, req kernel.Request, u
 	if err != nil {
 		return fmt.Errorf("reading the answer of the running alsbot: %w", err)
 	}
+	if req.Has(changes.FlagHosts) && !r.Header.ByHost {
+		return advised{errors.New("the running alsbot is older than this program, and can't list the changes by host"),
+			"Restart it with this version, or stop it. Then run this again"}
+	}
 	return use(r)
 }
 
 // rowsPerTable is how many changes are aligned with each other. A longer list goes on in a new table.
 const rowsPerTable = 1000
 
-// changesTable prints the header, and the changes in columns. The patches or packages come last, because they can be many.
+// longTable prints any number of rows below a report's header.
+type longTable struct {
+	out   io.Writer
+	heads []string
+	rows  [][]string
+}
+
+func (t *longTable) add(cells ...string) error {
+	t.rows = append(t.rows, cells)
+	if len(t.rows) < rowsPerTable {
+		return nil
+	}
+	return t.flush()
+}
+
+func (t *longTable) flush() error {
+	if len(t.rows) == 0 {
+		return nil
+	}
+	all := append([][]string{nil, t.heads}, t.rows...)
+	t.rows = nil
+	return table(t.out, all)
+}
+
+// fewNames makes a cell of a table name only a few hosts or CVEs. CSV and JSON have them all.
+const fewNames = true
+
+// changesTable prints the header, and the changes in columns. The lists come last, because they can be long.
 func changesTable(r changes.Report, out io.Writer) error {
 	show(out, strings.Join(r.Header.Lines(), "\n"))
-	var rows [][]string
-	flush := func() error {
-		if len(rows) == 0 {
-			return nil
-		}
-		heads := []string{"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON",
-			"PATCHES OR PACKAGES"}
-		all := append([][]string{nil, heads}, rows...)
-		rows = nil
-		return table(out, all)
-	}
+	t := longTable{out: out, heads: []string{"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON",
+		"PATCHES OR PACKAGES", "HOSTS", "CVES"}}
 	zone := r.Header.Location()
 	err := r.Rows(func(row changes.Row) error {
 		c := row.Cells()
-		rows = append(rows, []string{row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester,
-			c.Approvers, c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-")})
-		if len(rows) < rowsPerTable {
-			return nil
-		}
-		return flush()
+		hosts, cves := row.HostsAndCVEs(fewNames)
+		return t.add(row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester, c.Approvers,
+			c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-"), cmp.Or(hosts, "-"), cmp.Or(cves, "-"))
 	})
-	return errors.Join(err, flush())
+	return errors.Join(err, t.flush())
+}
+
+// hostsTable prints the header, and each package on each host.
+func hostsTable(r changes.Report, out io.Writer) error {
+	show(out, strings.Join(r.Header.Lines(), "\n"))
+	t := longTable{out: out, heads: []string{"INSTALLED", "RUN", "CLUSTER", "HOST", "PACKAGE", "OLD", "NEW", "DAYS", "CVES"}}
+	zone := r.Header.Location()
+	err := r.HostRows(func(row changes.HostRow) error {
+		c := row.Cells(fewNames)
+		return t.add(row.Installed.In(zone).Format("2006-01-02 15:04"), row.Run, row.Cluster, c.Host, row.Package, cmp.Or(c.Old, "-"),
+			row.New, cmp.Or(c.Days, "-"), cmp.Or(c.CVEs, "-"))
+	})
+	return errors.Join(err, t.flush())
 }

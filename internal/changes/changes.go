@@ -41,6 +41,8 @@ type Header struct {
 	Clusters []string  `json:"clusters"` // Clusters is nil for all clusters, also those that were removed.
 	// Sharing has the other clusters whose changes are listed, because they have a machine of Clusters.
 	Sharing []string `json:"sharing,omitempty"`
+	// ByHost is true if the report has only the runs of `os patch`, and is written with a row for each host and package.
+	ByHost bool `json:"by_host,omitempty"`
 
 	Verified bool           `json:"verified"`
 	Problem  string         `json:"problem,omitempty"` // Problem says why the log isn't verified.
@@ -67,7 +69,8 @@ type Gap struct {
 // Find reads and verifies the whole audit log, and returns the report. A broken chain is no error: the header has it.
 func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	found := newIndex(s.Config, q)
-	header := Header{Since: q.Since, Until: q.Until, Zone: q.Zone, Results: map[string]int{}, ByCluster: map[string]int{}}
+	header := Header{Since: q.Since, Until: q.Until, Zone: q.Zone, ByHost: q.ByHost, Results: map[string]int{},
+		ByCluster: map[string]int{}}
 	if err := s.verify(ctx, found, &header); err != nil {
 		return Report{}, err
 	}
@@ -82,6 +85,9 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	}
 	machines := s.Config.Machines()
 	asked := func(r Row) bool {
+		if q.ByHost && len(r.Installed) == 0 && !r.HostsUnknown {
+			return false
+		}
 		if slices.Contains(header.Sharing, r.Cluster) {
 			return mayTouch(machines, r, header.Clusters)
 		}
@@ -161,7 +167,7 @@ func (h *Header) count(r Row, all bool) {
 	if r.FromRecord {
 		h.FromRecords++
 	}
-	if len(r.NotRecorded) > 0 {
+	if len(r.NotRecorded) > 0 || h.ByHost && r.HostsUnknown {
 		h.Incomplete++
 	}
 }

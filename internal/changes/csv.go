@@ -11,7 +11,9 @@ import (
 )
 
 var csvHeads = []string{"Started (UTC)", "Ended (UTC)", "Started (local)", "Cluster", "Command", "Patches or packages", "Requester",
-	"Approvers", "Reason", "Broken glass", "Result", "Details", "Cluster's name then", "Run", "Audit entry"}
+	"Approvers", "Reason", "Broken glass", "Result", "Details", "Cluster's name then", "Run", "Audit entry", "Hosts", "CVEs"}
+
+const localForm = "2006-01-02 15:04 MST"
 
 // WriteCSV writes the report for a spreadsheet: UTF-8 with a byte order mark, and CRLF. The sentences of the header come first, then
 // an empty row, and then the table. Every row has the same number of cells.
@@ -25,15 +27,25 @@ func (r Report) WriteCSV(w io.Writer) error {
 	if r.Header.Verified && r.Header.Entries > 0 {
 		lines = append(lines, "Head of the audit log: "+r.Header.Head.String())
 	}
+	heads := csvHeads
+	if r.Header.ByHost {
+		heads = hostHeads
+	}
 	var top [][]string
 	for _, line := range append(lines, "") {
-		top = append(top, append([]string{textCell(line)}, make([]string, len(csvHeads)-1)...))
+		top = append(top, append([]string{textCell(line)}, make([]string, len(heads)-1)...))
 	}
-	if err := out.WriteAll(append(top, csvHeads)); err != nil {
+	if err := out.WriteAll(append(top, heads)); err != nil {
 		return err
 	}
 	zone := r.Header.Location()
-	if err := r.Rows(func(row Row) error { return out.Write(row.csv(zone)) }); err != nil {
+	write := func(row Row) error { return out.Write(row.csv(zone)) }
+	if r.Header.ByHost {
+		write = func(row Row) error {
+			return row.eachHostRow(func(one HostRow) error { return out.Write(one.csv(zone)) })
+		}
+	}
+	if err := r.Rows(write); err != nil {
 		return err
 	}
 	out.Flush()
@@ -43,12 +55,14 @@ func (r Report) WriteCSV(w io.Writer) error {
 // csv returns the cells of a row. A run's ID such as 1234e56789 gets an apostrophe too, or it would become a number.
 func (r Row) csv(zone *time.Location) []string {
 	c := r.Cells()
-	cells := []string{utc(r.Started), utc(r.Ended), r.Started.In(zone).Format("2006-01-02 15:04 MST")}
+	cells := []string{utc(r.Started), utc(r.Ended), r.Started.In(zone).Format(localForm)}
 	for _, text := range []string{c.Cluster, c.Command, c.Software, c.Requester, c.Approvers, c.Reason, c.BrokenGlass, c.Result, r.Details,
 		r.Former, r.Run} {
 		cells = append(cells, textCell(text))
 	}
-	return append(cells, strconv.FormatUint(r.Entry, 10))
+	const whole = false
+	hosts, cves := r.HostsAndCVEs(whole)
+	return append(cells, strconv.FormatUint(r.Entry, 10), textCell(hosts), textCell(cves))
 }
 
 func utc(t time.Time) string {

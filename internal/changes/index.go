@@ -13,12 +13,13 @@ import (
 
 // The actions of audit entries that a report reads, besides the states of runs. They are stored, and never change.
 const (
-	actionAsked    = "asked"
-	actionApproved = "approved"
-	actionGlass    = "broke_glass"
-	actionCancel   = "cancel"
-	actionRenamed  = "renamed"
-	actionRestored = "restored"
+	actionAsked     = "asked"
+	actionApproved  = "approved"
+	actionGlass     = "broke_glass"
+	actionCancel    = "cancel"
+	actionRenamed   = "renamed"
+	actionRestored  = "restored"
+	actionInstalled = "installed"
 )
 
 // afterwards has the actions that can follow a run's end, with the words that a report has for them.
@@ -85,7 +86,8 @@ func (x *index) addOfRun(en runs.Entry) {
 	switch state := runs.State(en.Action); {
 	case afterwards[en.Action] != "":
 		x.later[en.Run] = append(x.later[en.Run], seq)
-	case en.Action == actionAsked, en.Action == actionApproved, en.Action == actionGlass, en.Action == actionCancel:
+	case en.Action == actionAsked, en.Action == actionApproved, en.Action == actionGlass, en.Action == actionCancel,
+		en.Action == actionInstalled:
 		r := x.run(en.Run)
 		r.entries = append(r.entries, seq)
 	case state == runs.Running:

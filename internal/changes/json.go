@@ -9,17 +9,24 @@ import (
 )
 
 // WriteJSON writes the report as one object: `header`, and the list `changes` with one row on each line.
-func (r Report) WriteJSON(w io.Writer) error {
+func (r Report) WriteJSON(w io.Writer) error { return writeList(w, r.Header, "changes", r.Rows) }
+
+// WriteHostsJSON is like WriteJSON, with the list `packages` in place of `changes`. It has a row for each host and package.
+func (r Report) WriteHostsJSON(w io.Writer) error {
+	return writeList(w, r.Header, "packages", r.HostRows)
+}
+
+func writeList[T any](w io.Writer, header Header, name string, rows func(func(T) error) error) error {
 	out := bufio.NewWriter(w) // It keeps the first error, and Flush returns that.
 	values := json.NewEncoder(out)
 	values.SetEscapeHTML(false)
 	_, _ = out.WriteString(`{"header":`)
-	if err := values.Encode(r.Header); err != nil {
+	if err := values.Encode(header); err != nil {
 		return err
 	}
-	_, _ = out.WriteString(`,"changes":[`)
+	_, _ = out.WriteString(`,"` + name + `":[`)
 	separator := ""
-	err := r.Rows(func(row Row) error {
+	err := rows(func(row T) error {
 		_, _ = out.WriteString(separator)
 		separator = ","
 		return values.Encode(row)

@@ -20,6 +20,7 @@ const (
 	FlagSince = "since"
 	FlagUntil = "until"
 	FlagAll   = "all"
+	FlagHosts = "hosts"
 )
 
 // Query says which changes a report has: those that ran at any moment from Since to just before Until.
@@ -33,6 +34,8 @@ type Query struct {
 	Sharing []string `json:"sharing,omitempty"`
 	Seen    uint64   `json:"seen"`
 	All     bool     `json:"all,omitempty"` // All lists routine backups too.
+	// ByHost lists only the runs of `os patch`, with a row for each host and package.
+	ByHost bool `json:"by_host,omitempty"`
 }
 
 // Order is a query of a person in Slack. It waits in the outbox until the report is sent.
@@ -45,7 +48,7 @@ type Order struct {
 func NewQuery(tx store.Tx, cfg *config.Config, req kernel.Request, clusters []string) (Query, error) {
 	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
 	now := localNow(cfg, clusters)
-	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll)}
+	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll), ByHost: req.Has(FlagHosts)}
 	machines := cfg.Machines()
 	for _, name := range clusters {
 		for _, other := range machines.Sharing(name) {

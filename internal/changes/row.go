@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/changelog"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -33,6 +35,13 @@ type Row struct {
 	FromRecord bool `json:"from_record,omitempty"`
 	// NotRecorded has the JSON names of the fields that are empty because they were not recorded.
 	NotRecorded []string `json:"not_recorded,omitempty"`
+	// Hosts has the hosts on which `os patch` has installed packages, whatever the run's result. CVEs has the IDs that the changelogs
+	// of those packages name. HostsUnknown is true if the run still runs, or if an earlier alsbot has recorded it.
+	Hosts        []string `json:"hosts,omitempty"`
+	CVEs         []string `json:"cves,omitempty"`
+	HostsUnknown bool     `json:"hosts_unknown,omitempty"`
+	// Installed has the same by host and package, in a report by host. HostRows unfolds it.
+	Installed []changelog.Installation `json:"installed,omitempty"`
 
 	routine bool
 }
@@ -86,6 +95,12 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	if s.asked.Action == "" {
 		r.NotRecorded = append(r.NotRecorded, "requester")
 	}
+	r.CVEs = r.namedCVEs()
+	isRecorded := len(r.Installed) > 0 || change.ByHost && r.Result != runs.Running
+	r.HostsUnknown = change.Operation == ospatch.Patch.Name && len(r.Software) > 0 && !isRecorded
+	if !x.query.ByHost {
+		r.Installed = nil
+	}
 	r.routine = isRoutine(change.Operation, r)
 	return r, isChange(*change), nil
 }
@@ -101,6 +116,10 @@ func (r *Row) read(en runs.Entry, s *story) {
 		}
 	case actionGlass:
 		r.BrokeGlass = true
+	case actionInstalled:
+		if en.Change != nil && en.Change.Installed != nil {
+			r.addInstallation(*en.Change.Installed)
+		}
 	case actionCancel:
 		r.addDetail(person(en.By) + " asked to cancel it")
 	case string(runs.Running):
@@ -144,7 +163,15 @@ func (r Row) cleaned(clean func(string) string) Row {
 	for i := range r.Approvers {
 		texts = append(texts, &r.Approvers[i].ID, &r.Approvers[i].Handle)
 	}
-	for _, list := range [][]string{r.Software, r.Unplanned} {
+	for _, one := range r.Installed {
+		for i := range one.Hosts {
+			texts = append(texts, &one.Hosts[i].Name)
+		}
+		for i := range one.Packages {
+			texts = append(texts, &one.Packages[i].Name, &one.Packages[i].Old, &one.Packages[i].New)
+		}
+	}
+	for _, list := range [][]string{r.Software, r.Unplanned, r.Hosts} {
 		for i := range list {
 			texts = append(texts, &list[i])
 		}

@@ -70,6 +70,9 @@ func (h Header) title() string {
 	if h.Clusters != nil {
 		where = "@" + strings.Join(h.Clusters, ", @")
 	}
+	if h.ByHost {
+		return "Runs that installed packages on " + where + ", " + h.Period()
+	}
 	return "Changes on " + where + ", " + h.Period()
 }
 
@@ -144,6 +147,9 @@ func (h Header) Summary() string {
 // FileName returns a name for the report's CSV file.
 func (h Header) FileName() string {
 	name := "changes"
+	if h.ByHost {
+		name += "-by-host"
+	}
 	if len(h.Clusters) == 1 {
 		name += "-" + h.Clusters[0]
 	}
@@ -162,6 +168,15 @@ func person(p runs.Principal) string {
 		return p.ID
 	}
 	return p.Handle + " (" + p.ID + ")"
+}
+
+// people names the approvers of a change.
+func people(approvers []runs.Principal) string {
+	var names []string
+	for _, p := range approvers {
+		names = append(names, person(p))
+	}
+	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
 // softwareWords lists the patches or packages. Only a success shows that the plan came true, so the list of any other run says that
@@ -188,14 +203,10 @@ func (r Row) Cells() Cells {
 		}
 		return text
 	}
-	var approvers []string
-	for _, p := range r.Approvers {
-		approvers = append(approvers, person(p))
-	}
 	c := Cells{
 		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command),
 		Software: known("software", r.softwareWords()), Requester: known("requester", person(r.Requester)),
-		Approvers: cmp.Or(strings.Join(approvers, ", "), "none"),
+		Approvers: people(r.Approvers),
 		Reason:    known("reason", r.Reason), BrokenGlass: "no", Result: resultWords[r.Result],
 	}
 	if r.BrokeGlass {

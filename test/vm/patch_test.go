@@ -20,12 +20,14 @@ type site struct {
 	web1, web2 *guest
 	oldKernel  string
 	newKernel  string
+	// newestCVE has an ID that only the waiting update of a source names.
+	newestCVE map[string]string
 }
 
 // Each part begins where the part before has ended, because a boot takes minutes under emulation.
 func TestRealMachinesArePatched(t *testing.T) {
 	l := newLab(t)
-	s := site{web1: l.start(t, "web1"), web2: l.start(t, "web2")}
+	s := site{web1: l.start(t, "web1"), web2: l.start(t, "web2"), newestCVE: map[string]string{}}
 	own := l.start(t, "alsbot", s.web1, s.web2)
 	for _, g := range []*guest{own, s.web1, s.web2} {
 		g.awaitBoot(t)
@@ -40,9 +42,56 @@ func TestRealMachinesArePatched(t *testing.T) {
 		t.Fatalf("the guests run the kernel %s, and are offered %q", s.oldKernel, s.newKernel)
 	}
 
-	_ = t.Run("a new OpenSSL runs without a reboot", s.patchLibrary) &&
+	_ = t.Run("Debian's changelogs say what is waiting", s.readChangelogs) &&
+		t.Run("a new OpenSSL runs without a reboot", s.patchLibrary) &&
 		t.Run("a new kernel runs although alsbot is killed during dpkg", s.patchKernel) &&
+		t.Run("the fixes run, and the auditor finds them", s.findFixes) &&
 		t.Run("a reboot into a pinned kernel is not repeated", s.pinKernel)
+}
+
+// newIDs prints the IDs in the changelog of the package $new that the installed package $old lacks. It shares nothing with alsbot's scripts.
+const newIDs = `cd $(mktemp -d); apt-get -qq download $new 2>/dev/null
+dpkg-deb --fsys-tarfile *.deb | tar -x ./usr/share/doc/$new
+ids() { zcat "$1"/changelog.Debian.gz 2>/dev/null || zcat "$1"/changelog.gz; }
+ids /usr/share/doc/$old | grep -oE 'CVE-[0-9]{4}-[0-9]{4,}' | sort -u >old
+ids usr/share/doc/$new | grep -oE 'CVE-[0-9]{4}-[0-9]{4,}' | sort -u | comm -23 - old
+rm -r "$PWD"`
+
+func (s site) readChangelogs(t *testing.T) {
+	await(t, "the changelogs", func() bool {
+		return !strings.Contains(s.say(t, "os status --node web1").ends(t, "succeeded"), "isn't read yet")
+	})
+	for source, packages := range map[string][3]string{
+		"openssl": {"libssl3", "libssl3", "libssl3"},
+		"linux":   {"linux-image-cloud-amd64", "linux-image-" + s.oldKernel, "linux-image-" + s.newKernel},
+	} {
+		ids := strings.Fields(s.web1.run(t, fmt.Sprintf("old=%s new=%s\n%s", packages[1], packages[2], newIDs)))
+		if len(ids) == 0 {
+			t.Fatalf("the update of %s names no new CVE, so the guests can't test this", source)
+		}
+		answer := s.run(t, "alsbot do --json os status "+packages[0]+" --node web1")
+		t.Logf("the test finds %d new IDs for %s, and alsbot %s", len(ids), source, regexp.MustCompile(`names [^\\]*`).FindString(answer))
+		for _, id := range ids {
+			if !strings.Contains(answer, id) {
+				t.Fatalf("alsbot doesn't name %s for %s", id, source)
+			}
+		}
+		s.newestCVE[source] = ids[len(ids)-1]
+	}
+	s.say(t, "os status "+s.newestCVE["linux"]).ends(t, "succeeded", "the fix is waiting on web1 and web2")
+	s.web1.prints(t, "find /var/cache/alsbot/apt/changelogs -mindepth 1", "")
+}
+
+func (s site) findFixes(t *testing.T) {
+	list := s.run(t, "alsbot changes --hosts --csv")
+	for source, name := range map[string]string{"openssl": "libssl3", "linux": "linux-image-cloud-amd64"} {
+		s.say(t, "os status "+s.newestCVE[source]).ends(t, "succeeded", "the fix runs on web1 and web2")
+		for _, host := range []string{"web1", "web2"} {
+			if !regexp.MustCompile(`,web,` + host + `,` + name + `,[^,]+,[^,]+,"?CVE-`).MatchString(list) {
+				t.Errorf("the list lacks %s on %s:\n%.3000s", name, host, list)
+			}
+		}
+	}
 }
 
 func (s site) patchLibrary(t *testing.T) {
@@ -125,6 +174,7 @@ func (s site) pinKernel(t *testing.T) {
 	await(t, "the reboot of web2", func() bool { return s.web2.boots(t) > 2 })
 	s.web2.awaitBoot(t)
 	s.web2.hasBooted(t, 3, s.oldKernel)
+	s.say(t, "os status "+s.newestCVE["linux"]).ends(t, "succeeded", "doesn't run yet on web2. The fix runs on web1")
 
 	s.say(t, "os patch").approve(t, "web2").ends(t, "succeeded", "Rebooted web2", "still (asks for|needs) a reboot")
 	s.say(t, "os patch").ends(t, "succeeded", "didn't help", "boot loader")

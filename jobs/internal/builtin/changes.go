@@ -31,6 +31,7 @@ var changesCommand = definition{reply: call.orderChanges, effect: kernel.Read, t
 		{Name: changes.FlagSince, Kind: kernel.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
 		{Name: changes.FlagUntil, Kind: kernel.KindTime, Help: "the end of the period; a date includes that whole day"},
 		{Name: changes.FlagAll, Help: "also list the routine backups that have succeeded"},
+		{Name: changes.FlagHosts, Help: "list each package that `os patch` has installed on each host, with its CVEs and its age"},
 	},
 }}
 

@@ -55,7 +55,8 @@ const (
 	ActionRemoved = "removed" // Retention removed the record.
 	ActionRenamed = "renamed" // The run's cluster was renamed.
 
-	ActionRestored = "restored" // alsbot started with an older or empty store.
+	ActionInstalled = "installed" // A run of `os patch` has installed packages on some hosts.
+	ActionRestored  = "restored"  // alsbot started with an older or empty store.
 )
 
 // ActionSnapshot is the action of the last entry that a snapshot holds.

@@ -3,10 +3,12 @@ package auditlog
 import (
 	"slices"
 	"strings"
+
+	"alsbot/internal/changelog"
 )
 
 // Change is what the list of changes needs to know of a run after retention has removed its record. The entry of a run's start has
-// the first fields, and the entry of its end has the last three. Earlier versions recorded none of this.
+// the first fields, and the entry of its end has the next three. Earlier versions recorded none of this.
 //
 // No JSON name here may be that of a field of Entry, because Field and the hash take the first one that they find.
 type Change struct {
@@ -17,11 +19,15 @@ type Change struct {
 	Reason    string      `json:"reason,omitempty"`
 	Approvers []Principal `json:"approvers,omitempty"`
 	Software  []string    `json:"software,omitempty"` // Software has the patches, or the packages with their versions, of the plan.
+	ByHost    bool        `json:"by_host,omitempty"`  // ByHost is true if the run's end records what each host has got.
 
 	Summary string   `json:"summary,omitempty"` // Summary is the verdict on a run that has succeeded.
 	Besides []string `json:"besides,omitempty"` // Besides says what has changed although nobody asked for it.
 	// Unplanned has the patches that were installed although the plan didn't have them.
 	Unplanned []string `json:"unplanned,omitempty"`
+
+	// Installed is set in the entries with ActionInstalled. It has only texts whose form alsbot has checked.
+	Installed *changelog.Installation `json:"installed,omitempty"`
 }
 
 // valid returns a copy in which every text is valid UTF-8.
