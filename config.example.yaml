@@ -24,7 +24,8 @@
 #   credential of systemd (LoadCredential=), write file:NAME. When such a file changes, alsbot
 #   uses the new secret within seconds.
 
-# The connection to Slack. See docs/slack.md.
+# The connection to Slack. See docs/slack.md. If neither this file nor the environment has a Slack
+# setting, alsbot runs without Slack. Channels and the IDs of people count as Slack settings.
 slack:
   # socket: alsbot connects to Slack, and needs no public address.
   # http: Slack sends its requests to alsbot, at the address http.listen.
@@ -166,15 +167,17 @@ clusters:
     kind: als
     # The machines of a cluster with `kind: hosts`. Such a cluster has no keys core, kato,
     # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order. Roles
-    # are labels that you choose, and procedures use them to select hosts. Example:
+    # are labels that you choose, and procedures use them to select hosts. A host may have its own
+    # user and identity_file. docs/hosts.md has all forms. Example:
     #   hosts:
-    #     - {name: web1, address: "10.0.1.11:22", roles: [web]}
-    #     - {name: web2, address: "10.0.1.12:22", roles: [web]}
+    #     - web[01:20]
+    #     - deploy@db1.example.com:2222
+    #     - {name: lb1, address: 10.0.1.11, roles: [lb], user: root, identity_file: /etc/alsbot/id_lb}
     hosts: []
-    # The SSH address of the core, as host:port. The core is the node that controls an ALS cluster.
-    # Required for ALS.
+    # The SSH address of the core, as host or host:port. The core is the node that controls an ALS
+    # cluster. Required for ALS.
     core: 10.0.0.10:22
-    # The user that alsbot logs in as. Required.
+    # The user that alsbot logs in as. Required, unless every host has its own.
     user: helion
     # The user's private SSH key. If a certificate such as id_ecdsa-cert.pub is beside the key,
     # alsbot offers the certificate too. alsbot uses the SSH agent at SSH_AUTH_SOCK if this file has

@@ -16,14 +16,23 @@ import (
 	"alsbot/jobs"
 )
 
-// keys checks what alsbot logs in with: at the nodes, and at each bastion that has a key of its own.
+// keys checks what alsbot logs in with: at the nodes, and at each host or bastion that has a key of its own.
 func (c *checker) keys(ctx context.Context, cl config.Cluster) {
 	what := "clusters " + cl.Name
-	c.key(ctx, what, cl.IdentityFile)
+	checked := map[string]bool{}
+	for _, h := range cl.Hosts {
+		if h.IdentityFile != "" && !checked[h.IdentityFile] {
+			c.key(ctx, what+" "+h.Name, h.IdentityFile)
+		}
+		checked[h.IdentityFile] = true
+	}
+	if !cl.IsHosts() || checked[""] {
+		c.key(ctx, what, cl.IdentityFile)
+	}
 	core, _ := jobs.Target(cl, nil, kernel.Core) // loading the config has checked the core and the bastions
 	bastions, _ := core.Bastions()
 	for _, b := range bastions {
-		if b.IdentityFile != cl.IdentityFile {
+		if b.IdentityFile != cl.IdentityFile || cl.IsHosts() && !checked[""] {
 			c.key(ctx, what+" "+b.Name, b.IdentityFile)
 		}
 	}

@@ -43,6 +43,7 @@ func (r *report) checkReachable(c *Config, p string, cl Cluster) {
 	approvers := cl.AccessOf(c.Access).Approver
 	n, known := people(approvers)
 	switch {
+	case !c.HasSlack(): // Nobody can approve yet, and each request says so.
 	case len(approvers) == 0 && len(own.Effects) > 0 && (cl.Approval.Effects != nil || cl.Approval.Quorum != nil):
 		r.add(p+".approval", "can never be met, because no one is an approver: add people to access.approver, or write `effects: []`")
 	case !known || rules.Quorum <= n: // The approvers can't be counted, or there are enough.
@@ -93,7 +94,7 @@ func (c *Config) warnApproval(p string, cl Cluster) {
 	n, known := people(access.Approver)
 	mayAlsoApprove := func(id string) bool { return slices.Contains(access.Approver, id) }
 	switch {
-	case len(rules.Effects) == 0:
+	case len(rules.Effects) == 0, !c.HasSlack():
 	case len(access.Approver) == 0:
 		c.warnf("%s: no one is an approver on %s: commands that need approval can't run", p, cl.Name)
 	case cl.Approvals == "":

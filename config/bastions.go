@@ -38,19 +38,23 @@ func (all Bastions) String() string {
 }
 
 // hasShortForm reports whether a type that has several values may also be written as one text.
-func hasShortForm(t reflect.Type) bool { return t == bastionType || t == bastionsType }
+func hasShortForm(t reflect.Type) bool {
+	return t == bastionType || t == bastionsType || t == hostType || t == hostsType
+}
 
-// spelledOut turns the short form of a Bastion or of Bastions, which is one text, into the map or the list that it stands for.
+// spelledOut turns the short form of a bastion, a host or a list of them, which is one text, into the map or the list that it stands for.
 func spelledOut(text string, t reflect.Type) any {
 	switch {
 	case t == bastionType:
 		return map[string]any{"host": strings.TrimSpace(text)}
+	case t == hostType:
+		return map[string]any{"address": strings.TrimSpace(text)}
 	case text == "":
 		return nil
 	}
 	var list []any
 	for host := range strings.SplitSeq(text, ",") {
-		list = append(list, spelledOut(host, bastionType))
+		list = append(list, spelledOut(host, t.Elem()))
 	}
 	return list
 }

@@ -31,7 +31,9 @@ const socketMost = 107
 
 // check reports every value that isn't allowed. Of several checks of one key, the first that fails counts.
 func (r *report) check(c *Config) {
-	c.Slack.check(r)
+	if c.HasSlack() {
+		c.Slack.check(r)
+	}
 	if c.Slack.Mode == "http" {
 		r.listen("http.listen", c.HTTP.Listen)
 	}
@@ -76,7 +78,11 @@ func (r *report) check(c *Config) {
 
 func (s Slack) check(r *report) {
 	r.oneOf("slack.mode", s.Mode, "socket", "http")
-	r.secret("slack.bot_token", s.BotToken, "")
+	because := ""
+	if r.slackKey != "slack" {
+		because = ", because " + r.origin(r.slackKey) + " needs Slack"
+	}
+	r.secret("slack.bot_token", s.BotToken, because)
 	switch s.Mode {
 	case "socket":
 		r.secret("slack.app_token", s.AppToken, " in socket mode")
@@ -148,7 +154,9 @@ func (s Schedule) check(r *report, p string, c *Config, clusters []string) {
 	switch _, isGroup := c.Group(s.Cluster); {
 	// A report on several clusters has no cluster's channel to fall back on.
 	case s.Daily() && (s.Cluster == "" || isGroup):
-		r.required(p+".channel", s.Channel)
+		if c.HasSlack() {
+			r.required(p+".channel", s.Channel)
+		}
 	case s.Cluster == "":
 		r.add(p+".cluster", "is required, except for the command daily")
 	case isGroup || slices.Contains(clusters, s.Cluster):
@@ -231,11 +239,15 @@ func (r *report) listen(p, addr string) {
 
 // hostPort checks an address to dial.
 func (r *report) hostPort(p, addr string) {
-	host, port, err := net.SplitHostPort(addr)
-	const lowestPort = 1
-	if err != nil || !isPort(port, lowestPort) || !isHost(host) {
+	if !isHostPort(addr) {
 		r.add(p, "%s should be a host and a port, such as 10.0.0.10:22", shown(addr))
 	}
+}
+
+func isHostPort(addr string) bool {
+	host, port, err := net.SplitHostPort(addr)
+	const lowestPort = 1
+	return err == nil && isPort(port, lowestPort) && isHost(host)
 }
 
 func isHost(host string) bool {

@@ -15,8 +15,10 @@ import (
 
 func (c Cluster) check(r *report, p string) {
 	c.checkKind(r, p)
-	r.required(p+".user", c.User)
-	r.match(p+".user", c.User, loginForm, "isn't a login name")
+	if c.User != "" || len(c.Hosts) == 0 || slices.ContainsFunc(c.Hosts, func(h Host) bool { return h.User == "" }) {
+		r.required(p+".user", c.User)
+		r.match(p+".user", c.User, loginForm, "isn't a login name")
+	}
 	r.required(p+".known_hosts", c.KnownHosts)
 	r.addresses(p+".addresses", c.Addresses)
 	c.checkNodes(r, p+".nodes")

@@ -53,6 +53,7 @@ type Config struct {
 	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex has the position of each schedule in Schedules, by name.
 	leftOut       map[string]bool   `koanf:"-"` // leftOut has the keys of the members of schedules that don't run.
 	machines      *resolved         `koanf:"-"` // Use the method Machines, which notices changes of Clusters.
+	withoutSlack  bool              `koanf:"-"` // Use the method HasSlack.
 	loading       bool              `koanf:"-"` // While Load checks the config, nothing changes Clusters.
 }
 

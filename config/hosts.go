@@ -15,8 +15,11 @@ const (
 // Host is one machine of a cluster of the kind hosts.
 type Host struct {
 	Name    string   `koanf:"name"`
-	Address string   `koanf:"address"` // Address is written host:port.
+	Address string   `koanf:"address"` // Address is written host:port. Load also accepts the forms of package hostform.
 	Roles   []string `koanf:"roles"`   // Procedures choose hosts by these words, with role:NAME.
+	// User and IdentityFile take the place of the cluster's, if they are set.
+	User         string `koanf:"user" json:",omitempty"`
+	IdentityFile string `koanf:"identity_file" json:",omitempty"`
 }
 
 // Roll has the steps that surround the work on each node, when alsbot works on one node after the other.

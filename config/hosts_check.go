@@ -63,21 +63,21 @@ func (c Cluster) refuseKeysOfALS(r *report, p string) {
 }
 
 func (c Cluster) checkHosts(r *report, list string) {
-	if len(c.Hosts) == 0 {
-		r.add(list, `is required: list at least one host, such as {name: web1, address: "10.0.1.11:22"}`)
+	if len(c.Hosts) == 0 && !slices.ContainsFunc(r.problems, func(p Problem) bool { return within(p.Path, list) }) {
+		r.add(list, "is required: list at least one host, such as [web1, web2]")
 	}
 	named := map[string]string{} // the first host at each address
 	for i, h := range c.Hosts {
-		p := at(list, i)
-		r.required(p+".name", h.Name)
+		p := r.entries[at(list, i)]
 		r.match(p+".name", h.Name, hostNameForm, "isn't a host's name: use lower-case letters, digits, dots, - and _, with a letter first")
 		if slices.Contains(reservedHostNames, h.Name) {
-			r.add(p+".name", "%s has another meaning for alsbot: choose another name", shown(h.Name))
+			r.add(p+".name", "%s has another meaning for alsbot: write it like {name: web1, address: %q}", shown(h.Name), h.Address)
 		}
 		r.unique(p+".name", list, h.Name)
-		r.required(p+".address", h.Address)
-		r.hostPort(p+".address", h.Address)
-		if first, twice := named[h.Endpoint()]; twice {
+		if h.User != "" {
+			r.match(p+".user", h.User, loginForm, "isn't a login name")
+		}
+		if first, twice := named[h.Endpoint()]; twice && first != h.Name {
 			r.add(p+".address", "%s is also the address of %s: list each machine once", shown(h.Address), first)
 		}
 		named[h.Endpoint()] = h.Name

@@ -36,7 +36,7 @@ func TestMistakesAboutHostsHaveACauseAndAFix(t *testing.T) {
 		`hosts[1].name: "all" has another meaning`:                       changed("web2", "all"),
 		`hosts[1].name: "10.0.1.12" isn't a host's name`:                 changed("web2", "10.0.1.12"),
 		"is also the address of web1":                                    changed("10.0.1.12:22", "[::ffff:10.0.1.11]:22"),
-		"should be a host and a port":                                    changed("10.0.1.12:22", "10.0.1.12"),
+		"has no port from 1 to 65535":                                    changed("10.0.1.12:22", "10.0.1.12:ssh"),
 		`never_reboot[0]: "web3" should be one of web1, web2`:            withHosts + "    os: {never_reboot: [web3]}",
 		`never_restart[0]: "nginx, ssh" isn't a service's name`:          withHosts + `    os: {never_restart: ["nginx, ssh"]}`,
 		`never_restart[0]: "ssh.socket" isn't a service`:                 withHosts + "    os: {never_restart: [ssh.socket]}",

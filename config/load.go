@@ -60,7 +60,7 @@ func (r *reader) forgiveMissing(c *Config) {
 // load reads, completes and checks the config. It calls more after its own checks, to add or remove problems.
 func load(path string, environ []string, more func(*reader, *Config)) (*Config, error) {
 	r := &reader{referred: map[string]bool{}, cleared: map[string]bool{}, secretFiles: map[string]uint64{}}
-	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}}
+	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}, entries: map[string]string{}}
 	for _, v := range environ {
 		if dir, ok := strings.CutPrefix(v, "CREDENTIALS_DIRECTORY="); ok {
 			r.credentials = dir
@@ -82,6 +82,9 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
 	}
+	r.spellOutHosts(c)
+	r.slackKey = c.slackKey(tree)
+	c.withoutSlack = r.slackKey == ""
 	c.complete()
 	r.checkShared()
 	r.check(c)
@@ -114,8 +117,7 @@ func (r *reader) file(path string) (map[string]any, error) {
 	}
 	raw, err := source.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
-		err = fmt.Errorf("%w. Copy the config from docs/cluster.md or docs/hosts.md to ./config.yaml or /etc/alsbot/config.yaml, "+
-			"or name another file with --config", err)
+		err = fmt.Errorf("%w. To write one, run `alsbot init` with your hosts. Or name another file with --config", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration: %w", err)

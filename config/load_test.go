@@ -158,7 +158,7 @@ func TestAllMistakesTogether(t *testing.T) {
   api_url: ftp://slack.com
 clusters:
   - name: Prod
-    core: 10.0.0.10
+    core: 10.0.0.10:ssh
     identity_file: [a, b]
     known_hosts: hosts
     addresses: {10.0.0.11: 192.0.2.1}
@@ -182,7 +182,7 @@ schedules:
 		`c.yaml:5: slack.api_url: "ftp://slack.com" should begin with https://`,
 		`c.yaml:7: clusters[0].name: "Prod" isn't a name`,
 		`c.yaml:7: clusters[0].user: is required`,
-		`c.yaml:8: clusters[0].core: "10.0.0.10" should be a host and a port`,
+		`c.yaml:8: clusters[0].core: "10.0.0.10:ssh" should be a host and a port`,
 		`c.yaml:9: clusters[0].identity_file: should be one value, not a list or a map`,
 		`c.yaml:11: clusters[0].addresses.10.0.0.11: "192.0.2.1" should be a host and a port`,
 		`c.yaml:12: clusters[0].backup.max_age: "26x" isn't a duration`,
@@ -356,8 +356,8 @@ func TestOneMistake(t *testing.T) {
 		{"kato", "channel:", "kato: bin/kato\n    channel:", "clusters[0].kato"},
 		{"kato flag", "channel:", "kato: -x\n    channel:", "clusters[0].kato"},
 		{"generation", "channel:", "generation: als12\n    channel:", "clusters[0].generation"},
-		{"via", "channel:", "via: bastion:22\n    channel:", "clusters[0].via"},
-		{"via port", "channel:", "via: ops@bastion\n    channel:", "clusters[0].via"},
+		{"via", "channel:", "via: 1ops@bastion:22\n    channel:", "clusters[0].via"},
+		{"via port", "channel:", "via: ops@bastion:0\n    channel:", "clusters[0].via"},
 		{"address", "channel:", "addresses: {node: '10.0.0.1:22'}\n    channel:", `"node" isn't a node's IP address`},
 		{"runs_dir up", "channel:", "runs_dir: ../x\n    channel:", "clusters[0].runs_dir"},
 		{"runs_dir root", "channel:", "runs_dir: /\n    channel:", "clusters[0].runs_dir"},

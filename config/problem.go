@@ -24,6 +24,9 @@ type report struct {
 	places    map[string]string  // places has the Place of each key, by path.
 	listed    map[[2]string]bool // The method unique remembers values in listed.
 	inherited []string           // inherited has the paths of the keys that clusters got from `defaults`.
+	entries   map[string]string  // entries has, for the path of each host, that of the entry which stands for it.
+	// slackKey is the first key that makes the config need Slack.
+	slackKey string
 }
 
 // add records a problem with the key at path. If the key has no place, the

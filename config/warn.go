@@ -49,7 +49,8 @@ func (c *Config) warnNoAgent(environ []string) {
 		return
 	}
 	for i, cl := range c.Clusters {
-		if cl.IdentityFile == "" {
+		lacksKey := func(h Host) bool { return h.IdentityFile == "" }
+		if cl.IdentityFile == "" && (!cl.IsHosts() || slices.ContainsFunc(cl.Hosts, lacksKey)) {
 			c.warnf("%s.identity_file: neither it nor SSH_AUTH_SOCK is set: alsbot can't log in to %s", at("clusters", i), cl.Name)
 		}
 	}
@@ -58,14 +59,14 @@ func (c *Config) warnNoAgent(environ []string) {
 // warn collects settings that are odd but may be intended.
 func (c *Config) warn() {
 	c.eachSecret(c.warnSecret)
-	if len(c.members()) == 0 {
+	if len(c.members()) == 0 && c.HasSlack() {
 		c.warnf("access: no one can do anything until viewer, operator and approver name someone")
 	}
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
 		c.warnZone(p+".zone", cl.Zone)
 		c.warnShared(i)
-		if cl.Channel == "" {
+		if cl.Channel == "" && c.HasSlack() {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
 		c.warnApproval(p, cl)
@@ -80,7 +81,7 @@ func (c *Config) warn() {
 	}
 	c.warnProcedures()
 	c.warnWatch()
-	if c.AnyApproval() {
+	if c.AnyApproval() && c.HasSlack() {
 		c.warnUsers()
 	}
 	c.warnEffects("approval.effects", c.Approval.Effects)

@@ -92,6 +92,8 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 // wrongShape reports that the value at path should be one value, a list or a map, whichever type t needs.
 func (r *reader) wrongShape(path string, t reflect.Type) {
 	switch {
+	case t == hostType:
+		r.add(path, `is a list for YAML: put a host that begins with a bracket in quotation marks, such as "[2001:db8::1]"`)
 	case isScalar(t):
 		r.add(path, "should be one value, not a list or a map")
 	case t.Kind() == reflect.Slice:

@@ -38,6 +38,8 @@ var slips = []struct {
 	{`^ *(\t)`, "begins with a tab: indent it with blanks"},
 	{`([\x00-\x08\x0b\x0c\x0e-\x1f\x7f])`, "has a control character: remove it"},
 	{`([“”„‟«»‘’‚])`, `has the quotation mark %s: write " instead`},
+	{`(?:^[^"']*[\s,[{])([\w@.-]+\[\w+[:-][\w:]+\][\w.:-]*|(?:\w+@)?\[[0-9A-Fa-f:]+::?[0-9A-Fa-f]*\]:\d+)`,
+		`put the host in quotation marks, because brackets have a meaning of their own in YAML: "%s"`},
 	{"(?:^|[:,[{-])\\s*([*%@`]|&\\B)", "put the value in quotation marks, because %s has a meaning of its own in YAML"},
 	{`"[^"]*(\\)`, "write the value in ' instead of \": there, %s stands for itself"},
 	{`^[\s-]*[\w.]+(:)[^\s:]+$`, "write a blank after %s"},

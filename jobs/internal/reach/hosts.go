@@ -1,6 +1,8 @@
 package reach
 
 import (
+	"cmp"
+
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
@@ -29,6 +31,8 @@ func hostTarget(c config.Cluster, name string) (executor.Target, error) {
 	h, ok := c.Host(name)
 	t := CoreTarget(c)
 	t.Name, t.Addr = name+" (@"+c.Name+")", h.Address
+	t.User = cmp.Or(h.User, c.User)
+	t.IdentityFile = cmp.Or(h.IdentityFile, c.IdentityFile)
 	if !ok {
 		return t, &kernel.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
 			Next: kernel.Advise("Its hosts are %s.", prose.List(c.HostNames()))}

@@ -1,0 +1,37 @@
+package config
+
+import (
+	"slices"
+)
+
+// This file decides whether alsbot runs with Slack. A config that names anything of Slack needs the tokens too. Otherwise an
+// installation whose tokens got lost would start, and nobody would hear from it.
+
+// HasSlack reports whether alsbot connects to Slack. Without Slack, the command line and the schedules are the only ways to run a command.
+func (c *Config) HasSlack() bool { return !c.withoutSlack }
+
+// slackKey returns the first key that only makes sense with Slack, or "" if the config has none. tree has the keys that are written.
+func (c *Config) slackKey(tree map[string]any) string {
+	for _, section := range []string{"slack", "http", "access", "notices"} {
+		if tree[section] != nil {
+			return section
+		}
+	}
+	if len(c.Admin.Users) > 0 {
+		return "admin.users"
+	}
+	for i, cl := range c.Clusters {
+		switch p := at("clusters", i); {
+		case cl.Channel != "":
+			return p + ".channel"
+		case cl.Approvals != "":
+			return p + ".approvals"
+		case len(cl.Access.Viewer)+len(cl.Access.Operator)+len(cl.Access.Approver) > 0:
+			return p + ".access"
+		}
+	}
+	if i := slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Channel != "" }); i >= 0 {
+		return at("schedules", i) + ".channel"
+	}
+	return ""
+}
