@@ -123,7 +123,7 @@ func (ad *admin) health() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if err := errors.Join(ad.app.store.Ready(), ad.app.bot.Ready()); err != nil {
+		if err := errors.Join(ad.app.store.Ready(), ad.app.chat.Ready()); err != nil {
 			say(w, http.StatusServiceUnavailable, err.Error()+"\n")
 			return
 		}

@@ -37,6 +37,7 @@ type App struct {
 	engine   *jobs.Engine
 	upkeep   *upkeep.Upkeep
 	bot      *bot.Bot
+	chat     chat // chat is bot, unless the config has no Slack.
 	notifier *notify.Notifier
 	admin    *admin
 	head     runs.HeadFile
@@ -115,8 +116,12 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	}
 	a.upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
-	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.bot.Away})
-	m.Watch(cfg, st, a.bot.Ready, exec.Connections)
+	a.chat = a.bot
+	if !cfg.HasSlack() {
+		a.chat = noSlack{store: st, ledger: a.ledger, log: log, clean: client.Clean}
+	}
+	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.chat.Away})
+	m.Watch(cfg, st, a.chat.Ready, exec.Connections)
 	a.admin = newAdmin(a, m)
 	a.admin.reload = how.Reload
 	if how.Reload == nil {
@@ -207,10 +212,10 @@ func (a *App) Run(ctx context.Context) error {
 		})
 	}
 	if a.offline {
-		part("slack", a.bot.RunWithoutListening)
+		part("slack", a.chat.RunWithoutListening)
 	} else {
 		part("admin", a.admin.run)
-		part("slack", a.bot.Run)
+		part("slack", a.chat.Run)
 	}
 	part("jobs", a.engine.Run)
 	part("upkeep", a.upkeep.Run)
@@ -259,7 +264,11 @@ func (a *App) logStart(ctx context.Context) error {
 		}
 		return fmt.Errorf("counting the runs that are under way: %w", err)
 	}
-	line := []any{"version", Version(), "clusters", len(a.cfg.Clusters), "schedules", len(a.cfg.Schedules), "slack", a.cfg.Slack.Mode}
+	mode := a.cfg.Slack.Mode
+	if !a.cfg.HasSlack() {
+		mode = "none"
+	}
+	line := []any{"version", Version(), "clusters", len(a.cfg.Clusters), "schedules", len(a.cfg.Schedules), "slack", mode}
 	for _, s := range []runs.State{runs.Running, runs.Queued, runs.Awaiting, runs.Planned} {
 		line = append(line, string(s), open[s])
 	}

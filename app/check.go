@@ -63,6 +63,9 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	for _, w := range cfg.Warnings {
 		c.say("warn", "config", "%s", w)
 	}
+	if !cfg.HasSlack() {
+		c.say("ok", "slack", noSlackNote)
+	}
 	tokens, ids := cfg.Placeholders()
 	for _, key := range tokens {
 		c.bad("config", fmt.Errorf("%s: still has the example's value. Replace it with your own from https://api.slack.com/apps", key))
@@ -120,7 +123,9 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 			results[i] <- found
 		}()
 	}
-	c.slack(ctx, cfg)
+	if cfg.HasSlack() {
+		c.slack(ctx, cfg)
+	}
 	for _, found := range results {
 		c.retell(<-found)
 	}

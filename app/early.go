@@ -111,7 +111,7 @@ func (ad *admin) watch(w http.ResponseWriter, r *http.Request) {
 	if _, isGroup := ad.app.cfg.Group(name); isGroup { // One cluster's alarm would hide the next one's, so each needs its own check.
 		_, err = ClusterNamed(ad.app.cfg, name)
 	}
-	if bad := errors.Join(ad.app.store.Ready(), ad.app.bot.Ready(), ad.app.bot.Posts()); bad != nil {
+	if bad := errors.Join(ad.app.store.Ready(), ad.app.chat.Ready(), ad.app.chat.Posts()); bad != nil {
 		seen.NotReady = bad.Error()
 	}
 	replyTo(r, w, struct {

@@ -124,7 +124,7 @@ func lately(told, now time.Time) bool {
 // inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count.
 func (u *Upkeep) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
 	for _, s := range u.cfg.Schedules {
-		if s.Daily() && u.cfg.ScheduleCovers(s, cluster) {
+		if s.Daily() && u.cfg.HasSlack() && u.cfg.ScheduleCovers(s, cluster) {
 			known, _, bad := runs.Schedules.Get(tx, s.Name)
 			reported = reported || known.Paused == nil
 			err = errors.Join(err, bad)

@@ -128,7 +128,7 @@ func DescribePlan(p kernel.Plan) string {
 
 // Admit sets the start time of a new run, and refuses a run that can't start then.
 func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
-	if err := cmp.Or(q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
+	if err := cmp.Or(q.Rules.CheckApprovable(*r), q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
 		return err
 	}
 	if policy.ReadOnly(*r) && !r.Request.Has(kernel.FlagAt) && !r.Request.Has(kernel.FlagBreakGlass) {

@@ -35,6 +35,9 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 				Text: fmt.Sprintf("Nothing started: `%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
 				Next: kernel.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}
 		}
+		if err := c.Queues.Rules.CheckApprovable(r); err != nil {
+			return err
+		}
 		if isFirst(*seq, i) {
 			if err := c.Queues.Admit(ctx, &r); err != nil {
 				return err
