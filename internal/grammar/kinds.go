@@ -76,6 +76,10 @@ func (p *parser) refuseOnHosts(op kernel.Operation) error {
 	if op.Name == "export cluster" {
 		next = "To take a backup, run a procedure with a step that `produces` a file. " + next
 	}
+	if op.RoleAction != "" {
+		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
+			"`os patch` restarts the services that run old code. " + next
+	}
 	return kernel.Refuse(kernel.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
 }
 

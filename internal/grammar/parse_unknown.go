@@ -26,6 +26,9 @@ func (p *parser) unknown(words []word) error {
 			return kernel.Refuse(kernel.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
 		}
 	}
+	if err := p.outOfHabit(words); err != nil {
+		return err
+	}
 	var family []string
 	for _, op := range p.catalogue {
 		if verb, _, _ := strings.Cut(op.Name, " "); strings.EqualFold(verb, first) {
