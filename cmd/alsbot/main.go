@@ -15,10 +15,12 @@ import (
 	"syscall"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -109,7 +111,8 @@ func command() *cobra.Command {
 			"`alsbot serve` runs the bot. The other commands set it up, query it, and maintain its database, the store.\n" +
 			"\n" +
 			"docs/command-line.md explains the exit statuses, shell completion and --json.",
-		Example: `  alsbot check --connect        # is everything set up?
+		Example: `  alsbot init web1 web2         # write a first config
+  alsbot check --connect        # is everything set up?
   alsbot do status @prod        # ask the running bot, without Slack
   alsbot runs --cluster prod`,
 		SilenceUsage:  true,
@@ -118,10 +121,14 @@ func command() *cobra.Command {
 	root.PersistentFlags().StringVar(&c.path, "config", where(localConfig, systemConfig),
 		"the configuration `file`: ./config.yaml if it exists, or else "+systemConfig)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if meant := meantForBot(cmd, cmd.Flags().Args()); meant != nil { // The words before the unknown flag are parsed already.
+			return meant
+		}
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
-	root.AddCommand(c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(), c.daily(),
-		c.snapshot(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(), demo(), version())
+	root.AddCommand(c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
+		c.daily(), c.snapshot(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(),
+		demo(), version())
 	family(root)
 	answerUsage(root)
 	inOneVoice(root)
@@ -155,6 +162,9 @@ func family(cmd *cobra.Command) {
 		if len(args) == 0 {
 			return nil
 		}
+		if meant := meantForBot(cmd, args); meant != nil {
+			return meant
+		}
 		next := fmt.Sprintf("To see all, run `%s --help`", cmd.CommandPath())
 		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			next = fmt.Sprintf("Did you mean `%s %s`? %s", cmd.CommandPath(), near[0], next)
@@ -163,6 +173,27 @@ func family(cmd *cobra.Command) {
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	cmd.DisableFlagsInUseLine = true
+}
+
+// meantForBot returns an error that points to `alsbot do`, if the words after `alsbot` begin with a command of the bot.
+func meantForBot(cmd *cobra.Command, words []string) error {
+	if cmd.HasParent() || len(words) == 0 {
+		return nil
+	}
+	begins := func(op kernel.Operation) bool {
+		return strings.HasPrefix(op.Name+" ", words[0]+" ") || op.Alias == words[0] || slices.Contains(strings.Fields(op.Also), words[0])
+	}
+	if !slices.ContainsFunc(jobs.Operations, begins) {
+		return nil
+	}
+	typed := slices.Clone(os.Args[1:])
+	if first := slices.Index(typed, words[0]); first >= 0 {
+		typed = slices.Insert(typed, first, "do")
+	} else {
+		typed = append([]string{"do"}, words...)
+	}
+	return usageError{advised{fmt.Errorf("%q is a command of the running bot, and `alsbot do` sends it there", words[0]),
+		"Run `alsbot " + shellescape.QuoteCommand(typed) + "`"}}
 }
 
 // answerUsage makes every command answer too many or too few words with its
@@ -307,7 +338,7 @@ func (c *cli) check() *cobra.Command {
 				// The check of which answers of kato alsbot understands is shown even if it has passed.
 				case c.Result == "ok" && !verbose && strings.HasSuffix(c.What, app.KatoAnswers):
 					show(p.above(cmd.OutOrStdout()), c.What+": "+c.Text)
-				case c.Result == "ok" && connect && !verbose:
+				case c.Result == "ok" && connect && !verbose && (c.What != "slack" || cfg.HasSlack()):
 					passed++
 				default:
 					line(c)
@@ -323,6 +354,8 @@ func (c *cli) check() *cobra.Command {
 				err = printJSON(p.above(cmd.OutOrStdout()), checks{good, found})
 			case passed > 0:
 				show(p.above(cmd.OutOrStdout()), fmt.Sprintf("%d checks passed. To list them, add --verbose.", passed))
+			case !connect && !cfg.HasSlack():
+				show(p.above(cmd.OutOrStdout()), "The nodes weren't checked. To check them, run `alsbot check --connect`.")
 			case !connect:
 				show(p.above(cmd.OutOrStdout()), "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
 			}

@@ -5,7 +5,7 @@ set -e
 case "$1 $2" in
 "configure " | "1 ")
 	echo "alsbot is installed. To try it, run 'alsbot demo' and follow /usr/share/doc/alsbot/docs/tutorial.md."
-	echo "To set it up, follow cluster.md (ALS) or hosts.md (Debian, Ubuntu) in the same directory."
+	echo "To use it on servers that you reach with ssh, run 'alsbot init HOST...' as yourself, in a directory of your own."
 	;;
 esac
 control=systemctl

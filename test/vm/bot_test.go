@@ -61,7 +61,7 @@ type bot struct {
 	slack *workspace.Workspace
 }
 
-// install sets alsbot up as docs/hosts.md describes it. The hosts are the guest's peers.
+// install sets alsbot up as a service with Slack, as the manual describes it. The hosts are the guest's peers.
 func install(t *testing.T, g *guest, deb []byte, hosts ...*guest) bot {
 	b := bot{g, workspace.New(scene.Cast(scene.Options{Patience: patience}))}
 	must(t, b.slack.Start("127.0.0.1:0"))

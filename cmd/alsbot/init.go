@@ -1,0 +1,187 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+	"github.com/spf13/cobra"
+
+	"alsbot/config"
+	"alsbot/internal/firstconfig"
+	"alsbot/internal/hostform"
+	"alsbot/internal/prose"
+)
+
+// initOptions are the flags of `alsbot init`.
+type initOptions struct {
+	inventory, core, name, sshConfig string
+}
+
+func (c *cli) init() *cobra.Command {
+	var o initOptions
+	cmd := &cobra.Command{
+		Use: "init [HOST…]", Short: "write a first config for hosts that you can reach with ssh", Args: cobra.ArbitraryArgs,
+		Long: "Write a small config, as ./config.yaml or at --config. An existing file is never overwritten.\n" +
+			"HOST is what you would give ssh, such as web1 or deploy@10.0.0.5, or a range such as 'web[01:20]'.\n" +
+			"alsbot asks `ssh -G` for each host's address, port, user, key, known hosts and bastions. It connects to no host.",
+		Example: `  alsbot init web1 web2 db1
+  ansible-inventory -i hosts.ini --list | alsbot init --inventory -
+  alsbot init --als helion@10.0.0.10`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path := localConfig // The system's config belongs to the service, which can't use a person's keys.
+			if cmd.Flags().Changed("config") {
+				path = c.path
+			}
+			if err := o.write(cmd, path, args); err != nil {
+				return usageError{err}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&o.inventory, "inventory", "", "take the hosts and their groups from this `file` of ansible-inventory --list, or from -")
+	cmd.Flags().StringVar(&o.core, "als", "", "add the ALS or Stackato cluster whose core is this `host`")
+	cmd.Flags().StringVar(&o.name, "name", "", "the `name` of the cluster: servers, or als with --als")
+	cmd.Flags().StringVar(&o.sshConfig, "ssh-config", "", "read this `file` in place of ~/.ssh/config")
+	return cmd
+}
+
+// write writes the config, and says what comes next.
+func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) error {
+	if _, err := os.Lstat(path); err == nil {
+		return errExists(path)
+	}
+	own, err := placesBeside(path)
+	if err != nil {
+		return err
+	}
+	var draft firstconfig.Draft
+	wanted, err := o.wanted(cmd.InOrStdin(), &draft, hosts)
+	if err != nil {
+		return err
+	}
+	err = draft.Add(cmd.Context(), &firstconfig.SSH{ConfigFile: o.sshConfig}, strings.TrimPrefix(o.name, "@"), wanted)
+	for _, note := range draft.Notes() {
+		show(cmd.ErrOrStderr(), "note: "+note+".")
+	}
+	if err != nil {
+		return err
+	}
+	if err := writeNewConfig(path, draft.Text(own)); err != nil {
+		return err
+	}
+	show(cmd.OutOrStdout(), nextSteps(path, &draft))
+	return nil
+}
+
+func errExists(path string) error {
+	return advised{fmt.Errorf("%s exists already, and alsbot init overwrites nothing", path), "Edit that file, or name another one with --config"}
+}
+
+// wanted returns the hosts of the arguments, of the inventory, and the core.
+func (o initOptions) wanted(stdin io.Reader, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
+	if len(hosts) == 0 && o.inventory == "" && o.core == "" {
+		return nil, advised{errors.New("no host is named"), "Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
+	}
+	for _, text := range hosts {
+		found, err := hostform.Parse(text)
+		if err != nil {
+			return nil, fmt.Errorf("%q %w", text, err)
+		}
+		for _, h := range found {
+			wanted = append(wanted, firstconfig.Wanted{Host: h})
+		}
+	}
+	if o.inventory != "" {
+		listed, err := readInventory(stdin, draft, o.inventory)
+		if err != nil {
+			return nil, err
+		}
+		wanted = append(wanted, listed...)
+	}
+	if o.core != "" {
+		core, err := hostform.ParseOne(o.core)
+		if err != nil {
+			return nil, fmt.Errorf("--als %q %w", o.core, err)
+		}
+		wanted = append(wanted, firstconfig.Wanted{Host: core, IsCore: true})
+	}
+	return wanted, nil
+}
+
+func readInventory(stdin io.Reader, draft *firstconfig.Draft, path string) ([]firstconfig.Wanted, error) {
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("reading the inventory: %w", err)
+		}
+		defer file.Close() //nolint:errcheck // The file is only read.
+		stdin = file
+	}
+	wanted, err := draft.ReadInventory(stdin)
+	if err != nil {
+		return nil, fmt.Errorf("--inventory %s %w", path, err)
+	}
+	return wanted, nil
+}
+
+// placesBeside returns the paths of the store and the socket for a config. The service can write only to its own two directories.
+func placesBeside(path string) (firstconfig.Places, error) {
+	path, err := filepath.Abs(path)
+	if path == systemConfig {
+		return firstconfig.Places{Store: "/var/lib/alsbot/alsbot.db", Socket: "/run/alsbot/alsbot.sock"}, err
+	}
+	dir := filepath.Dir(path)
+	own := firstconfig.Places{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
+	// Two configs with one store would take each other's clusters for removed.
+	if _, missing := os.Lstat(own.Store); missing == nil {
+		return own, advised{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}
+	}
+	return own, err
+}
+
+// writeNewConfig writes a file that doesn't exist yet, if alsbot accepts it as a config. A crash leaves no half config.
+func writeNewConfig(path string, text []byte) error {
+	draft, err := os.CreateTemp(filepath.Dir(path), ".alsbot-init-")
+	if err != nil {
+		return advised{fmt.Errorf("%s can't be written: %w", path, errors.Unwrap(err)),
+			"Create its directory, or name a file in a directory of your own with --config"}
+	}
+	defer os.Remove(draft.Name()) //nolint:errcheck // The config has its own name by then.
+	_, err = draft.Write(text)
+	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
+		return fmt.Errorf("writing %s: %w", path, err)
+	}
+	if _, err := config.Load(draft.Name(), nil); err != nil {
+		return fmt.Errorf("nothing was written: %s", strings.ReplaceAll(err.Error(), draft.Name(), path))
+	}
+	err = os.Link(draft.Name(), path)
+	if errors.Is(err, os.ErrExist) {
+		return errExists(path)
+	}
+	return err
+}
+
+// nextSteps says what was written, and ends with the commands that lead to a first answer.
+func nextSteps(path string, draft *firstconfig.Draft) string {
+	program := "alsbot"
+	if path != where(localConfig, systemConfig) {
+		program += " --config " + shellescape.Quote(path)
+	}
+	lines := []string{"Wrote " + path + ": " + prose.Visible(draft.Summary()) + "."}
+	clusters, sentences := draft.Untrusted()
+	for i, name := range clusters {
+		lines = append(lines, "", sentences[i]+" Compare and accept the keys first:", "  "+program+" trust "+name)
+	}
+	start := program + " serve"
+	if path == systemConfig {
+		lines = append(lines, "", "The service runs as the user alsbot, who must be able to read this file and its keys: see docs/install.md.")
+		start = "systemctl enable --now alsbot"
+	}
+	return strings.Join(append(lines, "", "Start alsbot, and ask it from a second terminal in this directory:", "  "+start,
+		"  "+program+" do "+draft.FirstCommand()), "\n")
+}

@@ -1,0 +1,141 @@
+package firstconfig
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file writes the draft as YAML with comments.
+
+// Places are where alsbot keeps its own files.
+type Places struct{ Store, Socket string }
+
+const beginning = `# alsbot's config, written by "alsbot init". config.example.yaml explains every setting.
+# After a change, run "alsbot check" and "alsbot reload".
+
+# alsbot's records, and the socket through which the command line reaches it.
+store: {path: %s}
+admin: {socket: %s}
+
+# What restarts something needs the approval of a second person, in Slack: see docs/slack.md.
+# Until Slack is connected, the next line lets you patch and reboot without approval.
+# approval: {effects: [destroy]}
+
+clusters:
+`
+
+const healthCheck = `    # A roll goes on to the next host only if this command succeeds on the host before.
+    # roll:
+    #   healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5m}]
+`
+
+const schedules = `
+# Commands that run by themselves, without approval. The times are in UTC.
+# schedules:
+#   - {name: %s, cluster: %s, cron: "30 6 * * *", command: %s}
+`
+
+// Text returns the config.
+func (d *Draft) Text(own Places) []byte {
+	text := fmt.Appendf(nil, beginning, quoted(own.Store), quoted(own.Socket))
+	for _, c := range d.clusters {
+		text = append(text, c.text()...)
+	}
+	first := d.clusters[0]
+	if first.isALS {
+		return fmt.Appendf(text, schedules, "backup", quoted(first.name), "export cluster")
+	}
+	return fmt.Appendf(text, schedules, "updates", quoted(first.name), "os status")
+}
+
+func (c *cluster) text() string {
+	login := commonest(c.hosts, func(h host) string { return h.user })
+	key := commonest(c.hosts, func(h host) string { return h.key })
+	// A host or a bastion can't ask for the agent by itself, so the cluster has no key then.
+	if slices.ContainsFunc(c.hosts, func(h host) bool { return h.key == "" }) ||
+		slices.ContainsFunc(c.via, func(b bastion) bool { return b.key == "" }) {
+		key = ""
+	}
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	line("  - name: %s    # Commands name it as @%s.", quoted(c.name), c.name)
+	if c.isALS {
+		line("    core: %s", quoted(c.hosts[0].address))
+		line("    user: %s    # This user runs kato. For root, add the line \"run_as: helion\".", quoted(login))
+	} else {
+		line("    kind: hosts")
+		line("    user: %s    # This user needs sudo without a password.", quoted(login))
+	}
+	if key != "" {
+		line("    identity_file: %s", quoted(key))
+	}
+	line("    known_hosts: %s", quoted(c.knownHosts))
+	if len(c.via) > 0 {
+		line("    via:    # The bastions, the nearest first.")
+	}
+	for _, one := range c.via {
+		if one.key == key {
+			line("      - %s", quoted(one.host))
+		} else {
+			line("      - {host: %s, identity_file: %s}", quoted(one.host), quoted(one.key))
+		}
+	}
+	if c.isALS {
+		return b.String()
+	}
+	line("    hosts:    # A roll takes them in this order.")
+	for _, h := range c.hosts {
+		line("      - %s", h.text(login, key))
+	}
+	return b.String() + healthCheck
+}
+
+// text returns a host's entry, with only what differs from its name and from its cluster.
+func (h host) text(login, key string) string {
+	address := h.address
+	if name, port, _ := net.SplitHostPort(address); port == "22" && !strings.Contains(name, ":") {
+		address = name
+	}
+	var keys []string
+	add := func(key, value string, isNeeded bool) {
+		if isNeeded {
+			keys = append(keys, key+": "+value)
+		}
+	}
+	add("address", quoted(address), address != h.name)
+	add("user", quoted(h.user), h.user != login)
+	add("identity_file", quoted(h.key), h.key != key)
+	var roles []string
+	for _, role := range h.roles {
+		roles = append(roles, quoted(role))
+	}
+	add("roles", "["+strings.Join(roles, ", ")+"]", len(roles) > 0)
+	if len(keys) == 0 {
+		return quoted(h.name)
+	}
+	return "{name: " + quoted(h.name) + ", " + strings.Join(keys, ", ") + "}"
+}
+
+// commonest returns the value that most hosts have.
+func commonest(hosts []host, valueOf func(host) string) string {
+	count := map[string]int{}
+	for _, h := range hosts {
+		count[valueOf(h)]++
+	}
+	return valueOf(slices.MaxFunc(hosts, func(a, b host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) }))
+}
+
+var plain = regexp.MustCompile(`^[A-Za-z0-9/_][A-Za-z0-9/_.@+-]*$`)
+
+// quoted returns a value as YAML reads it back. Go's quoted strings are valid in YAML.
+func quoted(value string) string {
+	if plain.MatchString(value) && !strings.EqualFold(value, "null") {
+		return value
+	}
+	return strconv.Quote(value)
+}
