@@ -3,6 +3,7 @@ package bot
 import (
 	"context"
 	"encoding/json"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,6 +56,9 @@ func (p pool) run(ctx context.Context) error {
 				select {
 				case job := <-p.queue:
 					job(long)
+					// With a backlog, no worker ever blocks, and Go would give each of them 10 ms in turn. Everything else in the
+					// process, such as the answer to /healthz, would wait for all of them.
+					runtime.Gosched()
 				case <-ctx.Done():
 				}
 			}
