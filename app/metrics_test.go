@@ -29,7 +29,8 @@ var update = flag.Bool("update", false, "write the table of docs/metrics.md anew
 func monitored(t *testing.T) (*config.Config, *app.App) {
 	t.Helper()
 	cfg := play(t)
-	cfg.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "version", Report: config.ReportDaily}}
+	cfg.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "patch status",
+		Report: config.ReportDaily}}
 	st, err := app.OpenStore(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -42,6 +42,11 @@ type Source struct {
 	Dated bool `json:"dated,omitempty"`
 }
 
+// NamesCVEs reports whether the changelog of any package names a CVE. p may be nil.
+func (p *Planned) NamesCVEs() bool {
+	return p != nil && slices.ContainsFunc(p.Sources, func(s Source) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })
+}
+
 // WaitingSince returns since when the fix of a package has been waiting, or the zero time if it is no security update.
 func (p *Planned) WaitingSince(one Package) time.Time {
 	for _, source := range p.Sources {

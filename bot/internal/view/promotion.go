@@ -39,10 +39,14 @@ func foldsExtent(card *card, plan kernel.Plan) bool {
 }
 
 // extentLines returns the words that follow a request's risk, and then the lines that list its changes. Where room is short, only
-// the duration and the names of the packages stay. The plan has all versions.
+// the duration stays of those words. The list shrinks to the names of the packages, unless it has CVEs. The plan has all versions.
 func extentLines(card *card, plan kernel.Plan) []string {
+	whole := strings.Split(impact.Extent(plan), "\n")
 	if !foldsExtent(card, plan) {
-		return strings.Split(impact.Extent(plan), "\n")
+		return whole
+	}
+	if plan.Updates.NamesCVEs() {
+		return append([]string{kernel.DurationNoteOf(plan)}, whole[1:]...)
 	}
 	var names []string
 	for _, one := range als.SoftwareOf(plan) {
