@@ -36,7 +36,7 @@ func (s *Scene) AddFleet() (err error) {
 		return fmt.Errorf("reading the scene's config: %w", err)
 	}
 	const web = "  - name: web\n"
-	entry := strings.NewReplacer(web, "  - name: fleet\n", "roles: [web]", "roles: [app]").Replace(WebConfig(s.Fleet, Web))
+	entry := hostsConfig("fleet", "app", s.Fleet, Web)
 	entry += "      max_unavailable: 25%\n    reads: channel\n"
 	if err := os.WriteFile(s.Config, []byte(strings.Replace(string(config), web, entry+web, 1)), 0o600); err != nil {
 		return fmt.Errorf("writing the scene's config: %w", err)

@@ -55,6 +55,8 @@ type Options struct {
 	Stages bool
 	// Web adds the cluster @web of three plain hosts, with the channel #web. OnlyWeb makes it the only cluster.
 	Web, OnlyWeb bool
+	// WebStaging adds @web-staging with its channel. It has one plain host, and needs no approval.
+	WebStaging bool
 	// Outsiders adds a guest and a person of another organization, who are in
 	// every group.
 	Outsiders bool
@@ -64,10 +66,11 @@ type Options struct {
 	Pace      time.Duration
 	Reads     string // who sees what a read finds: channel (default) or private
 	Extra     string // YAML appended to the config: more top-level keys
-	// Suggest, Controls and Hints apply to the page.
+	// Suggest, Controls, Hints and Paths apply to the page.
 	Suggest  func(string) []workspace.Suggestion
 	Controls []workspace.Control
 	Hints    []string
+	Paths    []workspace.Path
 	// HTTP is the address on which the bot listens in http mode.
 	HTTP string
 	// Patience is how long Slack waits for an acknowledgement, and how long a
@@ -86,6 +89,8 @@ type Scene struct {
 	Workspace *workspace.Workspace
 	Config    string // path of the bot's config
 	Dir       string
+
+	WebStaging *node.Cluster // nil without Options.WebStaging
 }
 
 // Start starts the cluster and the workspace and writes the config.
@@ -117,6 +122,11 @@ const OldCore = "old-core.example.com"
 
 // nodes starts the clusters.
 func (s *Scene) nodes(o Options) (err error) {
+	if o.WebStaging {
+		if err := s.startWebStaging(o); err != nil {
+			return err
+		}
+	}
 	if o.Web || o.OnlyWeb {
 		if s.Web, err = node.Start(node.Options{Dir: filepath.Join(o.Dir, "web"), Hosts: true, Pace: o.Pace}); err != nil || o.OnlyWeb {
 			s.Cluster = s.Web
@@ -168,7 +178,7 @@ func Cast(o Options) workspace.Options {
 		},
 		BotToken: "xoxb-scene", AppToken: "xapp-scene", SigningSecret: "scene-signing-secret",
 		AckTimeout: o.Patience, TriggerLife: o.Patience,
-		Suggest: o.Suggest, Controls: o.Controls, Hints: o.Hints,
+		Suggest: o.Suggest, Controls: o.Controls, Hints: o.Hints, Paths: o.Paths,
 	}
 	for i := range o.Crowd {
 		w.Users = append(w.Users, workspace.User{ID: fmt.Sprint("U0CROWD", i), Name: fmt.Sprint("viewer", i)})
@@ -188,6 +198,9 @@ func Cast(o Options) workspace.Options {
 	}
 	if o.Web || o.OnlyWeb {
 		w.Channels = append(w.Channels, workspace.Channel{ID: Web, Name: "web", Topic: "three plain Ubuntu hosts"})
+	}
+	if o.WebStaging {
+		w.Channels = append(w.Channels, webStagingChannel)
 	}
 	if o.Mode == "http" {
 		w.AppToken, w.RequestURL = "", "http://"+o.HTTP
@@ -238,6 +251,10 @@ func (s *Scene) yaml(o Options) string {
 	if s.Fresh != nil {
 		one("fresh", Fresh, s.Fresh)
 	}
+	if s.WebStaging != nil {
+		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, WebStaging))
+		w("    reads: %s\n    approval: {effects: []}", cmp.Or(o.Reads, "channel"))
+	}
 	if s.Web != nil {
 		b.WriteString(WebConfig(s.Web, Web))
 		w("    reads: %s", cmp.Or(o.Reads, "channel"))
@@ -251,12 +268,15 @@ func (s *Scene) yaml(o Options) string {
 
 // WebConfig returns the entry of @web in a config's list of clusters. More keys may follow, indented by four spaces.
 // A drained host has the file draining in its user's home. A host is healthy unless it has the fault unhealthy.
-func WebConfig(c *node.Cluster, channel string) string {
+func WebConfig(c *node.Cluster, channel string) string { return hostsConfig("web", "web", c, channel) }
+
+// hostsConfig is WebConfig for any cluster of plain hosts, which all have the same role.
+func hostsConfig(cluster, role string, c *node.Cluster, channel string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "  - name: web\n    kind: hosts\n    user: %s\n    channel: %s\n", c.User, channel)
+	fmt.Fprintf(&b, "  - name: %s\n    kind: hosts\n    user: %s\n    channel: %s\n", cluster, c.User, channel)
 	fmt.Fprintf(&b, "    identity_file: %q\n    known_hosts: %q\n    hosts:\n", c.IdentityFile, c.KnownHosts)
 	for _, name := range slices.Sorted(maps.Keys(c.Addresses())) {
-		fmt.Fprintf(&b, "      - {name: %s, address: %q, roles: [web]}\n", name, c.Addr(name))
+		fmt.Fprintf(&b, "      - {name: %s, address: %q, roles: [%s]}\n", name, c.Addr(name), role)
 	}
 	return b.String() + `    roll:
       drain: [{name: leave the pool, run: [touch, draining]}]
@@ -271,7 +291,7 @@ func (s *Scene) Close() error {
 	if s.Workspace != nil {
 		errs = append(errs, s.Workspace.Close())
 	}
-	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web, s.Staging, s.ProdUS, s.Fleet} {
+	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web, s.Staging, s.ProdUS, s.Fleet, s.WebStaging} {
 		if c != nil {
 			errs = append(errs, c.Close())
 		}

@@ -37,6 +37,17 @@ func (s *Scene) startStages(n node.Options) (err error) {
 	return err
 }
 
+// WebStaging is the channel of @web-staging.
+const WebStaging = "C0WEBSTAGING"
+
+var webStagingChannel = workspace.Channel{ID: WebStaging, Name: "web-staging", Topic: "where updates go first, without approval"}
+
+func (s *Scene) startWebStaging(o Options) (err error) {
+	s.WebStaging, err = node.Start(node.Options{Dir: filepath.Join(o.Dir, "web-staging"), Hosts: true, Pace: o.Pace,
+		Nodes: []node.Spec{{IP: "stage1"}}})
+	return err
+}
+
 // ALS returns the scene's ALS clusters that are set up, with the first cluster first.
 func (s *Scene) ALS() []*node.Cluster {
 	return slices.DeleteFunc([]*node.Cluster{s.Cluster, s.Staging, s.ProdUS}, func(c *node.Cluster) bool { return c == nil || c == s.Web })

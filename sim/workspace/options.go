@@ -54,6 +54,15 @@ type Options struct {
 	Suggest  func(text string) []Suggestion // completes the text after the command
 	Controls []Control                      // switches on the page
 	Hints    []string                       // "try this" lines on the page; a command comes last in its line
+	Paths    []Path                         // a choice with which the page begins; Hints follow the hints of the chosen path
+}
+
+// Path is a tour of the page for one kind of visitor.
+type Path struct {
+	Name    string   `json:"name"`    // identifies it, e.g. "hosts"
+	Label   string   `json:"label"`   // on the button that chooses it
+	Channel string   `json:"channel"` // the ID of the channel in which it begins
+	Hints   []string `json:"hints"`   // as in Options
 }
 
 // User is someone who can see at least one channel of the workspace. A full
@@ -104,6 +113,7 @@ type Control struct {
 	Name  string // identifies it, e.g. "kill"
 	Label string // on the button
 	Help  string // one line under it
+	Path  string // the name of the only path that shows it; "" for all paths
 	Do    func(ctx context.Context) error
 	State func() string // the present state in a few words; may be nil
 }

@@ -54,7 +54,7 @@ func (w *Workspace) controlStates() []object {
 		if c.State != nil {
 			state = c.State()
 		}
-		out = append(out, object{"name": c.Name, "label": c.Label, "help": c.Help, "state": state})
+		out = append(out, object{"name": c.Name, "label": c.Label, "help": c.Help, "path": c.Path, "state": state})
 	}
 	return out
 }
@@ -85,7 +85,7 @@ func (w *Workspace) snapshot(userID string, since uint64) object {
 	}
 	return object{
 		"me": userID, "bot": BotUser, "rev": w.rev, "first": since == 0, "command": w.opts.Command, "hints": append([]string{}, w.opts.Hints...),
-		"users": users, "groups": groups, "channels": channels, "messages": messages,
+		"users": users, "groups": groups, "channels": channels, "messages": messages, "paths": append([]Path{}, w.opts.Paths...),
 		"modal": pageView(w.top(userID)), "home": pageView(w.homes[userID]), "sockets": len(w.hub.sockets), "violations": len(w.violations),
 	}
 }

@@ -34,14 +34,14 @@ addEventListener('hashchange', () => {
   else if (channel && channel !== state.channel) go(channel);
 });
 
-// The address holds the person and the channel, so a reload changes nothing.
+// The address holds the person, the channel and the path, so a reload changes nothing.
 function place() {
   const q = new URLSearchParams(location.hash.slice(1));
-  return { user: q.get('user') ?? '', channel: q.get('channel') ?? '' };
+  return { user: q.get('user') ?? '', channel: q.get('channel') ?? '', path: q.get('path') ?? '' };
 }
 
 function remember() {
-  history.replaceState(null, '', '#' + new URLSearchParams({ user: state.me, channel: state.channel }));
+  history.replaceState(null, '', '#' + new URLSearchParams({ user: state.me, channel: state.channel, ...(state.path && { path: state.path }) }));
 }
 
 let source;
@@ -51,7 +51,10 @@ function connect(user) {
   source = new EventSource('page/events?user=' + encodeURIComponent(user));
   source.onmessage = (e) => {
     state.connected = true;
+    const arrives = !state.me;
     state.take(JSON.parse(e.data));
+    // A narrow window keeps the panel closed, except for a visitor who has yet to choose a path.
+    if (arrives && state.paths.length > 0 && !state.chosenPath()) demo(true);
     document.body.dataset.me = state.me;
     draw();
   };
@@ -139,7 +142,7 @@ function draw() {
   composer.placeholder(here.archived ? 'This channel is archived' : here.dm ? `${state.command} help (${here.name} reads nothing here but commands)` : `Message #${here.name}`);
   reply.placeholder('Reply…');
   drawSidebar({ become, go });
-  drawDemo(tryHint);
+  drawDemo({ tryHint, choosePath });
   drawModal();
 }
 
@@ -168,6 +171,12 @@ function drawHome() {
   at('home').replaceChildren(...(view ? blocks(view.blocks, act) : [h('p', { class: 'empty' }, 'The app has not published a Home tab.')]));
 }
 
+function choosePath(path) {
+  state.path = path.name;
+  if (state.channels.has(path.channel)) state.channel = path.channel;
+  draw();
+}
+
 function tryHint(line) {
   if (state.here()?.dm && state.tab === 'home') state.tab = 'messages';
   if (!wide.matches) demo(false);
@@ -176,5 +185,6 @@ function tryHint(line) {
 }
 
 state.channel = place().channel;
+state.path = place().path;
 demo(wide.matches);
 connect(place().user);

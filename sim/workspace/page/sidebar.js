@@ -42,22 +42,33 @@ function place(c, go) {
 
 let drawn = '';
 
-export function drawDemo(tryHint) {
-  const key = JSON.stringify([state.hints, state.controls]);
+export function drawDemo({ tryHint, choosePath }) {
+  const key = JSON.stringify([state.hints, state.paths, state.path, state.controls]);
   if (key === drawn) return;
   drawn = key;
   const focused = document.activeElement?.dataset?.control;
-  at('hints').replaceChildren(...state.hints.map((line) => {
+  const path = state.chosenPath();
+  const undecided = state.paths.length > 0 && !path;
+  drawPaths(choosePath);
+  at('hints').replaceChildren(...(undecided ? [] : [...(path?.hints ?? []), ...state.hints]).map((line) => {
     const from = line.indexOf('/'); // a command comes last
     const command = from < 0 ? '' : line.slice(from);
     return h('li', {}, from < 0 ? line : line.slice(0, from),
       command && h('button', { type: 'button', class: 'hint-line', onclick: () => tryHint(command) }, h('code', {}, command)));
   }));
-  at('controls-section').hidden = state.controls.length === 0;
-  at('controls').replaceChildren(...state.controls.map((c) => h('li', {},
+  at('controls-section').hidden = undecided || state.controls.length === 0;
+  at('controls').replaceChildren(...state.controls.map((c) => h('li', { hidden: Boolean(c.path) && c.path !== state.path },
     h('button', { type: 'button', class: 'button', 'data-control': c.name, 'aria-describedby': 'control-' + c.name, onclick: (e) => use(e.currentTarget, c) }, c.label),
     h('span', { class: 'control-about', id: 'control-' + c.name }, c.state && h('strong', { class: 'control-state' }, c.state), c.help && h('span', { class: 'dim' }, c.help)))));
   if (focused) document.querySelector(`[data-control="${CSS.escape(focused)}"]`)?.focus();
+}
+
+function drawPaths(choosePath) {
+  at('paths').hidden = state.paths.length === 0;
+  redraw(at('paths'), [h('p', { id: 'paths-label' }, 'What do you run?'), ...state.paths.map((p) => h('button', {
+    type: 'button', class: 'button' + (p.name === state.path ? ' primary' : ''), 'data-key': p.name,
+    'aria-pressed': String(p.name === state.path), onclick: () => choosePath(p),
+  }, p.label))]);
 }
 
 async function use(button, c) {

@@ -4,12 +4,17 @@
 export const state = {
   me: '', bot: '', command: '/als', connected: false, sockets: 0,
   users: [], groups: {}, channels: new Map(), messages: new Map(), // channel → ts → message
-  hints: [], controls: [], modal: null, home: null,
+  hints: [], paths: [], controls: [], modal: null, home: null,
   channel: '', thread: '', tab: 'messages', // the app's tab: home or messages
+  path: '', // the name of the path that this visitor has chosen
   read: new Map(), // user and channel → the ts up to which it was read
 
   user(id) {
     return id === 'USLACKBOT' ? { id, name: 'slackbot', realName: 'Slackbot' } : this.users.find((u) => u.id === id);
+  },
+
+  chosenPath() {
+    return this.paths.find((p) => p.name === this.path);
   },
 
   here() {
@@ -45,7 +50,7 @@ export const state = {
       this.me = snapshot.me;
       if (switched) this.thread = '';
     }
-    for (const key of ['bot', 'command', 'sockets', 'users', 'groups', 'hints', 'controls', 'modal', 'home', 'violations']) this[key] = snapshot[key];
+    for (const key of ['bot', 'command', 'sockets', 'users', 'groups', 'hints', 'paths', 'controls', 'modal', 'home', 'violations']) this[key] = snapshot[key];
     this.channels = new Map(snapshot.channels.map((c) => [c.id, c]));
     for (const m of snapshot.messages) {
       if (!this.messages.has(m.channel)) this.messages.set(m.channel, new Map());
