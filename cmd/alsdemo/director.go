@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -67,7 +68,19 @@ func (d *director) controls() []workspace.Control {
 			bots = append(bots, r.controls()...)
 		}
 	}
-	return append(bots, []workspace.Control{
+	return slices.Concat(onPath(hostsPath, d.hostControls()), onPath(alsPath, d.alsControls()), bots)
+}
+
+// onPath has the page show controls only to visitors who have chosen a path.
+func onPath(path string, controls []workspace.Control) []workspace.Control {
+	for i := range controls {
+		controls[i].Path = path
+	}
+	return controls
+}
+
+func (d *director) alsControls() []workspace.Control {
+	return []workspace.Control{
 		{Name: "patch", Label: "Publish a patch",
 			Help: "Adds a patch. A waiting request for all patches is then no longer valid.", State: d.missing,
 			Do: func(context.Context) error { return d.publish() }},
@@ -77,6 +90,11 @@ func (d *director) controls() []workspace.Control {
 		d.fault("pretend", "yes:patch install", "kato lies", "On @prod, patch install reports success but installs nothing."),
 		d.fault("fatal", "dea", "dea goes FATAL", "On @prod, the role dea fails at its next start."),
 		d.fault("export", "truncated", "Exports are cut short", "Backups of @prod get an incomplete archive."),
+	}
+}
+
+func (d *director) hostControls() []workspace.Control {
+	return []workspace.Control{
 		{Name: "break-web2", Label: "Break " + brokenHost, Help: "nginx won't start after the next reboot, which stops a roll of @web.",
 			State: d.hostState, Do: func(context.Context) error { return d.scene.Web.Fault("boot@"+brokenHost, "unhealthy") }},
 		{Name: "repair-web2", Label: "Repair " + brokenHost, Help: "nginx runs again, so you can retry the roll.",
@@ -88,13 +106,16 @@ func (d *director) controls() []workspace.Control {
 			Do:   func(context.Context) error { return d.replaceLibrary() }},
 		{Name: "fleet", Label: "Add 40 hosts", State: d.fleetState, Do: d.addFleet,
 			Help: "Adds the cluster @fleet to #web, and restarts the bot. Its host " + scene.DeadHost + " is switched off."},
-	}...)
+	}
 }
 
 // addFleet starts @fleet, and has the bot read the config again.
 func (d *director) addFleet(ctx context.Context) (err error) {
 	d.addsFleet.Do(func() {
 		if err = d.scene.AddFleet(); err != nil {
+			return
+		}
+		if err = stock(d.scene.Fleet, hostPackages); err != nil {
 			return
 		}
 		d.kill()

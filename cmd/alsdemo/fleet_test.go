@@ -35,7 +35,7 @@ func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
 	f.newestWith("hosts: done", "fleet roll later")
 	f.newestWith("To catch up", "fleet result")
 	f.say("/als daily @fleet")
-	f.newestWith("Last 24 h", "fleet daily")
+	f.newestWith("daily @fleet", "fleet daily")
 	f.become(scene.Ann, inApp)
 	f.press("Home")
 	f.until("document.querySelector('#home').innerText.includes('@fleet')")

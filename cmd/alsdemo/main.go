@@ -121,10 +121,11 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 			return err
 		}
 	}
+	// Reads answer in the channel. A private answer with a long output would send a newcomer to a direct message.
 	d.scene, err = scene.Start(scene.Options{
 		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign, Patience: chosen.Patience,
-		Pace: pace, Extra: extra, Reads: "private", Web: true, Stages: true,
-		Suggest: suggest, Controls: d.controls(), Hints: hints,
+		Pace: pace, Extra: extra, Web: true, WebStaging: true, Stages: true,
+		Suggest: suggest, Controls: d.controls(), Hints: sharedHints, Paths: paths,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%s is in use: choose another address, as in `alsbot demo --listen 127.0.0.1:8081` "+
@@ -134,7 +135,7 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 		return err
 	}
 	defer d.scene.Close() //nolint:errcheck // nothing is left to lose
-	if err := d.replaceLibrary(); err != nil {
+	if err := errors.Join(d.stockPackages(), d.replaceLibrary()); err != nil {
 		return err
 	}
 	if err := d.start(ctx); err != nil {
@@ -155,6 +156,7 @@ func suggest(text string) (out []workspace.Suggestion) {
 		return map[kernel.Named][]grammar.Suggestion{kernel.NamesCluster: {
 			{Text: "prod", Help: "an ALS cluster"}, {Text: "prod-us", Help: "an ALS cluster in a second region"},
 			{Text: "staging", Help: "an ALS cluster that needs no approval"}, {Text: "web", Help: "three plain Ubuntu hosts"},
+			{Text: "web-staging", Help: "a plain Ubuntu host that needs no approval"},
 			{Text: "production", Help: "the group of prod and prod-us"}, {Text: "all", Help: "the group of all clusters"}}}[names]
 	}
 	for _, s := range grammar.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {

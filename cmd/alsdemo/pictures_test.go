@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,8 +37,16 @@ type film struct {
 	ctx context.Context
 }
 
-// shoot starts the demo and opens it.
+// shoot starts the demo, opens it, and closes the panel that covers a phone's screen at first.
 func shoot(t *testing.T) film {
+	t.Helper()
+	f := arrive(t)
+	f.click("#demo-close")
+	return f
+}
+
+// arrive starts the demo and opens it.
+func arrive(t *testing.T) film {
 	t.Helper()
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -135,6 +144,12 @@ func (f film) press(label string) {
 	f.until("(() => { const b = [...document.querySelectorAll('button')].filter((b) => b.innerText.trim() === " + quote(label) + " && b.offsetParent).pop(); b?.click(); return Boolean(b); })()")
 }
 
+// click clicks on the first element that a selector finds.
+func (f film) click(selector string) {
+	f.t.Helper()
+	f.until("(() => { const e = document.querySelector(" + quote(selector) + "); e?.click(); return Boolean(e); })()")
+}
+
 // become shows a channel, or the app, to a person.
 func (f film) become(person, place string) {
 	f.t.Helper()
@@ -197,7 +212,7 @@ func TestTheConversationInPictures(t *testing.T) {
 		f.say("/als export cluster " + cluster)
 	}
 	f.become(scene.Ann, inWeb)
-	f.say(`/als patch install @web --reason "monthly security updates"`)
+	f.say(`/als os patch @web --reason "monthly security updates"`)
 	f.approve("@web")
 	f.become(scene.Ann, inWeb)
 	roll := f.message("@web", "run ")
@@ -226,6 +241,31 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.picture("failed", failed)
 	f.picture("daily", daily)
 	f.picture("home", home)
+}
+
+// The README's picture of hosts shows the demo's packages at a site where @web is the only cluster of plain hosts.
+func TestTheConversationInPicturesOfHosts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
+	d := &director{dir: t.TempDir()}
+	p := phone{film: film{t: t}}
+	var err error
+	d.scene, err = scene.Start(scene.Options{Dir: d.dir, Web: true, Pace: pace, Patience: patience})
+	p.must(err)
+	t.Cleanup(func() { d.kill(); p.must(d.scene.Close()) })
+	p.must(stock(d.scene.Web, hostPackages))
+	p.must(d.start(t.Context()))
+	f := browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))
+	f.become(scene.Ann, inWeb)
+	f.say("/als os status CVE-2026-1234 @web")
+	f.sees("the fix is waiting")
+	f.say(`/als os patch @web --reason "CVE-2026-1234 is in the news"`)
+	f.become(scene.Bob, inApprove)
+	f.has(f.newestWith("Reject", "request of hosts"), "glibc", " · waited ", "CVE-2026-1235", "CVE-2026-3456")
+	request := f.approve("on @web?")
+	f.become(scene.Ann, inWeb)
+	f.picture("hosts-request-and-result", request, f.message("Installed libc6, openssl and rsync", "succeeded"))
 }
 
 // approve has Bob approve the open request that contains a text. It returns the request as Bob saw it.

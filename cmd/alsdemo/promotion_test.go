@@ -78,9 +78,8 @@ func (f film) download() string {
 	if _, err := chromedp.Call(f.ctx, browser.SetDownloadBehavior, allow); err != nil {
 		f.t.Fatal(err)
 	}
-	for _, selector := range []string{"button.file", "dialog a[download]"} {
-		f.until("(() => { const e = document.querySelector(" + quote(selector) + "); e?.click(); return Boolean(e); })()")
-	}
+	f.click("button.file")
+	f.click("dialog a[download]")
 	for ; f.ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		if saved, _ := filepath.Glob(filepath.Join(dir, "*.csv")); len(saved) > 0 {
 			if raw, err := os.ReadFile(saved[0]); err == nil && len(raw) > 0 {

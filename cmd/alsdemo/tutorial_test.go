@@ -50,7 +50,8 @@ func TestTutorial(t *testing.T) {
 	options := scene.Options{Profile: node.ALS13, Patience: *stepLimit}
 	err = withDemo(t.Context(), options, false, func(d *director) {
 		if !*paced {
-			if err := errors.Join(d.setPace(0), d.scene.Web.Update(func(s *node.State) { s.Pace = 0 })); err != nil {
+			hurry := func(s *node.State) { s.Pace = 0 }
+			if err := errors.Join(d.setPace(0), d.scene.Web.Update(hurry), d.scene.WebStaging.Update(hurry)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -69,17 +70,30 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
-// The demo suggests every command that the tutorial asks its reader to type.
+// The demo suggests every command that the tutorial asks its reader to type, on the path that the reader has chosen.
 func TestHintsHaveTheTutorialsCommands(t *testing.T) {
 	page, err := os.ReadFile(tutorialPage)
 	if err != nil {
 		t.Fatal(err)
 	}
+	var hints []string
 	for _, s := range stepsOf(string(page)) {
+		if path, ok := pathLabelled(s.text); ok {
+			hints = slices.Concat(path.Hints, sharedHints)
+		}
 		if s.kind == "type" && !slices.ContainsFunc(hints, func(hint string) bool { return strings.HasSuffix(hint, ": "+s.text) }) {
 			t.Errorf("no hint ends with %s", s.text)
 		}
 	}
+}
+
+func pathLabelled(label string) (workspace.Path, bool) {
+	for _, path := range paths {
+		if path.Label == label {
+			return path, true
+		}
+	}
+	return workspace.Path{}, false
 }
 
 // reader is a person who follows the tutorial.
@@ -90,6 +104,7 @@ type reader struct {
 	program string // the path of alsbot
 
 	person, channel string
+	path            string              // the name of the chosen path
 	terminal        string              // what the demo or the last shell command has printed
 	old             map[string]string   // the text of each message before the last action, by its timestamp
 	shown           string              // the timestamp of the message that the page has shown last
@@ -125,7 +140,7 @@ func (r *reader) become(_ context.Context, name string) error {
 }
 
 func demoChannels() []workspace.Channel {
-	return scene.Cast(scene.Options{Web: true, Stages: true}).Channels
+	return scene.Cast(scene.Options{Web: true, WebStaging: true, Stages: true}).Channels
 }
 
 func (r *reader) open(_ context.Context, name string) error {
@@ -160,10 +175,14 @@ func (r *reader) say(ctx context.Context, text string) error {
 	return err
 }
 
-// press presses a control of the demo, the button of the open form, or a button of the message that the page has shown last.
+// press presses a path or a control of the demo, the button of the open form, or a button of the message that the page has shown last.
 func (r *reader) press(ctx context.Context, label string) error {
+	if path, ok := pathLabelled(label); ok {
+		r.path, r.channel = path.Name, path.Channel
+		return nil
+	}
 	for _, c := range r.demo.controls() {
-		if c.Label == label {
+		if c.Label == label && (c.Path == "" || c.Path == r.path) {
 			return c.Do(ctx)
 		}
 	}

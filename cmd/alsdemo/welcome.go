@@ -6,29 +6,49 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"alsbot/sim/scene"
+	"alsbot/sim/workspace"
 )
 
-// hints are the list "Try this" on the page, in the order of docs/tutorial.md.
-// The page turns everything from the first slash on into a button, so a command has to come last.
-var hints = []string{
-	"As Ann in #prod, see which patches are missing: /als patch status @prod",
-	"Request the missing patch: /als patch install @prod --reason \"monthly patches\"",
-	"As Bob in #approvals, press “Approve” and confirm. The result appears in #prod.",
-	"As Ann in #prod, make a backup: /als export cluster @prod",
-	"Restore the backup, and approve the request as Bob: /als restore latest @prod",
-	"As Ann in #web, list the updates of three Ubuntu hosts: /als os status @web",
-	"Press “Break web2” below. Then request the updates, and approve the request as Bob: /als os patch @web",
-	"The roll stops at web2. Press “Repair web2” below, press “Retry” in #web, and approve again as Bob.",
-	"Press “Replace a library” below. Then have nginx restarted, and approve the request as Bob: /als os patch @web",
-	"Press “Add 40 hosts” below. One of them is dead. Patch the others, ten at once, and approve as Bob: /als os patch @fleet",
-	"As Ann in #staging, patch the staging cluster, which needs no approval: /als patch install @staging",
-	"Press “Do the same on…” in the result, choose @prod-us, and request approval.",
-	"As Bob, list all changes. A CSV file arrives under “alsbot” in the sidebar: /als changes",
-	"As Ann, restart a role on two clusters, one after the other. Bob approves each cluster: /als restart router @production",
+// These are the names of the two paths through the demo.
+const hostsPath, alsPath = "hosts", "als"
+
+// paths are the choice with which the list "Try this" begins. Their hints are in the order of docs/tutorial.md.
+// The page turns everything from the first slash on into a button, so a command has to come last in its hint.
+var paths = []workspace.Path{
+	{Name: hostsPath, Label: "Debian or Ubuntu servers", Channel: scene.Web, Hints: []string{
+		"As Ann in #web, ask which servers lack the fix for a vulnerability: /als os status CVE-2026-1234 @all",
+		"List all updates that wait on the three hosts of @web: /als os status @web",
+		"See the late fix in the daily report: /als daily @web",
+		"In #web-staging, patch the staging host, which needs no approval: /als os patch @web-staging",
+		"Press “Break web2” below. Then press “Do the same on…” in the result, choose @web, and request approval.",
+		"As Bob in #approvals, press “Approve” and confirm.",
+		"The roll stops at web2. Press “Repair web2” below. As Ann, press “Retry” in #web-staging, and approve again as Bob.",
+		"When the roll has ended, ask again: /als os status CVE-2026-1234 @all",
+		"As Bob, list what each host got. A CSV file arrives under “alsbot” in the sidebar: /als changes --hosts",
+		"Press “Replace a library” below. As Ann in #web, have nginx restarted, and approve as Bob: /als os patch @web",
+		"Press “Add 40 hosts” below. One of them is dead. As Ann, patch the others, ten at once, and approve as Bob: /als os patch @fleet",
+	}},
+	{Name: alsPath, Label: "ALS or Stackato", Channel: scene.Prod, Hints: []string{
+		"As Ann in #prod, see which patches are missing: /als patch status @prod",
+		"Request the missing patch: /als patch install @prod --reason \"monthly patches\"",
+		"As Bob in #approvals, press “Approve” and confirm. The result appears in #prod.",
+		"As Ann in #prod, make a backup: /als export cluster @prod",
+		"Restore the backup, and approve the request as Bob: /als restore latest @prod",
+		"As Ann in #staging, patch the staging cluster, which needs no approval: /als patch install @staging",
+		"Press “Do the same on…” in the result, choose @prod-us, and request approval.",
+		"As Bob, list all changes. A CSV file arrives under “alsbot” in the sidebar: /als changes",
+		"As Ann, restart a role on two clusters, one after the other. Bob approves each cluster: /als restart router @production",
+		"Press “The core loses its power”. alsbot reports the outage in #prod within half a minute. Then restore the power.",
+		"Cut the core's power during a patch. alsbot reports that the result is unknown, and tells you what to do next. " +
+			"Then restore the power.",
+	}},
+}
+
+// sharedHints follow the hints of either path.
+var sharedHints = []string{
 	"While a command runs, press “Kill the bot” and then “Start the bot”. The run continues, and the command runs only once.",
-	"Press “The core loses its power”. alsbot reports the outage in #prod within half a minute. Then restore the power.",
-	"Cut the core's power during a patch. alsbot reports that the result is unknown, and tells you what to do next. " +
-		"Then restore the power.",
 	"List all commands: /als help",
 }
 
@@ -36,14 +56,16 @@ const welcome = `
 alsbot's demo is at %[1]s
 
 Open this address in a browser. The clusters and the Slack workspace are simulated.
-As Ann in #prod, type:  /als patch status @prod
+Choose what you run, and type its first command as Ann:
+  Debian or Ubuntu servers, in #web:  /als os status CVE-2026-1234 @all
+  ALS or Stackato, in #prod:          /als patch status @prod
 The list "Try this" on the page has the next steps. The tutorial explains them: %[6]s
 
 If your browser is on another computer, run this command there, and open http://127.0.0.1:%[2]s
   ssh -N -L %[2]s:%[3]s USER@THIS-SERVER
 
 To give the bot a command from another terminal on this computer:
-  alsbot --config %[4]s do patch status @prod
+  alsbot --config %[4]s do os status @web
 
 The bot's log is %[5]s
 Press Ctrl-C to end the demo and remove its files.

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"alsbot/sim/scene"
+)
+
+const inWebStaging = `[data-channel="` + scene.WebStaging + `"]`
+
+// has checks that a screen contains some texts.
+func (f film) has(screen string, texts ...string) {
+	f.t.Helper()
+	f.t.Log("\n" + screen)
+	for _, text := range texts {
+		if !strings.Contains(screen, text) {
+			f.t.Errorf("%q is missing in:\n%s", text, screen)
+		}
+	}
+}
+
+// A visitor with a phone first sees the choice of a path, and afterwards only the hints and controls of the chosen path.
+func TestTheDemoBeginsWithAChoice(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
+	const hosts, als = "Debian or Ubuntu servers", "ALS or Stackato"
+	f := arrive(t)
+	expect := func(name string, want ...string) {
+		t.Helper()
+		f.sees(hosts)
+		f.snap(name)
+		f.until("(s => s.scrollWidth <= s.clientWidth)(document.querySelector('#demo .scroll'))")
+		panel := f.read("document.querySelector('#demo').innerText")
+		for _, text := range []string{als, "/als os patch", "Break web2", "/als export cluster", "kato lies", "/als help", "Kill the bot"} {
+			if has := strings.Contains(panel, text); has != (text == als || slices.Contains(want, text)) {
+				t.Errorf("%s: the presence of %q is %v in:\n%s", name, text, has, panel)
+			}
+		}
+	}
+	expect("choice")
+	f.press(hosts)
+	f.until("document.querySelector('#title').textContent === '# web'")
+	expect("path of hosts", "/als os patch", "Break web2", "/als help", "Kill the bot")
+	f.press(als)
+	f.until("document.querySelector('#title').textContent === '# prod'")
+	expect("path of ALS", "/als export cluster", "kato lies", "/als help", "Kill the bot")
+
+	f.do(chromedp.Reload())
+	f.until("document.querySelector('#paths [aria-pressed=true]')?.textContent === " + quote(als))
+	f.until("document.querySelector('#demo').hidden")
+}
+
+// A visitor follows the path of hosts: ask about a CVE, patch staging, promote that, ask again, and find the hosts in the CSV file.
+func TestFromACVEToTheAuditorsFile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
+	f := arrive(t)
+	f.press("Debian or Ubuntu servers")
+	f.become(scene.Ann, inProd)
+	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.
+	f.become(scene.Ann, inWeb)
+	f.click(".hint-line")
+	f.until("(document.querySelector('#composer-form').requestSubmit(), true)")
+	f.has(f.newestWith("is waiting on web1", "cve before"), "CVE-2026-1234", "waiting on web1, web2 and web3", "waiting on stage1")
+	f.say("/als os status @web")
+	f.has(f.newestWith("3 security updates", "os status"), "rsync", "16 days")
+	f.say("/als daily @web")
+	f.has(f.newestWith("daily @web", "daily"), "openssl has waited 16 days")
+
+	f.become(scene.Ann, inWebStaging)
+	f.say("/als os patch @web-staging")
+	f.has(f.newestWith("Do the same on…", "staging result"), "stage1")
+	f.press("Do the same on…")
+	f.chooseCluster("web")
+	f.press("Next")
+	f.sees("Request approval")
+	f.snap("promotion form")
+	f.press("Request approval")
+	f.become(scene.Bob, inApprove)
+	f.has(f.newestWith("Reject", "promotion request"), "--like", "Already on @web-staging")
+	f.approve("on @web?")
+	f.become(scene.Bob, inWebStaging)
+	f.has(f.newestWith("Rebooted web1", "result"), "web1, web2 and web3")
+
+	f.say("/als os status CVE-2026-1234 @all")
+	after := f.newestWith("runs on web1", "cve after")
+	f.has(after, "runs on web1, web2 and web3", "runs on stage1")
+	if strings.Contains(after, "is waiting") {
+		t.Errorf("the fix still waits somewhere:\n%s", after)
+	}
+
+	f.say("/als changes --hosts")
+	f.become(scene.Bob, inApp)
+	f.press("Messages")
+	f.newestWith("hash chain is verified", "changes")
+	file := f.download()
+	t.Log(file)
+	var got []string
+	for _, row := range columns(t, file, "Host", "Package", "New version", "CVEs") {
+		if strings.Contains(row[3], "CVE-2026-1234") {
+			got = append(got, strings.Join(row[:3], " "))
+		}
+	}
+	const fix = " openssl 3.5.5-1ubuntu3.2"
+	if want := []string{"stage1" + fix, "web1" + fix, "web2" + fix, "web3" + fix}; !slices.Equal(got, want) {
+		t.Errorf("the file has %q, not %q:\n%s", got, want, file)
+	}
+}
