@@ -67,11 +67,12 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.become(scene.Ann, inWeb)
 	f.click(".hint-line")
 	f.until("(document.querySelector('#composer-form').requestSubmit(), true)")
+	f.message("@all", "took ") // The answer grows until all clusters have answered.
 	f.has(f.newestWith("is waiting on web1", "cve before"), "CVE-2026-1234", "waiting on web1, web2 and web3", "waiting on stage1")
 	f.say("/als os status @web")
 	f.has(f.newestWith("3 security updates", "os status"), "rsync", "16 days")
 	f.say("/als daily @web")
-	f.has(f.newestWith("daily @web", "daily"), "openssl has waited 16 days")
+	f.has(f.newestWith("openssl has waited 16 days on", "daily"), "daily @web", "14 days")
 
 	f.become(scene.Ann, inWebStaging)
 	f.say("/als os patch @web-staging")
@@ -83,12 +84,13 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.snap("promotion form")
 	f.press("Request approval")
 	f.become(scene.Bob, inApprove)
-	f.has(f.newestWith("Reject", "promotion request"), "--like", "Already on @web-staging")
+	f.has(f.newestWith("Reject", "promotion request"), "--like", "Already on @web-staging", "CVE-2026-1234")
 	f.approve("on @web?")
 	f.become(scene.Bob, inWebStaging)
-	f.has(f.newestWith("Rebooted web1", "result"), "web1, web2 and web3")
+	f.newestWith("Rebooted web1, web2 and web3", "result")
 
 	f.say("/als os status CVE-2026-1234 @all")
+	f.message("@all", "took ")
 	after := f.newestWith("runs on web1", "cve after")
 	f.has(after, "runs on web1, web2 and web3", "runs on stage1")
 	if strings.Contains(after, "is waiting") {
