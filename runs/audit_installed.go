@@ -40,7 +40,7 @@ func noteInstalled(tx store.Tx, r Run) error {
 	}
 	var err error
 	for _, named := range fixesOf(tx, planned) {
-		err = cmp.Or(err, note("the changelogs of "+prose.Count(len(named), "update"), changelog.Installation{Fixes: named}))
+		err = cmp.Or(err, note("the CVEs that are named for "+prose.Count(len(named), "update"), changelog.Installation{Fixes: named}))
 	}
 	for _, one := range installations {
 		for hosts := range slices.Chunk(one.Hosts, hostsInEntry) {

@@ -210,7 +210,7 @@ func changesTable(r changes.Report, out io.Writer) error {
 // hostsTable prints the header, and each package on each host.
 func hostsTable(r changes.Report, out io.Writer) error {
 	show(out, strings.Join(r.Header.Lines(), "\n"))
-	t := longTable{out: out, heads: []string{"INSTALLED", "RUN", "CLUSTER", "HOST", "PACKAGE", "OLD", "NEW", "DAYS", "CVES"}}
+	t := longTable{out: out, heads: []string{"INSTALLED", "RUN", "CLUSTER", "HOST", "PACKAGE", "OLD", "NEW", "DAYS WAITED", "CVES"}}
 	zone := r.Header.Location()
 	err := r.HostRows(func(row changes.HostRow) error {
 		c := row.Cells(fewNames)

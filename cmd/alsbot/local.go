@@ -122,6 +122,10 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 			return err
 		}
 	}
+	// On a screen, apt's output has pushed the result out of sight by now.
+	if reportLacksOutput && r.Verdict != nil && r.Plan != nil && r.Plan.Roll != nil && isTerminal(out) {
+		show(out, r.Verdict.Summary)
+	}
 	show(out, r.Next.Text)
 	showPromotion(ctx, l, r, out)
 	switch r.State {

@@ -180,6 +180,14 @@ func meantForBot(cmd *cobra.Command, words []string) error {
 	if cmd.HasParent() || len(words) == 0 {
 		return nil
 	}
+	switch strings.Join(words, " ") {
+	case "stop": // The bot's own `stop` would stop roles of a cluster.
+		return usageError{advised{errors.New(`there is no command "stop"`),
+			"To stop alsbot, press Ctrl-C where `alsbot serve` runs, or run `systemctl stop alsbot`"}}
+	case "patch":
+		return usageError{advised{errors.New(`there is no command "patch"`),
+			"On Debian or Ubuntu hosts, run `alsbot do os patch`. On ALS, run `alsbot do patch install`"}}
+	}
 	begins := func(op kernel.Operation) bool {
 		return strings.HasPrefix(op.Name+" ", words[0]+" ") || op.Alias == words[0] || slices.Contains(strings.Fields(op.Also), words[0])
 	}

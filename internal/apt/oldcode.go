@@ -149,3 +149,9 @@ func RestartCommand(limits Limits) []string {
 func RebootNeedCommand(limits Limits, known ...string) []string {
 	return kernel.Script(askScript, "reboot-needed", append(limits.args(), strings.Join(known, " "))...)
 }
+
+// RebootReasonOf returns why the result of RebootNeedCommand asks for a reboot: packages, a kernel, or old code in services.
+func RebootReasonOf(res kernel.Result) []string {
+	_, reason := rebootOf(kernel.KeyValues(res.Output)["for"])
+	return reason
+}

@@ -23,13 +23,14 @@ store: {path: %s}
 admin: {socket: %s}
 
 # What restarts something needs the approval of a second person, in Slack: see docs/slack.md.
-# Until Slack is connected, the next line lets you patch and reboot without approval.
+# Until Slack is connected, remove the # from the last line here to patch and reboot without approval.
+# Only commands that destroy data need approval then.
 # approval: {effects: [destroy]}
 
 clusters:
 `
 
-const healthCheck = `    # A roll goes on to the next host only if this command succeeds on the host before.
+const healthCheck = `    # The health check: alsbot updates one host at a time, and continues only if this command succeeds.
     # roll:
     #   healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5m}]
 `
@@ -88,7 +89,7 @@ func (c *cluster) text() string {
 	if c.isALS {
 		return b.String()
 	}
-	line("    hosts:    # A roll takes them in this order.")
+	line("    hosts:    # alsbot updates them in this order.")
 	for _, h := range c.hosts {
 		line("      - %s", h.text(login, key))
 	}

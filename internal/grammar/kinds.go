@@ -77,6 +77,7 @@ func (p *parser) refuseOnHosts(op kernel.Operation) error {
 		next = "To take a backup, run a procedure with a step that `produces` a file. " + next
 	}
 	if op.RoleAction != "" {
+		next = strings.Replace(next, "They have", "Plain hosts have", 1)
 		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
 			"`os patch` restarts the services that run old code. " + next
 	}

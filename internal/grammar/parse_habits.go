@@ -17,6 +17,8 @@ type habit struct {
 	command, advice string
 }
 
+const toInstall = "To install the security updates, type %s. For all updates, add --all."
+
 const noRollback = "alsbot never downgrades or removes a package. Do that on the host, and list the package in os.exclude: " +
 	"see docs/os-updates.md. To see the installed versions, type %s."
 
@@ -24,7 +26,7 @@ var habits = []habit{
 	{"os revert, os rollback, os undo, os downgrade, os remove, os restore, os reset, apt remove, apt purge, apt-get remove, apt-get purge",
 		"os status", noRollback},
 	{"apt upgrade, apt-get upgrade, apt full-upgrade, apt dist-upgrade, apt-get dist-upgrade, os upgrade, os install, apt install, " +
-		"apt-get install", "os patch", "To install the security updates, type %s. For all updates, add --all."},
+		"apt-get install", "os patch", toInstall},
 	{"updates, os update, os updates, apt update, apt-get update, apt list, cve, cves, os cve", "os status",
 		"To list the waiting updates and their CVEs, type %s."},
 }
@@ -38,7 +40,11 @@ func (p *parser) outOfHabit(words []word) error {
 	if len(typed) > 1 && typed[0] == "sudo" {
 		typed = typed[1:]
 	}
-	for _, h := range habits {
+	known := habits
+	if p.catalogue.IsForHosts() { // On ALS, these words begin kato's commands.
+		known = append(slices.Clip(known), habit{"patch, upgrade", "os patch", toInstall})
+	}
+	for _, h := range known {
 		// A procedure may have replaced the operation, and no button may lead to that by accident.
 		op, exists := p.catalogue.Find(h.command)
 		for beginning := range strings.SplitSeq(h.words, ", ") {

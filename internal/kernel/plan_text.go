@@ -236,6 +236,9 @@ func (p Plan) Text() string {
 	b.WriteString(prose.Table(rows))
 	for i, s := range p.Steps {
 		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, s.Line())
+		if s.If != "" {
+			b.WriteString("   only if the node needs a reboot\n")
+		}
 		if s.Always {
 			b.WriteString("   always, even after a failure\n")
 		}

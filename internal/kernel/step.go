@@ -151,6 +151,9 @@ func (s Step) Line() string {
 	argv := s.Command()
 	if s.IsScript() {
 		argv = argv[3:]
+		for len(argv) > 1 && argv[len(argv)-1] == "" { // For alsbot's scripts, an empty argument is the same as none.
+			argv = argv[:len(argv)-1]
+		}
 	}
 	words := make([]string, len(argv))
 	for i, w := range argv {

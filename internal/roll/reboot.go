@@ -102,6 +102,9 @@ func whySpared(c kernel.Cluster, node string) string {
 	return "alsbot runs on it"
 }
 
+// IsRebootQuestion reports whether a result is the answer to Turn.Needed.
+func IsRebootQuestion(r kernel.Result) bool { return r.Key == probeNeeded.Key }
+
 // ownSteps returns the steps of a turn with its reboot. A node that is spared gets no step that reboots.
 func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []kernel.Step {
 	on := c.StepNode(t.Node)

@@ -59,6 +59,9 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	if len(patched) > 0 && !c.IsHosts() {
 		v.Account.Remarks = append(v.Account.Remarks, baseImageNote)
 	}
+	if reasons := rebootReasons(c, rs, roll.RebootedNow(p, rs)); len(reasons) > 0 {
+		v.Account.Result += ". The reboot was needed for " + prose.UpToThree(reasons)
+	}
 	remarkOnRepeatedNeed(&v, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
 	return conclude(v, c, p, rs)
@@ -210,6 +213,20 @@ func remarkOnRepeatedNeed(v *kernel.Verdict, nodes []node, rebooted []string) {
 		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " still asks", " still ask")+" for a reboot, and didn't get a second one",
 			kernel.Advise("Check which kernel the boot loader starts."))
 	}
+}
+
+// rebootReasons returns why some nodes have asked for their reboots.
+func rebootReasons(c kernel.Cluster, rs kernel.Results, rebooted []string) (reasons []string) {
+	asked := map[string]kernel.Result{}
+	for _, r := range rs {
+		if roll.IsRebootQuestion(r) {
+			asked[r.Node] = r
+		}
+	}
+	for _, name := range rebooted {
+		reasons = append(reasons, apt.RebootReasonOf(asked[c.StepNode(name)])...)
+	}
+	return prose.Unique(reasons)
 }
 
 // rebootResult says which nodes this run has rebooted.

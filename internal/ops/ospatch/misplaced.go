@@ -3,6 +3,7 @@ package ospatch
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"alsbot/internal/kernel"
 	"alsbot/internal/prose"
@@ -48,13 +49,16 @@ func areNodes(c kernel.Cluster, names []string) string {
 	return prose.UpToThree(names) + agree(names, " is a "+noun, " are "+noun+"s")
 }
 
-// offerNodeFlag offers the request once for each of some nodes among its arguments, with that node behind --node.
+// offerNodeFlag offers the request with some nodes among its arguments behind --node. On ALS, that is one command for each node.
 func offerNodeFlag(r kernel.Request, c kernel.Cluster, named []string) kernel.Advice {
 	meant := r
 	meant.Cluster = c.Name
 	meant.Args = slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return slices.Contains(named, arg) })
 	meant.Flags = map[string][]string{}
 	maps.Copy(meant.Flags, r.Flags)
+	if c.IsHosts() { // There, --node takes a list.
+		named = []string{strings.Join(named, ",")}
+	}
 	var commands []kernel.Typed
 	for _, name := range named {
 		meant.Flags[kernel.FlagNode] = []string{name}

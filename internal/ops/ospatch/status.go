@@ -206,7 +206,7 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 }
 
 // statusHeads has only as many columns as fit on a phone. The lists below the table have the rest.
-var statusHeads = []string{"node", "security", "other", "reboot"}
+var statusHeads = []string{"node", "security", "other", "reboot due"}
 
 // statusRows returns a row for each node.
 func statusRows(c kernel.Cluster, nodes []node) (rows [][]string) {
@@ -270,7 +270,7 @@ func (g *groups) section(heading string, all int) string {
 	return b.String()
 }
 
-// rebootList gives the reasons for the column "reboot".
+// rebootList gives the reasons for the column "reboot due".
 func rebootList(nodes []node) string {
 	var reasons groups
 	for _, n := range nodes {
