@@ -47,6 +47,19 @@ func (p *Planned) NamesCVEs() bool {
 	return p != nil && slices.ContainsFunc(p.Sources, func(s Source) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })
 }
 
+// Together returns what the changelogs of all packages name.
+func (p *Planned) Together() (all Fixes) {
+	var lists [][]string
+	for _, source := range p.Sources {
+		if source.Fixes != nil {
+			lists = append(lists, source.Fixes.CVEs)
+			all.Partial = all.Partial || source.Fixes.Partial || !source.Fixes.IsKnown()
+		}
+	}
+	all.CVEs = Union(lists...)
+	return all
+}
+
 // WaitingSince returns since when the fix of a package has been waiting, or the zero time if it is no security update.
 func (p *Planned) WaitingSince(one Package) time.Time {
 	for _, source := range p.Sources {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/prose"
 )
 
 // OSReading is what a run has read of the operating system's updates.
@@ -63,8 +64,39 @@ type OSNode struct {
 
 // CVEReading says how far the fix of one CVE has come on each node.
 type CVEReading struct {
-	ID    string                `json:"id"`
-	Nodes map[FixState][]string `json:"nodes"`
+	ID string `json:"id"`
+	// Nodes is left out in a cluster's row of a read on a group, which keeps only Counts.
+	Nodes  map[FixState][]string `json:"nodes,omitempty"`
+	Counts map[FixState]int      `json:"counts"`
+}
+
+// FixStates lists the states of a fix, the worst first.
+var FixStates = []FixState{FixWaiting, FixInstalled, FixUnsure, FixUnknown, FixUnnamed, FixRuns}
+
+// Clause says on which nodes a fix has the state.
+func (s FixState) Clause(nodes string) string {
+	return map[FixState]string{
+		FixWaiting:   "the fix is waiting on ",
+		FixInstalled: "the fix is installed and doesn't run yet on ",
+		FixUnsure:    "the fix is installed and may not run yet on ",
+		FixUnknown:   "the answer is unknown on ",
+		FixUnnamed:   "no changelog names this ID on ",
+		FixRuns:      "the fix runs on ",
+	}[s] + nodes
+}
+
+// Sentences says how far the fix has come, the worst first. nodes names the nodes that have a state.
+func (r CVEReading) Sentences(nodes func(FixState) string) (sentences []string) {
+	for _, state := range FixStates {
+		switch {
+		case r.Counts[state] == 0:
+		case len(sentences) == 0:
+			sentences = append(sentences, r.ID+": "+state.Clause(nodes(state)))
+		default:
+			sentences = append(sentences, prose.Capitalized(state.Clause(nodes(state))))
+		}
+	}
+	return sentences
 }
 
 // FixState is how far the fix of a CVE has come on a node.

@@ -88,13 +88,15 @@ func withoutName(summary, cluster string) string {
 	return summary
 }
 
-// weight counts what is wrong in a row: the roles that are down, or the urgent patches.
+// weight counts what is wrong in a row: the roles that are down, the urgent patches, or the nodes that are known to lack a fix.
 func (row Row) weight() int {
 	switch d := row.verdict.Data; {
 	case d.Roles != nil:
 		return d.Roles.Down
 	case d.Patches != nil:
 		return d.Patches.Urgent
+	case d.CVE != nil:
+		return d.CVE.Counts[kernel.FixWaiting] + d.CVE.Counts[kernel.FixInstalled]
 	}
 	return 0
 }
@@ -124,10 +126,14 @@ func Summary(r runs.Run) string {
 		}
 	}
 	all := prose.Count(len(r.Members), "cluster")
-	if r.Request.Dry {
+	switch fixes := fixesOf(r); {
+	case r.Request.Dry:
 		say(Failed, "It can't start on %s.", "It can't start on %s.")
 		say(Unwell, "%s has a warning.", "%s have warnings.")
-	} else {
+	case fixes != "":
+		says = append(says, fixes)
+		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
+	default:
 		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
 		say(Unwell, "%s needs attention.", "%s need attention.")
 	}
@@ -147,6 +153,25 @@ func Summary(r runs.Run) string {
 		says = append(says, waiting)
 	}
 	return strings.Join(says, " ")
+}
+
+// fixesOf sums up the answers to a question about a CVE. It returns "" for any other read.
+func fixesOf(r runs.Run) string {
+	all := kernel.CVEReading{Counts: map[kernel.FixState]int{}}
+	for _, m := range r.Members {
+		if m.Verdict == nil || m.Verdict.Data.CVE == nil {
+			continue
+		}
+		all.ID = m.Verdict.Data.CVE.ID
+		for state, count := range m.Verdict.Data.CVE.Counts {
+			all.Counts[state] += count
+		}
+	}
+	sentences := all.Sentences(func(state kernel.FixState) string { return prose.Count(all.Counts[state], "node") })
+	if len(sentences) == 0 {
+		return ""
+	}
+	return strings.Join(sentences, ". ") + "."
 }
 
 // maxNames is how many clusters a sentence names. More are counted.

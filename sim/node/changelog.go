@@ -29,7 +29,7 @@ func (p Package) changelog(version string) []byte {
 		_, _ = fmt.Fprintf(zip, "%s (%s) %s; urgency=medium\n\n%s\n -- Nobody <nobody@example.com>  %s\n\n", // A buffer takes everything.
 			p.source(), version, suite, change, date.Format(time.RFC1123Z))
 	}
-	released := clock().AddDate(0, 0, -p.Waited)
+	released := clock().AddDate(0, 0, -p.Waited).Add(-time.Hour)
 	if version == p.Candidate {
 		change := "  * New upstream release.\n"
 		for _, id := range p.CVEs {

@@ -23,7 +23,7 @@ func TestAnUpdateThatNamesACVEIsASecurityUpdate(t *testing.T) {
 
 	s.ends(s.Ask("os status CVE-2026-1234"), runs.Succeeded, "the fix is waiting on web2. The fix runs on web1")
 	_, text := s.status()
-	s.says(text, "1 security update is waiting on web2", "The fix of app has waited 16 days", "changelog is unknown: the package has none")
+	s.says(text, "1 security update is waiting on web2", "The fix for app has waited 16 days", "changelog is unknown: the package has none")
 	list, err := s.Command("changes", "--hosts").Output()
 	if err != nil {
 		t.Fatal(err)

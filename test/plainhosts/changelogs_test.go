@@ -67,7 +67,7 @@ func TestAChangelogIsReadOnceAndDelaysNoRead(t *testing.T) {
 		b.Sleep(10 * time.Minute)
 		b.Stop()
 		b.Start()
-		ends(t, b, "os status", runs.Succeeded, "1 security update is waiting on .*name 2 CVEs. The fix of openssl has waited 1[12] days")
+		ends(t, b, "os status", runs.Succeeded, "1 security update is waiting on .*name 2 CVEs. The fix for openssl has waited 12 days")
 		ends(t, b, "os status openssl", runs.Succeeded, "CVE-2026-1234 CVE-2026-1235")
 		if n := slow.downloads.Load(); n != 1 {
 			t.Errorf("three hosts and three reads have made %d downloads", n)
@@ -91,7 +91,7 @@ func TestAChangelogThatComesAfterTheRequestChangesNoPlan(t *testing.T) {
 		matches(t, screens(t, b)["clusters"], "1 security update missing")
 
 		id = b.Say(scene.Ann, "os patch").Run
-		b.See(`Install openssl on @web.*openssl → 2 · waited 1[12] days · 2 CVEs: CVE-2026-1234, CVE-2026-1235`)
+		b.See(`Install openssl on @web.*openssl → 2 · waited 12 days · 2 CVEs: CVE-2026-1234, CVE-2026-1235`)
 		matches(t, b.Run(id).Plan.Whole(), `Changelogs\n - openssl 2 \(openssl\): the changelog names 2 CVEs\n +CVE-2026-1234 CVE-2026-1235`)
 	})
 }

@@ -39,13 +39,14 @@ func foldsExtent(card *card, plan kernel.Plan) bool {
 }
 
 // extentLines returns the words that follow a request's risk, and then the lines that list its changes. Where room is short, only
-// the duration stays of those words. The list shrinks to the names of the packages, unless it has CVEs. The plan has all versions.
+// the duration stays of those words. A list with CVEs stays too, unless warnings need its room. Any other list shrinks to
+// the names of the packages. The plan has all versions.
 func extentLines(card *card, plan kernel.Plan) []string {
 	whole := strings.Split(impact.Extent(plan), "\n")
 	if !foldsExtent(card, plan) {
 		return whole
 	}
-	if plan.Updates.NamesCVEs() {
+	if plan.Updates.NamesCVEs() && len(plan.Warnings()) == 0 {
 		return append([]string{kernel.DurationNoteOf(plan)}, whole[1:]...)
 	}
 	var names []string
@@ -53,6 +54,9 @@ func extentLines(card *card, plan kernel.Plan) []string {
 		names = append(names, one.Name)
 	}
 	lines := []string{kernel.DurationNoteOf(plan)}
+	if plan.Updates.NamesCVEs() {
+		lines[0] = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + lines[0])
+	}
 	if slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(plan.Brief.What, name) }) {
 		lines = append(lines, "• "+prose.UpToThree(slices.Compact(names)))
 	}

@@ -181,7 +181,7 @@ func fixesClause(c kernel.Cluster, nodes []node) string {
 		clauses = append(clauses, "The changelogs name "+all.Listed(0))
 	}
 	if days := oldest.Days(c.PlannedAt()); oldest.Source != "" && days > 0 {
-		clauses = append(clauses, "The fix of "+oldest.Source+" has waited "+machine.DaysInWords(days))
+		clauses = append(clauses, "The fix for "+oldest.Source+" has waited "+machine.DaysInWords(days))
 	}
 	return strings.Join(clauses, ". ")
 }

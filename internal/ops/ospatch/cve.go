@@ -2,7 +2,6 @@ package ospatch
 
 import (
 	"slices"
-	"strings"
 
 	"alsbot/internal/apt"
 	"alsbot/internal/changelog"
@@ -14,17 +13,14 @@ import (
 
 var stepSearch = kernel.StepID{Key: "os-search", Label: "search the installed changelogs"}
 
-// fixStates has the answers for a node, the worst first. Each has a cell for the table, and the beginning of a sentence.
-var fixStates = []struct {
-	state          kernel.FixState
-	cell, sentence string
-}{
-	{kernel.FixWaiting, "waiting", "The fix is waiting on "},
-	{kernel.FixInstalled, "installed, doesn't run yet", "The fix is installed and doesn't run yet on "},
-	{kernel.FixUnsure, "installed, may not run yet", "The fix is installed and may not run yet on "},
-	{kernel.FixUnknown, "unknown", "The answer is unknown on "},
-	{kernel.FixUnnamed, "no changelog names it", "No changelog names this ID on "},
-	{kernel.FixRuns, "the fix runs", "The fix runs on "},
+// fixCells has each answer as a cell of the table.
+var fixCells = map[kernel.FixState]string{
+	kernel.FixWaiting:   "waiting",
+	kernel.FixInstalled: "installed, doesn't run yet",
+	kernel.FixUnsure:    "installed, may not run yet",
+	kernel.FixUnknown:   "unknown",
+	kernel.FixUnnamed:   "no changelog names it",
+	kernel.FixRuns:      "the fix runs",
 }
 
 // searchSteps returns the steps that a question about a CVE needs besides the reading of the updates.
@@ -44,6 +40,7 @@ func searchSteps(r kernel.Request, c kernel.Cluster, names []string) ([]kernel.S
 type fixAnswer struct {
 	state  kernel.FixState
 	reason string // reason names the package, or says why the answer is unknown.
+	held   bool   // held is true if the fix is waiting, and `os patch` wouldn't install it.
 }
 
 // answerOf judges a node by the changelogs of its updates, and by those of its installed packages. The worst answer counts.
@@ -54,11 +51,11 @@ func answerOf(c kernel.Cluster, n node, search apt.Search, id string) fixAnswer 
 			if u.Held != "" {
 				reason += " is held back: " + u.Held
 			}
-			return fixAnswer{kernel.FixWaiting, reason}
+			return fixAnswer{state: kernel.FixWaiting, reason: reason, held: u.Held != ""}
 		}
 	}
 	if !n.Described || !search.Whole {
-		return fixAnswer{kernel.FixUnknown, "the installed changelogs couldn't be searched"}
+		return fixAnswer{state: kernel.FixUnknown, reason: "the installed changelogs couldn't be searched"}
 	}
 	if answer, named := installedAnswer(n, search.Hits); named {
 		return answer
@@ -66,11 +63,11 @@ func answerOf(c kernel.Cluster, n node, search apt.Search, id string) fixAnswer 
 	unread := unreadSources(c, []node{n}, func(u apt.Update) bool { return u.Held == "" || u.Security })
 	switch {
 	case isUnknown(n):
-		return fixAnswer{kernel.FixUnknown, "the updates couldn't be read"}
+		return fixAnswer{state: kernel.FixUnknown, reason: "the updates couldn't be read"}
 	case len(unread) > 0:
-		return fixAnswer{kernel.FixUnknown, "the changelog of the update of " + prose.UpToThree(unread) + " isn't read"}
+		return fixAnswer{state: kernel.FixUnknown, reason: "the changelog of the update of " + prose.UpToThree(unread) + " isn't read"}
 	case search.Searched == 0:
-		return fixAnswer{kernel.FixUnknown, "no installed package has a changelog"}
+		return fixAnswer{state: kernel.FixUnknown, reason: "no installed package has a changelog"}
 	}
 	return fixAnswer{state: kernel.FixUnnamed}
 }
@@ -79,7 +76,7 @@ func answerOf(c kernel.Cluster, n node, search apt.Search, id string) fixAnswer 
 func installedAnswer(n node, hits []apt.Hit) (worst fixAnswer, named bool) {
 	kernelHasIt := slices.ContainsFunc(hits, func(h apt.Hit) bool { return h.Place == apt.RunningKernel || h.Place == apt.RebuiltKernel })
 	for _, hit := range hits {
-		answer := fixAnswer{kernel.FixRuns, hit.Source + " " + hit.Version}
+		answer := fixAnswer{state: kernel.FixRuns, reason: hit.Source + " " + hit.Version}
 		stale := hit.Place == apt.RebuiltKernel || hit.Place == "" && slices.Contains(n.StaleSources(), hit.Source)
 		switch {
 		case hit.Place == apt.IdleKernel && kernelHasIt:
@@ -90,7 +87,7 @@ func installedAnswer(n node, hits []apt.Hit) (worst fixAnswer, named bool) {
 		case stale, hit.Place == "" && n.OldCode.Unknown != "":
 			answer.state = kernel.FixUnsure
 		}
-		if !named || rankOf(answer.state) < rankOf(worst.state) {
+		if !named || slices.Index(kernel.FixStates, answer.state) < slices.Index(kernel.FixStates, worst.state) {
 			worst = answer
 		}
 		named = true
@@ -98,42 +95,33 @@ func installedAnswer(n node, hits []apt.Hit) (worst fixAnswer, named bool) {
 	return worst, named
 }
 
-func rankOf(state kernel.FixState) int {
-	for i, one := range fixStates {
-		if one.state == state {
-			return i
-		}
-	}
-	return len(fixStates)
-}
-
 // cveStatus puts the answer for each node into a verdict. It returns the summary's sentences, and the rows of the table.
 func cveStatus(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, nodes []node, rs kernel.Results) (found []string, rows [][]string) {
 	id, _ := changelog.ParseCVE(r.Arg(0))
 	searches := resultsOf(rs, stepSearch)
-	reading := &kernel.CVEReading{ID: id, Nodes: map[kernel.FixState][]string{}}
+	reading := &kernel.CVEReading{ID: id, Nodes: map[kernel.FixState][]string{}, Counts: map[kernel.FixState]int{}}
 	var reasons, without groups
 	var waitsForPatch bool
 	for _, n := range nodes {
 		search := apt.ReadSearch(searches[c.StepNode(n.listedName)])
 		answer := answerOf(c, n, search, id)
-		cell := fixStates[rankOf(answer.state)].cell
+		cell := fixCells[answer.state]
 		rows = append(rows, []string{n.name(), cell})
 		reading.Nodes[answer.state] = append(reading.Nodes[answer.state], n.name())
+		reading.Counts[answer.state]++
 		if answer.reason != "" {
 			reasons.add(cell+": "+answer.reason, n.name())
 		}
 		if answer.state == kernel.FixUnnamed && len(search.Without) > 0 {
 			without.add(prose.List(search.Without), n.name())
 		}
-		waitsForPatch = waitsForPatch || answer.state == kernel.FixWaiting && !strings.Contains(answer.reason, " is held back: ")
+		waitsForPatch = waitsForPatch || answer.state == kernel.FixWaiting && !answer.held
 	}
-	for _, one := range fixStates {
-		if names := reading.Nodes[one.state]; len(names) > 0 {
-			found = append(found, one.sentence+prose.NameOrCount(names, "node"))
-		}
+	found = reading.Sentences(func(state kernel.FixState) string { return prose.NameOrCount(reading.Nodes[state], "node") })
+	// A release without support may never get the fix. That matters only where no fix is in sight.
+	if ended := endedClause(c, nodes); ended != "" && reading.Counts[kernel.FixUnnamed] > 0 {
+		found = append(found, ended)
 	}
-	found[0] = id + ": " + prose.Uncapitalized(found[0])
 	v.Data.CVE = reading
 	v.Concern = len(reading.Nodes[kernel.FixRuns]) < len(nodes)
 	v.Report = prose.Table(rows) + reasons.section("Packages", len(nodes)) + without.section("Installed without a changelog", len(nodes))

@@ -73,7 +73,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		v.Report += updateLists(c, nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
-	if ended := endedClause(c, nodes); ended != "" {
+	if ended := endedClause(c, nodes); ended != "" && !asksForCVE {
 		found = append([]string{ended}, found...)
 		v.Concern = true
 	}

@@ -130,21 +130,35 @@ func (a answer) row() *kernel.Verdict {
 	v := a.verdict
 	d := v.Data
 	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
-	answersForEachNode := d.CVE != nil
-	d.OS, d.CVE = nil, nil // These have an entry for each node.
+	d.OS = nil // It has an entry for each node.
+	if d.CVE != nil {
+		hasFigures = namesEachNode(*d.CVE, printed.Printable(v.Summary, maxRow))
+		d.CVE = &kernel.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts}
+	}
 	row := &kernel.Verdict{Outcome: kernel.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
 		Data: d, Whole: true}
 	if v.Outcome != kernel.Succeeded {
 		return row
 	}
 	row.Outcome = kernel.Succeeded
-	row.Whole = hasFigures && !answersForEachNode || v.Whole && v.Report == ""
+	row.Whole = hasFigures || v.Whole && v.Report == ""
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary = line
 		row.Whole = true
 	}
 	return row
+}
+
+// namesEachNode reports whether a summary leaves no doubt about any node's answer: it names the nodes of all answers but one.
+func namesEachNode(reading kernel.CVEReading, summary string) bool {
+	counted := 0
+	for _, nodes := range reading.Nodes {
+		if slices.ContainsFunc(nodes, func(node string) bool { return !strings.Contains(summary, node) }) {
+			counted++
+		}
+	}
+	return counted <= 1
 }
 
 // onlyLine returns the output in quotation marks if a single command has printed a single short line, and otherwise "".
