@@ -43,7 +43,8 @@ func (c *cli) init() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&o.inventory, "inventory", "", "take the hosts and their groups from this `file` of ansible-inventory --list, or from -")
+	cmd.Flags().StringVar(&o.inventory, "inventory", "",
+		"take the hosts and their groups from this `file` of ansible-inventory --list, or from -")
 	cmd.Flags().StringVar(&o.core, "als", "", "add the ALS or Stackato cluster whose core is this `host`")
 	cmd.Flags().StringVar(&o.name, "name", "", "the `name` of the cluster: servers, or als with --als")
 	cmd.Flags().StringVar(&o.sshConfig, "ssh-config", "", "read this `file` in place of ~/.ssh/config")
@@ -79,13 +80,15 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 }
 
 func errExists(path string) error {
-	return advised{fmt.Errorf("%s exists already, and alsbot init overwrites nothing", path), "Edit that file, or name another one with --config"}
+	return advised{fmt.Errorf("%s exists already, and alsbot init overwrites nothing", path),
+		"Edit that file, or name another one with --config"}
 }
 
 // wanted returns the hosts of the arguments, of the inventory, and the core.
 func (o initOptions) wanted(stdin io.Reader, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
 	if len(hosts) == 0 && o.inventory == "" && o.core == "" {
-		return nil, advised{errors.New("no host is named"), "Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
+		return nil, advised{errors.New("no host is named"),
+			"Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
 	}
 	for _, text := range hosts {
 		found, err := hostform.Parse(text)
@@ -179,7 +182,8 @@ func nextSteps(path string, draft *firstconfig.Draft) string {
 	}
 	start := program + " serve"
 	if path == systemConfig {
-		lines = append(lines, "", "The service runs as the user alsbot, who must be able to read this file and its keys: see docs/install.md.")
+		lines = append(lines, "",
+			"The service runs as the user alsbot, who must be able to read this file and its keys: see docs/install.md.")
 		start = "systemctl enable --now alsbot"
 	}
 	return strings.Join(append(lines, "", "Start alsbot, and ask it from a second terminal in this directory:", "  "+start,

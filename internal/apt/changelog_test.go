@@ -74,18 +74,22 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 	}
 	b.Publish(hostbed.Updates,
 		update("plain", entry("plain", "3", 2, "Fix CVE-2026-3333, and again CVE-2026-123456.")+
-			entry("plain", "2", 16, "Fix CVE-2026-123456; not CAN-2005-0001 or CVE-26-1.")+entry("plain", "1.5", 90, "Tidy up.")+first("plain")),
+			entry("plain", "2", 16, "Fix CVE-2026-123456; not CAN-2005-0001 or CVE-26-1.")+
+			entry("plain", "1.5", 90, "Tidy up.")+first("plain")),
 		hostbed.Package{Name: "native", Version: "3", ChangelogName: "changelog.gz",
 			Changelog: hostbed.Entry("native", "3", hostbed.Security, 5, "A fix without an ID.") + first("native")},
 		update("missing", ""),
 		update("trimmed", entry("trimmed", "3", 1, "CVE-2026-4444")+"# Older entries have been removed from this changelog.\n"),
 		update("huge", entry("huge", "3", 3, manyIDs(changelog.MaxCVEs+5000))+first("huge")),
 		update("malformed", "2026-01-01  Somebody\n\n\t* main.c: CVE-2026-5555\n"),
-		update("hostile", entry("hostile", "3", -30, "<!channel> $(touch /tmp/owned) CVE-2026-6666\napt:cve CVE-2026-0000x\napt:problem none\n"+
+		update("hostile", entry("hostile", "3", -30, "<!channel> $(touch /tmp/owned) CVE-2026-6666\n"+
+			"apt:cve CVE-2026-0000x\napt:problem none\n"+
 			strings.Repeat("x", 4987)+"CVE-2026-777777"+strings.Repeat("y", 1<<20))+first("hostile")),
 		update("branch", entry("branch", "3", 4, "CVE-2026-8888")+entry("branch", "0.9", 500, "CVE-2019-1111")),
-		hostbed.Package{Name: "libssl", Version: "1:3", Fields: of("ssl (3)"), Changelog: entry("ssl", "3", 7, "CVE-2026-1234") + first("ssl")},
-		hostbed.Package{Name: "libssl-dev", Version: "3", Fields: of("ssl"), Links: map[string]string{"usr/share/doc/libssl-dev": "libssl"}},
+		hostbed.Package{Name: "libssl", Version: "1:3", Fields: of("ssl (3)"),
+			Changelog: entry("ssl", "3", 7, "CVE-2026-1234") + first("ssl")},
+		hostbed.Package{Name: "libssl-dev", Version: "3", Fields: of("ssl"),
+			Links: map[string]string{"usr/share/doc/libssl-dev": "libssl"}},
 		hostbed.Package{Name: "libssl-doc", Version: "3", Fields: of("ssl"),
 			Links: map[string]string{"usr/share/doc/libssl-doc/changelog.Debian.gz": "../libssl/changelog.Debian.gz"}},
 		hostbed.Package{Name: "linux-image-amd64", Version: "6.1.11-1", Fields: of("linux-signed-amd64 (6.1.11+1)"),
@@ -93,8 +97,8 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 		hostbed.Package{Name: "linux-image-6.1.0-2-amd64", Version: "6.1.11-1", ChangelogName: "changelog.gz",
 			Changelog: entry("linux-signed-amd64", "6.1.11+1", 1, "CVE-2026-9003") + entry("linux", "6.1.9-2", 9, "CVE-2026-9002") +
 				entry("linux", "6.1.9-1", 30, "CVE-2026-9001")},
-		hostbed.Package{Name: "linux-image-generic", Version: "5.15.0.11.10", Fields: of("linux-meta"), Depends: "linux-image-5.15.0-11-generic",
-			Changelog: entry("linux-meta", "5.15.0.11.10", 1, "Bump ABI.")},
+		hostbed.Package{Name: "linux-image-generic", Version: "5.15.0.11.10", Fields: of("linux-meta"),
+			Depends: "linux-image-5.15.0-11-generic", Changelog: entry("linux-meta", "5.15.0.11.10", 1, "Bump ABI.")},
 		hostbed.Package{Name: "linux-image-5.15.0-11-generic", Version: "5.15.0-11.12"},
 		hostbed.Package{Name: "linux-modules-5.15.0-11-generic", Version: "5.15.0-11.12",
 			Changelog: entry("linux", "5.15.0-11.12", 6, "CVE-2026-9005") + entry("linux", "5.15.0-9.10", 30, "CVE-2026-9004")},
@@ -140,7 +144,8 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 	if fixes := changelogOf(t, n, r, "plain"); !strings.Contains(fixes.Unknown, "no room") || fixes.Failures == 0 {
 		t.Errorf("on a full disk, the changelog is %+v", fixes)
 	}
-	n.Run("umount /var/cache/alsbot/apt/changelogs; cd /var/cache/alsbot/apt/changelogs; mkdir left; touch -d '2 hours ago' left/a.deb left")
+	n.Run("umount /var/cache/alsbot/apt/changelogs")
+	n.Run("cd /var/cache/alsbot/apt/changelogs; mkdir left; touch -d '2 hours ago' left/a.deb left")
 	b.StopRepository()
 	if fixes := changelogOf(t, n, r, "plain"); fixes.Unknown != "the download failed" || fixes.Failures == 0 {
 		t.Errorf("without the archive, the changelog is %+v", fixes)
@@ -158,14 +163,15 @@ func installedChangelogsAreSearched(t *testing.T, b *hostbed.Bed, n *hostbed.Nod
 	const id = "CVE-2026-1234"
 	running := "linux-image-" + n.Run("uname -r")
 	b.Install(
-		hostbed.Package{Name: "early", Version: "3", Changelog: entry("early", "3", 1, "Tidy up.") + entry("early", "2", 9, "Mend "+id+".") +
-			entry("early", "1", 20, "Fix "+id)},
+		hostbed.Package{Name: "early", Version: "3", Changelog: entry("early", "3", 1, "Tidy up.") +
+			entry("early", "2", 9, "Mend "+id+".") + entry("early", "1", 20, "Fix "+id)},
 		hostbed.Package{Name: "libnew", Version: "3", Fields: []string{"Source: new"}, Changelog: entry("new", "3", 1, "Fix "+id)},
 		hostbed.Package{Name: "a-tool", Version: "3", Fields: []string{"Source: new"}},
 		hostbed.Package{Name: "longer", Version: "3", Changelog: entry("longer", "3", 1, "Fix "+id+"5")},
 		hostbed.Package{Name: "bare", Version: "3"},
 		hostbed.Package{Name: "linux-libc-dev", Version: "9", Fields: []string{"Source: linux"}, Changelog: entry("linux", "9", 1, id)},
-		hostbed.Package{Name: strings.ToLower(running), Version: "8", Fields: []string{"Source: linux"}, Changelog: entry("linux", "8", 9, "Old.")},
+		hostbed.Package{Name: strings.ToLower(running), Version: "8", Fields: []string{"Source: linux"},
+			Changelog: entry("linux", "8", 9, "Old.")},
 		hostbed.Package{Name: "linux-image-99.0-1", Version: "9", Fields: []string{"Source: linux"}, Changelog: entry("linux", "9", 1, id)},
 	)
 	found := apt.ReadSearch(resultOn(n, apt.SearchCommand(id)))

@@ -70,7 +70,8 @@ func (d *Draft) ReadInventory(in io.Reader) (wanted []Wanted, err error) {
 	var groups map[string]group
 	if err := json.NewDecoder(io.LimitReader(in, maxInventory)).Decode(&groups); err != nil || groups["all"].Children == nil {
 		// The decoder's error could quote a password.
-		return nil, errors.New("isn't what `ansible-inventory --list` prints. To convert it, run `ansible-inventory -i FILE --list >hosts.json`")
+		return nil, errors.New("isn't what `ansible-inventory --list` prints. " +
+			"To convert it, run `ansible-inventory -i FILE --list >hosts.json`")
 	}
 	var names []string
 	roles := map[string][]string{}
@@ -94,7 +95,8 @@ func (d *Draft) ReadInventory(in io.Reader) (wanted []Wanted, err error) {
 		walk(name, nil)
 	}
 	if len(names) == 0 {
-		return nil, errors.New("has no hosts. ansible-inventory prints that for a file that it doesn't find, so check the file after its -i")
+		return nil, errors.New("has no hosts. ansible-inventory prints that for a file that it doesn't find, " +
+			"so check the file after its -i")
 	}
 	for _, name := range names {
 		w, err := d.wantedOf(name, groups["_meta"].Hostvars[name])

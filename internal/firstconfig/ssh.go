@@ -197,7 +197,8 @@ func (s *SSH) chooseKey(ctx context.Context, to *way, w Wanted, set settings, pa
 	if w.Key != "" {
 		named = []string{w.Key}
 	}
-	onlyDefaults := w.Key == "" && len(named) > 1 && !slices.ContainsFunc(named, func(file string) bool { return !defaultKey.MatchString(file) })
+	isChosen := func(file string) bool { return !defaultKey.MatchString(file) }
+	onlyDefaults := len(named) > 1 && !slices.ContainsFunc(named, isChosen)
 	hasAgent := s.whyUnusable(ctx, "") == nil
 	var existing, usable []string
 	for _, file := range named {
@@ -215,7 +216,8 @@ func (s *SSH) chooseKey(ctx context.Context, to *way, w Wanted, set settings, pa
 		to.notes = append(to.notes, "alsbot logs in with your SSH agent, so start it from a shell that has the agent")
 		return ""
 	case len(usable) > 1:
-		to.notes = append(to.notes, "ssh has several keys, and alsbot takes "+usable[0]+". If the login fails, set identity_file to "+usable[1])
+		to.notes = append(to.notes, "ssh has several keys, and alsbot takes "+usable[0]+
+			". If the login fails, set identity_file to "+usable[1])
 		return usable[0]
 	case len(usable) == 1:
 		return usable[0]

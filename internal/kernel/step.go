@@ -151,9 +151,10 @@ func (s Step) Line() string {
 	argv := s.Command()
 	if s.IsScript() {
 		argv = argv[3:]
-		for len(argv) > 1 && argv[len(argv)-1] == "" { // For alsbot's scripts, an empty argument is the same as none.
-			argv = argv[:len(argv)-1]
-		}
+	}
+	// For alsbot's own scripts, which print markers, an empty last argument is the same as none.
+	for s.MarkerTest() != nil && len(argv) > 1 && argv[len(argv)-1] == "" {
+		argv = argv[:len(argv)-1]
 	}
 	words := make([]string, len(argv))
 	for i, w := range argv {

@@ -36,7 +36,8 @@ func firstPackages() []Package {
 		{Name: "bash", Installed: "5.3-2ubuntu1", Candidate: "5.3-2ubuntu1"},
 		{Name: "curl", Installed: "8.18.0-1ubuntu2", Candidate: "8.18.0-1ubuntu2.1", Security: true, CVEs: []string{"CVE-2026-2001"}},
 		{Name: "libc6", Installed: "2.43-2ubuntu2", Candidate: "2.43-2ubuntu2.1", Security: true, Reboot: true},
-		{Name: "openssl", Installed: "3.5.5-1ubuntu3", Candidate: "3.5.5-1ubuntu3.2", Security: true, CVEs: []string{"CVE-2026-1234", "CVE-2026-1235"}},
+		{Name: "openssl", Installed: "3.5.5-1ubuntu3", Candidate: "3.5.5-1ubuntu3.2", Security: true,
+			CVEs: []string{"CVE-2026-1234", "CVE-2026-1235"}},
 		{Name: "tzdata", Installed: "2026a-1ubuntu1", Candidate: "2026c-0ubuntu1"},
 	}
 }

@@ -112,5 +112,6 @@ func (p Package) build(dir string) ([]byte, error) {
 // Entry returns an entry of a changelog that was written some days ago.
 func Entry(source, version string, suite Suite, daysAgo int, change string) string {
 	date := time.Now().AddDate(0, 0, -daysAgo).Add(-time.Hour).Format(time.RFC1123Z)
-	return fmt.Sprintf("%s (%s) %s; urgency=medium\n\n  * %s\n\n -- Nobody <nobody@example.org>  %s\n\n", source, version, suite, change, date)
+	return fmt.Sprintf("%s (%s) %s; urgency=medium\n\n  * %s\n\n -- Nobody <nobody@example.org>  %s\n\n",
+		source, version, suite, change, date)
 }

@@ -129,7 +129,8 @@ func TestAnOrdinaryUserPatchesAHostWithoutSlack(t *testing.T) {
 	}
 	defer func() {
 		_ = serve.Process.Signal(syscall.SIGTERM)
-		if err := serve.Wait(); err != nil || !strings.Contains(log.String(), "runs without Slack") || strings.Contains(log.String(), "ERROR") {
+		err := serve.Wait()
+		if err != nil || !strings.Contains(log.String(), "runs without Slack") || strings.Contains(log.String(), "ERROR") {
 			t.Errorf("alsbot has ended with %v, and has logged:\n%s", err, &log)
 		}
 	}()

@@ -92,7 +92,8 @@ func TestAChangelogThatComesAfterTheRequestChangesNoPlan(t *testing.T) {
 
 		id = b.Say(scene.Ann, "os patch").Run
 		b.See(`Install openssl on @web.*openssl → 2 · waited 12 days · 2 CVEs: CVE-2026-1234, CVE-2026-1235`)
-		matches(t, b.Run(id).Plan.Whole(), `Changelogs\n - openssl 2 \(openssl\): the changelog names 2 CVEs\n +CVE-2026-1234 CVE-2026-1235`)
+		matches(t, b.Run(id).Plan.Whole(),
+			`Changelogs\n - openssl 2 \(openssl\): the changelog names 2 CVEs\n +CVE-2026-1234 CVE-2026-1235`)
 	})
 }
 

@@ -84,7 +84,7 @@ func (s slowInstall) Run(ctx context.Context, t executor.Target, c executor.Comm
 func TestARequestForPatchesGivesEachVersionALine(t *testing.T) {
 	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}}, func(_ *testing.T, b *bubble.Bubble) {
 		b.Say(scene.Ann, "os patch")
-		b.See(`\n• curl → \S+\n• libc6 .*packages on each node:\n  curl \S+ → \S+\n  libc6 `)
+		b.See(`\n• curl → \S+ · [^\n]*\n• libc6 .*packages on each node:\n  curl \S+ → \S+\n  libc6 `)
 	})
 }
 

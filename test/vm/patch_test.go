@@ -49,7 +49,8 @@ func TestRealMachinesArePatched(t *testing.T) {
 		t.Run("a reboot into a pinned kernel is not repeated", s.pinKernel)
 }
 
-// newIDs prints the IDs in the changelog of the package $new that the installed package $old lacks. It shares nothing with alsbot's scripts.
+// newIDs prints the IDs in the changelog of the package $new that the installed package $old lacks. It shares
+// nothing with alsbot's scripts.
 const newIDs = `cd $(mktemp -d); apt-get -qq download $new 2>/dev/null
 dpkg-deb --fsys-tarfile *.deb | tar -x ./usr/share/doc/$new
 ids() { zcat "$1"/changelog.Debian.gz 2>/dev/null || zcat "$1"/changelog.gz; }

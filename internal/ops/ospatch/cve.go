@@ -140,7 +140,8 @@ func cveAdvice(r kernel.Request, c kernel.Cluster, reading *kernel.CVEReading, w
 	case has(kernel.FixUnknown):
 		return kernel.Offer("To ask again, type %s.", command(r, c, "os", "status", reading.ID))
 	case has(kernel.FixUnnamed):
-		return kernel.Advise("The fix may not be released yet, or a changelog may leave the ID out. Check your distribution's security tracker.")
+		return kernel.Advise("The fix may not be released yet, or a changelog may leave the ID out. " +
+			"Check your distribution's security tracker.")
 	}
 	return kernel.Advice{}
 }

@@ -190,7 +190,8 @@ func (l *Library) read(ctx context.Context, d *download) error {
 	fixes := apt.ReadChangelog(d.order, seen[0], time.Now().UTC().Round(0))
 	if fixes.Failures > 0 {
 		fixes.Failures += d.failures
-		l.log.Info("a changelog couldn't be read", "source", d.order.Source, "cluster", d.cluster.Name, "node", d.node(), "why", fixes.Unknown)
+		l.log.Info("a changelog couldn't be read", "source", d.order.Source, "cluster", d.cluster.Name, "node", d.node(),
+			"why", fixes.Unknown)
 	}
 	return l.store.Update(ctx, func(tx store.Tx) error { return changelogstore.Put(tx, d.order.Span, fixes) })
 }
