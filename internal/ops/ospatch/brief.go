@@ -54,27 +54,37 @@ func (w work) packageNames(c kernel.Cluster) (names []string) {
 // idsInBrief is how many CVE IDs of a source fit on a phone.
 const idsInBrief = 2
 
-// sourceLines returns a line for each source of some packages: its new version, its CVEs, and how long it has waited. The old
+// sourceLines returns a line for each source of some packages: its new version, how long it has waited, and its CVEs. The old
 // version wouldn't fit on a phone.
 func sourceLines(c kernel.Cluster, planned *changelog.Planned, packages []string) (lines []string) {
 	for _, source := range planned.Sources {
 		if !slices.ContainsFunc(source.Packages, func(name string) bool { return slices.Contains(packages, name) }) {
 			continue
 		}
-		parts := []string{source.Name + " → " + source.Version}
-		if !source.Waiting.IsZero() {
-			parts = append(parts, machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt()))
-		}
-		switch fixes := source.Fixes; {
-		case fixes == nil:
-		case len(fixes.CVEs) > 0:
-			parts = append(parts, fixes.Listed(idsInBrief))
-		case !fixes.IsKnown():
-			parts = append(parts, "CVEs unknown")
-		}
-		lines = append(lines, strings.Join(parts, " · "))
+		lines = append(lines, sourceLine(c, source))
 	}
 	return lines
+}
+
+// sourceLine returns the line of one source. A request on ALS has more to say about its risk, so each line must fit a phone's width
+// there. The plan has the rest.
+func sourceLine(c kernel.Cluster, source changelog.Source) string {
+	var age, named []string
+	if !source.Waiting.IsZero() {
+		age = []string{machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt())}
+	}
+	version := source.Name + " → " + source.Version
+	switch fixes := source.Fixes; {
+	case fixes != nil && len(fixes.CVEs) > 0 && !c.IsHosts():
+		return strings.Join(slices.Concat([]string{source.Name, fixes.Listed(0)}, age), " · ")
+	case !c.IsHosts():
+		return version
+	case fixes != nil && len(fixes.CVEs) > 0:
+		named = []string{fixes.Listed(idsInBrief)}
+	case fixes != nil && !fixes.IsKnown():
+		named = []string{"CVEs unknown"}
+	}
+	return strings.Join(slices.Concat([]string{version}, age, named), " · ")
 }
 
 // patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
