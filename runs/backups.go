@@ -201,12 +201,17 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 
 // Backups returns all backups of a cluster, oldest first.
 func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
-	held, bad := heldBackups(tx)
 	err = backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
-		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
 		list = append(list, b)
 		return true
 	})
+	if len(list) == 0 { // heldBackups reads the open and the unfinished runs of all clusters.
+		return nil, err
+	}
+	held, bad := heldBackups(tx)
+	for i, b := range list {
+		list[i].Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
+	}
 	return list, errors.Join(err, bad)
 }
 

@@ -144,17 +144,20 @@ type head struct {
 	Queued, Unheard       time.Time
 	Settled               *Decision
 	Members               []Member
+	Trouble               string
+	Verdict               struct{ Summary string }
 }
 
 // Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
-// needs its plan.
+// needs its plan. Why works, unless the run is stored in parts or compressed: it returns "" then.
 func Head(tx store.Tx, id string) (Run, bool, error) {
 	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
 	if h.State == Failed && h.Started.IsZero() {
 		return Get(tx, id)
 	}
-	return Run{ID: h.ID, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked, Started: h.Started,
-		Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members}, ok, err
+	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &kernel.Verdict{Summary: h.Verdict.Summary}}.Why()
+	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
+		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members}, ok, err
 }
 
 func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {

@@ -239,12 +239,16 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 	for _, r := range list {
 		cause := ""
 		if failed(r) {
-			whole, _, err := c.Ledger.Load(ctx, r.ID) // The list has only the heads of runs, without their causes.
+			cause = r.Why()
+		}
+		if failed(r) && cause == "" { // The head of a large run lacks the cause.
+			whole, _, err := c.Ledger.Load(ctx, r.ID)
 			if err != nil {
 				return t, err
 			}
-			cause, _, _ = strings.Cut(whole.Why(), ". ")
+			cause = whole.Why()
 		}
+		cause, _, _ = strings.Cut(cause, ". ")
 		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text,
 			printed.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
 		t.row(row[:len(heads)]...)
