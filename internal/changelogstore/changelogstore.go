@@ -31,7 +31,7 @@ func Forget(tx store.Tx, now time.Time) error {
 		Read time.Time `json:"read"`
 	}
 	var old []string
-	err := store.Bucket[dated]{Name: changelogs.Name}.Scan(tx, store.Range{}, func(key string, one dated) bool {
+	err := store.Bucket[dated](changelogs).Scan(tx, store.Range{}, func(key string, one dated) bool {
 		if now.Sub(one.Read) > keepFor {
 			old = append(old, key)
 		}

@@ -94,7 +94,7 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 	for i, w := range wanted {
 		to := found[i]
 		id := machine.IDOf(to.address, viaText(to.via))
-		refused, isLeftOut := errors.AsType[leftOut](failures[i])
+		refused, isLeftOut := errors.AsType[leftOutError](failures[i])
 		switch first, twice := firstAt[id]; {
 		case isLeftOut:
 			d.notes.add(w.label(), "left out, because "+string(refused))

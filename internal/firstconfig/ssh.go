@@ -50,10 +50,10 @@ func viaText(via []bastion) string {
 	return strings.Join(hosts, ",")
 }
 
-// leftOut says, as a clause, why alsbot can't reach a host as ssh does.
-type leftOut string
+// leftOutError says, as a clause, why alsbot can't reach a host as ssh does.
+type leftOutError string
 
-func (l leftOut) Error() string { return string(l) }
+func (l leftOutError) Error() string { return string(l) }
 
 // settings has the values of each key that `ssh -G` has printed.
 type settings map[string][]string
@@ -112,7 +112,7 @@ func (s *SSH) wayWithin(ctx context.Context, w Wanted, bastions int) (to way, er
 	to.address = net.JoinHostPort(set.one("hostname"), set.one("port"))
 	to.user = set.one("user")
 	if _, err := hostform.ParseOne(to.user + "@" + to.address); err != nil {
-		return to, leftOut("alsbot doesn't accept its user or its address, " + to.user + "@" + to.address)
+		return to, leftOutError("alsbot doesn't accept its user or its address, " + to.user + "@" + to.address)
 	}
 	path := set.paths(w.Host.Host)
 	to.key = s.chooseKey(ctx, &to, w, set, path)
@@ -129,7 +129,7 @@ func (s *SSH) wayWithin(ctx context.Context, w Wanted, bastions int) (to way, er
 	jump := set.one("proxyjump")
 	if command := set.one("proxycommand"); command != "" {
 		if jump = jumpOf(command); jump == "" {
-			return to, leftOut("alsbot runs no ProxyCommand. It can use a bastion, which ssh calls ProxyJump")
+			return to, leftOutError("alsbot runs no ProxyCommand. It can use a bastion, which ssh calls ProxyJump")
 		}
 	}
 	return to, s.addBastions(ctx, &to, jump, bastions)
@@ -140,10 +140,10 @@ func (s *SSH) addBastions(ctx context.Context, to *way, jump string, room int) e
 	for i, text := range strings.FieldsFunc(jump, func(r rune) bool { return r == ',' }) {
 		hop, err := hostform.ParseOne(strings.TrimPrefix(text, "ssh://"))
 		if err != nil {
-			return leftOut("its bastion " + text + " " + err.Error())
+			return leftOutError("its bastion " + text + " " + err.Error())
 		}
 		if room == 0 {
-			return leftOut("its bastions are reached through each other")
+			return leftOutError("its bastions are reached through each other")
 		}
 		wanted := Wanted{Host: hop}
 		if i > 0 {
