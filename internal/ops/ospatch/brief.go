@@ -15,7 +15,7 @@ import (
 // This file has what approvers read. Its first lines have the same length for 200 packages on 50 nodes as for three on three.
 
 // baseImageNote is for ALS, whose applications run in containers with an operating system of their own.
-const baseImageNote = "The applications' base image isn't patched"
+const baseImageNote = "The apps' base image isn't patched"
 
 // packageFacts lists each version once, in one fact for each set of nodes that get the same.
 func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
@@ -76,7 +76,7 @@ func sourceLine(c kernel.Cluster, source changelog.Source) string {
 	version := source.Name + " → " + source.Version
 	switch fixes := source.Fixes; {
 	case fixes != nil && len(fixes.CVEs) > 0 && !c.IsHosts():
-		return strings.Join(slices.Concat([]string{source.Name, fixes.Listed(0)}, age), " · ")
+		return source.Name + ": " + strings.Join(append([]string{fixes.Listed(0)}, age...), ", ")
 	case !c.IsHosts():
 		return version
 	case fixes != nil && len(fixes.CVEs) > 0:
