@@ -272,7 +272,7 @@ func TestTheConversationInPicturesOfHosts(t *testing.T) {
 func (f film) approve(text string) string {
 	f.t.Helper()
 	f.become(scene.Bob, inApprove)
-	request := f.message(text, "Reject")
+	request := f.message(text, "Reject", "Approve with a comment") // A long plan's request has no Approve button at first.
 	f.press("Approve")
 	f.sees("Not now")
 	f.press("Approve")
