@@ -57,6 +57,7 @@ type Handler struct {
 	Kick     func(run string) // wakes the driver of a run
 
 	listings sharedRead[[]listedCluster] // The health of a cluster is computed from its recent runs, which takes milliseconds.
+	notables sharedRead[notable]         // After a bad night, the first line of `runs` counts hundreds of runs.
 }
 
 // definition is a built-in command: its grammar, its help and its answer. reply answers at once, and instead returns another

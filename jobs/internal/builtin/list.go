@@ -25,18 +25,37 @@ import (
 // tally counts the runs that need attention. It covers all records, not only the rows that a list shows.
 type tally struct{ running, waiting, lost, failed, unconfirmed int }
 
+// notable is what a tally is made of. It is the same for everybody.
+type notable struct {
+	ids   []string   // the open runs, and those that have failed since yesterday
+	heads []runs.Run // those of ids that can be read
+}
+
+func (c call) readNotable(ctx context.Context) (n notable, err error) {
+	err = c.Store.View(ctx, func(tx store.Tx) error {
+		open, unread := runs.Active(tx)
+		ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
+		err := errors.Join(unread, unknown)
+		n = notable{ids: slices.Concat(open, ended)}
+		for _, id := range n.ids {
+			r, ok, bad := runs.Head(tx, id)
+			err = errors.Join(err, bad)
+			if ok {
+				n.heads = append(n.heads, r)
+			}
+		}
+		return err
+	})
+	return n, err
+}
+
 // tally counts the runs of the clusters that a person sees; shows says which runs those are.
-func (c call) tally(tx store.Tx, seen access.Clusters, shows func(runs.Run) bool) (t tally, err error) {
-	open, unread := runs.Active(tx)
-	ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
-	err = errors.Join(unread, unknown)
-	ids := slices.Concat(open, ended)
+func (c call) tally(ctx context.Context, seen access.Clusters, shows func(runs.Run) bool) (t tally, err error) {
+	all, unread := c.notables.get("", func() (notable, error) { return c.readNotable(ctx) })
 	chosen := c.filter()
-	for _, id := range ids {
-		r, ok, bad := runs.Head(tx, id)
-		err = errors.Join(err, bad)
+	for _, r := range all.heads {
 		switch {
-		case !ok || !shows(r) || !chosen(r) || countedByMember(r, ids):
+		case !shows(r) || !chosen(r) || countedByMember(r, all.ids):
 		case r.State == runs.Running:
 			t.running++
 		case !r.State.Final():
@@ -47,12 +66,15 @@ func (c call) tally(tx store.Tx, seen access.Clusters, shows func(runs.Run) bool
 			t.failed++
 		}
 	}
-	for _, in := range seen {
-		lost, bad := runs.LostOn(tx, in.Name)
-		t.lost += len(lost)
-		err = errors.Join(err, bad)
-	}
-	return t, err
+	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+		for _, in := range seen {
+			lost, bad := runs.LostOn(tx, in.Name)
+			t.lost += len(lost)
+			err = errors.Join(err, bad)
+		}
+		return err
+	})
+	return t, errors.Join(unread, err)
 }
 
 // String says how many runs go on or wait, and how many have failed since yesterday.
@@ -206,11 +228,9 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	case len(found.Runs) == 0:
 		says = "There are no runs on " + c.scope(seen) + " yet. To see what alsbot can do, type `help`."
 	default:
-		err = c.Store.View(ctx, func(tx store.Tx) error {
-			all, err := c.tally(tx, seen, shows)
-			says = all.String()
-			return err
-		})
+		var all tally
+		all, err = c.tally(ctx, seen, shows)
+		says = all.String()
 	}
 	if !found.Since.IsZero() {
 		says += " Since " + when.Full(found.Since) + "."
