@@ -152,7 +152,7 @@ func (ad *admin) local() http.Handler {
 		// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
 		run.Origin.ResponseURL = ""
 		run.Approvers = approval.Approvers()
-		ad.replyRun(r, w, withoutScriptsIfHuge(withWholeReport(run)), err)
+		ad.replyRun(r, w, withoutScriptsIfHuge(withWholeReport(run), r.URL.Query().Has("brief")), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
 		if _, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id")); err != nil {
@@ -226,7 +226,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
 	for i := range found.Runs {
-		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(found.Runs[i]))
+		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(found.Runs[i]), q.Has("brief"))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 	replyTo(r, w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
@@ -274,12 +274,20 @@ func withWholeReport(r runs.Run) runs.Run {
 	return r
 }
 
-// maxHostsWithScripts is the largest cluster whose runs are sent with the text of their scripts, which each host's steps repeat.
+// maxHostsWithScripts is the largest roll that is sent with the text of its scripts, which each host's steps repeat.
 const maxHostsWithScripts = 400
 
-// withoutScriptsIfHuge returns a run of a very large cluster with "" in place of each script's text. It changes the run's plan.
-func withoutScriptsIfHuge(r runs.Run) runs.Run {
-	if len(r.Cluster.Nodes) <= maxHostsWithScripts || r.Plan == nil {
+// withoutScriptsIfHuge returns a very large roll with "" in place of each script's text. A caller that prints no scripts sets brief,
+// and gets every run of so many hosts in that form. It changes the run's plan.
+func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
+	if r.Plan == nil || r.Plan.Roll == nil && !brief {
+		return r
+	}
+	hosts := map[string]bool{}
+	for _, s := range r.Plan.Steps {
+		hosts[s.Node] = true
+	}
+	if len(hosts) <= maxHostsWithScripts {
 		return r
 	}
 	drop := func(s *kernel.Step) {

@@ -41,7 +41,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	var rows earlyRows
 	for ; ; <-tick.C {
 		var r runs.Run
-		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id), nil, &r)
+		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
 		var cut *url.Error // This error means that the bot stopped in the middle of an answer.
 		switch {
 		case ctx.Err() != nil:

@@ -32,7 +32,7 @@ func (c *cli) output() *cobra.Command {
 				return printOutput(cmd.Context(), l, args[0], cmd.OutOrStdout(), noMark)
 			}
 			var r runs.Run
-			if err := l.decode(cmd.Context(), http.MethodGet, "/runs/"+url.PathEscape(args[0]), nil, &r); err != nil {
+			if err := l.decode(cmd.Context(), http.MethodGet, "/runs/"+url.PathEscape(args[0])+"?brief", nil, &r); err != nil {
 				return err
 			}
 			return printJSON(cmd.OutOrStdout(), printedBy(r))
@@ -75,6 +75,9 @@ func (c *cli) runs() *cobra.Command {
 			var list []runs.Run
 			q := url.Values{"n": {fmt.Sprint(n)}, "cluster": {strings.TrimPrefix(cluster, "@")},
 				"state": args, "by": {strings.TrimPrefix(by, "@")}, "since": {since}}
+			if !asJSON {
+				q.Set("brief", "")
+			}
 			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
 				return err
 			}
