@@ -83,6 +83,8 @@ func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
 		s.show(`LIST.*updates unknown: web2 hasn't been read`)
 		s.upToDate("os status", runs.Succeeded)
 		s.show(`3 security updates missing on web2, web3.*LIST.*3 security updates missing.*HOME.*Patch @web`)
+		s.Sleep(time.Minute)
+		s.upToDate("os status", runs.Succeeded) // This reading has the changelogs that the last one has ordered.
 		s.Sleep(5 * time.Hour)
 		s.upToDate("os status --node web2", runs.Succeeded, "web2")
 		s.show(`missing on web3; 1 other update \(read 5 h ago\)`)
