@@ -4,6 +4,8 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // Callers that arrive during a read don't get its result, which may be out of date. They share the next one.
@@ -50,4 +52,21 @@ func TestCallersWithOtherKeysShareNothing(t *testing.T) {
 		return "", nil
 	})
 	all.Wait()
+}
+
+// The clock is simulated, so the pauses are exact.
+func TestAReadIsFollowedByARest(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{10 * time.Millisecond: 40 * time.Millisecond, time.Second: maxRest} {
+		synctest.Test(t, func(t *testing.T) {
+			var s sharedRead[time.Time]
+			ended, _ := s.get("prod", func() (time.Time, error) {
+				time.Sleep(took)
+				return time.Now(), nil
+			})
+			began, _ := s.get("prod", func() (time.Time, error) { return time.Now(), nil })
+			if got := began.Sub(ended); got != want {
+				t.Errorf("after a read of %s, the next one waited %s, want %s", took, got, want)
+			}
+		})
+	}
 }
