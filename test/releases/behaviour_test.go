@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -53,7 +52,7 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	}
 	hasGroups := strings.Contains(example, "\ngroups:")
 	if hasGroups {
-		options.Extra += fmt.Sprintf(severalClusters, (time.Now().UTC().Hour()+12)%24)
+		options.Extra += fmt.Sprintf(severalClusters, farthestHour())
 	}
 	var err error
 	s.Scene, err = scene.Start(options)

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -233,6 +234,13 @@ func playAsRecorded(t *testing.T, release string) *stage {
 	return set(t, release)
 }
 
+// dailyCron matches the nightly export of a fixture's config.
+var dailyCron = regexp.MustCompile(`cron: "0 \d+ \* \* \*"`)
+
+// farthestHour is the hour in UTC that is half a day from now. These tests run on the real clock, and a daily schedule with this
+// hour neither fires nor catches up during one.
+func farthestHour() int { return (time.Now().UTC().Hour() + 12) % 24 }
+
 // set starts the cluster and the workspace of an installation that is in its place.
 func set(t *testing.T, release string) *stage {
 	t.Helper()
@@ -244,6 +252,7 @@ func set(t *testing.T, release string) *stage {
 	config, err := os.ReadFile(filepath.Join(release, "config.yaml"))
 	s.check(err)
 	config = regexp.MustCompile(`api_url: .*`).ReplaceAll(config, []byte("api_url: "+s.Workspace.APIURL()))
+	config = dailyCron.ReplaceAll(config, fmt.Appendf(nil, `cron: "0 %d * * *"`, farthestHour()))
 	s.check(os.WriteFile(s.Config, config, 0o600))
 	var messages []workspace.Message
 	b, err := os.ReadFile(s.path("messages.json"))

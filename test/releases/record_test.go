@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -205,13 +206,13 @@ func (s *stage) configure(scene, prod, keep, all string) {
 }
 
 // more has what a release may find in its config besides the cluster. The licence key is invented.
-const more = `
+var more = fmt.Sprintf(`
 monitoring: {newrelic: {license_key: 0123456789abcdef0123456789abcdef01234567}}
 schedules:
   - {name: pulse, cluster: prod, cron: "*/10 * * * * *", timezone: Europe/Berlin, command: version}
-  - {name: nightly, cluster: prod, cron: "0 3 * * *", timezone: UTC, command: export cluster, catch_up: 6h}
+  - {name: nightly, cluster: prod, cron: "0 %d * * *", timezone: UTC, command: export cluster, catch_up: 6h}
   - {name: paused, cluster: prod, cron: "*/10 * * * * *", timezone: UTC, command: patch status}
-`
+`, farthestHour())
 
 // live is the life of a release until its last moment.
 func (s *stage) live(hasGroups bool) {
