@@ -234,12 +234,27 @@ func playAsRecorded(t *testing.T, release string) *stage {
 	return set(t, release)
 }
 
-// dailyCron matches the nightly export of a fixture's config.
-var dailyCron = regexp.MustCompile(`cron: "0 \d+ \* \* \*"`)
-
 // farthestHour is the hour in UTC that is half a day from now. These tests run on the real clock, and a daily schedule with this
 // hour neither fires nor catches up during one.
 func farthestHour() int { return (time.Now().UTC().Hour() + 12) % 24 }
+
+// dailyLine matches the start of a daily cron line, in a config and in a stored schedule.
+var dailyLine = regexp.MustCompile(`"0 \d+ \* \* \*`)
+
+// moveNightly moves the fixture's nightly export to the farthest hour, and returns the config with that hour. The stored schedule
+// gets it too, because a schedule starts over when its line changes.
+func (s *stage) moveNightly(config []byte) []byte {
+	line := fmt.Appendf(nil, `"0 %d * * *`, farthestHour())
+	db, err := bolt.Open(s.path("alsbot.db"), 0o600, &bolt.Options{Timeout: time.Second})
+	s.check(err)
+	err = db.Update(func(tx *bolt.Tx) error {
+		schedules := tx.Bucket([]byte("schedules"))
+		name := []byte("nightly")
+		return schedules.Put(name, dailyLine.ReplaceAll(schedules.Get(name), line))
+	})
+	s.check(errors.Join(err, db.Close()))
+	return dailyLine.ReplaceAll(config, line)
+}
 
 // set starts the cluster and the workspace of an installation that is in its place.
 func set(t *testing.T, release string) *stage {
@@ -252,8 +267,7 @@ func set(t *testing.T, release string) *stage {
 	config, err := os.ReadFile(filepath.Join(release, "config.yaml"))
 	s.check(err)
 	config = regexp.MustCompile(`api_url: .*`).ReplaceAll(config, []byte("api_url: "+s.Workspace.APIURL()))
-	config = dailyCron.ReplaceAll(config, fmt.Appendf(nil, `cron: "0 %d * * *"`, farthestHour()))
-	s.check(os.WriteFile(s.Config, config, 0o600))
+	s.check(os.WriteFile(s.Config, s.moveNightly(config), 0o600))
 	var messages []workspace.Message
 	b, err := os.ReadFile(s.path("messages.json"))
 	s.check(err)

@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -21,9 +22,12 @@ const oldCodeOfReleases = `[{"run":"","since":"2026-12-01T00:00:00Z","roles":"my
  "what":"patch install one"},
 {"run":"second","since":"2026-12-03T03:00:00Z","roles":"router@10.0.0.12"}]`
 
+// beforeMachines are the releases whose stores have no records of machines.
+var beforeMachines = []string{"2026-11-24", "2026-12-23", "2026-12-24", "1.0.0", "1.1.0"}
+
 // The roles with old code move into the records of their machines, and are reported as before.
 func TestOldCodeMovesToItsMachines(t *testing.T) {
-	for _, release := range releases(t) {
+	for _, release := range sweep.Sample(t, 1, beforeMachines) {
 		t.Run(release, func(t *testing.T) {
 			takePlace(t)
 			unpack(t, filepath.Join(release, "store.tgz"))

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 )
 
@@ -34,10 +35,13 @@ func TestOutsideStays(t *testing.T) {
 			s := play(t, release)
 			s.start()
 			now := s.outside()
-			for _, op := range jobs.Operations {
-				help, err := grammar.Help(jobs.Operations, op.Name)
-				s.check(err)
-				now.catalogue(op.Name, help)
+			// A command may have flags that it takes only on plain hosts.
+			for _, catalogue := range []kernel.Catalogue{jobs.Operations, jobs.Operations.For(kernel.HostsCluster)} {
+				for _, op := range catalogue {
+					help, err := grammar.Help(catalogue, op.Name)
+					s.check(err)
+					now.catalogue(op.Name, help)
+				}
 			}
 			unit, err := os.ReadFile("../../deploy/alsbot.service")
 			s.check(err)
