@@ -1,47 +1,80 @@
 package builtin
 
 import (
+	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
 // After a shared read, the next one waits restFactor times as long as that took, but no longer than maxRest. Without a rest, a flood
-// of callers keeps one processor reading all the time, and on a small machine everything else waits, such as /healthz.
+// of callers keeps one processor reading all the time, and on a small machine everything else waits, such as /healthz. The rest is
+// short, because each caller that waits occupies one of the bot's workers.
 const (
 	restFactor = 4
-	maxRest    = 100 * time.Millisecond
+	maxRest    = 50 * time.Millisecond
 )
+
+// errReadAbandoned is the error of a read that has panicked.
+var errReadAbandoned = errors.New("reading the store has ended without a result")
 
 // sharedRead lets callers that wait for the same expensive read share its result, so that a flood of them costs less than one
 // processor. A caller only gets a result whose read began after the caller had arrived. The zero value is ready to use.
 type sharedRead[T any] struct {
-	arrived atomic.Uint64 // numbers the callers
+	mu   sync.Mutex
+	next map[string]*reading[T] // by key, the read that hasn't begun yet
 
-	mu     sync.Mutex // is held during a read
-	key    string
-	upTo   uint64 // the last caller that arrived before the read of result began
-	result T
-	rested time.Time // when the next read may begin
+	turn   sync.Mutex // is held during a read, and during the rest before it
+	rested time.Time  // when the next read may begin
+}
+
+// reading is one read, with the callers that have joined it.
+type reading[T any] struct {
+	callers int
+	done    chan struct{}
+	result  T
+	err     error
 }
 
 // get returns the result of read, or that of another caller with the same key. Callers must not change it.
 func (s *sharedRead[T]) get(key string, read func() (T, error)) (T, error) {
-	number := s.arrived.Add(1)
+	r, first := s.join(key)
+	if first {
+		s.carryOut(key, r, read)
+	}
+	<-r.done
+	if r.err != nil && !first { // The error may be the first caller's own, such as the end of its context.
+		return read()
+	}
+	return r.result, r.err
+}
+
+// join adds a caller to the next read of a key. The first caller has to carry it out.
+func (s *sharedRead[T]) join(key string) (r *reading[T], first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.key == key && number <= s.upTo {
-		return s.result, nil
+	if s.next == nil {
+		s.next = map[string]*reading[T]{}
 	}
+	if s.next[key] == nil {
+		s.next[key] = &reading[T]{done: make(chan struct{}), err: errReadAbandoned}
+	}
+	r = s.next[key]
+	r.callers++
+	return r, r.callers == 1
+}
+
+// carryOut waits for its turn, and reads for all who have joined until then.
+func (s *sharedRead[T]) carryOut(key string, r *reading[T], read func() (T, error)) {
+	defer close(r.done)
+	s.turn.Lock()
+	defer s.turn.Unlock()
 	time.Sleep(time.Until(s.rested))
-	upTo := s.arrived.Load()
+
+	s.mu.Lock()
+	delete(s.next, key)
+	s.mu.Unlock()
+
 	began := time.Now()
-	result, err := read()
+	r.result, r.err = read()
 	s.rested = time.Now().Add(min(restFactor*time.Since(began), maxRest))
-	if err == nil {
-		s.key = key
-		s.upTo = upTo
-		s.result = result
-	}
-	return result, err
 }

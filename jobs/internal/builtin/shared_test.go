@@ -1,12 +1,23 @@
 package builtin
 
 import (
+	"context"
 	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 )
+
+// waiting counts the callers whose read hasn't begun.
+func (s *sharedRead[T]) waiting() (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.next {
+		n += r.callers
+	}
+	return n
+}
 
 // Callers that arrive during a read don't get its result, which may be out of date. They share the next one.
 func TestCallersShareOnlyALaterRead(t *testing.T) {
@@ -23,7 +34,7 @@ func TestCallersShareOnlyALaterRead(t *testing.T) {
 				}
 			})
 		}
-		for s.arrived.Load() < 1+callers {
+		for s.waiting() < callers {
 			runtime.Gosched()
 		}
 		return count()
@@ -46,7 +57,7 @@ func TestCallersWithOtherKeysShareNothing(t *testing.T) {
 				}
 			})
 		}
-		for s.arrived.Load() <= uint64(len(keys)) {
+		for s.waiting() < len(keys) {
 			runtime.Gosched()
 		}
 		return "", nil
@@ -69,4 +80,25 @@ func TestAReadIsFollowedByARest(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnErrorIsNotShared(t *testing.T) {
+	var s sharedRead[string]
+	var all sync.WaitGroup
+	_, _ = s.get("prod", func() (string, error) {
+		all.Go(func() { _, _ = s.get("prod", func() (string, error) { return "", context.Canceled }) })
+		for s.waiting() < 1 {
+			runtime.Gosched()
+		}
+		all.Go(func() {
+			if got, err := s.get("prod", func() (string, error) { return "own", nil }); got != "own" || err != nil {
+				t.Errorf("after another caller's error, a caller got %q, %v", got, err)
+			}
+		})
+		for s.waiting() < 2 {
+			runtime.Gosched()
+		}
+		return "", nil
+	})
+	all.Wait()
 }
