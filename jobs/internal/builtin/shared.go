@@ -18,7 +18,8 @@ const (
 var errReadAbandoned = errors.New("reading the store has ended without a result")
 
 // sharedRead lets callers that wait for the same expensive read share its result, so that a flood of them costs less than one
-// processor. A caller only gets a result whose read began after the caller had arrived. The zero value is ready to use.
+// processor. A caller only gets a result whose read began after the caller had arrived. Package singleflight would hand out one
+// that is already under way, which may lack the caller's own last change. The zero value is ready to use.
 type sharedRead[T any] struct {
 	mu   sync.Mutex
 	next map[string]*reading[T] // by key, the read that hasn't begun yet
