@@ -1,0 +1,111 @@
+package baseline
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// test/systemd has the rules on real hosts. These tests have the answers that those hosts can't give.
+
+const running = "LoadState=loaded ActiveState=active SubState=running MainPID=7 InvocationID=1 "
+
+// answer returns the output of a host with the service shop, whose properties are separated by blanks.
+func answer(shop, rest string) []byte {
+	return []byte("Welcome!\nhost:clock\n1000\nhost:units\nId=multi-user.target\nNames=default.target\nLoadState=loaded\n\n" +
+		"Id=shop.socket\nLoadState=loaded\nActiveState=active\n\n" +
+		"Id=shop.service\n" + strings.Join(strings.Fields(shop), "\n") + "\n" + rest + "\nhost:end\n")
+}
+
+const enabled = running + "UnitFileState=enabled WantedBy=multi-user.target "
+
+var usual = Rules{Observe: UsualObservation}
+
+func TestWhichServicesLast(t *testing.T) {
+	for properties, want := range map[string]struct{ lasts, hazard bool }{
+		enabled:                            {lasts: true},
+		enabled + "TriggeredBy=shop.timer": {},
+		running + "UnitFileState=disabled RequiredBy=multi-user.target":  {lasts: true},
+		running + "UnitFileState=disabled":                               {lasts: true, hazard: true},
+		running + "UnitFileState=disabled TriggeredBy=shop.socket":       {},
+		running + "UnitFileState=disabled BusName=org.shop":              {},
+		running + `UnitFileState=disabled WantedBy="dev-a\\x2db.device"`: {},
+		running + "UnitFileState=transient":                              {},
+		running + "UnitFileState=static":                                 {},
+	} {
+		l := Read(answer(properties, ""))
+		if lasts, hazards := Take(l, usual).Has("shop.service"), l.Hazards(nil); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
+			t.Errorf("%s: lasts is %t, and the hazards are %v", properties, lasts, hazards)
+		}
+	}
+}
+
+func TestWhichMountsLast(t *testing.T) {
+	l := Read(answer(enabled, "host:mounts\n/ ext4\n/run/user/1 tmpfs\n/home autofs\n/home/ann nfs\n/tank zfs\n/usb vfat\n/srv xfs\n"+
+		"/var/lib/docker xfs\n/var/lib/docker/volumes/a/_data nfs\n/srv/docker/merged overlay\n"+
+		"host:fstab\n/srv/ auto\n/usb noauto\n/var/lib/docker auto"))
+	want := []Mount{{Point: "/srv"}, {Point: "/tank"}, {Point: "/usb", ByHand: true}, {Point: "/var/lib/docker"}}
+	if got := Take(l, usual).Mounts; !slices.Equal(got, want) {
+		t.Errorf("the mounts are %v", got)
+	}
+}
+
+func TestAnOldSSNamesProcesses(t *testing.T) {
+	const owner = ` *:* users:(("shop",pid=8,fd=6),("shop",pid=7,fd=6))` + "\n"
+	b := Take(Read(answer(enabled, "host:ports\nLISTEN 0 511 [::]:80"+owner+"LISTEN 0 511 *:40000"+owner)), usual)
+	closed := Read(answer(enabled, "host:ports"))
+	if lost, _ := b.Compare(closed, nil); !slices.Equal(lost, []Loss{{Kind: PortClosed, Name: "shop.service", Port: 80}}) {
+		t.Errorf("the losses are %v", lost)
+	}
+	if lost, _ := b.Compare(closed, Patterns{"8?"}); len(lost) > 0 {
+		t.Errorf("an ignored port is lost: %v", lost)
+	}
+}
+
+func TestAWatchEndsWithTheRightResult(t *testing.T) {
+	const starting = "ActiveState=activating SubState=start "
+	for name, row := range map[string]struct {
+		at     func(second int) string
+		lost   LossKind
+		starts int
+	}{
+		"a start of ten minutes":          {at: func(s int) string { return map[bool]string{true: starting}[s < 600] }},
+		"a start without an end":          {at: func(int) string { return starting }, lost: Starting},
+		"a crash in each start":           {at: func(s int) string { return fmt.Sprint(starting, "InvocationID=", s/5) }, lost: Crashing},
+		"a crash every 25 s":              {at: func(s int) string { return fmt.Sprint("InvocationID=", s/25) }, lost: Crashing},
+		"one more restart":                {at: func(s int) string { return fmt.Sprint("InvocationID=", min(s/10, 1)) }},
+		"a failure":                       {at: func(int) string { return "ActiveState=failed" }, lost: Failed, starts: 1},
+		"a daemon that has left its unit": {at: func(int) string { return "SubState=exited" }, lost: Stopped},
+		"an exit for lack of work":        {at: func(int) string { return "ActiveState=inactive TriggeredBy=shop.socket" }, starts: 1},
+	} {
+		w := Watch{Rules: usual, Baseline: Take(Read(answer(enabled, "")), usual), Patience: time.Minute,
+			IsTrial: func([]string) bool { return true }}
+		starts := 0
+		now := time.Unix(0, 0)
+		for next := (Next{Wait: 1}); next.Wait > 0; now = now.Add(next.Wait) {
+			next = w.See(Read(answer(enabled+row.at(int(now.Unix())), "")), now)
+			starts += len(next.Start)
+		}
+		if lost := append(w.Check.Lost, Loss{})[0].Kind; lost != row.lost || starts != row.starts {
+			t.Errorf("%s: the loss is %q after %d starts", name, lost, starts)
+		}
+	}
+}
+
+// Whatever a host prints, the names that become arguments are those of units and packages.
+func FuzzRead(f *testing.F) {
+	f.Add(answer(enabled, "host:programs\nruns shop.service nginx\nstatus 1\nsaid nginx: [emerg] no\nowner nginx: /usr/sbin/nginx"))
+	f.Add(answer(enabled+"Id=$(reboot).service", "host:crypttab\nvault none"))
+	f.Fuzz(func(t *testing.T, output []byte) {
+		l := Read(output)
+		names := Take(l, usual).Names()
+		for _, h := range l.Hazards(nil) {
+			names = slices.Concat(names, h.Units, h.Packages)
+		}
+		if strings.ContainsAny(strings.Join(names, ""), " \n*?$'\"`;/") {
+			t.Errorf("the names are %q", names)
+		}
+	})
+}

@@ -1,0 +1,32 @@
+# shellcheck shell=sh
+# Prints a host's units, ports and mounts, each below a line "host:PART". It changes nothing.
+# An argument is a unit to show even if systemd hasn't loaded it, or a file whose package is wanted.
+[ -d /run/systemd/system ] || { echo host:no-systemd; echo host:end; exit; }
+
+echo host:owners
+for word; do
+  shift
+  case $word in
+    /*) dpkg-query -S "${word#/usr}" "/usr${word#/usr}" 2>/dev/null ;;
+    *) set -- "$@" "$word" ;;
+  esac
+done
+
+# All units come from one call, because the answers of two calls may contradict each other.
+units=$(TZ=UTC systemctl show --all \
+  --property=Id,Names,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,Job,Type,RemainAfterExit,BusName,Where \
+  --property=InvocationID,MainPID,NRestarts,ActiveEnterTimestamp,RefuseManualStart,RefuseManualStop \
+  --property=TriggeredBy,WantedBy,UpheldBy,RequiredBy,BoundBy,ConsistsOf \
+  -- '*.service' '*.socket' '*.timer' '*.path' '*.mount' '*.target' default.target "$@") || exit
+echo host:clock
+date +%s
+echo host:units
+printf '%s\n' "$units" | grep -vE '^[A-Za-z]+=(no|0|)$'
+
+# An ss before version 5.9 knows no cgroups, and names the processes instead.
+if ports=$(ss -Hlnt --cgroup 2>/dev/null || ss -Hlntp 2>/dev/null); then
+  printf '%s\n' host:ports "$ports"
+fi
+if mounts=$(findmnt -rn -o TARGET,FSTYPE 2>/dev/null); then
+  printf '%s\n' host:mounts "$mounts"
+fi

@@ -1,0 +1,57 @@
+package baseline
+
+import (
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Patterns are names of units, ports and mount points, in which * and ? stand for any characters.
+type Patterns []string
+
+// Unsafe has the services whose restart could cut a host off, or end sessions, containers or virtual machines.
+var Unsafe = Patterns(strings.Fields(`
+	dbus dbus-broker systemd-logind gdm* lightdm sddm xdm rc-local emergency rescue debug-shell user@* cloud-*
+	networking ifup@* systemd-networkd NetworkManager ModemManager connman wpa_supplicant* dhcpcd* frr bird*
+	openvpn* wg-quick@* strongswan* ipsec tinc* tailscaled openvswitch* ovs* iscsid open-iscsi multipathd
+	docker containerd crio podman kubelet k3s* lxc* lxd* incus* snap.lxd.* snap.docker.* systemd-nspawn@*
+	libvirt* virt*d qemu-server xen* pve*`))
+
+// HasAll reports whether the patterns match everything.
+func (all Patterns) HasAll() bool { return slices.Contains(all, "*") }
+
+// HasUnit reports whether a pattern matches one of some units. A service needs no ".service", and the name of a template stands
+// for its instances. Case doesn't matter.
+func (all Patterns) HasUnit(units ...string) bool {
+	for _, pattern := range all {
+		pattern = strings.ToLower(pattern)
+		instances := strings.TrimSuffix(Short(pattern), "@") + "@*" + serviceSuffix
+		for _, unit := range units {
+			if (Patterns{pattern, pattern + serviceSuffix, instances}).match(strings.ToLower(unit)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (all Patterns) hasPort(port int) bool { return all.match(strconv.Itoa(port)) }
+
+// hasMount reports whether a pattern matches a mount point, or a directory above it.
+func (all Patterns) hasMount(point string) bool {
+	for ; len(point) > 1; point = path.Dir(point) {
+		if all.match(point) {
+			return true
+		}
+	}
+	return all.HasAll()
+}
+
+func (all Patterns) match(name string) bool {
+	return slices.ContainsFunc(all, func(pattern string) bool {
+		// A backslash is an ordinary character in the name of a unit. A malformed pattern matches nothing.
+		matches, _ := path.Match(strings.ReplaceAll(path.Clean(pattern), `\`, `\\`), name)
+		return matches
+	})
+}

@@ -1,0 +1,70 @@
+package baseline
+
+import (
+	_ "embed"
+	"strings"
+)
+
+var (
+	//go:embed node/look.sh
+	looking string
+	//go:embed node/foresee.sh
+	foreseeing string
+	//go:embed node/start.sh
+	starting string
+	//go:embed node/restart.sh
+	restarting string
+
+	lookScript    = asRoot(looking + "echo host:end\n")
+	foreseeScript = asRoot(looking + foreseeing + "echo host:end\n")
+	startScript   = asRoot(starting)
+	restartScript = asRoot(restarting)
+	journalScript = asRoot(`journalctl --no-pager --quiet --lines 20 --unit "$1"` + "\n")
+)
+
+// asRoot returns a script that runs another one as root, without its comments. The inner script travels on the input, because sudo
+// writes its arguments into the log.
+func asRoot(script string) string {
+	var body strings.Builder
+	for line := range strings.Lines(script) {
+		if code := strings.TrimLeft(line, " "); code != "\n" && !strings.HasPrefix(code, "#") {
+			body.WriteString(code)
+		}
+	}
+	return `set -- sh -s -- "$@"
+[ "$(id -u)" = 0 ] || set -- sudo -n "$@"
+exec "$@" <<'SCRIPT'
+export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
+{
+` + body.String() + `} </dev/null
+SCRIPT`
+}
+
+func command(script, name string, args ...string) []string {
+	return append([]string{"sh", "-c", script, name}, args...)
+}
+
+// LookCommand returns the command whose output Read takes. A subject is a unit to read even if systemd hasn't loaded it, or a
+// unit's file whose package is wanted.
+func LookCommand(subjects ...string) []string {
+	return command(lookScript, "alsbot-services", subjects...)
+}
+
+// ForeseeCommand is LookCommand with what Take and Look.Hazards need besides. It runs the tests of the services' configs.
+func ForeseeCommand(subjects ...string) []string {
+	return command(foreseeScript, "alsbot-foresee", subjects...)
+}
+
+// StartCommand returns the command that orders the start of some units.
+func StartCommand(units ...string) []string { return command(startScript, "alsbot-start", units...) }
+
+// RestartCommand returns the command that restarts a unit, and waits for that. With onlyStart, it leaves a running unit alone.
+func RestartCommand(unit string, onlyStart bool) []string {
+	if onlyStart {
+		return command(restartScript, "alsbot-service", "start", unit)
+	}
+	return command(restartScript, "alsbot-service", "restart", unit)
+}
+
+// JournalCommand returns the command that prints the end of a unit's journal.
+func JournalCommand(unit string) []string { return command(journalScript, "alsbot-last-words", unit) }

@@ -1,0 +1,156 @@
+package baseline
+
+import (
+	"slices"
+	"time"
+)
+
+// Check is what alsbot has found out about a host's services in one step of a roll. It is stored with that step.
+type Check struct {
+	// Baseline is set by the step that takes it, unless nothing can be compared on the host.
+	Baseline *Baseline `json:"baseline,omitempty"`
+	// Inherited is true if the baseline includes one that the host has failed before.
+	Inherited bool     `json:"inherited,omitempty"`
+	Gaps      []Gap    `json:"gaps,omitempty"`
+	Hazards   []Hazard `json:"hazards,omitempty"`
+
+	// The other fields are set by the step that compares. Lost has the losses that have failed the host.
+	Lost     []Loss `json:"lost,omitempty"`
+	Reported []Loss `json:"reported,omitempty"`
+	// Journal has the last lines of the first lost service.
+	Journal []string `json:"journal,omitempty"`
+	// Started has the services that alsbot has found down and started. It is stored before the order is sent.
+	Started []string `json:"started,omitempty"`
+	// Restarted has the services that have new processes, whoever has restarted them.
+	Restarted []string `json:"restarted,omitempty"`
+	// Observed is true if the services have run for Rules.Observe without a break.
+	Observed bool `json:"observed,omitempty"`
+	// Relapsed is true if the host had passed, and a later look has found the losses.
+	Relapsed bool `json:"relapsed,omitempty"`
+}
+
+// StartLimit is how long a Watch waits while systemd is still starting something.
+const StartLimit = 15 * time.Minute
+
+// Watch decides from one look after the other whether a host is back at its baseline.
+type Watch struct {
+	Rules
+	Baseline Baseline
+	// Patience is how long something may be missing while systemd isn't starting it.
+	Patience time.Duration
+	// NeverStart has the services that must stay down if they are.
+	NeverStart Patterns
+	// IsTrial reports whether the host has to be observed for a crash loop, given the services that have restarted.
+	IsTrial func(restarted []string) bool
+	// Check is the result so far.
+	Check Check
+
+	began, deadline time.Time
+	// cleanSince is the time of the first in the present series of clean looks, or zero.
+	cleanSince  time.Time
+	invocations map[string][]string // invocations has the starts that were seen of each service.
+	sawCrash    bool
+	files       []string // files has the unit files whose packages the next look has to name.
+}
+
+// Next is what to do after a look. The zero value means that the watch is over, and Watch.Check has its result.
+type Next struct {
+	Start []string      // Start has the services to start now.
+	Wait  time.Duration // Wait is the time until the next look.
+}
+
+// Subjects returns the subjects of the next look.
+func (w *Watch) Subjects() []string { return append(w.Baseline.Names(), w.files...) }
+
+// See takes the next look.
+func (w *Watch) See(l Look, now time.Time) Next {
+	if w.began.IsZero() {
+		w.began = now
+		w.deadline = now.Add(w.Patience)
+		w.invocations = map[string][]string{}
+	}
+	w.Check.Lost, w.Check.Reported = w.Baseline.Compare(l, w.Ignore)
+	restartedAgain := w.follow(l)
+	// Most services are back within seconds, so the first looks follow each other quickly.
+	soon := Next{Wait: min(time.Second+now.Sub(w.began)/10, 10*time.Second)}
+
+	starting := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool { return loss.Kind == Starting })
+	if !starting {
+		soon.Start = w.startable(l)
+		w.Check.Started = append(w.Check.Started, soon.Start...)
+	}
+	if len(soon.Start) > 0 || (starting && now.Sub(w.began) < StartLimit) {
+		w.deadline = now.Add(w.Patience)
+	}
+	overdue := !now.Before(w.deadline)
+
+	if len(w.Check.Lost) > 0 || len(soon.Start) > 0 {
+		w.cleanSince = time.Time{}
+		if overdue || (starting && now.Sub(w.began) >= StartLimit) {
+			return Next{}
+		}
+		return soon
+	}
+	if !w.cleanSince.IsZero() && len(restartedAgain) > 0 && overdue {
+		w.Check.Lost = restartedAgain
+		return Next{}
+	}
+	if w.cleanSince.IsZero() || len(restartedAgain) > 0 {
+		w.cleanSince = now
+	}
+	if !w.sawCrash && !w.IsTrial(w.Check.Restarted) {
+		return Next{}
+	}
+	left := w.Observe - now.Sub(w.cleanSince)
+	w.Check.Observed = left <= 0
+	return Next{Wait: min(max(left, 0), time.Minute)}
+}
+
+// loopingStarts is how many starts of a service make a crash loop. One failed attempt is common while other services start.
+const loopingStarts = 3
+
+// follow notes what a look says about the starts of the services. It returns a loss for each that has restarted since the last look.
+func (w *Watch) follow(l Look) (restartedAgain []Loss) {
+	w.files = nil
+	w.Check.Restarted = nil
+	for _, s := range w.Baseline.Services {
+		if u := l.Unit(s.Name); u.IsActive() && (u.invocation() != s.Invocation || u.mainPID() != s.PID) {
+			w.Check.Restarted = append(w.Check.Restarted, s.Name)
+		}
+	}
+	for _, s := range w.Baseline.watched(l, w.Ignore) {
+		u := l.Unit(s.Name)
+		for _, heir := range w.Baseline.possibleHeirs(u, l) {
+			w.files = append(w.files, u.file(), heir.file())
+		}
+		if s.Restless {
+			continue
+		}
+		w.sawCrash = w.sawCrash || u.hasFailed() || u.awaitsRestart()
+		if u.invocation() != "" && !slices.Contains(w.invocations[s.Name], u.invocation()) {
+			w.invocations[s.Name] = append(w.invocations[s.Name], u.invocation())
+			restartedAgain = append(restartedAgain, Loss{Kind: Crashing, Name: s.Name})
+		}
+	}
+	w.files = slices.DeleteFunc(w.files, func(file string) bool { return file == "" })
+	for i, loss := range w.Check.Lost {
+		if len(w.invocations[loss.Name]) >= loopingStarts {
+			w.Check.Lost[i] = Loss{Kind: Crashing, Name: loss.Name}
+		}
+	}
+	return restartedAgain
+}
+
+// startable returns the services that are down, and that alsbot may start. It starts only what a boot would, because a person or a
+// cluster manager may want any other service off.
+func (w *Watch) startable(l Look) (names []string) {
+	for _, s := range w.Baseline.watched(l, w.Ignore) {
+		u := l.Unit(s.Name)
+		isDown := u.IsStopped() || u.hasFailed()
+		hadItsStart := s.Requested || slices.Contains(w.Check.Started, s.Name)
+		if isDown && u.Boots && !hadItsStart && !w.NeverStart.HasUnit(u.Names()...) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
