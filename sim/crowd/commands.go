@@ -14,6 +14,7 @@ import (
 const (
 	packages = 400
 	updates  = 20
+	services = 15
 )
 
 // work is a command that has been looked up. It has its effect at its end. The crowd's lock is held while begin and end run.
@@ -47,6 +48,8 @@ func (c *Crowd) workOf(h *Host, argv []string) work {
 		return prints("apt:entry " + argv[1] + " 3.0.2-1~deb12u2 stable-security\napt:cve CVE-2026-1234\napt:reached\napt:end\n")
 	case "apt-install":
 		return c.install(h, argv[1], len(argv) > 2)
+	case "alsbot-services", "alsbot-foresee":
+		return prints(h.services())
 	case "apt-restart":
 		return prints("apt:old looked\napt:end\n")
 	case "reboot-needed":
@@ -74,6 +77,17 @@ func (h *Host) state() string {
 	}
 	return "apt:release debian 12\napt:architecture amd64\napt:boot " + h.bootID() + "\napt:reboot " + reboot +
 		"\napt:old looked\napt:described\napt:security-source\napt:age 5\napt:listed\n"
+}
+
+// services returns a look at the host's services. Each boot starts them anew.
+func (h *Host) services() string {
+	var b strings.Builder
+	b.WriteString("host:clock\n0\nhost:units\nId=default.target\nLoadState=loaded\n")
+	for i := range services {
+		fmt.Fprintf(&b, "\nId=daemon%d.service\nLoadState=loaded\nActiveState=active\nSubState=running\nWantedBy=default.target\n"+
+			"MainPID=%d\nInvocationID=%08x\n", i, 400+i, h.Reboots)
+	}
+	return b.String() + "host:ports\nhost:mounts\n/ ext4\nhost:end\n"
 }
 
 // packageList has the lines of a reading about packages, for a host that is patched and for one that isn't.

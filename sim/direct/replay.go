@@ -22,6 +22,9 @@ import (
 // aptScripts are the scripts that ReplayApt applies to. Each of them starts dozens of processes.
 var aptScripts = []string{"apt-read", "apt-install", "apt-restart", "apt-changelog", "apt-search", "reboot-needed"}
 
+// lookScripts are replayed too. They always ask systemd about all services.
+var lookScripts = []string{"alsbot-services", "alsbot-foresee"}
+
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
 var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs",
 	"/etc/os-release", "/var/run/alsbot-restarted"}, node.ProcessFiles()...)
@@ -45,7 +48,7 @@ func (c *Cluster) ReplayApt() { c.replays.Store(true) }
 
 // do runs a command, or replays it.
 func (c *Cluster) do(ctx context.Context, cmd node.Command) int {
-	if !c.replays.Load() || len(cmd.Argv) < 4 || cmd.Argv[0] != "sh" || !slices.Contains(aptScripts, cmd.Argv[3]) {
+	if !c.replays.Load() || len(cmd.Argv) < 4 || cmd.Argv[0] != "sh" || !slices.Contains(slices.Concat(aptScripts, lookScripts), cmd.Argv[3]) {
 		return c.Do(ctx, cmd)
 	}
 	select {
@@ -74,7 +77,7 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 	faults := map[string]string{}
 	for name, value := range state.Faults {
 		base, ip, one := strings.Cut(name, "@")
-		harmless := slices.Contains(harmlessToApt, base) && (base != "unhealthy" || !c.asksSystemd(cmd.Node))
+		harmless := slices.Contains(harmlessToApt, base) && (base != "unhealthy" || !c.asksSystemd(cmd))
 		if !harmless && (!one || ip == cmd.Node) {
 			faults[name] = value
 		}
@@ -99,11 +102,12 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 	return status, err
 }
 
-// asksSystemd reports whether the scripts would ask systemd about a service, whose answer the fault unhealthy changes.
-func (c *Cluster) asksSystemd(ip string) bool {
+// asksSystemd reports whether a script would ask systemd about a service, whose answer the fault unhealthy changes.
+func (c *Cluster) asksSystemd(cmd node.Command) bool {
+	ip := cmd.Node
 	old, err := c.OldCode(ip)
 	_, missing := os.Stat(c.Path(ip, "/var/run/alsbot-restarted"))
-	return err != nil || len(old) > 0 || missing == nil
+	return err != nil || len(old) > 0 || missing == nil || slices.Contains(lookScripts, cmd.Argv[3])
 }
 
 func (c *Cluster) readAptFiles(ip string) (files [][]byte, err error) {

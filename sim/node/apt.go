@@ -120,7 +120,7 @@ func (t *tool) install(all, chosen []Package) int {
 			continue
 		}
 		all[packageNamed(all, p.Name)].Installed = p.Candidate
-		err := errors.Join(savePackages(t.root, all), replaceLibrary(t.root, p.Name))
+		err := errors.Join(savePackages(t.root, all), replaceLibrary(t.root, p.Name), t.harmService())
 		if p.Reboot {
 			err = errors.Join(err, os.WriteFile(t.own(rebootRequired), []byte("*** System restart required ***\n"), 0o644),
 				os.WriteFile(t.own(rebootRequired+".pkgs"), []byte(p.Name+"\n"), 0o644))

@@ -19,6 +19,7 @@ import (
 //	boot       never|unhealthy      after a reboot, the node has the fault down; or it has the fault unhealthy, and its roles are FATAL
 //	unhealthy  yes                  the node's services have failed, as systemctl and journalctl show
 //	restart    SERVICE              the service fails when systemctl restarts it, and stays down until its next restart or a boot
+//	update     stops|breaks|loops=SERVICE  an installation stops the service; or from then on it fails at each start; or it keeps crashing
 //	apt        offline|fails|pretends  apt can't refresh its lists; an installation fails; one reports success and does nothing
 //	missing    yes                  bin/kato is gone: not found, status 127
 //	slow       DURATION             kato waits before every line
@@ -54,7 +55,7 @@ import (
 func faultNames() []string {
 	return []string{"down", "hang", "missing", "slow", "stall", "silent", "prompt", "pretend", "exit", "crash", "busy", "core-only",
 		"forget", "unknown-ok", "manifest", "fatal", "starting", "export", "import", "redeploy", "upgrade", "vanish", "relocate",
-		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart"}
+		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart", "update"}
 }
 
 // named returns the value of a fault that is limited to this exact command.

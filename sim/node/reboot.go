@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -64,8 +65,10 @@ func (c *Cluster) Restart(ctx context.Context, power Power, ip string, delay, bo
 	}
 	pause(ctx, bootTime)
 	var fault string
+	var ofNode faults
 	err := c.disk.update(func(s *State) {
-		fault = faults{all: s.Faults, node: ip}.value("boot")
+		ofNode = faults{all: maps.Clone(s.Faults), node: ip}
+		fault = ofNode.value("boot")
 		for _, r := range s.Nodes[ip].Roles {
 			*r = Role{State: "RUNNING", Restarts: r.Restarts + 1}
 			if fault == "unhealthy" {
@@ -77,7 +80,7 @@ func (c *Cluster) Restart(ctx context.Context, power Power, ip string, delay, bo
 		}
 	})
 	root := c.disk.path(ip)
-	err = errors.Join(err, os.RemoveAll(filepath.Join(root, "var/run")), startServices(root), newBoot(root))
+	err = errors.Join(err, os.RemoveAll(filepath.Join(root, "var/run")), startServices(root, ofNode), newBoot(root))
 	if err != nil || fault == "never" {
 		return err
 	}

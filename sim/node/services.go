@@ -54,7 +54,7 @@ func daemonNamed(unit string) (daemon, bool) {
 func ProcessFiles() []string {
 	files := []string{"/proc/1/comm"}
 	for _, d := range daemons() {
-		files = append(files, d.file("maps"))
+		files = append(files, d.file("maps"), d.file(startsFile), d.file(defectFile))
 	}
 	return files
 }
@@ -79,13 +79,16 @@ func furnishProcesses(root string, plain bool) (err error) {
 			os.WriteFile(root+d.file("comm"), []byte(d.command+"\n"), 0o644),
 			os.WriteFile(root+d.file("cgroup"), []byte("0::"+cgroup+"\n"), 0o644))
 	}
-	return errors.Join(err, startServices(root))
+	if plain {
+		err = errors.Join(err, os.MkdirAll(filepath.Join(root, "run/systemd/system"), 0o755))
+	}
+	return errors.Join(err, startServices(root, faults{}))
 }
 
 // startServices gives all services new processes, as a boot does.
-func startServices(root string) (err error) {
+func startServices(root string, f faults) (err error) {
 	for _, d := range daemons() {
-		err = errors.Join(err, d.start(root))
+		err = errors.Join(err, d.startUnder(root, f))
 	}
 	return err
 }
@@ -95,7 +98,7 @@ func (d daemon) start(root string) error {
 	for i, name := range d.uses {
 		maps = fmt.Appendf(maps, "7f%02x00000000-7f%02[1]x00100000 r-xp 00028000 08:01 %-26d %s\n", i, 4000+i, libraries()[name])
 	}
-	return d.setMaps(root, maps)
+	return errors.Join(d.countStart(root), d.setMaps(root, maps))
 }
 
 // setMaps replaces the file in one step, because a script may be reading it.
@@ -183,12 +186,12 @@ func (t *tool) manageServices(command string, words []string) int {
 		switch {
 		case !exists:
 			status = t.fail(5, "Failed to restart %s: Unit %[1]s not found.", unit)
-		case command == "try-restart" && t.failed(d.name):
-		case t.value("restart") == d.name:
+		case command == "try-restart" && t.failed(d.name), command == "start" && !t.failed(d.name):
+		case t.value("restart") == d.name, d.defect(t.root, t.faults) == breaks:
 			err = d.setMaps(t.root, nil)
 			status = t.fail(1, "Job for %s.service failed because the control process exited with error code.", d.name)
 		default:
-			err = d.start(t.root)
+			err = d.startUnder(t.root, t.faults)
 		}
 		if err != nil {
 			return t.fail(1, "systemctl: %s", err)
@@ -203,6 +206,8 @@ func (t *tool) showService(unit string) int {
 	case !exists:
 		t.say("MainPID=0\nActiveState=inactive\nSubState=dead\n")
 		return 0
+	case t.failed(d.name) && d.defect(t.root, t.faults) == stops:
+		t.say("MainPID=0\nActiveState=inactive\nSubState=dead\n")
 	case t.failed(d.name):
 		t.say("MainPID=0\nActiveState=failed\nSubState=failed\n")
 	default:

@@ -11,6 +11,7 @@ import (
 func systemTools() map[string]func(*tool) int {
 	return map[string]func(*tool) int{
 		"shutdown": (*tool).shutdown, "reboot": (*tool).reboot, "systemctl": (*tool).systemctl, "journalctl": (*tool).journalctl,
+		"ss": (*tool).ss, "busctl": (*tool).unsimulated,
 		"poweroff": (*tool).unsimulated, "halt": (*tool).unsimulated,
 	}
 }
@@ -51,7 +52,11 @@ func (t *tool) systemctl() int {
 	switch {
 	case slices.Equal(words, []string{"reboot"}):
 		return t.reboot()
-	case len(words) > 0 && slices.Contains([]string{"show", "try-restart", "restart", "daemon-reexec"}, words[0]):
+	case slices.Contains(words, "*.service"):
+		return t.showAllUnits()
+	case len(words) > 0 && words[0] == "reset-failed":
+		return 0
+	case len(words) > 0 && slices.Contains([]string{"show", "start", "try-restart", "restart", "daemon-reexec"}, words[0]):
 		return t.manageServices(words[0], words[1:])
 	case len(words) != 2 || words[0] != "is-active":
 		return t.unsimulated()
