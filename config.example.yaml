@@ -253,7 +253,8 @@ clusters:
     # A roll works on one node after the other. `os patch`, `os reboot` and procedures with `roll:
     # true` are rolls. These keys add your own steps for each node. Write them like the steps of a
     # procedure. A step runs on the node whose turn it is, unless `on` names a host of any cluster.
-    # {NODE} and {ADDRESS} stand for the node whose turn it is. Default: no steps.
+    # {NODE} and {ADDRESS} stand for the node whose turn it is. `for` limits a step to the turns
+    # of some nodes, as in `for: [db1, "role:web"]`. Default: no steps.
     # See docs/os-updates.md.
     roll:
       # How many plain hosts may be out of service at once, as a number or a percentage such as 25%.
@@ -272,6 +273,13 @@ clusters:
       undrain: []
       # How long alsbot waits before it starts on the next node. Default: 0s.
       pause: 0s
+      # After `os patch`, `os reboot` and `restart`, a plain host's services, ports and mounts must be
+      # back. This key lists those that needn't be, as names or patterns with * and ?. ["*"] turns the
+      # comparison off. Default: none. See docs/services.md.
+      ignore: []            # e.g. ["worker*", 8080, /mnt/usb]
+      # How long restarted services must keep running on the first host, from 1s to 1h. What is
+      # missing on any host gets twice this time to return. Default: 30s.
+      observe: 30s
     # Updates of the operating system. See docs/os-updates.md.
     os:
       # Packages that `os patch` doesn't update: names, or patterns with * and ?. Default: none.

@@ -1,6 +1,10 @@
 package config
 
-import "reflect"
+import (
+	"reflect"
+
+	"alsbot/internal/baseline"
+)
 
 // defaults are the values of keys that aren't set. Until access is set, no
 // one can do anything.
@@ -40,7 +44,8 @@ var elementDefaults = map[reflect.Type]map[string]any{
 			"keep":    map[string]any{"daily": 7, "weekly": 4, "monthly": 12},
 			"max_age": "26h", "max_size": "1TiB", "band": 0.5,
 		},
-		"os": map[string]any{"changelogs": true, "max_age": usualFixAge.String()},
+		"os":   map[string]any{"changelogs": true, "max_age": usualFixAge.String()},
+		"roll": map[string]any{"observe": baseline.UsualObservation.String()},
 	},
 	reflect.TypeFor[Schedule](): {"report": ReportChannel},
 	reflect.TypeFor[Notify]():   {"on": defaultEvents},

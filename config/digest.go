@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"alsbot/internal/baseline"
 )
 
 // userInfo is the user and password in a URL.
@@ -29,6 +31,9 @@ func (c *Config) Digest() (string, error) {
 	}
 	told.Clusters = slices.Clone(c.Clusters)
 	for i := range told.Clusters {
+		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {
+			roll.Observe = 0
+		}
 		limits := &told.Clusters[i].OS
 		if limits.MaxAge == usualFixAge {
 			limits.MaxAge = 0

@@ -83,7 +83,8 @@ func paths(prefix string, t reflect.Type) (all []string) {
 		return []string{strings.TrimSuffix(prefix, ".")}
 	}
 	for f := range t.Fields() {
-		if key := f.Tag.Get("koanf"); key != "-" {
+		// Only the steps of a roll take `for`, and the example shows those in comments.
+		if key := f.Tag.Get("koanf"); key != "-" && key != "for" {
 			all = append(all, paths(prefix+key+".", f.Type)...)
 		}
 	}
@@ -119,6 +120,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 	got.Windows, got.Addresses, got.Nodes, got.Backup.AgeRecipients = nil, nil, nil, nil
 	got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
 	got.OS.NeverRestart = nil
+	got.Roll.Ignore = nil
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("cluster: got %+v, want %+v", got, want)
 	}

@@ -30,6 +30,10 @@ type Roll struct {
 	Pause   time.Duration `koanf:"pause"` // Pause is the time between two nodes.
 	// MaxUnavailable is how many plain hosts may be out of service at once, as a number or a percentage. Empty means 1.
 	MaxUnavailable string `koanf:"max_unavailable" json:",omitempty"`
+	// Ignore has patterns of the units, ports and mounts that needn't be back after a plain host's turn.
+	Ignore []string `koanf:"ignore" json:",omitempty"`
+	// Observe is how long restarted services must keep running on the first host. 0 stands for the default.
+	Observe time.Duration `koanf:"observe" json:",omitempty"`
 }
 
 // budgetForm matches a value of max_unavailable. Its groups are the number and the percent sign.

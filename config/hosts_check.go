@@ -102,6 +102,7 @@ func (r Roll) parts() []rollPart {
 
 func (c Cluster) checkRoll(r *report, p string) {
 	c.checkBudget(r, p+".max_unavailable")
+	c.checkComparison(r, p)
 	commands := tasks{report: r, forNode: true}
 	for _, part := range c.Roll.parts() {
 		for i, s := range part.steps {
@@ -109,6 +110,7 @@ func (c Cluster) checkRoll(r *report, p string) {
 			commands.check(own, p, s.Name, onAll, s.Run) // Names are unique in the whole roll, because secrets are found by name.
 			commands.expect(own, s.Expect)
 			r.checkPatience(own, s)
+			c.checkFor(r, own+".for", s.For)
 			switch {
 			case s.Reboots || s.Produces != "" || s.Always:
 				r.add(own, "can't have reboots, produces or always: those are for the steps of a procedure")

@@ -68,6 +68,8 @@ type Step struct {
 	Reboots  bool          `koanf:"reboots" json:",omitempty"` // Reboots is true if the command reboots its node.
 	Expect   Expect        `koanf:"expect" json:",omitzero"`
 	Patience time.Duration `koanf:"patience" json:",omitempty"` // Patience is how long alsbot waits for the expected result.
+	// For limits a step of a roll to the turns of some nodes. It has names and role:NAME.
+	For []string `koanf:"for" json:",omitempty"`
 }
 
 // Proof is a command that shows whether a procedure has worked. It only reads.

@@ -59,6 +59,7 @@ func (r *report) checkProcedures(c *Config) {
 			tasks.produces(at(p+".steps", k), t, proc.Effect)
 			tasks.expect(at(p+".steps", k), t.Expect)
 			r.checkPatience(at(p+".steps", k), t)
+			r.refuseFor(at(p+".steps", k), t)
 			if t.Secret != "" && proc.Effect == "read" {
 				r.add(at(p+".steps", k)+".secret", "can't be sent: the steps of a procedure that only reads have no stdin")
 			}
@@ -85,6 +86,7 @@ func (r *report) checkHooks(c *Config) {
 				tasks.produces(at(list, k), t, "change")
 				tasks.expect(at(list, k), t.Expect)
 				r.checkPatience(at(list, k), t)
+				r.refuseFor(at(list, k), t)
 				if t.Reboots {
 					r.add(at(list, k)+".reboots", "can't be set in a hook: write a procedure with `roll: true`")
 				}

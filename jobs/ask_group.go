@@ -50,12 +50,19 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup kernel.Request) (kernel.Req
 	_, has := grammar.Meant(commands, one.Operation)
 	lacksCommand := err != nil && !has
 	forOtherClusters := err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
+	isMember := func(cluster string) bool {
+		members, _ := e.cfg.Group(ofGroup.Group)
+		return slices.ContainsFunc(members, func(member config.Cluster) bool { return member.Name == cluster })
+	}
 	var no *kernel.Refusal
 	switch {
 	case lacksCommand || forOtherClusters:
 		err = &kernel.Refusal{
 			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`. Nothing started", c.Name, ofGroup.Group, one.Operation),
 			Next: kernel.Advise("Name a cluster or a group that has it. To see them, type %s", kernel.Typed("clusters"))}
+	case planner.MeansRoles(e.cfg, one.Operation, c, isMember):
+		err = &kernel.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s. Nothing started", one.Operation, c.Name),
+			Next: kernel.Advise("Name a cluster, or a group of one kind. To see them, type %s", kernel.Typed("clusters"))}
 	case errors.As(err, &no):
 		err = &kernel.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}

@@ -99,7 +99,7 @@ func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, 
 		case !has && slices.Contains(h.Clusters, c.Name):
 			return ".clusters", fmt.Sprintf("@%s has no command `%s`, so the hook would never run there: remove it from the list",
 				c.Name, op.Name)
-		case !has || !h.AppliesTo(c.Name):
+		case !has || !planner.HookApplies(cfg, h, c):
 		case h.Misfit(c) != "":
 			return "", h.Misfit(c) + ". If the hook is for other clusters, list them under `clusters`"
 		case op.Automatic && !c.IsHosts() && policy.SendsSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around):
@@ -111,12 +111,12 @@ func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, 
 }
 
 // rival returns a command that would hide a procedure or be hidden by it, or "". The parser takes the longest name that the typed
-// words begin with. A procedure for plain hosts may begin like a command that they don't have, as `restart nginx` does.
+// words begin with. A procedure for plain hosts may begin like a command that they don't have, as `stop nginx` does.
 func rival(all kernel.Catalogue, procedure kernel.Operation) string {
 	name := procedure.Name
 	for _, op := range all {
-		// A config for plain hosts may have a procedure such as `nodes check` from before they had the command `nodes`.
-		free := !op.AvailableOn(kernel.HostsCluster) || op.Name == "nodes"
+		// A config for plain hosts may have a procedure such as `nodes check` or `restart nginx` from before they had those commands.
+		free := !op.AvailableOn(kernel.HostsCluster) || op.Name == "nodes" || op.Name == "restart"
 		apart := procedure.Kinds == kernel.OnHosts && free && op.Name != name
 		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
 			return op.Name

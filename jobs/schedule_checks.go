@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"alsbot/config"
@@ -25,11 +26,14 @@ func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Sche
 	if err != nil {
 		return err
 	}
+	isMember := func(cluster string) bool {
+		return slices.ContainsFunc(members, func(s config.Schedule) bool { return s.Cluster == cluster })
+	}
 	var lacking []config.Schedule
 	for _, s := range members {
 		c, _ := cfg.Cluster(s.Cluster)
 		op, has := grammar.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
-		if !has || planner.RequireOperation(op, c) != nil {
+		if !has || planner.RequireOperation(op, c) != nil || planner.MeansRoles(cfg, op.Name, c, isMember) {
 			lacking = append(lacking, s)
 			continue
 		}
@@ -44,7 +48,11 @@ func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Sche
 		return fmt.Errorf("no cluster of @%s has the command `%s`: name another group", entry.Cluster, req.Operation)
 	}
 	for _, s := range lacking {
-		cfg.LeaveOut(s, fmt.Sprintf("which has no command `%s`: to end this warning, name a group without it", req.Operation))
+		lacks := "command `" + req.Operation + "`"
+		if kernel.Lookup(req.Operation).RoleAction == kernel.RestartsRoles {
+			lacks = "ALS roles"
+		}
+		cfg.LeaveOut(s, "which has no "+lacks+": to end this warning, name a group without it")
 	}
 	return nil
 }

@@ -1,12 +1,14 @@
 package runs
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"alsbot/internal/baseline"
 	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
 	"alsbot/internal/machine"
@@ -109,14 +111,16 @@ func (r *Run) traces() map[string]roll.Trace {
 func recordTurns(tx store.Tx, r *Run, before map[string]roll.Trace) (err error) {
 	for node, now := range r.traces() {
 		if was := before[node]; was != now {
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(record *machine.Record) { r.applyTurn(record, was, now) }))
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(record *machine.Record) {
+				r.applyTurn(record, node, was, now)
+			}))
 		}
 	}
 	return err
 }
 
 // applyTurn changes a machine's record by the difference between two traces of its turn.
-func (r *Run) applyTurn(record *machine.Record, was, now roll.Trace) {
+func (r *Run) applyTurn(record *machine.Record, node string, was, now roll.Trace) {
 	follow := func(kind machine.Kind, before, after bool) {
 		switch {
 		case after && !before:
@@ -129,6 +133,10 @@ func (r *Run) applyTurn(record *machine.Record, was, now roll.Trace) {
 	}
 	follow(machine.Drained, was.Drained, now.Drained)
 	follow(machine.Unfinished, was.Changed, now.Changed)
+	follow(machine.Unfinished, was.Relapsed, now.Relapsed)
+	if (now.Changed && !was.Changed) || (now.Relapsed && !was.Relapsed) {
+		record.Baseline = cmp.Or(r.baselineOf(node), record.Baseline)
+	}
 	if now.Rebooted && !was.Rebooted {
 		record.Close(machine.NeedsReboot)
 		record.CloseIf(machine.Item.IsOldService)
@@ -137,11 +145,22 @@ func (r *Run) applyTurn(record *machine.Record, was, now roll.Trace) {
 		r.noteRebootDue(record, now)
 	}
 	if now.Healthy && !was.Healthy {
+		record.Baseline = nil
 		record.CloseIf(func(item machine.Item) bool { return isUnfinishedTurn(item) && r.completes(item, now) })
 	}
 	if now.InService && !was.InService {
 		record.Close(machine.Drained)
 	}
+}
+
+// baselineOf returns the baseline that the run has taken of a host, or nil.
+func (r *Run) baselineOf(host string) *baseline.Baseline {
+	for i := range r.Steps {
+		if r.Steps[i].Step.Turn == (turn.Part{Node: host, Phase: turn.Baseline}) {
+			return r.Steps[i].Services.Baseline
+		}
+	}
+	return nil
 }
 
 // noteRebootDue records that a machine needs a reboot which its turn hasn't given it. The item keeps the reason of the last reading.

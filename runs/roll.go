@@ -46,6 +46,7 @@ func (s StepRecord) Result() kernel.Result {
 	res.Began = s.Started
 	res.Reboot = s.Reboot
 	res.LeftOut = s.LeftOut
+	res.Services = s.Services
 	if s.Exit != nil {
 		res.Exit = *s.Exit
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/baseline"
 	"alsbot/internal/kernel"
 	"alsbot/internal/roll"
 	"alsbot/internal/turn"
@@ -260,6 +261,8 @@ type StepRecord struct {
 	Reboot  turn.Reboot `json:"reboot,omitzero"`
 	// LeftOut is set in the first step of a turn that a roll has passed over, because its host didn't answer. That is no failure.
 	LeftOut bool `json:"left_out,omitempty"`
+	// Services is what alsbot has found out about a plain host's services in a step of a roll.
+	Services baseline.Check `json:"services,omitzero"`
 	// Unknown is true if the run has ended without knowing the outcome of this step, until alsbot finds that out.
 	Unknown bool `json:"unknown,omitempty"`
 }

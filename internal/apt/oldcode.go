@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"alsbot/internal/baseline"
 	"alsbot/internal/kernel"
 	"alsbot/internal/printed"
 )
@@ -16,7 +17,7 @@ var (
 	//go:embed node/turn.sh
 	turnBeginning string
 	//go:embed node/oldcode.sh
-	findingOldCode string
+	oldCodeTemplate string
 	//go:embed node/reboot.sh
 	comparingKernels string
 	//go:embed node/ask.sh
@@ -24,9 +25,10 @@ var (
 	//go:embed node/restart.sh
 	restarting string
 
-	rebootNeed    = findingOldCode + comparingKernels
-	askScript     = script(turnBeginning, rebootNeed, asking)
-	restartScript = script(turnBeginning, findingOldCode, restarting)
+	findingOldCode = strings.Replace(oldCodeTemplate, "UNSAFE_SERVICES", strings.Join(baseline.Unsafe, "|"), 1)
+	rebootNeed     = findingOldCode + comparingKernels
+	askScript      = script(turnBeginning, rebootNeed, asking)
+	restartScript  = script(turnBeginning, findingOldCode, restarting)
 )
 
 // Class says what can be done about something that runs old code.
@@ -124,6 +126,8 @@ type Limits struct {
 	Never   []string // Never has the patterns of units that alsbot only reports.
 	Exclude []string // Exclude has the patterns of os.exclude.
 	Only    []string // If Only isn't empty, only the files of these packages count.
+	// Afresh makes a restart forget the services that didn't come back from an earlier one.
+	Afresh bool
 }
 
 func (l Limits) args() []string {
@@ -140,8 +144,13 @@ func WithNeverRestart(read, never []string) []string {
 }
 
 // RestartCommand returns the command that restarts the services with old code, and reports what remains.
+// Further arguments are units that it must not restart.
 func RestartCommand(limits Limits) []string {
-	return kernel.Script(restartScript, "apt-restart", limits.args()...)
+	afresh := ""
+	if limits.Afresh {
+		afresh = "afresh"
+	}
+	return kernel.Script(restartScript, "apt-restart", append(limits.args(), afresh)...)
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.

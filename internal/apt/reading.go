@@ -94,7 +94,10 @@ var (
 	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) [a-z]+ ([a-z-]{1,20})$`)
 )
 
-// heldWords has the reasons for which the scripts hold an update back.
+// badConfig is the one reason in heldWords that no script gives: see Reading.BlameConfig.
+const badConfig = "bad-config"
+
+// heldWords has the reasons for which an update is held back.
 var heldWords = map[string]string{
 	"excluded":       "os.exclude names it",
 	"hold":           "it is on hold",
@@ -105,6 +108,7 @@ var heldWords = map[string]string{
 	"removal":        "it would remove another package",
 	"needs-held":     "it needs a package that is on hold",
 	"needs-excluded": "it needs a package that os.exclude names",
+	badConfig:        "it would restart a service whose config fails its test",
 	"dependencies":   "apt can't meet its dependencies",
 }
 
@@ -280,4 +284,22 @@ func (r Reading) Update(name string) (Update, bool) {
 		return Update{}, false
 	}
 	return r.Updates[i], true
+}
+
+// BlameConfig corrects the reasons of a read that has excluded the packages of a service with a bad config. configured has the
+// patterns of os.exclude, whose packages keep their reason.
+func (r *Reading) BlameConfig(configured []string) {
+	isBlamed := func(name, words string) bool {
+		return (words == heldWords["excluded"] || words == heldWords["needs-excluded"]) && !r.Excludes(configured, name)
+	}
+	for i, u := range r.Updates {
+		if isBlamed(u.Name, u.Held) {
+			r.Updates[i].Held = heldWords[badConfig]
+		}
+	}
+	for name, state := range r.Proved {
+		if isBlamed(name, heldWords[state]) {
+			r.Proved[name] = badConfig
+		}
+	}
 }

@@ -30,7 +30,8 @@ admin: {socket: %s}
 clusters:
 `
 
-const healthCheck = `    # The health check: alsbot updates one host at a time, and continues only if this command succeeds.
+const healthCheck = `    # alsbot updates one host at a time, and continues only if its services, ports and mounts are back.
+    # You can add a health check, which has to succeed too.
     # roll:
     #   healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5m}]
 `

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"alsbot/internal/prose"
@@ -19,7 +20,8 @@ func (q question) inGuardedRoll() bool {
 func (q question) rollInTime() *Answer {
 	step := q.run.Steps[q.Step].Step
 	onlyAsks := step.Repeatable && step.Tolerate // The step is a read whose failure stops nothing.
-	if step.Turn.Phase == turn.Healthy || step.Turn.Phase == turn.Undrain || step.Always || onlyAsks {
+	bringsBack := slices.Contains([]turn.Phase{turn.Baseline, turn.Compare, turn.Healthy, turn.Undrain}, step.Turn.Phase)
+	if bringsBack || step.Always || onlyAsks {
 		return nil
 	}
 	if !wasAbsent(q.run.Steps, q.now) {

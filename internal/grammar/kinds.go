@@ -79,7 +79,7 @@ func (p *parser) refuseOnHosts(op kernel.Operation) error {
 	if op.RoleAction != "" {
 		next = strings.Replace(next, "They have", "Plain hosts have", 1)
 		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
-			"`os patch` restarts the services that run old code. " + next
+			"`restart UNIT` restarts a service, or starts one that has failed. " + next
 	}
 	return kernel.Refuse(kernel.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
 }

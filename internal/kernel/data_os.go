@@ -52,9 +52,10 @@ type OSNode struct {
 
 	// The other fields go into the machine's record, and aren't stored with a run. SecurityNames has the packages of all security
 	// updates, also of those that are held back.
-	SecurityNames []string `json:"-"`
-	RebootFor     []string `json:"-"`
-	BootID        string   `json:"-"`
+	SecurityNames  []string `json:"-"`
+	RebootFor      []string `json:"-"`
+	RebootBlockers []string `json:"-"`
+	BootID         string   `json:"-"`
 	// Processes is nil if the node's processes weren't read.
 	Processes *machine.Processes `json:"-"`
 	Fixes     machine.FixReading `json:"-"`
@@ -114,7 +115,8 @@ const (
 
 // RebootNeed returns what the node has said about a reboot, for its record.
 func (n OSNode) RebootNeed() machine.RebootNeed {
-	return machine.RebootNeed{Needed: n.Reboot == RebootNeeded, NotNeeded: n.Reboot == RebootNotNeeded, Reason: n.RebootFor, BootID: n.BootID}
+	return machine.RebootNeed{Needed: n.Reboot == RebootNeeded, NotNeeded: n.Reboot == RebootNotNeeded, Reason: n.RebootFor, BootID: n.BootID,
+		Blockers: n.RebootBlockers}
 }
 
 // MaxOSNames limits OSNode.Names, because a reading is stored with each run.

@@ -56,6 +56,9 @@ type Roll struct {
 	Pause   time.Duration `json:"pause,omitempty"` // Pause is the time between two nodes.
 	// MaxUnavailable is how many hosts may be out of service at once. 0 means 1.
 	MaxUnavailable int `json:"max_unavailable,omitempty"`
+	// Ignore and Observe are the config's settings for the comparison of a plain host with its baseline.
+	Ignore  []string      `json:"ignore,omitempty"`
+	Observe time.Duration `json:"observe,omitempty"`
 	// Addresses has each plain host's address, without its port. Only planning needs it, so it is no part of a record.
 	Addresses map[string]string `json:"-"`
 }

@@ -41,7 +41,7 @@ func (p Plan) Shown(said, command func(string) string) string {
 		b.WriteString(command(text))
 	}
 	if len(p.Health) > 0 {
-		head("Health checks")
+		head("Checks before and after each turn")
 	}
 	for _, s := range p.Health {
 		check := s.Name + ", on " + NodeName(s.Node)
@@ -208,6 +208,9 @@ func (s Step) conductLines() (text string) {
 	add(s.Finishes, "a cancel or a time limit waits for its end")
 	add(s.Reboots, "reboots the node")
 	add(s.If != "", "only if the node says that it needs a reboot")
+	add(s.Guard == turn.StopsTurn, "only if the services that it restarts pass the tests of their configs")
+	add(s.Guard == turn.ExemptsUnits, "leaves out a service that fails the test of its config")
+	add(s.Guard == turn.SkipsReboot, "not if alsbot then finds a service that wouldn't start again")
 	if e := s.Expect; s.Enforced && e != nil {
 		add(e.Exit != 0, fmt.Sprintf("must end with status %d", e.Exit))
 		add(e.Match != "", fmt.Sprintf("its output must match %q", e.Match))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/baseline"
 	"alsbot/internal/turn"
 )
 
@@ -33,6 +34,8 @@ type Result struct {
 	Reboot turn.Reboot `json:"reboot,omitzero"`
 	// LeftOut is true for the first step of a turn that a roll has passed over, because its host didn't answer.
 	LeftOut bool `json:"left_out,omitempty"`
+	// Services is what alsbot has found out about a plain host's services in a step of a roll.
+	Services baseline.Check `json:"services,omitzero"`
 }
 
 // OK reports whether the step ended by itself with status 0.

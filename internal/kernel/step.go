@@ -24,6 +24,9 @@ type Step struct {
 	// them, since they change by themselves, as the usual size of an archive
 	// does. Numbers can't make it another command.
 	Figures []int64 `json:"figures,omitempty"`
+	// Exempt has the units that the step must not restart, because its Guard has found that they wouldn't start again. They are
+	// appended to Argv too. The digest doesn't cover them, since the step can only do less.
+	Exempt []string `json:"exempt,omitempty"`
 	// Weigh marks a step whose figures come from the results of the steps before
 	// it: see Weighed. They are computed once, when it begins.
 	Weigh bool `json:"weigh,omitempty"`
@@ -78,6 +81,8 @@ type Conduct struct {
 	Reboots bool `json:"reboots,omitempty"`
 	// If is the key of an earlier probe on the same node. The node reboots only if that probe has printed reboot=yes.
 	If string `json:"if,omitempty"`
+	// Guard says what becomes of the step if a look at its host, just before, shows that it would lose a service.
+	Guard turn.Guard `json:"guard,omitempty"`
 	// Patience is how long alsbot waits: for a node to return or to be healthy, in a pause, or for a probe to meet its Expect.
 	Patience time.Duration `json:"patience,omitempty"`
 }
@@ -119,7 +124,7 @@ func (s Step) Command() []string {
 	for _, n := range s.Figures {
 		argv = append(argv, strconv.FormatInt(n, 10))
 	}
-	return argv
+	return append(argv, s.Exempt...)
 }
 
 // Weighed returns a step that is about to begin, with the Figures that its operation computes from the results so far.
@@ -148,6 +153,9 @@ func (s Step) RemovesTemporary() bool { return s.Always && s.ResultKey() == Step
 // Line returns the step's command for people. A script is shown by its name
 // instead of its text.
 func (s Step) Line() string {
+	if s.Turn.Waits() && s.Turn.Phase != turn.Pause { // The step has no command, and its name says what is checked.
+		return "(alsbot's own check)"
+	}
 	argv := s.Command()
 	if s.IsScript() {
 		argv = argv[3:]

@@ -56,6 +56,8 @@ type Task struct {
 	Produces string
 	// Reboots applies only to a step, whose command reboots its node. If false, it is left out of the Definition.
 	Reboots bool `json:",omitempty"`
+	// For limits a task of a cluster's Roll to the turns of some nodes. It has names and role:NAME.
+	For []string `json:",omitempty"`
 }
 
 // Expect says how a command has to end.

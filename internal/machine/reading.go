@@ -15,6 +15,8 @@ type RebootNeed struct {
 	// Reason has the packages that need the reboot, or one entry such as "kernel 6.1.0-18-amd64". It may be empty.
 	Reason []string
 	BootID string // BootID is "" if it wasn't read.
+	// Blockers is as in Item. Most readings don't look for any, so an empty list changes nothing.
+	Blockers []string
 	// Rebooted is true if the run that reads has just rebooted the machine.
 	Rebooted bool
 }
@@ -32,6 +34,7 @@ func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
 		item.Run = ""
 		item.Command = ""
 		item.Owed = false
+		item.Blockers = nil
 	}
 	if !seen.Needed {
 		return
@@ -40,6 +43,9 @@ func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
 	sameKernel := sameReason && IsKernel(seen.Reason)
 	item.Futile = seen.Rebooted || newBoot && sameKernel || item.Futile && sameReason
 	item.Owed = item.Owed && !item.Futile
+	if len(seen.Blockers) > 0 {
+		item.Blockers = seen.Blockers
+	}
 	item.Kind = NeedsReboot
 	item.Since = at
 	item.Subjects = seen.Reason

@@ -5,6 +5,8 @@ package machine
 import (
 	"slices"
 	"time"
+
+	"alsbot/internal/baseline"
 )
 
 // ID identifies a machine by its address, its port and its bastions.
@@ -49,6 +51,8 @@ type Item struct {
 	BootID string `json:"boot_id,omitempty"`
 	// Futile is true if a reboot didn't help: the machine still needs one. alsbot orders no other for the same Subjects.
 	Futile bool `json:"futile,omitempty"`
+	// Blockers has the services for whose sake `os patch` has left the reboot out: they wouldn't have started again.
+	Blockers []string `json:"blockers,omitempty"`
 	// Unread is true if the machine only may lack security updates: Run has left it out, and nothing has read its updates since.
 	Unread bool `json:"unread,omitempty"`
 	// Remedy says what ends the old code of services. It is empty if `os patch` restarts at least one of them.
@@ -62,6 +66,9 @@ type Record struct {
 	Items []Item `json:"items,omitempty"`
 	// Fixes has the clocks of the security fixes that don't run yet, the oldest first. They end with the last item.
 	Fixes []Fix `json:"fixes,omitempty"`
+	// Baseline is what the machine ran before a change that is unfinished. It ends when the machine passes a turn's checks, when a
+	// person accepts the machine as it is, or with the last unfinished change.
+	Baseline *baseline.Baseline `json:"baseline,omitempty"`
 }
 
 // Find returns the first open item of a kind.
@@ -102,4 +109,7 @@ func (r *Record) Close(kind Kind) {
 // CloseIf removes the items for which over is true.
 func (r *Record) CloseIf(over func(Item) bool) {
 	r.Items = slices.DeleteFunc(slices.Clone(r.Items), over)
+	if !r.Has(Unfinished) {
+		r.Baseline = nil
+	}
 }

@@ -3,6 +3,7 @@
 package machinestore
 
 import (
+	"cmp"
 	"errors"
 	"reflect"
 	"strings"
@@ -62,6 +63,16 @@ func idsOf(tx store.Tx, prefix string) (map[string]machine.ID, error) {
 		return true
 	})
 	return ids, err
+}
+
+// Get returns the record of the machine that has a name.
+func Get(tx store.Tx, name machine.Name) (machine.Record, error) {
+	id, _, err := lookUp(tx, name)
+	if err != nil {
+		return machine.Record{}, err
+	}
+	record, _, err := records.Get(tx, string(id))
+	return record, err
 }
 
 // Update changes the record of the machine that has a name. It writes nothing if change leaves the record as it is.
@@ -176,6 +187,7 @@ func merge(tx store.Tx, id machine.ID, former machine.Record) error {
 	for _, item := range former.Items {
 		record.Open(item)
 	}
+	record.Baseline = cmp.Or(record.Baseline, former.Baseline)
 	if len(record.Fixes) == 0 {
 		record.Fixes = former.Fixes
 	}

@@ -49,7 +49,7 @@ type Statement struct {
 func (l List) Statements() []Statement {
 	type sameness struct {
 		kind                   machine.Kind
-		run                    string
+		run, blockers          string
 		atWork, byHand, futile bool
 		unread                 bool
 		remedy                 machine.Remedy
@@ -57,7 +57,8 @@ func (l List) Statements() []Statement {
 	var order []sameness
 	groups := map[sameness][]machine.Shown{}
 	for _, item := range l.sorted() {
-		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy}
+		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
+			blockers: prose.JoinAll(item.Blockers)}
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
@@ -194,6 +195,10 @@ func (l List) word(items []machine.Shown) Statement {
 			s.Label = "needs a reboot by hand"
 			s.Text += " (os.never_reboot leaves that to you)"
 			next("After you have rebooted "+nodes, onCluster("os", "status"))
+		case len(first.Blockers) > 0:
+			s.Label = "reboot left out"
+			s.Text += " (left out, because " + prose.Series(first.Blockers) + " wouldn't start again)"
+			next("To see the cure, or to go on after it", onCluster("os", "patch"))
 		default:
 			next("To reboot", onCluster("os", "reboot"))
 		}

@@ -83,8 +83,9 @@ func tryOut(p *kernel.Plan, c kernel.Cluster, checked map[string]Health) {
 	f := FleetOf(c, *p)
 	f.See(checked)
 	for _, h := range f.Hosts {
-		// A turn can't heal a node if it has no work, or if the same work has already failed there.
-		if h.Stage == Waiting && h.Unwell && (h.Returns || h.Silent || stoppedAt(c, h.Name) != "") {
+		// A turn can't heal a node if it has no work, or if the same work has already failed there. A restart follows a repair by hand.
+		failedThere := stoppedAt(c, h.Name) != "" && p.Roll.Unit == ""
+		if h.Stage == Waiting && h.Unwell && (h.Returns || h.Silent || failedThere) {
 			p.Findings.Add(unwellFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
 			return
 		}

@@ -25,13 +25,21 @@ const FindingUnwell = "roll-unwell"
 
 // Checks returns the probes that show whether the nodes are healthy. A node is healthy if alsbot reaches it and it passes the
 // config's roll.healthy. On ALS its roles must run too. Pass the operation's checks and these through kernel.UniqueSteps.
-func Checks(c kernel.Cluster) (probes []kernel.Step) {
+func Checks(c kernel.Cluster) []kernel.Step {
+	return append(healthProbes(c), heldProbes(c, c.NodeNames()...)...)
+}
+
+// checkPrefix begins the keys of the config's health checks.
+const checkPrefix = "roll-check"
+
+// healthProbes returns those of Checks that a roll repeats before and after its turns.
+func healthProbes(c kernel.Cluster) (probes []kernel.Step) {
 	if !c.IsHosts() {
 		probes = append(probes, probe.Roles(c))
 	}
 	for _, node := range c.NodeNames() {
 		probes = append(probes, BootProbe(c.StepNode(node)))
-		for _, s := range taskSteps(c, "roll-check", c.Roll.Healthy, node) {
+		for _, s := range taskSteps(c, checkPrefix, healthTasks(c, node), node) {
 			s.Repeatable = true
 			s.Tolerate = true
 			// A check fails as soon as it doesn't meet its Expect, and has no patience of its own.
@@ -46,14 +54,19 @@ func Checks(c kernel.Cluster) (probes []kernel.Step) {
 }
 
 // healthPatience returns how long a node may take to become healthy.
-func healthPatience(c kernel.Cluster) (longest time.Duration) {
-	for _, t := range c.Roll.Healthy {
-		longest = max(longest, t.Patience)
-	}
+func healthPatience(c kernel.Cluster) time.Duration {
+	longest := longestPatience(c)
 	if !c.IsHosts() { // Roles need their time, however short the config's patience is.
 		return max(longest, defaultPatience)
 	}
 	return cmp.Or(longest, defaultPatience)
+}
+
+func longestPatience(c kernel.Cluster) (longest time.Duration) {
+	for _, t := range c.Roll.Healthy {
+		longest = max(longest, t.Patience)
+	}
+	return longest
 }
 
 // Health is what the checks have found of one node. The zero value is a healthy node.
@@ -174,6 +187,6 @@ func FailedHosts(c kernel.Cluster, rs kernel.Results) []string {
 	} else {
 		checked = without(hosts, delegates(c))
 	}
-	health := ChecklistOf(c, Checks(c)).Read(rs, checked...)
+	health := ChecklistOf(c, healthProbes(c)).Read(rs, checked...)
 	return slices.DeleteFunc(checked, func(host string) bool { return health[host].Why == "" })
 }

@@ -55,14 +55,17 @@ func stoppedAt(c kernel.Cluster, node string) (run string) {
 	return ""
 }
 
-// withLeftNodes gives a turn to each node that is drained, or at which the same command has stopped, unless the request must do
-// without it. The turns without steps come first, and then those of the other drained nodes, so that no node leaves service before
-// they are back.
+// withLeftNodes gives a turn to each node that is drained, that isn't back at its baseline, or at which the same command has
+// stopped, unless the request must do without it. The turns without steps come first, and then those of the other such nodes, so
+// that no node leaves service before they are back.
 func withLeftNodes(p *kernel.Plan, c kernel.Cluster, choice Choice, turns []Turn) []Turn {
 	var idle, busy []Turn
 	for _, node := range Order(c) {
 		item, drained := drainedItem(c, node)
-		if !drained && stoppedAt(c, node) == "" || choice.Excludes(node) {
+		held, _ := heldBaseline(c, node)
+		unproven := held != nil && p.Roll.Compares
+		isLeft := drained || unproven || stoppedAt(c, node) != ""
+		if !isLeft || choice.Excludes(node) {
 			continue
 		}
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
@@ -76,7 +79,7 @@ func withLeftNodes(p *kernel.Plan, c kernel.Cluster, choice Choice, turns []Turn
 			continue
 		case i < 0:
 			idle = append(idle, Turn{Node: node})
-		case drained:
+		case drained, unproven:
 			busy = append(busy, turns[i])
 			turns = slices.Delete(turns, i, i+1)
 		}

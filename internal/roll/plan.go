@@ -1,6 +1,7 @@
 // Package roll plans work on one node after the other, or on a few hosts at a time, and says how far it has come. Each node's turn is:
 //
-//	enough other nodes are healthy → drain → the steps → reboot → further steps → this node is healthy → undrain → pause
+//	enough other nodes are healthy → drain → baseline → the steps → reboot → further steps →
+//	the baseline is back → this node is healthy → undrain → pause
 //
 // An operation takes its nodes from ChooseForWork, adds Checks to its own checks, calls Plan with a Turn for each node in Order, and
 // passes its verdict through Conclude. Fleet.Next says whose turn may begin.
@@ -13,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"alsbot/internal/baseline"
 	"alsbot/internal/kernel"
 	"alsbot/internal/prose"
 	"alsbot/internal/turn"
@@ -38,6 +40,11 @@ type Work struct {
 	// Repeats is for work that the checks can't see as done, such as `os reboot --all`. A retry then leaves out what the earlier
 	// run has done.
 	Repeats bool
+	// Compares makes each plain host's turn end well only if its services, ports and mounts are back.
+	Compares bool
+	// Unit and Accepted are those of turn.Roll.
+	Unit     string
+	Accepted map[string][]baseline.Hazard
 }
 
 // FactOrder is the key of the fact that lists the nodes in their order.
@@ -80,7 +87,7 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
 	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
-		Command: w.Choice.command}
+		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted}
 	byNode := rs.ByNode()
 	turns := remaining(p, c, byNode, w)
 	for i := range turns {
@@ -91,15 +98,21 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 	var order []string
 	for i, t := range turns {
 		order = append(order, kernel.NodeName(t.Node))
-		p.Steps = append(p.Steps, turnSteps(c, t, i == len(turns)-1)...)
+		p.Steps = append(p.Steps, turnSteps(c, *p.Roll, t, i == len(turns)-1)...)
 	}
 	noteLeftOut(p, c)
 	if len(turns) == 0 {
 		return
 	}
-	p.Health = Checks(c)
+	p.Health = healthProbes(c)
 	noteOrder(p, c, order)
+	noteIgnored(p, c)
+	stopIfForNobody(p, c)
 	stopIfDelegateIsDown(p, c, rs)
+	if w.Compares && w.Unit == "" { // A procedure or a restart may be the repair.
+		stopIfDelegateIsUnwell(p, c, rs, turns[0].Node)
+	}
+	stopIfStillLacking(p, c, rs, turns)
 	if _, stopped := p.Stopped(); !stopped {
 		tryOut(p, c, ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...))
 	}
@@ -134,23 +147,52 @@ func Pace(p kernel.Plan) string {
 	return fmt.Sprintf("%d hosts: the first alone, then up to %d at once.", hosts, min(p.Roll.AtOnce(), hosts-1))
 }
 
+// Extent gives the order of a plan's nodes and the duration, for its Brief.
+func Extent(p kernel.Plan) string {
+	order := p.FactByKey(FactOrder).Items()
+	if len(order) == 1 {
+		return "Only on " + order[0] + ". " + kernel.DurationNoteOf(p)
+	}
+	if Pace(p) != "" { // The risk has the pace.
+		return kernel.DurationNoteOf(p)
+	}
+	return "One after the other: " + prose.UpToThree(order) + ". " + kernel.DurationNoteOf(p)
+}
+
 // turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.
-func turnSteps(c kernel.Cluster, t Turn, last bool) (steps []kernel.Step) {
+func turnSteps(c kernel.Cluster, r turn.Roll, t Turn, last bool) (steps []kernel.Step) {
 	on := c.StepNode(t.Node)
 	add := func(phase turn.Phase, some ...kernel.Step) {
 		for _, s := range some {
 			s.Turn = turn.Part{Node: t.Node, Phase: phase}
+			if !r.Compares {
+				s.Guard = ""
+			}
 			steps = append(steps, s)
 		}
 	}
 	if len(t.Steps) > 0 {
 		others := stepOthers.Probe(on, []string{"health", "checks"})
+		if c.IsHosts() && len(c.Roll.Healthy) == 0 {
+			others.Name = "check that the other hosts answer"
+		}
 		others.Patience = min(healthPatience(c), othersPatience)
 		add(turn.Others, others)
 		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, t.Node)...)
-		add(turn.Work, t.Steps...)
+	}
+	held, _ := heldBaseline(c, t.Node)
+	compares := r.Compares || held != nil
+	if compares {
+		add(turn.Baseline, baselineStep(on))
+	}
+	add(turn.Work, t.Steps...)
+	if compares {
+		add(turn.Compare, compareStep(c, on, r.Compares && len(t.Steps) > 0))
 	}
 	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
+	if c.IsHosts() && !slices.ContainsFunc(healthTasks(c, t.Node), func(check kernel.Task) bool { return isFor(c, check, t.Node) }) {
+		healthy.Name = "check that the host answers"
+	}
 	healthy.Patience = healthPatience(c)
 	add(turn.Healthy, healthy)
 	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, t.Node)...)

@@ -234,6 +234,10 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 			v.Account.Wrong = []string{whyStopped(s, r, ran)}
 			v.Account.Cause = ""
 			v.Next = r.Fix.AsSentence()
+			explainByServices(&v, c, all)
+		}
+		if s.Key == stepReboot.Key && r.Exit == inhibited {
+			v.Next = kernel.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
 		}
 		if others := otherFailures(all); len(others) > 0 {
 			v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
@@ -242,7 +246,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
 		v.Unseen = false
 		v.Idle = false
-		v.Account.Touched = whatWasTouched(Progress(p, rs))
+		v.Account.Touched = whatWasTouched(Progress(p, rs), p.Roll == nil || p.Roll.Unit == "")
 		v.Next = v.Next.Specific()
 		if v.Next.Empty() && s.Turn.Phase == turn.Healthy {
 			v.Next = kernel.Advise("Repair %s.", kernel.NodeName(s.Turn.Node))
@@ -256,6 +260,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	if v.Outcome == kernel.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
 		v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
 	}
+	remarkOnServices(&v, c, p, rs)
 	if hosts := LeftOut(p, rs); len(hosts) > 0 {
 		v.AddRemark(leftOutText(*p.Roll, hosts), catchUp(c, *p.Roll, hosts))
 	}
@@ -322,6 +327,10 @@ func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
 		return "The roll stopped before " + node + ": " + r.Trouble
 	case s.Turn.Phase == turn.Healthy && strings.HasPrefix(r.Trouble, node+" "):
 		return r.Trouble
+	case len(r.Services.Lost) > 0:
+		return lostSentence(node, r.Services)
+	case s.Key == stepReboot.Key && r.Exit == inhibited:
+		return "A program blocks the reboot of " + node + failure.LastWords(r.Output)
 	case s.Reboots && r.Exit != 0:
 		return node + " refused or failed to reboot" + failure.LastWords(r.Output)
 	}
@@ -330,8 +339,8 @@ func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
 }
 
 // whatWasTouched says in what state the nodes are at which a roll has stopped, which are done, and which are untouched. Nodes in the
-// same state share a sentence.
-func whatWasTouched(all []turn.Progress) (sentences []string) {
+// same state share a sentence. Without mayReboot, no sentence speaks of a reboot.
+func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
 	type state struct {
 		begun, drained bool
 		reboot         turn.RebootState
@@ -355,9 +364,9 @@ func whatWasTouched(all []turn.Progress) (sentences []string) {
 		}
 	}
 	for _, now := range states {
-		if nodes := nodesIn[now]; now.begun {
+		if nodes := nodesIn[now]; now.begun && mayReboot {
 			sentences = append(sentences, leftAs(nodes, now.reboot, now.drained))
-		} else {
+		} else if now.drained {
 			sentences = append(sentences, nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained")
 		}
 	}

@@ -1,6 +1,7 @@
 package roll
 
 import (
+	_ "embed"
 	"slices"
 	"time"
 
@@ -17,32 +18,14 @@ var (
 	probeBoot   = kernel.StepID{Key: "roll-boot", Label: "read the boot ID"}
 )
 
+//go:embed node/reboot.sh
+var shutDown string
+
+// inhibited is the exit status of shutDown if a program has blocked the shutdown for too long.
+const inhibited = 75
+
 const (
 	readBootID = `echo "boot=$(cat /proc/sys/kernel/random/boot_id)"`
-	// A login user's PATH often lacks the directories of shutdown. Since version 257, systemd refuses even root's order while a
-	// program inhibits shutdowns. The order then waits for up to five minutes, and its last line names that program.
-	shutDown = `PATH=$PATH:/usr/sbin:/sbin
-order() { if [ "$(id -u)" = 0 ]; then shutdown -r now; else sudo -n shutdown -r now; fi; }
-inhibitor() {
-  text='"(([^"\]|\\.)*)"'
-  busctl call org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager ListInhibitors 2>/dev/null |
-    sed -nE 's/.* "[a-z:-]*shutdown[a-z:-]*" '"$text $text"' "block" [0-9]+ ([0-9]+).*/\1 (process \5, reason: \3)/p' |
-    sed -E 's/\\([^0-7])/\1/g'
-}
-waited=0
-until order; do
-  status=$?
-  [ "$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')" -ge 257 ] 2>/dev/null || exit $status
-  holder=$(inhibitor)
-  [ -n "$holder" ] || exit $status
-  printf 'Waiting for up to 5 min, because %s inhibits the reboot.\n' "$holder"
-  while [ -n "$holder" ]; do
-    [ $waited -lt 300 ] || { printf '%s still inhibits the reboot after 5 min\n' "$holder"; exit $status; }
-    sleep 5
-    waited=$((waited + 5))
-    holder=$(inhibitor)
-  done
-done`
 	// A repeated order is harmless, because a node that has rebooted has another ID.
 	onlyInThisBoot = `[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0; shift; exec "$@"`
 )
@@ -110,7 +93,8 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 	on := c.StepNode(t.Node)
 	steps := slices.Clone(t.Steps)
 	if t.Reboot {
-		reboot := stepReboot.Step(on, kernel.Script(shutDown, "alsbot-reboot"))
+		reboot := stepReboot.Step(on, kernel.Script(shutDown, "alsbot-reboot", c.Roll.Ignore...))
+		reboot.Guard = turn.SkipsReboot
 		reboot.Reboots = true
 		reboot.Patience = RebootPatience
 		if t.Needed != nil {

@@ -9,12 +9,15 @@ import (
 
 // ChecksOf returns those of Checks that show whether one node is healthy.
 func ChecksOf(c kernel.Cluster, node string) []kernel.Step {
-	return ChecklistOf(c, Checks(c)).Probes(node)
+	return append(ChecklistOf(c, healthProbes(c)).Probes(node), heldProbes(c, node)...)
 }
 
 // Unwell returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
 func Unwell(c kernel.Cluster, node string, rs kernel.Results) (f kernel.Finding, unwell bool) {
-	h := ChecklistOf(c, Checks(c)).Read(rs, node)[node]
+	h := ChecklistOf(c, healthProbes(c)).Read(rs, node)[node]
+	if f, lacks := stillLacking(c, rs, node); lacks && h.Why == "" {
+		return f, true
+	}
 	return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
 }
 
@@ -22,6 +25,6 @@ func Unwell(c kernel.Cluster, node string, rs kernel.Results) (f kernel.Finding,
 func PlanReturn(p *kernel.Plan, c kernel.Cluster, node string) {
 	const lastTurn = true
 	p.Roll = &turn.Roll{Drained: []string{node}}
-	p.Health = ChecksOf(c, node)
-	p.Steps = append(p.Steps, turnSteps(c, Turn{Node: node}, lastTurn)...)
+	p.Health = ChecklistOf(c, healthProbes(c)).Probes(node)
+	p.Steps = append(p.Steps, turnSteps(c, *p.Roll, Turn{Node: node}, lastTurn)...)
 }

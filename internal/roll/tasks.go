@@ -2,6 +2,7 @@ package roll
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -14,14 +15,14 @@ import (
 // forNode stands in the key of a delegate's step, before the node for which the step runs. No task has it in its name.
 const forNode = "@"
 
-// TaskStep returns a task of the config's roll as a step for one node. ok is false if the task runs on that node for the others:
-// a load balancer isn't taken out of its own pool.
-func TaskStep(c kernel.Cluster, id kernel.StepID, t kernel.Task, node string) (s kernel.Step, ok bool) {
+// taskStep returns a task of the config's roll as a step for one node. ok is false if the task isn't for that node. Unless its
+// For says so, a task isn't for the host that runs it for the others: a load balancer isn't taken out of its own pool.
+func taskStep(c kernel.Cluster, id kernel.StepID, t kernel.Task, node string) (s kernel.Step, ok bool) {
 	on := c.StepNode(node)
-	if t.On == on {
+	if !isFor(c, t, node) {
 		return s, false
 	}
-	if t.On != "" {
+	if t.On != "" && t.On != on {
 		id = kernel.StepID{Key: id.Key + forNode + on, Label: id.Label + " (" + kernel.NodeName(node) + ")"}
 	}
 	values := kernel.Placeholders{
@@ -37,6 +38,62 @@ func TaskStep(c kernel.Cluster, id kernel.StepID, t kernel.Task, node string) (s
 	return id.Step(cmp.Or(t.On, on), argv), true
 }
 
+// isFor reports whether a task belongs to the turn of a node.
+func isFor(c kernel.Cluster, t kernel.Task, node string) bool {
+	if len(t.For) == 0 {
+		return t.On != c.StepNode(node)
+	}
+	return slices.ContainsFunc(t.For, func(word string) bool {
+		role, isRole := strings.CutPrefix(word, kernel.RolePrefix)
+		if !isRole {
+			return word == node || (!c.IsHosts() && c.CanonicalName(word) == node)
+		}
+		n, _ := c.Node(node)
+		return slices.Contains(n.Roles, role)
+	})
+}
+
+// nodePlaceholder matches what stands for the node whose turn it is. With a dollar sign, it would be a variable of a script.
+var nodePlaceholder = regexp.MustCompile(`(^|[^$])\{(NODE|ADDRESS)}`)
+
+// checksItsOwnHost reports whether a health check runs on one host, and is the same whichever node it is run for.
+func checksItsOwnHost(t kernel.Task) bool {
+	return t.On != "" && len(t.For) == 0 && !slices.ContainsFunc(t.Run, nodePlaceholder.MatchString)
+}
+
+// healthTasks returns the config's health checks as they are for one node. A check of its own host counts for that host too.
+func healthTasks(c kernel.Cluster, node string) []kernel.Task {
+	tasks := slices.Clone(c.Roll.Healthy)
+	for i, t := range tasks {
+		if t.On == c.StepNode(node) && checksItsOwnHost(t) {
+			tasks[i].On = ""
+		}
+	}
+	return tasks
+}
+
+// OwnCheck returns a health check as a step for one host. ok is false unless its failure would be that host's own. A roll also
+// waits for the checks of other hosts, but those hosts get the blame.
+func OwnCheck(c kernel.Cluster, id kernel.StepID, t kernel.Task, host string) (s kernel.Step, ok bool) {
+	isOfThisCluster := !strings.Contains(t.On, "@")
+	if isOfThisCluster && checksItsOwnHost(t) {
+		t.For = []string{t.On}
+	}
+	return taskStep(c, id, t, host)
+}
+
+// stopIfForNobody stops a plan if a task is for a node or a role that the cluster lacks. The config can't know those of ALS.
+func stopIfForNobody(p *kernel.Plan, c kernel.Cluster) {
+	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
+		for _, word := range t.For {
+			if !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return isFor(c, kernel.Task{For: []string{word}}, node) }) {
+				p.Findings.Stop("The roll's step “"+t.Name+"” is for "+word+", and @"+c.Name+" has no such node",
+					kernel.Advise("Correct its `for` in the config. To see the nodes, type %s.", c.Command("nodes")))
+			}
+		}
+	}
+}
+
 // subjectOf returns the node that a health check is about, as steps name it.
 func subjectOf(check kernel.Step) string {
 	if _, node, delegated := strings.Cut(check.Key, forNode); delegated {
@@ -48,7 +105,7 @@ func subjectOf(check kernel.Step) string {
 // taskSteps returns the steps of the config's tasks for one node.
 func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string) (steps []kernel.Step) {
 	for _, t := range tasks {
-		s, ok := TaskStep(c, kernel.StepID{Key: prefix + ":" + t.Name, Label: t.Name}, t, node)
+		s, ok := taskStep(c, kernel.StepID{Key: prefix + ":" + t.Name, Label: t.Name}, t, node)
 		if !ok {
 			continue
 		}
@@ -82,7 +139,8 @@ func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
 // delegates returns the hosts that run tasks for the turns of other nodes, as steps name them.
 func delegates(c kernel.Cluster) (hosts []string) {
 	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
-		if t.On != "" {
+		isForAnother := func(node string) bool { return c.StepNode(node) != t.On && isFor(c, t, node) }
+		if t.On != "" && (len(t.For) == 0 || slices.ContainsFunc(c.NodeNames(), isForAnother)) {
 			hosts = append(hosts, t.On)
 		}
 	}
@@ -100,8 +158,13 @@ func withDelegatesLast(p *kernel.Plan, c kernel.Cluster, turns []Turn) []Turn {
 		}
 		last = append(last, t)
 		p.Roll.Alone = append(p.Roll.Alone, t.Node)
+		how := "It goes last, and alone"
+		skips := func(task kernel.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
+		if slices.ContainsFunc(slices.Concat(c.Roll.Drain, healthTasks(c, t.Node), c.Roll.Undrain), skips) {
+			how = "It goes last, alone, and without those steps"
+		}
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-delegate", Subjects: []string{t.Node},
-			Text: kernel.NodeName(t.Node) + " runs steps for the other hosts. It goes last, alone, and without those steps"})
+			Text: kernel.NodeName(t.Node) + " runs steps for the other hosts. " + how})
 	}
 	return append(others, last...)
 }
@@ -111,6 +174,19 @@ func stopIfDelegateIsDown(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
 	for _, host := range delegates(c) {
 		if h := failedCheck([]kernel.Step{BootProbe(host)}, rs); h.Why != "" {
 			p.Findings.Add(unwellFinding(c, host, kernel.NodeName(host)+" runs steps of the roll, and doesn't answer: "+h.Why, h.Fix))
+		}
+	}
+}
+
+// stopIfDelegateIsUnwell stops a plan whose first turn would wait in vain for a check of another host.
+func stopIfDelegateIsUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, first string) {
+	for _, t := range c.Roll.Healthy {
+		if _, listed := c.Node(t.On); !listed || t.On == first || !checksItsOwnHost(t) {
+			continue
+		}
+		t.For = []string{t.On}
+		if h := failedCheck(taskSteps(c, checkPrefix, []kernel.Task{t}, t.On), rs); h.Why != "" {
+			p.Findings.Add(unwellFinding(c, t.On, h.clause(t.On), h.Fix))
 		}
 	}
 }

@@ -20,5 +20,6 @@ func Touched(all []turn.Progress) (sentences []string) {
 	if len(doubtful) > 0 {
 		sentences = append(sentences, nodeList(doubtful)+" may still be drained")
 	}
-	return append(sentences, whatWasTouched(all)...)
+	const mayReboot = true
+	return append(sentences, whatWasTouched(all, mayReboot)...)
 }

@@ -10,6 +10,7 @@ type Trace struct {
 	Drained   bool // A drain step may have reached the node.
 	Changed   bool // A step that changes the machine may have reached it.
 	Healthy   bool // The node has passed its checks after the work.
+	Relapsed  bool // The node had passed, and has lost a part of its baseline since.
 	InService bool // The undrain steps have succeeded. Without such steps, the node is in service once it is healthy.
 	// Rebooted is true if the node has shown a new boot ID. RebootDue is true if it has asked for a reboot, and hasn't had it.
 	Rebooted, RebootDue bool
@@ -30,12 +31,14 @@ func TraceOf(steps []kernel.Step, rs kernel.Results) (t Trace) {
 			t.Drained = t.Drained || begun
 		case turn.Work:
 			t.Changed = t.Changed || begun && changes(s, r)
+		case turn.Compare:
+			t.Relapsed = r.Services.Relapsed
 		case turn.Healthy:
 			t.Healthy = passed(s, r, ran)
 		case turn.Undrain:
 			hasUndrain = true
 			t.InService = undrained(s, steps, rs)
-		case turn.Others, turn.Pause:
+		case turn.Others, turn.Baseline, turn.Pause:
 		}
 		if s.Reboots {
 			t.addReboot(s, r.Reboot)
@@ -50,7 +53,7 @@ func (t *Trace) addReboot(s kernel.Step, reboot turn.Reboot) {
 	case turn.Rebooted:
 		t.Rebooted = true
 	case turn.Needless:
-	case turn.Spared:
+	case turn.Spared, turn.Withheld:
 		t.RebootDue = s.If != ""
 	case turn.Ordered, turn.Refused:
 		t.RebootDue = s.If != "" // A reboot with a condition gets this far only if the node has asked for it.

@@ -2,19 +2,26 @@
 // node. Package roll makes and reads these values.
 package turn
 
-import "regexp"
+import (
+	"regexp"
+	"slices"
+
+	"alsbot/internal/baseline"
+)
 
 // Phase is a part of a node's turn.
 type Phase string
 
 // The phases, in their order.
 const (
-	Others  Phase = "others" // alsbot checks that enough other nodes are healthy.
-	Drain   Phase = "drain"
-	Work    Phase = "work"    // The operation's own steps run, and the node may reboot.
-	Healthy Phase = "healthy" // alsbot waits until the node is healthy.
-	Undrain Phase = "undrain"
-	Pause   Phase = "pause"
+	Others   Phase = "others" // alsbot checks that enough other nodes are healthy.
+	Drain    Phase = "drain"
+	Baseline Phase = "baseline" // alsbot records a plain host's services, ports and mounts.
+	Work     Phase = "work"     // The operation's own steps run, and the node may reboot.
+	Compare  Phase = "compare"  // alsbot waits until the host is back at its baseline.
+	Healthy  Phase = "healthy"  // alsbot waits until the node is healthy.
+	Undrain  Phase = "undrain"
+	Pause    Phase = "pause"
 )
 
 // Part says to which node's turn a step belongs. The step itself may run on another node.
@@ -27,7 +34,19 @@ type Part struct {
 func (p Part) Disturbs() bool { return p.Phase == Drain || p.Phase == Work }
 
 // Waits reports whether alsbot carries out the step itself, and sends no command for it.
-func (p Part) Waits() bool { return p.Phase == Others || p.Phase == Healthy || p.Phase == Pause }
+func (p Part) Waits() bool {
+	return slices.Contains([]Phase{Others, Baseline, Compare, Healthy, Pause}, p.Phase)
+}
+
+// Guard says what becomes of a step that would lose a service.
+type Guard string
+
+// The guards.
+const (
+	StopsTurn    Guard = "stop"   // The turn fails before the step, whose arguments name a unit, or packages as NAME=VERSION.
+	ExemptsUnits Guard = "exempt" // The step gets the units that it must not restart as further arguments.
+	SkipsReboot  Guard = "skip"   // The turn goes on without its reboot.
+)
 
 // Roll marks a plan as a guarded roll: one that checks the health of the nodes, and that a freeze stops between two nodes.
 type Roll struct {
@@ -49,6 +68,13 @@ type Roll struct {
 	Alone []string `json:"alone,omitempty"`
 	// Command is the request without its hosts, cluster and time. It is the start of the command that catches up on LeftOut.
 	Command string `json:"command,omitempty"`
+
+	// Compares is true if each turn compares its host with a baseline. Other rolls compare only a host that a failed run has left.
+	Compares bool `json:"compares,omitempty"`
+	// Unit is the service that the roll exists to restart, or "".
+	Unit string `json:"unit,omitempty"`
+	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
+	Accepted map[string][]baseline.Hazard `json:"accepted,omitempty"`
 }
 
 // AtOnce returns how many nodes may be out of service at once. It is 1 for a plan that is no guarded roll, whose Roll is nil.
@@ -76,6 +102,7 @@ const (
 	Rebooted RebootState = "rebooted"
 	Needless RebootState = "needless" // The node didn't say that it needs a reboot.
 	Spared   RebootState = "spared"   // The node is the alsbot host.
+	Withheld RebootState = "withheld" // A service wouldn't have started again.
 )
 
 var bootLine = regexp.MustCompile(`(?m)^boot=([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\r?$`)

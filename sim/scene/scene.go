@@ -282,6 +282,7 @@ func hostsConfig(cluster, role string, c *node.Cluster, channel string) string {
       drain: [{name: leave the pool, run: [touch, draining]}]
       healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5s}]
       undrain: [{name: join the pool, run: [rm, -f, draining]}]
+      observe: 1s
 `
 }
 

@@ -12,6 +12,7 @@ const Roll = `roll:
   drain:   [{name: leave the pool, run: [note, drain]}]
   healthy: [{name: it answers, run: [test, "!", -e, ` + Broken + `], patience: 1s}]
   undrain: [{name: join the pool, run: [note, undrain]}]
+  observe: 2s
 `
 
 // Broken is the file that makes a host unhealthy.

@@ -15,34 +15,41 @@ func pausing(d time.Duration) func(*config.Config) {
 	return func(c *config.Config) { c.Clusters[0].Roll.Pause = d }
 }
 
-// alsbot dies at each commit that brings a step to a new stage. It returns at once, or when a reboot is over.
-func TestACrashAtEveryCommitRebootsEachHostOnce(t *testing.T) {
+// approveAndCrashAtEveryStage has alsbot die at each commit that brings a step to a new stage. alsbot returns at once, or when a
+// reboot is over.
+func (f fleet) approveAndCrashAtEveryStage(id string) (crashes int) {
 	stages := func(r runs.Run) (text string) {
 		for _, s := range r.Steps {
-			text += fmt.Sprint(s.Sent, s.Begun, s.Reboot.State, s.Ended.IsZero())
+			text += fmt.Sprint(s.Sent, s.Begun, s.Reboot.State, s.Ended.IsZero(), s.Services.Started)
 		}
 		return text
 	}
-	onHosts(t, pausing(time.Second), func(t *testing.T, f fleet) {
-		id, fatal := f.request("renew"), map[string]bool{}
-		isNew := func(r runs.Run, _ runs.Approval) bool { return r.State == runs.Running && !fatal[stages(r)] }
-		f.DiesWhen(id, isNew)
-		f.Press("U0BOB", id, true)
-		for f.Pass(0); !f.load(id).State.Final(); f.Pass(0) {
-			if !f.Dead() {
-				f.Pass(time.Second)
-				continue
-			}
-			r := f.load(id)
-			f.Stop()
-			fatal[stages(r)] = true
-			f.Pass(time.Duration(len(fatal)%3/2) * time.Minute)
-			f.OpenMortal(id, isNew)
+	fatal := map[string]bool{}
+	isNew := func(r runs.Run, _ runs.Approval) bool { return r.State == runs.Running && !fatal[stages(r)] }
+	f.DiesWhen(id, isNew)
+	f.Press("U0BOB", id, true)
+	for f.Pass(0); !f.load(id).State.Final(); f.Pass(0) {
+		if !f.Dead() {
+			f.Pass(time.Second)
+			continue
 		}
+		r := f.load(id)
+		f.Stop()
+		fatal[stages(r)] = true
+		f.Pass(time.Duration(len(fatal)%3/2) * time.Minute)
+		f.OpenMortal(id, isNew)
+	}
+	return len(fatal)
+}
+
+func TestACrashAtEveryCommitRebootsEachHostOnce(t *testing.T) {
+	onHosts(t, pausing(time.Second), func(t *testing.T, f fleet) {
+		id := f.request("renew")
+		crashes := f.approveAndCrashAtEveryStage(id)
 		f.ends(id, runs.Succeeded)
 		f.did(on("web1"), on("web2"), on("web3"))
-		if steps := len(f.load(id).Steps); len(fatal) < 2*steps {
-			t.Errorf("only %d crashes in %d steps", len(fatal), steps)
+		if steps := len(f.load(id).Steps); crashes < 2*steps {
+			t.Errorf("only %d crashes in %d steps", crashes, steps)
 		}
 	})
 }

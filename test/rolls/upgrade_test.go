@@ -12,6 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/kernel"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -76,7 +77,8 @@ func TestAStoppedRollOfSchema3IsContinued(t *testing.T) {
 		plan := *f.load(again).Plan
 		// The text of the scripts has changed since that release, so only the steps and their nodes are compared.
 		sameStep := func(a, b kernel.Step) bool { return a.Key == b.Key && a.Node == b.Node && a.Turn == b.Turn }
-		if !slices.EqualFunc(plan.Steps, retry.Plan.Steps, sameStep) {
+		isNewer := func(s kernel.Step) bool { return s.Turn.Phase == turn.Baseline || s.Turn.Phase == turn.Compare }
+		if !slices.EqualFunc(slices.DeleteFunc(slices.Clone(plan.Steps), isNewer), retry.Plan.Steps, sameStep) {
 			t.Errorf("the plan has other steps:\n%s\nwas:\n%s", plan.Whole(), retry.Plan.Whole())
 		}
 		f.ends(again, runs.Succeeded, "Rebooted web3.", "web2 is back in service")

@@ -28,7 +28,7 @@ func retryButtons(r runs.Run) []slack.BlockElement {
 	case !r.State.Final() || r.State == runs.Succeeded || r.After != "": // After marks an automatic follow-up run.
 		return nil
 	// Retry is offered only if the same command could be accepted, and is safe to repeat.
-	case !r.Misworded() && !wasReplaced(r) && r.Repeats() && !suggestsChange(r):
+	case !r.Misworded() && !wasReplaced(r) && r.Repeats() && (!suggestsChange(r) || comparesServices(r)):
 		buttons = append(buttons, button(action.Retry, r.ID+" ", buttonRetry, false))
 	}
 	if r.Printed() > 0 {
@@ -45,6 +45,12 @@ func suggestsChange(r runs.Run) bool {
 		op, known := als.Operations.Find(req.Operation)
 		return err == nil && known && op.Effect(req) != kernel.Read
 	})
+}
+
+// comparesServices reports whether a run is a roll that can suggest the restart of a lost service. People may also start that service
+// by hand, and the roll goes on only with a retry.
+func comparesServices(r runs.Run) bool {
+	return r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Compares
 }
 
 // wasReplaced reports whether alsbot has replaced a void run by a new request with a new plan.

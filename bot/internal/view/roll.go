@@ -151,6 +151,10 @@ func activityOf(r runs.Run, at turn.Progress, last *runs.StepRecord, verifying b
 		doing.text = "rebooting"
 	case last.Step.Turn.Phase == turn.Others:
 		doing.text = "beginning its turn"
+	case last.Step.Turn.Phase == turn.Baseline:
+		doing.text = "noting its services"
+	case last.Step.Turn.Phase == turn.Compare:
+		doing.text = "watching its services"
 	case last.Step.Turn.Phase == turn.Healthy:
 		doing.text = "waiting until it is healthy"
 	default:

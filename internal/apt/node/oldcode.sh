@@ -142,12 +142,9 @@ of_excluded_package() {
 
 # Succeeds if a restart of the unit $1 could cut the node off, or end sessions, containers or virtual machines.
 is_unsafe() {
+  # alsbot puts the patterns of baseline.Unsafe here.
   case ${1%.service} in
-    dbus | dbus-broker | systemd-logind | gdm* | lightdm | sddm | xdm | rc-local | emergency | rescue | cloud-*) ;;
-    networking | ifup@* | systemd-networkd | NetworkManager | ModemManager | connman | wpa_supplicant* | dhcpcd* | frr | bird*) ;;
-    openvpn* | wg-quick@* | strongswan* | ipsec | tinc* | tailscaled | openvswitch* | ovs* | iscsid | open-iscsi | multipathd) ;;
-    docker | containerd | crio | podman | kubelet | k3s* | lxc* | lxd* | incus* | snap.lxd.* | snap.docker.* | systemd-nspawn@*) ;;
-    libvirt* | virt*d | qemu-server | xen* | pve*) ;;
+    UNSAFE_SERVICES) ;;
     *) return 1 ;;
   esac
 }

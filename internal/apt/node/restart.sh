@@ -1,9 +1,12 @@
 # Restarts the services that run old code, and looks again. It fails if a service doesn't come back.
-never=$1 exclude=$2 only=$3
+never=$1 exclude=$2 only=$3 afresh=$4
+shift 4
+never="$never${*:+ $*}"
 old=$(old_code)
 due=$(of_class restart "$old")
 units=$(printf '%s\n' "$due" | grep -vx systemd)
-down=$(still_down)
+down=''
+[ -n "$afresh" ] || down=$(still_down)
 
 # Prints "UNIT=PID" with the main process of each unit.
 main_processes() {

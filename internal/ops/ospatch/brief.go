@@ -92,11 +92,11 @@ func patchBrief(r kernel.Request, c kernel.Cluster, p kernel.Plan, w work) kerne
 	names := w.packageNames(c)
 	switch {
 	case len(names) == 0 && len(restartsOf(p)) == 0:
-		return kernel.Brief{Risk: outageRisk(c, p), Extent: extent(p)}
+		return kernel.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
 	case len(names) == 0:
-		return kernel.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: extent(p)}
+		return kernel.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
 	}
-	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: extent(p)}
+	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}
@@ -118,7 +118,7 @@ func changeLines(changes []string) string {
 
 // rebootBrief asks only about the nodes that the plan reboots. A node that an earlier run has left drained may need no reboot.
 func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
-	b := kernel.Brief{Risk: outageRisk(c, p), Extent: extent(p)}
+	b := kernel.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
 	names, _, _ := rebootsOf(p)
 	if len(names) > 0 {
 		b.What = prose.NameOrCount(names, "node")
@@ -171,20 +171,14 @@ func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
 	return risk + "."
 }
 
-// extent gives the order of the nodes, and the duration.
-func extent(p kernel.Plan) string {
-	order := p.FactByKey(roll.FactOrder).Items()
-	if len(order) == 1 {
-		return "Only on " + order[0] + ". " + kernel.DurationNoteOf(p)
-	}
-	if roll.Pace(p) != "" { // The risk has the pace.
-		return kernel.DurationNoteOf(p)
-	}
-	return "One after the other: " + prose.UpToThree(order) + ". " + kernel.DurationNoteOf(p)
-}
-
 // withSpared adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
 func withSpared(nothing string, c kernel.Cluster, p kernel.Plan) string {
 	sentences := append([]string{nothing + "."}, roll.NeedingReboot(c, p, nil)...)
 	return strings.TrimSuffix(strings.Join(sentences, " "), ".")
+}
+
+// withChecks adds to a brief the line that says what is checked. It is part of the risk, because a request may fold its extent away.
+func withChecks(b kernel.Brief, line string) kernel.Brief {
+	b.Risk = strings.TrimSpace(b.Risk + " " + line)
+	return b
 }

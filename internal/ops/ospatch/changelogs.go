@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/prose"
+	"alsbot/internal/roll"
 )
 
 // This file adds to a node's updates what their changelogs name. An update that names a CVE is a security update.
@@ -106,22 +107,24 @@ func wantsSecurityUpdates(r kernel.Request, c kernel.Cluster) bool {
 	return len(r.Args) == 0 && !r.Has(flagAll) && c.Like == nil
 }
 
-// replan returns another read for each node on which apt has left out an update that only its changelog makes a security update.
+// replan returns another read for each node on which apt has left out an update that only its changelog makes a security update,
+// and for each node that has packages to hold back.
 func replan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (steps []kernel.Step) {
-	if !wantsSecurityUpdates(r, c) {
+	if _, bound := boundWork(c); bound {
 		return nil
 	}
+	foreseen := roll.Foresee(c, rs)
 	results := resultsOf(rs, stepRead)
 	for _, name := range c.NodeNames() {
 		n := node{Reading: apt.ReadUpdates(results[c.StepNode(name)])}
 		var named []string
 		for _, u := range n.Updates {
-			if !u.Security && u.Held == "" && len(n.fixesOf(c, u.Package).CVEs) > 0 {
+			if wantsSecurityUpdates(r, c) && !u.Security && u.Held == "" && len(n.fixesOf(c, u.Package).CVEs) > 0 {
 				named = append(named, u.Name+"="+u.Version)
 			}
 		}
-		if len(named) > 0 {
-			steps = append(steps, readsOf(c, stepRead, []string{name}, apt.PlanSecurity, named...)...)
+		if held := heldPackages(foreseen[name].Hazards); len(named) > 0 || len(held) > 0 {
+			steps = append(steps, planningRead(r, c, name, held, named)...)
 		}
 	}
 	return steps

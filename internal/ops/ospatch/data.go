@@ -24,7 +24,7 @@ func (n node) unknown() (clause string, fix kernel.Advice) {
 // counted returns what monitoring keeps of a node.
 func (n node) counted(c kernel.Cluster) kernel.OSNode {
 	out := kernel.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
-		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID}
+		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID, RebootBlockers: n.rebootBlockers()}
 	if n.Described && n.OldCode.Looked {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), kernel.MaxOSNames)]

@@ -7,6 +7,7 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/kernel"
 	"alsbot/internal/prose"
+	"alsbot/internal/roll"
 )
 
 var stepExclude = kernel.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}
@@ -19,7 +20,7 @@ func exclusionsOf(c kernel.Cluster, name string) []string {
 // readsOf returns a read of some nodes, each with its own limits.
 func readsOf(c kernel.Cluster, id kernel.StepID, names []string, scope apt.Scope, packages ...string) (steps []kernel.Step) {
 	for _, name := range names {
-		read := apt.WithNeverRestart(apt.ReadCommand(scope, exclusionsOf(c, name), packages...), neverRestarted(c, name))
+		read := apt.WithNeverRestart(apt.ReadCommand(scope, exclusionsOf(c, name), packages...), roll.NeverRestarted(c, name))
 		steps = append(steps, probes(c, id, []string{name}, read)...)
 	}
 	return steps

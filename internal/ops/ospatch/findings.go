@@ -60,7 +60,11 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 			Fix: kernel.Advise("Such an update is left out. To see why, type %s.", command(r, c, "os", "status"))})
 	}
 	if held != "" {
-		warn("held", held, kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status")))
+		fix := kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status"))
+		if slices.ContainsFunc(nodes, node.holdsBack) { // `os status` tests no configs, and another warning has the cure.
+			fix = kernel.Advice{}
+		}
+		warn("held", held, fix)
 	}
 	if newer := newerThanProved(nodes); newer != "" {
 		warn("newer", newer, kernel.Advice{})

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
@@ -82,6 +83,10 @@ func afterwards(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
 	v := kernel.Verdict{Outcome: kernel.Succeeded}
 	nodes := readNodes(c, rs, stepAfter, names)
+	met := roll.HazardsMet(rs)
+	for i := range nodes {
+		nodes[i].hazards = met[nodes[i].listedName].Hazards
+	}
 	if _, read := rs.Of(stepAfter, ""); read {
 		v.Data.OS = readingOf(c, nodes, rs, stepAfter)
 	}
@@ -102,7 +107,8 @@ func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	problem := apt.Read(failed).Problems[0]
 	clause, fix := explain(c, problem, kernel.NodeName(name))
 	if problem.Kind == apt.ProblemRestart && len(problem.DownServices()) > 0 {
-		clause, fix = notBack(problem.DownServices(), kernel.NodeName(name))
+		clause, fix = notBack(c, problem.DownServices(), kernel.NodeName(name))
+		roll.QuoteJournal(&v, printed.Lines(failed.Output))
 	}
 	if failed.Trouble != "" {
 		clause = "The download on " + kernel.NodeName(name) + " didn't finish: " + failed.Trouble

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
+	"alsbot/internal/turn"
 )
 
 // This file restarts the services that still run files which an update has replaced, and reports what remains.
@@ -19,14 +20,6 @@ const restartLimit = 30 * time.Minute
 
 var stepRestart = kernel.StepID{Key: "os-restart", Label: "restart the services that run old code"}
 
-// neverRestarted returns the patterns of the units that alsbot only reports on a node. On ALS, kato owns the processes.
-func neverRestarted(c kernel.Cluster, name string) []string {
-	if !c.IsHosts() {
-		return []string{"*"}
-	}
-	return slices.Concat(c.OS.NeverRestart, c.OS.NeverRestartOn[c.StepNode(name)])
-}
-
 // choosesPackages reports whether a request is about some packages only.
 func choosesPackages(r kernel.Request, c kernel.Cluster) bool {
 	return len(r.Args) > 0 || c.Like != nil
@@ -35,7 +28,7 @@ func choosesPackages(r kernel.Request, c kernel.Cluster) bool {
 // limitsOf returns what a turn that installs some packages may act on. A request that chooses packages acts only on the files of
 // the packages that it names or installs, and of those that the runs before a retry were to install.
 func limitsOf(r kernel.Request, c kernel.Cluster, name string, installed []apt.Package) apt.Limits {
-	limits := apt.Limits{Never: neverRestarted(c, name), Exclude: exclusionsOf(c, name)}
+	limits := apt.Limits{Never: roll.NeverRestarted(c, name), Exclude: exclusionsOf(c, name)}
 	if !choosesPackages(r, c) {
 		return limits
 	}
@@ -71,7 +64,17 @@ func restartSteps(c kernel.Cluster, name string, limits apt.Limits) []kernel.Ste
 	if !c.IsHosts() {
 		return nil
 	}
-	return []kernel.Step{stepRestart.Step(c.StepNode(name), apt.RestartCommand(limits)).WithLimit(restartLimit)}
+	limits.Afresh = !awaitsRepair(c, name)
+	restart := stepRestart.Step(c.StepNode(name), apt.RestartCommand(limits)).WithLimit(restartLimit)
+	restart.Guard = turn.ExemptsUnits
+	return []kernel.Step{restart}
+}
+
+// awaitsRepair reports whether a run has left a node drained or unfinished, and nobody has accepted that.
+func awaitsRepair(c kernel.Cluster, name string) bool {
+	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
+		return item.Node == c.StepNode(name) && item.OutOfService() && !item.Acknowledged && !item.AtWork
+	})
 }
 
 // finishes reports whether a request may finish on a node what was installed before it. If the request chooses packages, it
@@ -83,7 +86,7 @@ func finishes(r kernel.Request, c kernel.Cluster, n node) bool {
 // dueForRestart returns the nodes that have services to restart before anything is installed.
 func dueForRestart(r kernel.Request, c kernel.Cluster, nodes []node) (names []string) {
 	for _, n := range nodes {
-		if finishes(r, c, n) && len(n.OldCode.Names(apt.Restartable)) > 0 {
+		if finishes(r, c, n) && len(n.restartable()) > 0 {
 			names = append(names, n.listedName)
 		}
 	}
@@ -104,20 +107,18 @@ func restartsOf(p kernel.Plan) (names []string) {
 // A node that gets packages may have its turn, because they may be its repair.
 func stopIfDown(p *kernel.Plan, c kernel.Cluster, nodes []node) {
 	for _, n := range nodes {
-		record := c.History.Machines[c.StepNode(n.listedName)]
-		left := record.Has(machine.Drained) || record.Has(machine.Unfinished)
-		if left && len(n.OldCode.Down) > 0 && len(n.Plan) == 0 {
-			clause, fix := notBack(n.OldCode.Down, n.name())
+		if len(n.OldCode.Down) > 0 && len(n.Plan) == 0 && awaitsRepair(c, n.listedName) {
+			clause, fix := notBack(c, n.OldCode.Down, n.name())
 			p.Findings.Stop(clause, fix.And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run))))
 		}
 	}
 }
 
 // notBack says that services don't run after their restart.
-func notBack(services []string, node string) (clause string, fix kernel.Advice) {
+func notBack(c kernel.Cluster, services []string, node string) (clause string, fix kernel.Advice) {
 	return "The " + agree(services, "service ", "services ") + series(services) + " didn't come back on " + node +
 			" after " + agree(services, "its", "their") + " restart",
-		kernel.Advise("Repair %s on %s, and start it.", services[0], node)
+		roll.OfferRestart(c, services[0]+".service", node)
 }
 
 // restartRule is what approvers read about restarts. The list of services exists only after the installation.
@@ -139,10 +140,21 @@ func exceptions(c kernel.Cluster) string {
 	return ", except " + series(c.OS.NeverRestart)
 }
 
+// restartedNodes returns the nodes with all services that have restarted there, through alsbot, a package or systemd.
+func restartedNodes(c kernel.Cluster, p kernel.Plan, rs kernel.Results) []node {
+	nodes := readNodes(c, rs, stepRestart, restartsOf(p))
+	compared := roll.Restarted(rs)
+	for i := range nodes {
+		old := &nodes[i].OldCode
+		old.Restarted = prose.Unique(append(old.Restarted, compared[nodes[i].listedName]...))
+	}
+	return nodes
+}
+
 // restartResult says which services a run has restarted; "" if none.
 func restartResult(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
 	var services, on []string
-	for _, n := range readNodes(c, rs, stepRestart, restartsOf(p)) {
+	for _, n := range restartedNodes(c, p, rs) {
 		if len(n.OldCode.Restarted) > 0 {
 			services = append(services, n.OldCode.Restarted...)
 			on = append(on, n.name())
@@ -156,7 +168,7 @@ func restartResult(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
 
 // restartList names each restarted service with its nodes, if the result has no room for all.
 func restartList(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
-	nodes := readNodes(c, rs, stepRestart, restartsOf(p))
+	nodes := restartedNodes(c, p, rs)
 	var restarted groups
 	for _, n := range nodes {
 		for _, service := range n.OldCode.Restarted {
@@ -213,7 +225,7 @@ func oldCodeClauses(c kernel.Cluster, nodes []node) (clauses []string) {
 			"It is unknown whether old code runs on "+prose.NameOrCount(namesOf(nodes, unknown), "node")+": "+nodes[i].OldCode.Unknown)
 	}
 	if i := slices.IndexFunc(nodes, func(n node) bool { return len(n.OldCode.Down) > 0 }); i >= 0 {
-		clause, _ := notBack(nodes[i].OldCode.Down, nodes[i].name())
+		clause, _ := notBack(c, nodes[i].OldCode.Down, nodes[i].name())
 		clauses = append(clauses, clause)
 	}
 	return clauses
@@ -221,7 +233,7 @@ func oldCodeClauses(c kernel.Cluster, nodes []node) (clauses []string) {
 
 // oldCodeAdvice offers the command that restarts services, if it has any to restart.
 func oldCodeAdvice(r kernel.Request, c kernel.Cluster, nodes []node) kernel.Advice {
-	if !slices.ContainsFunc(nodes, func(n node) bool { return len(n.OldCode.Names(apt.Restartable)) > 0 }) {
+	if !slices.ContainsFunc(nodes, func(n node) bool { return len(n.restartable()) > 0 }) {
 		return kernel.Advice{}
 	}
 	return kernel.Offer("To run the new code, type %s.", command(r, c, "os", "patch"))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
+	"alsbot/internal/baseline"
 	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/roll"
@@ -24,6 +25,8 @@ type node struct {
 
 	fixes  machine.FixReading
 	clocks []machine.Fix // clocks has since when each fix has been waiting, the oldest first.
+	// hazards has what a restart or a reboot would run into. It is empty where nobody has looked.
+	hazards []baseline.Hazard
 }
 
 // name returns the node's name for messages.

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
+	"alsbot/internal/turn"
 )
 
 const (
@@ -37,10 +38,11 @@ var Patch = kernel.Operation{
 		"No package is removed, and local config files are kept.\n" +
 		"A security update comes from a security source, or has a changelog that names a CVE.\n" +
 		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
-		"If a service can't be restarted safely, the host reboots.\n" +
+		"If a service can't be restarted safely, the host reboots. " +
+		"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
-		"and each node is healthy.",
+		"and each node is healthy. A plain host has its services, ports and mounts back.",
 	Example: "os patch @prod",
 	Asks:    "Install {what} on {target}",
 	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Many: true,
@@ -104,33 +106,39 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		return nil, err
 	}
 	names := choice.Nodes
-	checks := roll.Checks(c)
+	checks := append(roll.Checks(c), roll.ForesightProbes(c, names)...)
 	if w, bound := boundWork(c); bound {
 		for _, name := range w.nodes(c) {
 			checks = append(checks, probes(c, stepCheck, []string{name}, apt.InstallCommand(apt.Check, w[name]))...)
 		}
 		return append(checks, architectureProbes(c, w)...), nil
 	}
-	if c.Like != nil {
-		for _, name := range names {
-			read := apt.WithNeverRestart(apt.LikeCommand(*c.Like, exclusionsOf(c, name)), neverRestarted(c, name))
-			checks = append(checks, probes(c, stepRead, []string{name}, read)...)
-		}
-		return checks, nil
-	}
-	scope := apt.PlanSecurity
-	switch {
-	case len(r.Args) > 0 && r.Has(flagAll):
+	if len(r.Args) > 0 && r.Has(flagAll) && c.Like == nil {
 		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
 			return nil, kernel.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
 		}
 		return nil, kernel.Refuse(kernel.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
-	case len(r.Args) > 0:
-		scope = apt.PlanNamed
-	case r.Has(flagAll):
-		scope = apt.PlanAll
 	}
-	return append(checks, readsOf(c, stepRead, names, scope, r.Args...)...), nil
+	for _, name := range names {
+		checks = append(checks, planningRead(r, c, name, nil, nil)...)
+	}
+	return checks, nil
+}
+
+// planningRead asks apt what it would install on a node. held has packages that stay as they are, besides those of os.exclude.
+// security has further versions that count as security updates.
+func planningRead(r kernel.Request, c kernel.Cluster, name string, held, security []string) []kernel.Step {
+	exclude := append(exclusionsOf(c, name), held...)
+	read := apt.ReadCommand(apt.PlanSecurity, exclude, security...)
+	switch {
+	case c.Like != nil:
+		read = apt.LikeCommand(*c.Like, exclude)
+	case len(r.Args) > 0:
+		read = apt.ReadCommand(apt.PlanNamed, exclude, r.Args...)
+	case r.Has(flagAll):
+		read = apt.ReadCommand(apt.PlanAll, exclude)
+	}
+	return probes(c, stepRead, []string{name}, apt.WithNeverRestart(read, roll.NeverRestarted(c, name)))
 }
 
 // planPatch plans the downloads, and then the installation and reboot of one node after the other.
@@ -148,12 +156,13 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	}
 	var nodes []node
 	var restarts []string
+	foreseen := roll.Foresee(c, rs)
 	if bound {
 		checkBound(&p, c, w, rs)
 		restarts = restartsOf(*c.Planned)
 		p.Updates = UpdatesOf(c, *c.Planned)
 	} else {
-		nodes = readNodes(c, rs, stepRead, names)
+		nodes = withHazards(c, readNodes(c, rs, stepRead, names), foreseen)
 		checkFresh(&p, r, c, nodes)
 		stopIfDown(&p, c, nodes)
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
@@ -162,20 +171,25 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
 		p.Updates = plannedUpdates(c, w, nodes)
 	}
+	warnOfHazards(&p, r, c, foreseen, names, w)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 	addRoll(&p, r, c, rs, choice, w, restarts)
+	foreseen.StopIfInTheWay(&p)
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
+		if slices.ContainsFunc(nodes, node.holdsBack) {
+			p.Nothing = withSpared("no update can be installed safely", c, p)
+		}
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}
 	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
-	p.Brief = patchBrief(r, c, p, w)
+	p.Brief = withChecks(patchBrief(r, c, p, w), foreseen.CheckLine(c, p))
 	if bound && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
@@ -186,7 +200,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 func freshWork(r kernel.Request, c kernel.Cluster, nodes []node, restarts []string) work {
 	w := work{}
 	for _, n := range nodes {
-		mayReboot := !r.Has(flagNoReboot) && finishes(r, c, n)
+		mayReboot := !r.Has(flagNoReboot) && finishes(r, c, n) && len(n.rebootBlockers()) == 0
 		if len(n.Plan) > 0 || mayReboot && rebootHelps(c, n) || slices.Contains(restarts, n.listedName) {
 			w[n.listedName] = n.Plan
 		}
@@ -214,11 +228,12 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 			first = stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
 			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
 			first.Finishes = true
+			first.Guard = turn.StopsTurn
 		}
 		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{first}, Reboot: !r.Has(flagNoReboot),
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
-	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns})
+	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true})
 }
 
 // nothingToInstall says why a request leads to no installation.

@@ -57,8 +57,8 @@ func TestALargePlanBeginsBriefly(t *testing.T) {
 	p := planned(t, hosts(50), offering("2", 200))
 	brief := p.Brief.What + " " + p.Brief.Risk + " " + p.Brief.Extent
 	for _, want := range []string{"200 packages", "50 nodes reboot if needed", "\n• lib000 → 2 · CVEs unknown\n", "\n• and 197 more",
-		"web1, web2, web3 and 47 others"} {
-		if !strings.Contains(brief, want) || len(brief) > 300 {
+		"web1, web2, web3 and 47 others", "Checks services, ports and mounts."} {
+		if !strings.Contains(brief, want) || len(brief) > 335 {
 			t.Errorf("%q should be short, and have %q", brief, want)
 		}
 	}

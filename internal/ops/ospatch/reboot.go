@@ -26,14 +26,14 @@ var Reboot = kernel.Operation{
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
 	Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
-	Proof:   "each node has a new boot ID, and is healthy.",
+	Proof:   "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
 	Example: "os reboot @prod",
 	Asks:    "Reboot {what} of {@}",
 	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag(nodeHelp)...),
 	Shows:   kernel.FixedShows("os status", "status"),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		choice, err := roll.ChooseForWork(r, c)
-		return append(roll.Checks(c), readsOf(c, stepRead, choice.Nodes, apt.State)...), err
+		return slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
 	},
 	Changelogs: changelogNeeds,
 	Plan:       planReboot,
@@ -66,12 +66,15 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
 	}
 	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
-	roll.Plan(&p, c, rs, roll.Work{Choice: choice, Turns: turns, Repeats: true})
+	reboots := roll.Work{Choice: choice, Turns: turns, Repeats: true, Compares: true}
+	foreseen := roll.Foresee(c, rs)
+	heedHazards(&p, c, foreseen, &reboots)
+	roll.Plan(&p, c, rs, reboots)
 	switch {
 	case len(p.Steps) > 0:
 		p.Verify = readsOf(c, stepAfter, names, apt.List)
 		p.Notes = p.DurationNote(c)
-		p.Brief = rebootBrief(c, p)
+		p.Brief = withChecks(rebootBrief(c, p), foreseen.CheckLine(c, p))
 	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):
 		p.Nothing = c.AllCovered()
 	case len(turns) > 0:

@@ -52,6 +52,7 @@ func startStopOperation(name string, action kernel.RoleAction, summary, detail, 
 	switch name {
 	case opRestartName:
 		op.Holds = checkRestartedNode
+		op = withUnits(op)
 	case opStopName:
 		op.Undo = kernel.UndoneBy(opStartName)
 	}

@@ -36,7 +36,7 @@ func planHostStatus(r kernel.Request, c kernel.Cluster) kernel.Plan {
 	for _, host := range c.NodeNames() {
 		p.Steps = append(p.Steps, probe.Contact(host))
 		for _, t := range c.Roll.Healthy {
-			if s, applies := roll.TaskStep(c, healthID(t), t, host); applies {
+			if s, applies := roll.OwnCheck(c, healthID(t), t, host); applies {
 				s.Repeatable = true
 				p.Steps = append(p.Steps, s.Tolerated().WithLimit(cmp.Or(t.Limit, kernel.ProbeLimit)))
 			}
@@ -69,7 +69,7 @@ func readHost(c kernel.Cluster, host string, byNode map[string]kernel.Results) h
 		return h
 	}
 	for _, t := range c.Roll.Healthy {
-		check, applies := roll.TaskStep(c, healthID(t), t, host)
+		check, applies := roll.OwnCheck(c, healthID(t), t, host)
 		if !applies {
 			continue
 		}

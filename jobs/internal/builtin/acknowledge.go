@@ -30,7 +30,8 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: kernel.Chan
 		"you acknowledge it.\n" +
 		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it.",
 	AdaptToHosts: func(op *kernel.Operation) {
-		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1)
+		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1) +
+			"\n- A host has lost a service in it. The host's present services then count as normal."
 	},
 	Example: "acknowledge k3v9t2",
 	Params:  runParam,
@@ -66,15 +67,18 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	queue, err := queueWithout(tx, r)
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
 	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)
+	accepted, unaccepted := acceptServices(tx, r)
 	switch {
-	case err != nil, unread != nil:
-		return ans, errors.Join(err, unread)
+	case err != nil, unread != nil, unaccepted != nil:
+		return ans, errors.Join(err, unread, unaccepted)
+	case accepted != "" && (r.Settled != nil || !leftUnfinished):
+		text = fmt.Sprintf("Run %s is acknowledged. %sTo go on, type `retry %[1]s`.", r.ID, accepted)
 	case r.State == runs.Lost && r.Settled != nil:
 		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
 			runs.ErrUnchanged
 	case leftUnfinished && r.State.Final() && r.State != runs.Lost && r.Settled == nil:
-		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. To check now, type `status @%s`.",
-			r.ID, r.Request.Cluster)
+		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. %sTo check now, type `status @%s`.",
+			r.ID, accepted, r.Request.Cluster)
 	case r.Unfinished(): // The run has ended without success, and may have left a partial change.
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:

@@ -21,6 +21,7 @@ func rollOf(cfg *config.Config, c config.Cluster) kernel.Roll {
 		for _, s := range steps {
 			t := task(s, c.SecretOf(s))
 			t.On = delegateOf(cfg, c, s)
+			t.For = s.For
 			out = append(out, t)
 		}
 		return out
@@ -30,6 +31,8 @@ func rollOf(cfg *config.Config, c config.Cluster) kernel.Roll {
 		out.MaxUnavailable = c.Budget()
 	}
 	if c.IsHosts() {
+		out.Ignore = c.Roll.Ignore
+		out.Observe = c.Roll.Observe
 		out.Addresses = make(map[string]string, len(c.Hosts))
 	}
 	for _, h := range c.Hosts {

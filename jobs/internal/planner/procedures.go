@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"slices"
 
 	"alsbot/config"
 	"alsbot/internal/kernel"
@@ -49,11 +50,24 @@ func task(s config.Step, secret string) kernel.Task {
 		Produces: s.Produces, Reboots: s.Reboots, Expect: kernel.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
 }
 
+// HookApplies reports whether a hook is meant for a cluster. `restart` means roles on ALS and a service on plain hosts, so a hook
+// around it that reaches an ALS cluster is only for ALS.
+func HookApplies(cfg *config.Config, h config.Hook, c config.Cluster) bool {
+	return h.AppliesTo(c.Name) && !MeansRoles(cfg, h.Around, c, h.AppliesTo)
+}
+
+// MeansRoles reports whether a cluster of plain hosts is no target of an operation on roles, because ALS clusters are meant too.
+func MeansRoles(cfg *config.Config, operation string, c config.Cluster, isMeant func(cluster string) bool) bool {
+	isALS := func(other config.Cluster) bool { return !other.IsHosts() && isMeant(other.Name) }
+	return c.IsHosts() && kernel.Lookup(operation).RoleAction != "" && slices.ContainsFunc(cfg.Clusters, isALS)
+}
+
 // hooksOf returns the config's hooks around an operation.
 func hooksOf(cfg *config.Config, operation, cluster string) []kernel.Hook {
 	var out []kernel.Hook
+	c, _ := cfg.Cluster(cluster)
 	for _, h := range cfg.Hooks {
-		if h.Around != operation || !h.AppliesTo(cluster) {
+		if h.Around != operation || !HookApplies(cfg, h, c) {
 			continue
 		}
 		hook := kernel.Hook{Stops: h.OnFailure == config.HookStops}

@@ -31,10 +31,8 @@ func await(ctx context.Context, patience time.Duration, look obstacle) (string, 
 		if err != nil || why == "" || !waits || time.Now().After(until) {
 			return why, err
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, verifyPause) {
 			return why, nil
-		case <-time.After(verifyPause):
 		}
 	}
 }
@@ -87,12 +85,20 @@ func (w *Worker) begin(ctx context.Context, r *runs.Run, i int) error {
 
 // awaitHealth carries out the step of a turn that waits until its node is healthy.
 func (w *Worker) awaitHealth(ctx context.Context, d *driver.Driver, r *runs.Run, i int) error {
+	return w.attend(ctx, d, r, i, func(waiting context.Context) (string, error) {
+		return await(waiting, r.Steps[i].Step.Patience, func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) })
+	})
+}
+
+// attend records the beginning and the end of a step that alsbot carries out itself. work returns why the step fails, or "". Its
+// context ends when a person cancels or ends the run.
+func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i int, work func(context.Context) (string, error)) error {
 	if err := w.begin(ctx, r, i); err != nil {
 		return err
 	}
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
-	why, err := await(waiting, r.Steps[i].Step.Patience, func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) })
+	why, err := work(waiting)
 	switch cause := context.Cause(waiting); {
 	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
 		return cmp.Or(err, cause)

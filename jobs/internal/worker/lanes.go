@@ -23,6 +23,8 @@ type lane struct {
 	// because the cluster is large.
 	run    runs.Run
 	driver *driver.Driver
+	// survived has the trials that other hosts had passed when the lane began. Nobody changes this map.
+	survived map[string]bool
 
 	// The lane's goroutine sets these fields before it ends.
 	lost     *lostStep
@@ -88,6 +90,9 @@ func (all *lanes) runStep(ctx context.Context, l *lane, i int) error {
 		return nil
 	}
 	begins, err := all.w.maySend(ctx, &l.run, i)
+	if begins && err == nil {
+		begins, err = all.w.heedGuard(ctx, &l.run, i)
+	}
 	if begins && err == nil {
 		l.lost, err = all.w.carryOut(ctx, l.driver, &l.run, i)
 	}

@@ -46,6 +46,8 @@ type rolling struct {
 	finished  []string // finished has the nodes whose turns this attempt has completed, the latest last.
 
 	delegates delegateLocks
+	// survived has the trials that hosts have passed: see trialsOf. It is replaced and never changed, because lanes share it.
+	survived map[string]bool
 	// noTurnFollows is closed once no further turn will begin, which ends the pauses.
 	noTurnFollows chan struct{}
 	endPauses     func()
@@ -81,6 +83,9 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 			ro.halted.Store(true)
 		}
 		if len(ro.atWork) == 0 {
+			if ro.lost == nil && ro.err == nil {
+				ro.err = ro.checkAtTheEnd(ctx)
+			}
 			return ro.lost, ro.err
 		}
 		ro.awaitTurn()
@@ -106,6 +111,7 @@ func (ro *rolling) resumeTurns(ctx context.Context) {
 			ro.startTurn(ctx, host)
 		case begun:
 			ro.fleet.Hosts[host].Finish() // If the turn has failed, the roll is halted, and nobody asks the fleet.
+			ro.noteTrials(steps)
 		}
 	}
 }
@@ -130,6 +136,7 @@ func (ro *rolling) noteEndedTurns() {
 func (ro *rolling) noteEnd(l *lane) {
 	h := &ro.fleet.Hosts[ro.hostOf[l.first]]
 	h.Finish()
+	ro.noteTrials(l.run.Steps)
 	ro.finished = append(ro.finished, h.Name)
 	delete(ro.health, h.Name)
 	for _, s := range l.run.Steps {
@@ -205,7 +212,8 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (checked []st
 		return nil, err
 	}
 	checked = ro.dueForCheck()
-	probes := ro.checklist.Probes(checked...)
+	passed := ro.passedAmong(checked)
+	probes := append(ro.checklist.Probes(checked...), looksAt(passed)...)
 	if moved := ro.w.movedNode(*ro.run, probes); moved != "" {
 		return nil, ro.stop(ctx, next, errors.New("the config has changed: "+moved))
 	}
@@ -221,6 +229,11 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (checked []st
 		return nil, err
 	}
 	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
+	for _, h := range ro.relapsedAmong(passed, seen) {
+		if ro.health[h.name].Why == "" {
+			ro.health[h.name] = roll.Health{Why: roll.LostClause("there", h.lost)}
+		}
+	}
 	for _, node := range checked {
 		ro.checkedAt[node] = began
 	}

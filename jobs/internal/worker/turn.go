@@ -24,6 +24,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	plan := *l.run.Plan
 	plan.Health = ro.checklist.Probes(h.Name)
 	l.run.Plan = &plan
+	l.survived = ro.survived
 	ro.start(l, func() error { return ro.runTurn(ctx, l) })
 }
 
@@ -37,6 +38,10 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 		case l.lost != nil || !isLeft(s, l.run.Skips(i)):
 		case s.Step.Turn.Phase == turn.Pause:
 			err = ro.pause(ctx, l, i)
+		case s.Step.Turn.Phase == turn.Baseline:
+			err = ro.runOwnStep(ctx, l, i, ownStep.takeBaseline)
+		case s.Step.Turn.Phase == turn.Compare:
+			err = ro.runOwnStep(ctx, l, i, ownStep.compare)
 		case isDelegated(&l.run, s):
 			err = ro.runDelegated(ctx, l, i)
 		default:

@@ -1,0 +1,254 @@
+package roles
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/baseline"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/openitem"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
+)
+
+// This file has `restart` for plain hosts, which restarts one service of systemd in a roll.
+
+// unitLimit leaves a database the time to stop and to start.
+const unitLimit = 30 * time.Minute
+
+const keyRestartUnit = "restart-unit"
+
+// withUnits returns `restart` for both kinds of cluster, given that for ALS.
+func withUnits(onALS kernel.Operation) kernel.Operation {
+	op := onALS
+	op.Kinds = kernel.OnBoth
+	op.AdaptToHosts = adaptRestart
+	op.Checks = func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		if c.IsHosts() {
+			return unitChecks(r, c)
+		}
+		return onALS.Checks(r, c)
+	}
+	op.Plan = func(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+		if c.IsHosts() {
+			return planUnit(r, c, rs)
+		}
+		return onALS.Plan(r, c, rs)
+	}
+	op.Judge = func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+		if c.IsHosts() {
+			return judgeUnit(c, p, rs)
+		}
+		return onALS.Judge(r, c, p, rs)
+	}
+	return op
+}
+
+func adaptRestart(op *kernel.Operation) {
+	op.Summary = "restart a service, one host after the other"
+	op.Listing.Text = "restart a service"
+	op.Detail = "Each host that has the service gets a turn, as in `os patch`. A service that has failed is started.\n" +
+		"alsbot refuses a service that is unsafe to restart, that fails the test of its config, or that os.never_restart lists."
+	op.Proof = "the service has started anew, and each host is healthy and has its services, ports and mounts back."
+	op.Example = "restart nginx --node web1 @prod"
+	op.Params = []kernel.Param{{Name: "UNIT", Kind: kernel.KindUnit, Help: "a service of systemd, such as nginx or postgresql@15-main"}}
+	kernel.ChoosesHosts(op)
+}
+
+// unitOf returns the service that a request names, with its suffix.
+func unitOf(r kernel.Request) string { return baseline.Short(r.Arg(0)) + ".service" }
+
+// noService matches the other kinds of unit, and a template without an instance.
+var noService = regexp.MustCompile(`(\.(socket|timer|target|mount|automount|swap|path|scope|slice|device)|@)$`)
+
+func unitChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	if noService.MatchString(baseline.Short(r.Arg(0))) {
+		return nil, kernel.Refuse(kernel.Advise("Name a service, such as nginx or postgresql@15-main.").NeedingOtherWords(),
+			"the unit %s isn't a service that can run", r.Arg(0))
+	}
+	choice, err := roll.ChooseForWork(r, c)
+	checks := roll.Checks(c)
+	for _, host := range choice.Nodes {
+		checks = append(checks, roll.LookProbe(host, baseline.ForeseeCommand(unitOf(r))))
+	}
+	return checks, err
+}
+
+// planUnit gives a turn to each host on which the service runs, or should run. Hosts on which it is down go first.
+func planUnit(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Restart)
+	choice, err := roll.ChooseForWork(r, c)
+	if err != nil {
+		return p, err
+	}
+	choice = choice.Reachable(c, rs)
+	name := baseline.Short(unitOf(r))
+	var down, up []roll.Turn
+	var off, running, followers []string
+	byNode := rs.ByNode()
+	for _, host := range choice.Nodes {
+		look := roll.LookOf(byNode[host], host)
+		u := look.Unit(unitOf(r))
+		running = prose.Unique(append(running, look.Running()...))
+		why, fix := whyNotRestart(c, host, look, u)
+		switch {
+		case look.Unread != "":
+			p.Findings.Stop("The services of "+host+" can't be read: "+look.Unread, kernel.Advise("Check that host, or add --skip %s.", host))
+		case !u.Exists():
+		case why != "":
+			p.Findings.Stop("A restart of "+name+" on "+host+" "+why, fix.NeedingOtherWords())
+		case u.IsActive():
+			up = append(up, unitTurn(host, u))
+			followers = append(followers, followersOf(look, u)...)
+		case shouldRun(r, c, host, u):
+			down = append(down, unitTurn(host, u))
+		case !strings.Contains(name, "@"): // systemd makes up any instance of a template that is asked for.
+			off = append(off, host)
+		}
+	}
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	if len(down)+len(up) == 0 {
+		return p, refuseAbsentUnit(r, c, off, running)
+	}
+	if len(off) > 0 {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "unit-off", Subjects: off,
+			Text: "The service is switched off on " + prose.Series(off) + ", and stays off"})
+	}
+	roll.Plan(&p, c, rs, roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)})
+	if len(p.Steps) == 0 {
+		p.Nothing = "no host is left on which to restart " + name
+		return p, nil
+	}
+	foreseen := roll.Foresee(c, rs)
+	foreseen.StopIfInTheWay(&p)
+	p.Notes = p.DurationNote(c)
+	p.Brief = unitBrief(p, down, up, prose.Unique(followers))
+	p.Brief.Risk += " " + foreseen.CheckLine(c, p)
+	return p, nil
+}
+
+// whyNotRestart says, as a predicate, why alsbot refuses to restart a unit; "" if it doesn't.
+// An unsafe service that is down may be started, if a boot would start it too.
+func whyNotRestart(c kernel.Cluster, host string, look baseline.Look, asked baseline.Unit) (why string, fix kernel.Advice) {
+	byHand := kernel.Advise("Do that by hand on %s.", host)
+	if asked.IsJob() {
+		return "would repeat a job", byHand
+	}
+	for _, u := range look.RestartsWith(asked.Name) {
+		switch name := baseline.Short(u.Name); {
+		case roll.NeverRestarted(c, host).HasUnit(u.Names()...):
+			return "is forbidden, because os.never_restart lists " + name, byHand
+		case u.IsActive() && (u.Program == "alsbot" || name == "alsbot"):
+			return "would restart alsbot itself", byHand
+		case u.IsUnsafe() && (u.IsActive() || !u.Boots):
+			return "is unsafe, because " + name + " affects the host's network, sessions or containers",
+				kernel.Advise("To reboot instead, type %s.", c.Command("os", "reboot", "--all", "--node", host))
+		}
+	}
+	return "", fix
+}
+
+// shouldRun reports whether a service that is down may be started. A person or a cluster manager may want one off that no boot starts.
+func shouldRun(r kernel.Request, c kernel.Cluster, host string, u baseline.Unit) bool {
+	held := c.History.Machines[host].Baseline
+	isNamed := slices.Contains(strings.Split(r.Flag(kernel.FlagNode), ","), host)
+	isInstance := strings.Contains(u.Name, "@")
+	return !u.IsStopped() || u.Boots || (held != nil && held.Has(u.Name)) || (isNamed && u.IsDisabled() && !isInstance)
+}
+
+// followersOf returns the other services that systemd restarts with a unit.
+func followersOf(look baseline.Look, u baseline.Unit) (names []string) {
+	for _, follower := range look.RestartsWith(u.Name)[1:] {
+		names = append(names, baseline.Short(follower.Name))
+	}
+	return names
+}
+
+func unitTurn(host string, u baseline.Unit) roll.Turn {
+	id := kernel.StepID{Key: keyRestartUnit, Label: "restart " + baseline.Short(u.Name)}
+	s := id.Step(host, baseline.RestartCommand(u.Name, u.IsUnsafe())).WithLimit(unitLimit)
+	s.Guard = turn.StopsTurn
+	return roll.Turn{Node: host, Steps: []kernel.Step{s}}
+}
+
+// refuseAbsentUnit refuses a service that runs on no host. off has the hosts on which it is switched off.
+func refuseAbsentUnit(r kernel.Request, c kernel.Cluster, off, running []string) error {
+	name := baseline.Short(unitOf(r))
+	fix := kernel.Advice{Text: grammar.DidYouMean(name, running)}.Or(kernel.Advise("These run: %s.", prose.List(running)))
+	_, isHost := c.Node(name)
+	switch {
+	case len(off) > 0:
+		return kernel.Refuse(kernel.Advise("To start a disabled service, name its host with --node.").NeedingOtherWords(),
+			"the service %s is switched off on %s", name, prose.Series(off))
+	case isHost:
+		fix = kernel.Advise("%s is a host. To reboot it, type %s.", name, c.Command("os", "reboot", "--all", "--node", name))
+	case len(running) == 0:
+		fix = kernel.Advise("This command needs systemd. For other hosts, define a procedure: see docs/procedures.md.")
+	}
+	return kernel.Refuse(fix.NeedingOtherWords(), "no host of this request has the service %s", name)
+}
+
+func unitBrief(p kernel.Plan, down, up []roll.Turn, followers []string) kernel.Brief {
+	var risk, starting []string
+	for _, t := range down {
+		starting = append(starting, t.Node)
+	}
+	if len(starting) > 0 {
+		risk = append(risk, "It is down on "+prose.Series(starting)+", and starts there.")
+	}
+	if len(up) > 0 {
+		risk = append(risk, "It is down on each host while it restarts there.")
+	}
+	if len(followers) > 0 {
+		risk = append(risk, "systemd also restarts "+prose.Series(followers)+".")
+	}
+	return kernel.Brief{Risk: strings.TrimSpace(strings.Join(append(risk, roll.Pace(p)), " ")), Extent: roll.Extent(p)}
+}
+
+// judgeUnit demands that the comparison has seen a new start of the service on each host.
+func judgeUnit(c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Account: kernel.Account{Result: "Nothing was left to restart"}}
+	restarted := roll.Restarted(rs)
+	byNode := rs.ByNode()
+	_, stopped := roll.StoppedAt(p, rs)
+	var hosts, services []string
+	for _, s := range p.Steps {
+		r, ran := byNode[s.Node].Find(s.Key, s.Node)
+		if s.Key != keyRestartUnit || !ran || r.Trouble != "" || len(v.Account.Wrong) > 0 {
+			continue
+		}
+		unit := s.Argv[len(s.Argv)-1]
+		name := baseline.Short(unit)
+		switch {
+		case r.Exit != 0:
+			v.Account.Wrong = []string{"The service " + name + " didn't start on " + s.Node}
+			v.Next = kernel.Advise("Repair %s on %s.", name, s.Node)
+			roll.QuoteJournal(&v, printed.Lines(r.Output))
+		case !stopped && !slices.Contains(restarted[s.Node], name):
+			v.Outcome = kernel.Unconfirmed
+			v.Account.Wrong = []string{"systemd shows no new start of " + name + " on " + s.Node}
+			v.Next = kernel.Offer("Check this: %s.", c.Command("logs", unit, "--node", s.Node))
+		default:
+			hosts = append(hosts, s.Node)
+			services = prose.Unique(slices.Concat(services, []string{name}, restarted[s.Node]))
+			v.Account.Result = "Restarted " + prose.List(services) + " on " + prose.NameOrCount(hosts, "host")
+		}
+	}
+	if !stopped { // The restart may have repaired a host at which another run has stopped.
+		left := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}.Where(func(item machine.Shown) bool {
+			return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork && slices.Contains(hosts, item.Node)
+		})
+		for _, s := range left.Statements() {
+			v.AddRemark(s.Sentence(), s.Advice)
+		}
+	}
+	return roll.Conclude(v, c, p, rs)
+}

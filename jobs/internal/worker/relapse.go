@@ -1,0 +1,128 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/baseline"
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
+	"alsbot/runs"
+)
+
+// This file has what a roll does about the hosts that have passed: it notes what they have proved, and looks at them again.
+
+// trialsOf returns what a turn puts to the test if some services have restarted in it: those services, and the versions that it has
+// installed. The first host of each trial is observed for a crash loop.
+func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
+	for _, service := range restarted {
+		template, _, _ := strings.Cut(service, "@")
+		trials = append(trials, template)
+	}
+	for _, s := range steps {
+		if s.Step.Finishes && len(restarted) > 0 { // Such a step installs packages, and has an argument for each version.
+			trials = append(trials, s.Step.Argv...)
+		}
+	}
+	return trials
+}
+
+// noteTrials notes the trials of a turn that has ended, if its host was observed and has passed.
+func (ro *rolling) noteTrials(steps []runs.StepRecord) {
+	check := checkIn(steps, turn.Compare)
+	if !check.Observed {
+		return
+	}
+	survived := map[string]bool{}
+	maps.Copy(survived, ro.survived)
+	for _, trial := range trialsOf(steps, check.Restarted) {
+		survived[trial] = true
+	}
+	ro.survived = survived
+}
+
+// passedHost is a host that was back at its baseline, and has completed its turn.
+type passedHost struct {
+	name     string
+	baseline baseline.Baseline
+	compared int // compared is the index of its comparison in the run's steps.
+	lost     []baseline.Loss
+}
+
+// passedAmong returns those of some hosts that have passed.
+func (ro *rolling) passedAmong(hosts []string) (passed []passedHost) {
+	for i, at := range ro.turns {
+		h := ro.fleet.Hosts[i]
+		if h.Stage != roll.Finished || !ro.run.Plan.Roll.Compares || !slices.Contains(hosts, h.Name) {
+			continue
+		}
+		steps := ro.run.Steps[at.first:at.end]
+		if before := checkIn(steps, turn.Baseline).Baseline; before != nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad) {
+			passed = append(passed, passedHost{name: h.Name, compared: at.first + inPhase(steps, turn.Compare),
+				baseline: before.Without(checkIn(steps, turn.Compare).Reported)})
+		}
+	}
+	return passed
+}
+
+func looksAt(hosts []passedHost) (probes []kernel.Step) {
+	for _, h := range hosts {
+		probes = append(probes, roll.LookProbe(h.name, baseline.LookCommand(h.baseline.Names()...)))
+	}
+	return probes
+}
+
+// relapsedAmong returns those of some hosts that have lost something, with their losses. seen has the results of looksAt.
+func (ro *rolling) relapsedAmong(hosts []passedHost, seen kernel.Results) (relapsed []passedHost) {
+	byNode := seen.ByNode()
+	for _, h := range hosts {
+		h.lost, _ = h.baseline.Compare(roll.LookOf(byNode[h.name], h.name), ro.run.Cluster.Roll.Ignore)
+		if len(h.lost) > 0 {
+			relapsed = append(relapsed, h)
+		}
+	}
+	return relapsed
+}
+
+// checkAtTheEnd looks once more at all hosts that have passed. If one has lost something and doesn't recover, its comparison fails
+// after all. That fails the run, and leaves the baseline in the host's record.
+func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
+	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
+	later := ro.run.Steps[ro.turns[len(ro.turns)-1].end:]
+	checkedBefore := slices.ContainsFunc(later, func(s runs.StepRecord) bool { return s.Sent })
+	if len(hosts) == 0 || ro.run.Cancel != nil || checkedBefore || ro.w.movedNode(*ro.run, looksAt(hosts)) != "" {
+		return nil
+	}
+	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
+	defer stop()
+	patience := min(roll.RulesOf(ro.run.Cluster).Observe, time.Minute)
+	_, err := await(waiting, patience, func() (string, bool, error) {
+		seen, err := ro.w.Prober.Probe(waiting, ro.run.Cluster, looksAt(hosts))
+		hosts = ro.relapsedAmong(hosts, seen)
+		if ro.halted.Load() { // The run has failed already, and a host that doesn't answer shows no loss.
+			hosts = slices.DeleteFunc(hosts, func(h passedHost) bool { return h.lost[0].Kind == baseline.Unreadable })
+		}
+		if len(hosts) == 0 {
+			return "", false, err
+		}
+		return "a host has relapsed", true, err
+	})
+	if err != nil || waiting.Err() != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	for _, h := range hosts {
+		s := &ro.run.Steps[h.compared]
+		s.Services.Lost = h.lost
+		s.Services.Relapsed = true
+		s.Trouble = ro.w.explainLosses(waiting, ro.run, h.name, &s.Services)
+		if err := ro.w.putStep(ctx, ro.run.ID, *s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
