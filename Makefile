@@ -89,10 +89,10 @@ race: tools simnode ## the tests with the race detector, without the slowest
 check: UNITS = $(PLAIN)
 check: export SWEEP = all
 check: test race ## exactly what CI runs: the tests with whole sweeps, also with the race detector, the packages, real systemd, the fault list in short, and the linters
-	scripts/test "./deploy ./test/systemd"
+	scripts/test ./deploy & packages=$$!; scripts/test ./test/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
 	@nice scripts/lint & lint=$$!; scripts/test ./test/faults; faults=$$?; wait $$lint && exit $$faults
 
-lint: ## gofmt, go mod tidy, and golangci-lint with vet
+lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
 	@scripts/lint
 
 bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/performance.md; BENCH=-short only prints a few rows

@@ -42,7 +42,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"output", output, false}, {"backups", backups, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
 		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
-		{"roll", rollOfRealHosts, false}, {"thousand", rollOfManyHosts, false},
+		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
+	"alsbot/internal/baseline"
 	"alsbot/runs"
 	"alsbot/test/hostbed"
 	"alsbot/test/hostbot"
@@ -70,6 +72,34 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 		"Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: 0.8})
 	count := func(value float64) string { return fmt.Sprintf("%.1f", value) }
 	f.add("… health checks for each host", count, checks)("the limit", 12, goal{most: 1})
+}
+
+// rollWithComparison measures what the comparison adds to a roll of four hosts with real systemd, in which nginx restarts.
+func rollWithComparison(b *testing.B, f *figures) {
+	o := hostbot.Options{Program: f.bin, Hosts: 4, Systemd: "bookworm", Config: "approval: {effects: [destroy]}"}
+	bot := hostbot.Start(b, o)
+	version := 1
+	bot.Install(hostbed.Package{Name: "app", Version: "1"})
+	roll := func(keys string) float64 {
+		o.Cluster = keys
+		bot.Reconfigure(o)
+		version++
+		bot.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: fmt.Sprint(version), Postinst: "systemctl restart nginx"})
+		bot.End(bot.Ask("status"))
+		time.Sleep(baseline.UsualObservation) // A roll waits for services that have only just started, as after the roll before.
+		return timed(1, func() {
+			if r := bot.End(bot.Ask("os patch")); r.State != runs.Succeeded || len(r.Steps) == 0 {
+				b.Fatalf("os patch has %s: %s", r.State, r.Why())
+			}
+		})
+	}
+	for range rounds() {
+		without := roll(`roll: {ignore: ["*"]}`)
+		with := roll("")
+		f.add("`os patch` on 4 hosts with real systemd, nginx restarts", seconds, with)("`roll.ignore: [\"*\"]`", without, goal{})
+		added := (with - without - baseline.UsualObservation.Seconds()) / float64(o.Hosts)
+		f.add("… added for each host, besides the first host's 30 s", seconds, added)("the limit", 2, goal{most: 1})
+	}
 }
 
 // rollOfManyHosts measures a roll of 1,000 simulated hosts beside one of 100. The figures are those of a test's process, so they

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -37,6 +38,30 @@ type Package struct {
 	Preinst, Postrm string
 	// Reboot makes the package ask for a reboot, as Ubuntu's packages do.
 	Reboot bool
+
+	// A package from Node.Repack has its archive and its control file already.
+	repacked        []byte
+	repackedControl string
+}
+
+// Repack returns one of Debian's own packages as the node has it, with all its scripts, in a higher version. postinst is shell
+// code that runs before the package's own. The package accepts higher versions of its dependencies.
+func (n *Node) Repack(name, postinst string) Package {
+	n.bed.t.Helper()
+	p := Package{Name: name, Version: n.Versions()[name] + "+fix1"}
+	encoded := n.Run(`
+		rm -rf /var/tmp/repack; mkdir /var/tmp/repack; cd /var/tmp/repack
+		dpkg-repack --generate "$1" >/dev/null 2>&1 || [ -d dpkg-repack*/DEBIAN ]
+		mv dpkg-repack* tree
+		sed -i "s/^Version: .*/Version: $2/; s/(= /(>= /g; /^Depends:/s/(<< [^)]*)//g" tree/DEBIAN/control
+		[ -z "$3" ] || printf '%s\n' "$3" | sed -i '1r /dev/stdin' tree/DEBIAN/postinst
+		dpkg-deb -Znone -b tree package.deb >/dev/null 2>&1
+		base64 -w 0 package.deb`, name, p.Version, postinst)
+	var err error
+	p.repacked, err = base64.StdEncoding.DecodeString(encoded)
+	must(n.bed.t, err)
+	p.repackedControl = n.Run(`dpkg-deb -f /var/tmp/repack/package.deb; rm -r /var/tmp/repack`) + "\n"
+	return p
 }
 
 // Kernel returns the package of a kernel such as "6.8.0-2", and the package linux-image-generic that depends on it.
@@ -47,6 +72,9 @@ func Kernel(release string) []Package {
 }
 
 func (p Package) control() string {
+	if p.repacked != nil {
+		return p.repackedControl
+	}
 	lines := []string{"Package: " + p.Name, "Version: " + p.Version, "Architecture: all", "Maintainer: Nobody <nobody@example.org>"}
 	if p.Depends != "" {
 		lines = append(lines, "Depends: "+p.Depends)
@@ -85,6 +113,9 @@ func (p Package) files() map[string]string {
 
 // build has dpkg-deb make the package's archive in an empty directory.
 func (p Package) build(dir string) ([]byte, error) {
+	if p.repacked != nil {
+		return p.repacked, nil
+	}
 	for name, text := range p.files() {
 		path := filepath.Join(dir, "tree", name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {

@@ -19,6 +19,8 @@ import (
 var (
 	//go:embed systemd.packages
 	systemdPackages string
+	//go:embed servers.packages
+	serverPackages string
 	//go:embed systemd_disk.sh
 	systemdDiskScript string
 	//go:embed systemd_boot.sh
@@ -33,6 +35,18 @@ var (
 // the connections to its sshd and to the repository. Like New, it skips the test where nodes can't run, and fails it in CI.
 func NewSystemd(t testing.TB, suite string, names ...string) *Bed {
 	t.Helper()
+	return newSystemd(t, "systemd", suite, systemdPackages, names)
+}
+
+// NewServers is NewSystemd for nodes that also have PostgreSQL, cron and services that sockets start. Apache and HAProxy are
+// installed, and disabled.
+func NewServers(t testing.TB, suite string, names ...string) *Bed {
+	t.Helper()
+	return newSystemd(t, "servers", suite, systemdPackages+serverPackages, names)
+}
+
+func newSystemd(t testing.TB, rootName, suite, packages string, names []string) *Bed {
+	t.Helper()
 	b := New(t)
 	if reason := systemdObstacle(); reason != "" {
 		if os.Getenv("CI") != "" {
@@ -40,7 +54,7 @@ func NewSystemd(t testing.TB, suite string, names ...string) *Bed {
 		}
 		t.Skip(reason)
 	}
-	root := debianRoot(t, "systemd", suite, strings.Fields(systemdPackages))
+	root := debianRoot(t, rootName, suite, strings.Fields(packages))
 	b.start(names, func(name string, login ssh.PublicKey) *Node { return newSystemdNode(b, name, login, root) })
 	return b
 }

@@ -23,6 +23,9 @@ printf '%s\n' "ListenAddress $4" 'HostKey /etc/ssh/host_key' 'MaxStartups 100' '
 for unit in timers.target console-getty.service e2scrub_reap.service rc-local.service; do
 	ln -s /dev/null "/etc/systemd/system/$unit"
 done
+# Apache would take the port of nginx. PostgreSQL's port depends on which ones were free when the root was built.
+rm -f /etc/systemd/system/multi-user.target.wants/apache2.service /etc/systemd/system/multi-user.target.wants/haproxy.service
+[ ! -d /etc/postgresql ] || sed -i 's/^port = .*/port = 5432/' /etc/postgresql/*/main/postgresql.conf
 mkdir -p /etc/systemd/system.conf.d
 printf '%s\n' '[Manager]' DefaultTimeoutStartSec=10min >/etc/systemd/system.conf.d/slow.conf
 printf '%s\n' '[Unit]' Before=ssh.service ConditionPathExists=/etc/rc.local '[Service]' Type=oneshot 'ExecStart=/bin/sh /etc/rc.local' \

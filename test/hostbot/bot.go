@@ -24,7 +24,7 @@ import (
 )
 
 // patience is how long a test waits for anything. It is a safety limit, not a measurement.
-const patience = 3 * time.Minute
+const patience = 6 * time.Minute
 
 // Options describe a Bot.
 type Options struct {
@@ -34,6 +34,8 @@ type Options struct {
 	Cluster, Config string
 	// Systemd is a suite of Debian, such as "bookworm". With one, the hosts are those of hostbed.NewSystemd.
 	Systemd string
+	// Servers makes them those of hostbed.NewServers.
+	Servers bool
 	// Balancer adds the cluster @edge. Its one host, lb1, is the last node of the bed.
 	Balancer bool
 	// Etcd has the endpoints of the store. Without any, the store is a file.
@@ -80,6 +82,9 @@ func Start(t testing.TB, o Options) *Bot {
 
 func newBed(t testing.TB, o Options, names []string) *hostbed.Bed {
 	t.Helper()
+	if o.Servers {
+		return hostbed.NewServers(t, o.Systemd, names...)
+	}
 	if o.Systemd != "" {
 		return hostbed.NewSystemd(t, o.Systemd, names...)
 	}
@@ -164,6 +169,13 @@ func (b *Bot) Restart() {
 	b.process.Stderr = log
 	b.must(b.process.Start())
 	b.Await("the start of alsbot", func() bool { return b.Slack.Sockets() > 0 && b.get("/runs", new(any)) == nil })
+}
+
+// Reconfigure restarts alsbot with the config of other options. The hosts must be the same.
+func (b *Bot) Reconfigure(o Options) {
+	b.t.Helper()
+	b.must(os.WriteFile(b.path("config.yaml"), []byte(b.config(o)), 0o600))
+	b.Restart()
 }
 
 // Kill ends alsbot with SIGKILL, if it runs.

@@ -75,10 +75,10 @@ func TestACommandRunsWithinItsLoginIfItMayNotLeaveIt(t *testing.T) {
 	s.happened("web1 drain, web1 install, web1 undrain")
 }
 
-// newInhibitedSite has a host with systemd 257, on which the unit "backup" inhibits shutdowns.
-func newInhibitedSite(t *testing.T) site {
+// newInhibitedSite has a host on which the unit "backup" inhibits shutdowns.
+func newInhibitedSite(t *testing.T, release string) site {
 	t.Helper()
-	s := newSiteWith(t, hostbot.Options{Hosts: 1, Cluster: hostbot.Roll, Systemd: debian13})
+	s := newSiteWith(t, hostbot.Options{Hosts: 1, Cluster: hostbot.Roll, Systemd: release})
 	s.web1.Run(`
 		systemd-run --unit backup systemd-inhibit --what=sleep:shutdown --who=pg-dump --why='The "nightly" dump' sleep infinity
 		systemd-run --unit player systemd-inhibit --what=sleep --who=player --why=shutdown sleep infinity
@@ -88,7 +88,13 @@ func newInhibitedSite(t *testing.T) site {
 }
 
 func TestARebootWaitsForAnInhibitor(t *testing.T) {
-	s := newInhibitedSite(t)
+	t.Parallel()
+	for _, release := range []string{suite, debian13} {
+		t.Run(release, func(t *testing.T) { waitsForInhibitor(newInhibitedSite(t, release)) })
+	}
+}
+
+func waitsForInhibitor(s site) {
 	id := s.Approve(s.Ask("os reboot --all"))
 	s.Await("the wait", func() bool { return succeeds(s.web1, `grep -qs 'Waiting .* pg-dump' /home/*/.alsbot/runs/*/out`) })
 	s.rebooted()
@@ -100,7 +106,7 @@ func TestARebootWaitsForAnInhibitor(t *testing.T) {
 }
 
 func TestAnInhibitorThatStaysIsNamed(t *testing.T) {
-	s := newInhibitedSite(t)
+	s := newInhibitedSite(t, suite)
 	s.web1.Write("/usr/local/bin/sleep", "#!/bin/sh\n# The pauses of the order take no time.\n[ \"$1\" = 5 ] || exec /usr/bin/sleep \"$@\"\n")
 
 	text := s.ends(s.Approve(s.Ask("os reboot --all")), runs.Failed)
@@ -108,6 +114,10 @@ func TestAnInhibitorThatStaysIsNamed(t *testing.T) {
 	s.says(text, `pg-dump \(process \d+, reason: The .nightly. dump\) still inhibits the reboot`)
 	s.rebooted()
 	s.web1.Run("systemctl is-active backup")
+
+	s.ignore("backup")
+	s.patch("os reboot --all")
+	s.rebooted("web1")
 }
 
 // One refusal costs 5 s by default. Here it costs an hour, so that no penalty expires while a slow test runs.
