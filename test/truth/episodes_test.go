@@ -15,7 +15,7 @@ import (
 // episodes are the things that happen in a week. Each begins and ends without an open run.
 var episodes = []func(*week){
 	troubledChange, troubledChange, troubledChange, troubledChange, troubledChange, troubledChange,
-	plainChange, twoAtOnce, frozenChange, newConfig, newConfig, promotion,
+	plainChange, twoAtOnce, frozenChange, newConfig, newConfig, promotion, badUpdate, badUpdate,
 }
 
 // newJob returns a random job for a cluster.
@@ -108,7 +108,7 @@ func troublesOf(c cluster, j *job) []trouble {
 	case j.command.text == deployAll.text:
 		return []trouble{failsToDeploy, failsToDeploy, failsToDeploy, losesPower}
 	case strings.Contains(j.command.text, "--no-reboot"):
-		return []trouble{failsToInstall, failsToRestart, fallsSick, losesPower}
+		return []trouble{failsToInstall, failsToRestart, fallsSick, losesPower, updateHarms}
 	}
 	return []trouble{bootsSick, bootsSick, bootsSick, refusesReboot, refusesReboot, fallsSick, failsToInstall, isSwitchedOff, isSwitchedOff,
 		losesPower}
@@ -131,6 +131,38 @@ func fallsSick(w *week, m *machine)      { w.fault(m, "unhealthy", "yes") }
 func failsToInstall(w *week, m *machine) { w.fault(m, "apt", "fails") }
 func failsToRestart(w *week, m *machine) { w.fault(m, "restart", "cron") }
 func isSwitchedOff(w *week, m *machine)  { w.fault(m, "down", "yes") }
+
+// updateHarms makes the next update harm a service that no health check covers.
+func updateHarms(w *week, m *machine) {
+	w.fault(m, "update", pick(w, []string{"stops", "breaks", "loops"})+"=cron")
+}
+
+// badUpdate is an update that harms a service on every host. Neither its run nor a retry may leave more than one host without it.
+func badUpdate(w *week) {
+	c := w.anyCluster()
+	if c.als != nil || c.machines[0].isALS() {
+		return
+	}
+	w.publish()
+	harm := pick(w, []string{"stops", "breaks", "loops"}) + "=cron"
+	for _, m := range c.machines {
+		w.fault(m, "update", harm)
+	}
+	r := w.carryOut(&job{command: osPatch, target: c.name})
+	if r != nil && r.end.State == runs.Failed {
+		r = w.retry(r)
+	}
+	victims := slices.DeleteFunc(slices.Clone(c.machines), func(m *machine) bool { return len(m.sim.LostServices(m.id)) == 0 })
+	w.note(sawBadUpdate, len(victims) == 1 && len(c.machines) > 1)
+	if len(victims) > 1 {
+		w.wrong("the bad update has reached %v", victims)
+	}
+	w.repair()
+	if r != nil && r.end.State == runs.Failed {
+		w.finish(r)
+	}
+	w.look(w.neighbour(c))
+}
 
 func deasFall(w *week, m *machine) {
 	for _, other := range w.machines {

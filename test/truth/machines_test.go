@@ -44,7 +44,7 @@ type state struct {
 	needsReboot bool
 	packages    []node.Package
 	oldCode     map[string][]string // the services that run a replaced library, each with the packages of those libraries
-	ended       []string            // the services that have no process
+	ended       []string            // the services that have no process, or keep crashing
 	deployments int
 	fallen      []string // the ALS roles that don't run
 	stale       []string // the ALS roles that run code which a patch has replaced
@@ -109,7 +109,7 @@ func (m *machine) read(cluster *node.State) (state, error) {
 	}
 	var bootErr, packagesErr, oldCodeErr error
 	s.oldCode, oldCodeErr = m.sim.OldCode(m.id)
-	s.ended = m.sim.EndedServices(m.id)
+	s.ended = m.sim.LostServices(m.id)
 	s.sick = s.sick || slices.Contains(s.ended, "nginx")
 	s.boot, bootErr = m.sim.BootID(m.id)
 	s.packages, packagesErr = m.sim.Packages(m.id)

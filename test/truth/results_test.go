@@ -246,7 +246,7 @@ func inService(o outcome) string {
 		return "is down"
 	case o.after.sick:
 		return "is unhealthy"
-	case len(o.after.ended) > 0 && o.did(renew):
+	case len(o.after.ended) > 0 && (o.did(renew) || o.did(reboot)):
 		return "has a service that didn't come back"
 	case o.after.drained:
 		return "is still drained"

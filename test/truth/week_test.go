@@ -58,13 +58,15 @@ const (
 	sawFlaw         sight = "somebody looked at a cluster with a flaw"
 	sawALS          sight = "a patch was installed on ALS"
 	sawRestart      sight = "a service with old code was restarted"
+	sawBadUpdate    sight = "a bad update reached one of several hosts"
 	sawTwoAtOnce    sight = "two hosts were drained at once"
 	sawSkipped      sight = "a success named a skipped host"
 	sawDeadLeftOut  sight = "a success left a dead host out"
 )
 
 var sights = []sight{sawSuccess, sawRetry, sawFailedRetry, sawSequence, sawPlanned, sawScheduled, sawLike, sawLeftOut, sawSecondName,
-	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS, sawRestart, sawTwoAtOnce, sawSkipped, sawDeadLeftOut}
+	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS, sawRestart, sawTwoAtOnce, sawSkipped, sawDeadLeftOut,
+	sawBadUpdate}
 
 func TestTruth(t *testing.T) {
 	var mu sync.Mutex
