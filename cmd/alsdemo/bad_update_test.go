@@ -15,6 +15,7 @@ func TestABadUpdateReachesOneHost(t *testing.T) {
 	f.control("The update breaks nginx")
 	f.become(scene.Ann, inWeb)
 	f.say("/als os patch")
+	f.become(scene.Bob, inApprove)
 	f.newestWith("Checks services, ports", "bad update, request")
 	f.approve("@web")
 	f.become(scene.Ann, inWeb)
@@ -25,6 +26,7 @@ func TestABadUpdateReachesOneHost(t *testing.T) {
 
 	f.control("The update breaks nginx")
 	f.press("restart nginx.service --node web1 @web")
+	f.become(scene.Bob, inApprove)
 	f.newestWith("It is down on web1", "bad update, restart")
 	f.approve("@web")
 	f.become(scene.Ann, inWeb)
