@@ -46,7 +46,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 				RunText:      run.Brief(),
 				RunState:     string(run.State),
 				AtWork:       run.ID != "" && !run.State.Final(),
-				Acknowledged: run.Settled != nil,
+				Acknowledged: run.Settled != nil && records[node].Baseline == nil,
 				ByHand:       byHand(cfg, in, node, item),
 			})
 		}

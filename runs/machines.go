@@ -295,7 +295,9 @@ func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 			}
 			left, kept, unread := records.Get(tx, item.Run)
 			err = errors.Join(err, unread)
-			return unread == nil && (!kept || left.Settled != nil && !left.Settled.At.After(seen.At))
+			// A reading compares no services, so it can't end a baseline that nobody has accepted.
+			isAccepted := left.Settled != nil && !left.Settled.At.After(seen.At) && record.Baseline == nil
+			return unread == nil && (!kept || isAccepted)
 		}
 		name := machine.Name{Cluster: c.Name, Node: node}
 		failed := machinestore.Update(tx, name, func(record *machine.Record) { record.CloseIf(acknowledged) })

@@ -33,6 +33,8 @@ type Service struct {
 	Restless bool `json:"restless,omitempty"`
 	// Optional is true if approvers were told that the service won't be back. Its loss is only reported.
 	Optional bool `json:"optional,omitempty"`
+	// MayExit is true for a requested service that needs no process to be active, and had none.
+	MayExit bool `json:"may_exit,omitempty"`
 	// Requested is true if the change is a restart of this service. It has to be active afterwards, even if the config ignores it.
 	Requested bool `json:"requested,omitempty"`
 }
@@ -61,6 +63,9 @@ const UsualObservation = 30 * time.Second
 
 // Maturity is how long a service must have run to count as lasting. A younger one may be a job of the boot, or in a crash loop.
 func (r Rules) Maturity() time.Duration { return min(r.Observe, 20*time.Second) }
+
+// Recovery is how long a service must run after it has restarted by itself, for a later look at its host to be clean.
+func (r Rules) Recovery() time.Duration { return min(r.Observe, time.Minute) }
 
 // firstRandomPort is the lowest port that Linux gives to a program which asks for any.
 const firstRandomPort = 32768
@@ -116,6 +121,7 @@ func (l Look) isStartedByHand(u Unit) bool {
 
 func (l Look) serviceOf(u Unit) Service {
 	s := Service{Name: u.Name, Invocation: u.invocation(), PID: u.mainPID(), ConfigPassed: u.config.passed}
+	s.MayExit = !u.runs() && u.is("RemainAfterExit", "yes")
 	public := map[int]bool{}
 	for _, on := range l.listeners {
 		if on.unit == u.Name && on.Number < firstRandomPort {

@@ -66,6 +66,18 @@ func (b Baseline) Compare(l Look, ignore Patterns) (lost, reported []Loss) {
 	return lost, reported
 }
 
+// Recheck returns the losses of a host that has passed. A service in a crash loop runs at most looks, so a service also counts as
+// lost while it has only just restarted by itself. The caller looks again until Rules.Recovery could have passed.
+func (b Baseline) Recheck(l Look, rules Rules) []Loss {
+	lost, _ := b.Compare(l, rules.Ignore)
+	for _, s := range b.watched(l, rules.Ignore) {
+		if u := l.Unit(s.Name); u.runs() && !s.Restless && !u.is("NRestarts", "") && u.age < rules.Recovery() {
+			lost = slices.Insert(lost, 0, Loss{Kind: Crashing, Name: s.Name})
+		}
+	}
+	return lost
+}
+
 // watched returns the services that the config doesn't ignore.
 func (b Baseline) watched(l Look, ignore Patterns) []Service {
 	return slices.DeleteFunc(slices.Clone(b.Services), func(s Service) bool {
@@ -75,9 +87,8 @@ func (b Baseline) watched(l Look, ignore Patterns) []Service {
 
 func (b Baseline) compareService(s Service, l Look, ignore Patterns) (losses []Loss) {
 	u := l.Unit(s.Name)
-	hadNoProcess := s.PID == 0 && (s.Requested || u.is("Type", "oneshot"))
 	switch {
-	case u.runs(), u.IsActive() && hadNoProcess:
+	case u.runs(), u.IsActive() && s.MayExit:
 	case !u.Exists():
 		return []Loss{{Kind: Removed, Name: s.Name}}
 	case l.isIdle(u):

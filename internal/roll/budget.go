@@ -26,7 +26,7 @@ type Host struct {
 	Named   bool // --node names it, so it may go even as the last working host of a role.
 	Skipped bool // --skip names it, so it doesn't use the budget.
 
-	Drained bool // An earlier run has left it drained, and no turn has brought it back yet.
+	Drained bool // An earlier run has left it drained or without a service, and no turn has brought it back yet.
 	Unwell  bool // It has failed its last check.
 	Silent  bool // It is unwell because it doesn't answer, so it can't have a turn now.
 }

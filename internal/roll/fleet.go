@@ -21,7 +21,7 @@ func FleetOf(c kernel.Cluster, p kernel.Plan) Fleet {
 	}
 	named := setOf(p.Roll.Named)
 	skipped := setOf(p.Roll.Skipped)
-	drained := setOf(p.Roll.Drained)
+	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
 	listed := map[string]bool{}
 	f := Fleet{Budget: p.Roll.AtOnce()}
 	add := func(node string, stage Stage, returns bool) {
@@ -83,8 +83,8 @@ func tryOut(p *kernel.Plan, c kernel.Cluster, checked map[string]Health) {
 	f := FleetOf(c, *p)
 	f.See(checked)
 	for _, h := range f.Hosts {
-		// A turn can't heal a node if it has no work, or if the same work has already failed there. A restart follows a repair by hand.
-		failedThere := stoppedAt(c, h.Name) != "" && p.Roll.Unit == ""
+		// A turn can't heal a node if it has no work, or if the same work has already failed there.
+		failedThere := stoppedAt(c, h.Name) != "" && !mayRepair(*p, h.Name)
 		if h.Stage == Waiting && h.Unwell && (h.Returns || h.Silent || failedThere) {
 			p.Findings.Add(unwellFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
 			return

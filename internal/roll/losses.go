@@ -89,6 +89,9 @@ func cureOfLoss(c kernel.Cluster, victims []victim) kernel.Advice {
 	case baseline.ConfigFails:
 		return kernel.Advise("Repair the config on %s. Do not restart %s before that.", host, baseline.Short(first.Name))
 	default:
+		if first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name) { // Docker listens for its containers.
+			return kernel.Advise("Start what has served port %d on %s, or add the port to roll.ignore.", first.Port, host)
+		}
 		var hosts []string
 		for _, other := range victims {
 			if slices.ContainsFunc(other.lost, func(loss baseline.Loss) bool { return loss.Name == first.Name }) {

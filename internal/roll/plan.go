@@ -107,6 +107,7 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 	p.Health = healthProbes(c)
 	noteOrder(p, c, order)
 	noteIgnored(p, c)
+	noteLacking(p, c, rs)
 	stopIfForNobody(p, c)
 	stopIfDelegateIsDown(p, c, rs)
 	if w.Compares && w.Unit == "" { // A procedure or a restart may be the repair.

@@ -239,6 +239,9 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		if s.Key == stepReboot.Key && r.Exit == inhibited {
 			v.Next = kernel.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
 		}
+		if compared, _ := rs.Of(stepCompare, s.Node); s.Reboots && len(compared.Services.Lost) > 0 {
+			v.Account.Wrong = append(v.Account.Wrong, lostSentence(s.Node, compared.Services))
+		}
 		if others := otherFailures(all); len(others) > 0 {
 			v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
 		}

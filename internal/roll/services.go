@@ -127,19 +127,44 @@ func heldProbes(c kernel.Cluster, hosts ...string) (probes []kernel.Step) {
 	return probes
 }
 
-// stillLacking returns the finding that stops a plan if one of some hosts isn't back at its held baseline. rs has the heldProbes.
-func stillLacking(c kernel.Cluster, rs kernel.Results, hosts ...string) (f kernel.Finding, lacks bool) {
-	var victims []victim
+// victimsAmong returns those of some hosts that aren't back at their held baselines. rs has the results of heldProbes.
+func victimsAmong(c kernel.Cluster, rs kernel.Results, hosts []string) (victims []victim) {
 	for _, host := range hosts {
 		held, _ := heldBaseline(c, host)
+		if held == nil {
+			continue
+		}
 		r, _ := rs.Of(probeHeld, host)
-		if held == nil || r.Trouble != "" { // A host that doesn't answer has a finding of its own.
+		if r.Trouble != "" { // A host that doesn't answer has a finding of its own.
 			continue
 		}
 		if lost, _ := held.Compare(LookIn(r), c.Roll.Ignore); len(lost) > 0 {
 			victims = append(victims, victim{host, lost})
 		}
 	}
+	return victims
+}
+
+// noteLacking lets a roll count the hosts that aren't back at their baselines as out of service.
+func noteLacking(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+	if !p.Roll.Compares {
+		return
+	}
+	for _, v := range victimsAmong(c, rs, c.NodeNames()) {
+		p.Roll.Lacking = append(p.Roll.Lacking, v.host)
+	}
+}
+
+// mayRepair reports whether a host's turn may heal what the same command has left there: it restarts a service after a repair by
+// hand, or brings new packages to a host that has lost one.
+func mayRepair(p kernel.Plan, host string) bool {
+	installs := func(s kernel.Step) bool { return s.Finishes && s.Node == host }
+	return p.Roll.Unit != "" || (slices.Contains(p.Roll.Lacking, host) && slices.ContainsFunc(p.Steps, installs))
+}
+
+// stillLacking returns the finding that stops a plan if one of some hosts isn't back at its held baseline.
+func stillLacking(c kernel.Cluster, rs kernel.Results, hosts ...string) (f kernel.Finding, lacks bool) {
+	victims := victimsAmong(c, rs, hosts)
 	if len(victims) == 0 {
 		return f, false
 	}

@@ -71,6 +71,8 @@ type Roll struct {
 
 	// Compares is true if each turn compares its host with a baseline. Other rolls compare only a host that a failed run has left.
 	Compares bool `json:"compares,omitempty"`
+	// Lacking has the hosts that weren't back at the baseline of an earlier run when the plan was made.
+	Lacking []string `json:"lacking,omitempty"`
 	// Unit is the service that the roll exists to restart, or "".
 	Unit string `json:"unit,omitempty"`
 	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.

@@ -98,6 +98,32 @@ func TestAServiceThatDiesAfterItsTurnFailsTheRoll(t *testing.T) {
 	}
 }
 
+func TestARefusedRebootLeavesNoServiceStopped(t *testing.T) {
+	onHosts(t, asInitWrites, func(t *testing.T, f fleet) {
+		f.Fault("update", "stops=cron")
+		f.Fault("exit", "1:shutdown -r now")
+		f.ends(f.start("os patch"), runs.Failed, "web1 refused or failed to reboot", "Started cron")
+		if lost := f.Cluster.LostServices("web1"); len(lost) > 0 {
+			t.Errorf("web1 lacks %q", lost)
+		}
+	})
+}
+
+func TestTheVictimIsTheFirstToGetACorrectedVersion(t *testing.T) {
+	onlyChecked := func(c *config.Config) {
+		c.Clusters[0].Roll = config.Roll{Healthy: c.Clusters[0].Roll.Healthy, MaxUnavailable: "2"}
+	}
+	onHosts(t, onlyChecked, func(_ *testing.T, f fleet) {
+		f.Fault("update", "breaks=nginx")
+		f.ends(f.start("os patch openssl"), runs.Failed, "nginx didn't come back on web1")
+		f.ends(f.start("os patch"), runs.Failed, "nginx didn't come back on web1")
+		f.patched("web1")
+		f.Fault("update", "")
+		f.must(f.Cluster.SetPackages("web1", []node.Package{{Name: "openssl", Installed: "2", Candidate: "3", Security: true}}))
+		f.ends(f.start("os patch"), runs.Succeeded, "Started nginx")
+	})
+}
+
 func TestIgnoredServicesStopNothing(t *testing.T) {
 	for _, entry := range []string{"cr?n", "*"} {
 		t.Run(entry, func(t *testing.T) {

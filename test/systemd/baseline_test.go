@@ -46,6 +46,14 @@ func TestAVersionThatCrashesReachesOneHost(t *testing.T) {
 	s.have("libshop", "2", "1")
 }
 
+func TestACrashLoopOnALaterHostFailsTheRoll(t *testing.T) {
+	s := newPlainSite(t, 2, `roll: {observe: 8s, undrain: [{name: join, run: [sh, -c, "touch /tmp/traffic; sleep 4"]}]}`+"\n")
+	s.serve("shop", "Restart=always", "ExecStart=",
+		"ExecStart=/bin/sh -c '[ -e /etc/shop.bad ] || exec sleep infinity; until [ -e /tmp/traffic ]; do sleep 0.2; done; sleep 3; exit 1'")
+	s.Nodes[1].Write("/etc/shop.bad", "")
+	s.fails("restart shop", "web2 had passed its turn, but shop keeps crashing")
+}
+
 func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
 	s := newServers(t, 2, brief)
 	old := s.web1.Versions()["nginx"]

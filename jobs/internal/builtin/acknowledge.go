@@ -76,6 +76,8 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	case r.State == runs.Lost && r.Settled != nil:
 		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
 			runs.ErrUnchanged
+	case r.State == runs.Lost && leftUnfinished && hasBaseline(r):
+		text += fmt.Sprintf(" To compare its host's services, type `retry %s`. To accept them as they are, acknowledge it again.", r.ID)
 	case leftUnfinished && r.State.Final() && r.State != runs.Lost && r.Settled == nil:
 		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. %sTo check now, type `status @%s`.",
 			r.ID, accepted, r.Request.Cluster)

@@ -41,3 +41,8 @@ func acceptServices(tx store.Tx, r *runs.Run) (sentence string, err error) {
 	}
 	return "What runs on " + prose.NameOrCount(hosts, "host") + " now counts as normal. ", err
 }
+
+// hasBaseline reports whether a run has taken the baseline of a host.
+func hasBaseline(r *runs.Run) bool {
+	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Services.Baseline != nil })
+}

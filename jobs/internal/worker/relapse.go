@@ -81,12 +81,17 @@ func looksAt(hosts []passedHost) (probes []kernel.Step) {
 func (ro *rolling) relapsedAmong(hosts []passedHost, seen kernel.Results) (relapsed []passedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
-		h.lost, _ = h.baseline.Compare(roll.LookOf(byNode[h.name], h.name), ro.run.Cluster.Roll.Ignore)
+		h.lost = h.baseline.Recheck(roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster))
 		if len(h.lost) > 0 {
 			relapsed = append(relapsed, h)
 		}
 	}
 	return relapsed
+}
+
+// recoveryPatience returns how long a roll waits for a host that has lost something after its turn.
+func (ro *rolling) recoveryPatience() time.Duration {
+	return 2 * roll.RulesOf(ro.run.Cluster).Recovery()
 }
 
 // checkAtTheEnd looks once more at all hosts that have passed. If one has lost something and doesn't recover, its comparison fails
@@ -100,8 +105,7 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	}
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
-	patience := min(roll.RulesOf(ro.run.Cluster).Observe, time.Minute)
-	_, err := await(waiting, patience, func() (string, bool, error) {
+	_, err := await(waiting, ro.recoveryPatience(), func() (string, bool, error) {
 		seen, err := ro.w.Prober.Probe(waiting, ro.run.Cluster, looksAt(hosts))
 		hosts = ro.relapsedAmong(hosts, seen)
 		if ro.halted.Load() { // The run has failed already, and a host that doesn't answer shows no loss.

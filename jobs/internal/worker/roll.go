@@ -179,7 +179,11 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 			return nil
 		}
 		blockedSince = cmp.Or(blockedSince, began)
-		if time.Since(blockedSince) <= ro.run.Steps[ro.turns[next.Host].first].Step.Patience {
+		patience := ro.run.Steps[ro.turns[next.Host].first].Step.Patience
+		if next.Reason == roll.Relapsed && ro.run.Plan.Roll.Compares {
+			patience = max(patience, ro.recoveryPatience())
+		}
+		if time.Since(blockedSince) <= patience {
 			ro.driver.Sleep(ctx, verifyPause)
 			continue
 		}

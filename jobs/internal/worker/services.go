@@ -134,6 +134,13 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	return why, nil
 }
 
+// comparesAfterFailure reports whether step i of a turn is a comparison that runs although the turn has failed. If only the reboot
+// was refused, the installation is complete, and a service that it has stopped must not wait for that reboot.
+func comparesAfterFailure(r *runs.Run, i int) bool {
+	wasRefused := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Step.If != "" && s.Reboot.State == turn.Refused })
+	return r.Steps[i].Step.Turn.Phase == turn.Compare && r.Steps[i].Ended.IsZero() && wasRefused && r.Cancel == nil
+}
+
 // start orders the start of some services. They are on record first, so that no crash of alsbot leads to a second order.
 func (s ownStep) start(ctx, waiting context.Context, services []string) error {
 	if len(services) == 0 {
@@ -171,7 +178,10 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	}
 	hazards := before.Hazards
 	if r.Steps[i-1].Step.Turn.Phase != turn.Baseline {
-		hazards = roll.LookIn(w.ask(ctx, r, s.Step.Node, baseline.ForeseeCommand())).Hazards(r.Cluster.Roll.Ignore)
+		// If the host gives no answer, the hazards of the baseline still hold.
+		if look := roll.LookIn(w.ask(ctx, r, s.Step.Node, baseline.ForeseeCommand())); look.HasUnits() {
+			hazards = look.Hazards(r.Cluster.Roll.Ignore)
+		}
 	}
 	// Somebody may have cancelled the run during the look.
 	if err := cmp.Or(ctx.Err(), w.refresh(ctx, r)); err != nil {

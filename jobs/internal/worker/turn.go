@@ -35,6 +35,8 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 		switch {
 		case s.Step.Turn.Phase == turn.Others: // The roll has made this check before it started the lane.
 			err = ro.w.putStep(ctx, l.run.ID, s)
+		case comparesAfterFailure(&l.run, i):
+			err = ro.runOwnStep(ctx, l, i, ownStep.compare)
 		case l.lost != nil || !isLeft(s, l.run.Skips(i)):
 		case s.Step.Turn.Phase == turn.Pause:
 			err = ro.pause(ctx, l, i)
