@@ -51,6 +51,7 @@ func withUnits(onALS kernel.Operation) kernel.Operation {
 }
 
 func adaptRestart(op *kernel.Operation) {
+	op.Family = "services"
 	op.Summary = "restart a service, one host after the other"
 	op.Listing.Text = "restart a service"
 	op.Detail = "Each host that has the service gets a turn, as in `os patch`. A service that has failed is started.\n" +

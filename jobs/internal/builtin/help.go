@@ -69,6 +69,9 @@ func (c call) helpByTask(ctx context.Context, all kernel.Catalogue, offered func
 	})
 	for i, f := range forms {
 		forms[i].Command = kernel.Command(kernel.Request{Operation: f.Command, Cluster: c.named()})
+		if f.Command == "restart" && all.IsForHosts() {
+			forms[i].Label = "Restart a service"
+		}
 	}
 	yours := slices.DeleteFunc(slices.Clone(all), func(op kernel.Operation) bool { return !offered(op) })
 	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: grammar.Overview(yours)}
