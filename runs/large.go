@@ -127,30 +127,32 @@ func complete(tx store.Tx, outline packedRun) (Run, error) {
 
 // readSteps returns the steps of a run from the records of its hosts.
 func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
-	var hosts [][]placedStep
-	found := 0
-	err := stepsByHost.Scan(tx, store.Range{Prefix: r.ID + "/"}, func(_ string, placed []placedStep) bool {
-		hosts = append(hosts, placed)
-		found += len(placed)
-		return true
-	})
-	if err != nil {
-		return nil, err
-	}
-	if found != count {
-		return nil, fmt.Errorf("reading run %s from the store: it has %d of its %d steps", r.ID, found, count)
+	const implausible = 1 << 20 // A damaged count must not exhaust the memory.
+	if count < 0 || count > implausible {
+		return nil, fmt.Errorf("reading run %s from the store: the number of its steps is damaged", r.ID)
 	}
 	steps := make([]StepRecord, count)
-	for _, placed := range hosts {
+	found := 0
+	var damaged error
+	err := stepsByHost.Scan(tx, store.Range{Prefix: r.ID + "/"}, func(_ string, placed []placedStep) bool {
 		for _, s := range placed {
 			if s.Index < 0 || s.Index >= count || steps[s.Index].ID != "" {
-				return nil, fmt.Errorf("reading run %s from the store: the position of its step %s is damaged", r.ID, s.ID)
+				damaged = fmt.Errorf("reading run %s from the store: the position of its step %s is damaged", r.ID, s.ID)
+				return false
 			}
 			if s.Step.Argv == nil && r.Plan != nil && s.Index < len(r.Plan.Steps) {
 				s.Step.Argv = r.Plan.Steps[s.Index].Argv
 			}
 			steps[s.Index] = s.StepRecord
 		}
+		found += len(placed)
+		return true
+	})
+	if err := cmp.Or(err, damaged); err != nil {
+		return nil, err
+	}
+	if found != count {
+		return nil, fmt.Errorf("reading run %s from the store: it has %d of its %d steps", r.ID, found, count)
 	}
 	return steps, nil
 }

@@ -86,9 +86,10 @@ func (r *Run) traces() map[string]roll.Trace {
 		return nil
 	}
 	turns := map[string][]StepRecord{}
-	for _, s := range r.Steps {
-		if node := s.Step.Turn.Node; node != "" {
-			turns[node] = append(turns[node], s)
+	for i := range r.Steps {
+		// The steps of a turn follow each other, so they needn't be copied.
+		if node := r.Steps[i].Step.Turn.Node; node != "" {
+			turns[node] = r.Steps[i-len(turns[node]) : i+1]
 		}
 	}
 	traces := map[string]roll.Trace{}

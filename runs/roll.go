@@ -24,7 +24,8 @@ func (r Run) LeftOut() []string {
 }
 
 // resultsOf returns the results, without output, of those of the run's steps that have been sent or have ended.
-func (r *Run) resultsOf(steps []StepRecord) (results kernel.Results) {
+func (r *Run) resultsOf(steps []StepRecord) kernel.Results {
+	results := make(kernel.Results, 0, len(steps))
 	for _, s := range steps {
 		switch res := s.Result(); {
 		case s.Sent && (s.Ended.IsZero() || r.State == Lost && s.Exit == nil): // The command may be at work on its node.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unique"
 
 	"alsbot/internal/changelog"
 	"alsbot/internal/kernel"
@@ -126,7 +127,8 @@ func read(res kernel.Result, skipped string) Reading {
 	understood := true
 	for _, line := range printed.Lines(res.Output) {
 		fields, ours := strings.CutPrefix(line, "apt:")
-		word, rest, _ := strings.Cut(fields, " ")
+		// Hosts print mostly the same lines. Shared copies keep a thousand readings from holding on to their whole outputs.
+		word, rest, _ := strings.Cut(unique.Make(fields).Value(), " ")
 		switch {
 		case !ours, word == skipped:
 		case word == "end":

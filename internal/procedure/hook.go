@@ -80,7 +80,11 @@ func PlanWithoutHooks(p kernel.Plan) kernel.Plan {
 
 // ResultsWithoutHooks returns the results of the operation's own steps, for the operation's Judge.
 func ResultsWithoutHooks(rs kernel.Results) kernel.Results {
-	return slices.DeleteFunc(slices.Clone(rs), func(r kernel.Result) bool { return kernel.IsHookKey(r.Key) })
+	ofHook := func(r kernel.Result) bool { return kernel.IsHookKey(r.Key) }
+	if !slices.ContainsFunc(rs, ofHook) { // The results of a large roll take megabytes.
+		return slices.Clip(rs)
+	}
+	return slices.DeleteFunc(slices.Clone(rs), ofHook)
 }
 
 // hookSteps returns the steps of a hook's tasks. when is "before" or "after". Their failure is tolerated unless the hook stops the run.

@@ -25,8 +25,10 @@ func Progress(p kernel.Plan, rs kernel.Results) (all []turn.Progress) {
 		node := ofTurn[0].Turn.Node
 		if steps[node] == nil {
 			order = append(order, node)
+			steps[node] = slices.Clip(ofTurn)
+		} else {
+			steps[node] = append(steps[node], ofTurn...)
 		}
-		steps[node] = append(steps[node], ofTurn...)
 	}
 	results := resultsByTurn(p, rs)
 	for _, was := range earlier {

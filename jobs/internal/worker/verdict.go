@@ -3,6 +3,7 @@ package worker
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"alsbot/internal/kernel"
@@ -57,7 +58,7 @@ func (w *Worker) verify(ctx, probing context.Context, op kernel.Operation, r run
 		if err != nil || ctx.Err() != nil {
 			return kernel.Verdict{}, ignoreIfDone(ctx, err)
 		}
-		seen = append(results[:len(results):len(results)], seen...)
+		seen = slices.Concat(results, seen)
 		if err := w.Changelogs.Consult(ctx, probing, op, r.Request, &r.Cluster, seen); err != nil {
 			return kernel.Verdict{}, ignoreIfDone(ctx, err)
 		}
@@ -168,7 +169,7 @@ const readPatience = time.Minute
 
 // results returns what the steps printed, read back from the store.
 func (w *Worker) results(ctx context.Context, r runs.Run) (kernel.Results, error) {
-	var rs kernel.Results
+	rs := make(kernel.Results, 0, len(r.Steps))
 	for _, s := range r.Steps {
 		if s.Ended.IsZero() {
 			continue
