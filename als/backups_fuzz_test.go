@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // FuzzBackupsPrune checks that retention removes only recorded archives, and
@@ -24,11 +24,11 @@ func FuzzBackupsPrune(f *testing.F) {
 		night := time.Date(2026, 11, 20, 3, 0, 0, 0, time.UTC)
 		c := keeping("/mnt/nas", taken(night), taken(night.AddDate(0, 0, 1)), taken(night.AddDate(0, 0, 2)))
 		op, _ := als.Operations.Find("backups prune")
-		req := kernel.Request{Operation: "backups prune"}
+		req := model.Request{Operation: "backups prune"}
 		steps, err := op.Checks(req, c)
 		must(t, err)
-		look := kernel.Result{Key: steps[0].Key, Node: steps[0].Node, Output: looked}
-		plan, err := op.Plan(req, c, kernel.Results{look})
+		look := model.Result{Key: steps[0].Key, Node: steps[0].Node, Output: looked}
+		plan, err := op.Plan(req, c, model.Results{look})
 		must(t, err)
 		there := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool { return !strings.Contains(string(looked), "1000") })
 		for _, s := range plan.Steps {
@@ -42,7 +42,7 @@ func FuzzBackupsPrune(f *testing.F) {
 		if plan.Nothing != "" {
 			return
 		}
-		rs := kernel.Results{look, {Key: plan.Steps[0].Key, Node: plan.Steps[0].Node, Exit: 3, Output: said}, {Key: plan.Verify[0].Key, Node: plan.Verify[0].Node, Output: looked}}
+		rs := model.Results{look, {Key: plan.Steps[0].Key, Node: plan.Steps[0].Node, Exit: 3, Output: said}, {Key: plan.Verify[0].Key, Node: plan.Verify[0].Node, Output: looked}}
 		v := op.Judge(req, c, plan, rs)
 		for _, a := range v.Archives {
 			if !strings.Contains(fmt.Sprint(plan.Facts), a.Run) {

@@ -14,19 +14,19 @@ import (
 	"testing"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/sim/node"
 )
 
 // putPlan plans `backups put abc` to a new directory.
-func putPlan(t *testing.T, shell []string, c kernel.Cluster, to string) (kernel.Plan, error) {
+func putPlan(t *testing.T, shell []string, c model.Cluster, to string) (model.Plan, error) {
 	t.Helper()
 	req, op := asked(t, "backups put abc --to "+to)
 	checks, err := op.Checks(req, c)
 	if err != nil {
-		return kernel.Plan{}, err
+		return model.Plan{}, err
 	}
-	return op.Plan(req, c, kernel.Results{run(t, shell, checks[0])})
+	return op.Plan(req, c, model.Results{run(t, shell, checks[0])})
 }
 
 // The parts of the node's script, as alsbot calls them: what is there of an
@@ -142,7 +142,7 @@ func TestUnusableBackupCanBeReadAgain(t *testing.T) {
 		a := stored(t, t.TempDir(), "abc", today)
 		a.Seen = state
 		_, err := putPlan(t, []string{"/bin/sh"}, keeping("", a), "/mnt/nas/a.tgz")
-		var no *kernel.Refusal
+		var no *model.Refusal
 		if !errors.As(err, &no) || strings.Contains(no.Next.Text, "backups verify abc @"+a.Cluster) != want {
 			t.Errorf("%s: %+v", state, err)
 		}
@@ -158,7 +158,7 @@ func TestImportOfABackup(t *testing.T) {
 	a.Node, a.Cluster, a.Version = "10.0.0.99", "old", "3.4.2"
 	a.Copies = []backups.Copy{{Place: "s3://bucket/a"}, {Place: "/var/backups/a.tgz"}, {Place: "/var/backups/b.tgz", Seen: backups.Altered}}
 	b.c.BackupDir, b.c.History.Archives = filepath.Dir(a.Path), []backups.Archive{a}
-	keys := func(p kernel.Plan) (all string) {
+	keys := func(p model.Plan) (all string) {
 		for _, s := range p.Steps {
 			all += s.Key + " "
 		}
@@ -166,7 +166,7 @@ func TestImportOfABackup(t *testing.T) {
 	}
 	there := filepath.Join(filepath.Dir(a.Path), "helion-export-old-"+id+"-20261122T030000Z.tgz") // people named the archive there
 	must(t, os.Rename(a.Path, there))
-	plan, _ := b.planned(t, map[string]kernel.Result{}, "import cluster "+id)
+	plan, _ := b.planned(t, map[string]model.Result{}, "import cluster "+id)
 	if got := keys(plan); got != "same-archive import " || !strings.Contains(plan.Text(), there) {
 		t.Errorf("where it is there: %s\n%s %+v", got, plan.Text(), plan.Findings)
 	}
@@ -176,13 +176,13 @@ func TestImportOfABackup(t *testing.T) {
 	garbage := make([]byte, a.Size)
 	must(t, os.WriteFile(there, garbage, 0o600))
 	b.c.History.Archives[0].SHA256 = fmt.Sprintf("%x", sha256.Sum256(garbage)) // as the node that made it has said
-	plan, _ = b.planned(t, map[string]kernel.Result{}, "import cluster "+id)
+	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id)
 	b.c.History.Archives[0].SHA256 = a.SHA256
 	if f, stopped := plan.Stopped(); !stopped || !strings.Contains(f.Text, "the core can't read "+there+" in full: “gzip failed") {
 		t.Errorf("where the maker lied: %+v", plan.Findings)
 	}
 	must(t, os.Remove(there))
-	plan, _ = b.planned(t, map[string]kernel.Result{}, "import cluster "+id)
+	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id)
 	if got := keys(plan); got != "prepare put import clean " {
 		t.Fatalf("%s: %+v", got, plan.Findings)
 	}
@@ -190,7 +190,7 @@ func TestImportOfABackup(t *testing.T) {
 	if len(load.Copies) != 2 || load.Copies[0].Place != "/var/backups/a.tgz" || load.Node != "10.0.0.99" {
 		t.Errorf("%+v", load)
 	}
-	if f := plan.Findings; len(f) == 0 || !slices.ContainsFunc(f, func(f kernel.Finding) bool {
+	if f := plan.Findings; len(f) == 0 || !slices.ContainsFunc(f, func(f model.Finding) bool {
 		return f.Text == "the backup is of @old, and the import replaces the data of @sim with it"
 	}) {
 		t.Errorf("%+v", f)
@@ -201,8 +201,8 @@ func TestImportOfABackup(t *testing.T) {
 		}
 	}
 	req, op := asked(t, "import cluster "+id)
-	v := op.Conclude(req, b.c, plan, kernel.Results{{Key: "put", Node: kernel.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
-	if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "/var/backups/a.tgz is altered") || !strings.Contains(v.Summary, "nothing was wiped") ||
+	v := op.Conclude(req, b.c, plan, model.Results{{Key: "put", Node: model.Core, Exit: 1, Output: []byte("c0=altered\nc1=missing\nnode=missing\n")}})
+	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "/var/backups/a.tgz is altered") || !strings.Contains(v.Summary, "nothing was wiped") ||
 		len(v.Archives) != 1 || len(v.Archives[0].Copies) != 2 || v.Archives[0].Cluster != "old" {
 		t.Errorf("%s: %s, %+v", v.Outcome, v.Summary, v.Archives)
 	}
@@ -217,9 +217,9 @@ func TestAPartialCopyThatStaysIsNamed(t *testing.T) {
 	must(t, err)
 	req, op := asked(t, "backups put abc")
 	for trouble, clean := range map[string]bool{"": true, "no route to host": false} {
-		v := op.Judge(req, keeping("", a), plan, kernel.Results{{Key: plan.Steps[0].Key, Node: plan.Steps[0].Node},
+		v := op.Judge(req, keeping("", a), plan, model.Results{{Key: plan.Steps[0].Key, Node: plan.Steps[0].Node},
 			{Key: plan.Steps[1].Key, Node: plan.Steps[1].Node, Exit: 1, Output: []byte("c0=altered\nnode=missing\n")}, {Key: plan.Steps[2].Key, Node: plan.Steps[2].Node, Trouble: trouble}})
-		if strings.Contains(v.Summary, "no partial copy is left") != clean || v.Outcome != kernel.Failed {
+		if strings.Contains(v.Summary, "no partial copy is left") != clean || v.Outcome != model.Failed {
 			t.Errorf("%q: %s", trouble, v.Summary)
 		}
 	}
@@ -259,7 +259,7 @@ func TestWhatFollowsABackupThatCameBack(t *testing.T) {
 		{"backups put abc", "type `import cluster abc @prod`", func(*backups.Archive) {}},
 		{"backups put abc --node 10.0.0.11", "type `import cluster abc @prod`", func(*backups.Archive) {}},
 		{"backups put abc", "type `import node abc --node 10.0.0.11 @prod`", func(a *backups.Archive) { a.Operation = "export node" }},
-		{"backups put abc", "type `import node abc @prod`", func(a *backups.Archive) { a.Operation, a.Node = "export node", kernel.Core }},
+		{"backups put abc", "type `import node abc @prod`", func(a *backups.Archive) { a.Operation, a.Node = "export node", model.Core }},
 		{"backups put abc", "type `import node abc --node IP @prod`", func(a *backups.Archive) { a.Operation, a.Cluster = "export node", "old" }},
 		{"backups put abc", "Restore it there with the program that it is for.", func(a *backups.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" }},
 	} {
@@ -267,7 +267,7 @@ func TestWhatFollowsABackupThatCameBack(t *testing.T) {
 		tt.change(&a)
 		_, v := tell(t, keeping("/mnt/nas", a), tt.text, said{"prepare": out(""), "put": out("state=there"), "clean": out(""),
 			"put-target": out("dir=/mnt/nas\nreal=/mnt/nas\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")})
-		if v.Outcome != kernel.Succeeded || !strings.Contains(v.Next.Text, tt.want) {
+		if v.Outcome != model.Succeeded || !strings.Contains(v.Next.Text, tt.want) {
 			t.Errorf("%s: want %q: %s %q", tt.text, tt.want, v.Summary, v.Next.Text)
 		}
 	}
@@ -284,7 +284,7 @@ func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 		"clean":   "Remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
 	} {
 		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa", good.with(said{step: failed(1, "mkdir: cannot\n")}))
-		if (v.Outcome == kernel.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {
+		if (v.Outcome == model.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {
 			t.Errorf("%s: %s: %s %s", step, v.Outcome, v.Summary, v.Next.Text)
 		}
 		if !strings.Contains(plan, "the core has 1.5 GiB of free disk, but needs 2.0 GiB") { // the archive, and what it holds

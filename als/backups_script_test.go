@@ -13,7 +13,7 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 )
 
@@ -28,7 +28,7 @@ func stored(t *testing.T, dir, run string, at time.Time) backups.Archive {
 	return a
 }
 
-func keeping(dir string, archives ...backups.Archive) kernel.Cluster {
+func keeping(dir string, archives ...backups.Archive) model.Cluster {
 	c := testCluster()
 	c.Asked = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 	c.BackupDir, c.Keep, c.History.Archives = dir, backups.Keep{Daily: 1}, archives
@@ -67,7 +67,7 @@ func TestBackupsVerify(t *testing.T) {
 				a := stored(t, t.TempDir(), "abc", today)
 				tt.change(t, a.Path)
 				_, v := perform(t, shell, keeping(filepath.Dir(a.Path), a), "backups verify abc")
-				if len(v.Archives) != 1 || v.Archives[0].Run != "abc" || v.Archives[0].Seen != tt.seen || !strings.Contains(v.Summary, tt.want) || (v.Outcome == kernel.Succeeded) != (tt.seen == backups.Sound) {
+				if len(v.Archives) != 1 || v.Archives[0].Run != "abc" || v.Archives[0].Seen != tt.seen || !strings.Contains(v.Summary, tt.want) || (v.Outcome == model.Succeeded) != (tt.seen == backups.Sound) {
 					t.Errorf("got %s %+v: %s", v.Outcome, v.Archives, v.Summary)
 				}
 			})
@@ -77,7 +77,7 @@ func TestBackupsVerify(t *testing.T) {
 
 // perform runs a command whose steps are all scripts, from its words to its
 // verdict.
-func perform(t *testing.T, shell []string, c kernel.Cluster, text string) (kernel.Plan, kernel.Verdict) {
+func perform(t *testing.T, shell []string, c model.Cluster, text string) (model.Plan, model.Verdict) {
 	t.Helper()
 	return between(t, shell, c, text, func() {})
 }
@@ -88,18 +88,18 @@ func TestBackupsPrune(t *testing.T) {
 			name   string
 			goes   bool
 			want   string
-			change func(t *testing.T, c *kernel.Cluster, old, last string) // between the plan and the removal
+			change func(t *testing.T, c *model.Cluster, old, last string) // between the plan and the removal
 		}{
 			{"what is as it was", true, "Removed 1 archive", nil},
-			{"gone meanwhile", true, "Removed 0 archives, 0 B. Already gone: 1 archive.", func(t *testing.T, _ *kernel.Cluster, old, _ string) { must(t, os.Remove(old)) }},
-			{"a bit flipped", false, "it has changed since it was made", func(t *testing.T, _ *kernel.Cluster, old, _ string) { garble(t, old) }},
-			{"a symbolic link", false, "it has changed since it was made", func(t *testing.T, _ *kernel.Cluster, old, _ string) {
+			{"gone meanwhile", true, "Removed 0 archives, 0 B. Already gone: 1 archive.", func(t *testing.T, _ *model.Cluster, old, _ string) { must(t, os.Remove(old)) }},
+			{"a bit flipped", false, "it has changed since it was made", func(t *testing.T, _ *model.Cluster, old, _ string) { garble(t, old) }},
+			{"a symbolic link", false, "it has changed since it was made", func(t *testing.T, _ *model.Cluster, old, _ string) {
 				must(t, os.Rename(old, old+".away"))
 				must(t, os.Symlink(old+".away", old))
 			}},
-			{"the last one has gone", false, "which has to stay, is not as it was", func(t *testing.T, _ *kernel.Cluster, _, last string) { must(t, os.Remove(last)) }},
-			{"a bit of the last one flipped", false, "which has to stay, is not as it was", func(t *testing.T, _ *kernel.Cluster, _, last string) { garble(t, last) }},
-			{"the last one was cut", false, "which has to stay, is not as it was", func(t *testing.T, _ *kernel.Cluster, _, last string) { must(t, os.Truncate(last, 3)) }},
+			{"the last one has gone", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { must(t, os.Remove(last)) }},
+			{"a bit of the last one flipped", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { garble(t, last) }},
+			{"the last one was cut", false, "which has to stay, is not as it was", func(t *testing.T, _ *model.Cluster, _, last string) { must(t, os.Truncate(last, 3)) }},
 		} {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
@@ -115,7 +115,7 @@ func TestBackupsPrune(t *testing.T) {
 					t.Fatalf("the plan: %+v", plan)
 				}
 				_, err := os.Lstat(old)
-				if os.IsNotExist(err) != tt.goes || !strings.Contains(v.Summary+v.Report, tt.want) || (v.Outcome == kernel.Succeeded) != tt.goes {
+				if os.IsNotExist(err) != tt.goes || !strings.Contains(v.Summary+v.Report, tt.want) || (v.Outcome == model.Succeeded) != tt.goes {
 					t.Errorf("the old one: %v; %s: %s\n%s", err, v.Outcome, v.Summary, v.Report)
 				}
 				if gone := len(v.Archives) == 1 && v.Archives[0].Run == "old" && v.Archives[0].Gone != ""; gone != (tt.goes && tt.name != "gone meanwhile") {
@@ -136,7 +136,7 @@ func TestBackupsPruneReadsTheOneBeforeToo(t *testing.T) {
 	c.Keep = backups.Keep{Last: 2}
 	garble(t, c.History.Archives[1].Path)
 	_, v := perform(t, []string{"/bin/sh"}, c, "backups prune")
-	if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != kernel.Failed || len(v.Archives) != 1 || v.Archives[0].Run != "before" || v.Archives[0].Seen != backups.Altered {
+	if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != model.Failed || len(v.Archives) != 1 || v.Archives[0].Run != "before" || v.Archives[0].Seen != backups.Altered {
 		t.Errorf("%v, %s: %s %+v", err, v.Outcome, v.Summary, v.Archives)
 	}
 }
@@ -200,7 +200,7 @@ func TestBackupsPruneUnmounted(t *testing.T) {
 				must(t, os.Rename(dir, dir+".away"))
 				must(t, os.Mkdir(dir, 0o700))
 			})
-			if v.Outcome != kernel.Failed || len(v.Archives) > 0 || !strings.Contains(v.Report, "is not as it was") {
+			if v.Outcome != model.Failed || len(v.Archives) > 0 || !strings.Contains(v.Report, "is not as it was") {
 				t.Errorf("%s: %s %+v\n%s", v.Outcome, v.Summary, v.Archives, v.Report)
 			}
 		})
@@ -208,27 +208,27 @@ func TestBackupsPruneUnmounted(t *testing.T) {
 }
 
 // between is like perform, and calls meanwhile after the plan was made.
-func between(t *testing.T, shell []string, c kernel.Cluster, text string, meanwhile func()) (kernel.Plan, kernel.Verdict) {
+func between(t *testing.T, shell []string, c model.Cluster, text string, meanwhile func()) (model.Plan, model.Verdict) {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	must(t, err)
 	op, _ := als.Operations.Find(req.Operation)
-	var checks []kernel.Step
+	var checks []model.Step
 	if op.Checks != nil {
 		checks, err = op.Checks(req, c)
 		must(t, err)
 	}
-	var rs kernel.Results
+	var rs model.Results
 	for _, s := range checks {
 		rs = append(rs, run(t, shell, s))
 	}
 	plan, err := op.Plan(req, c, rs)
 	must(t, err)
 	if plan.Nothing != "" {
-		return plan, kernel.Verdict{}
+		return plan, model.Verdict{}
 	}
 	meanwhile()
-	for _, s := range append(append([]kernel.Step{}, plan.Steps...), plan.Verify...) {
+	for _, s := range append(append([]model.Step{}, plan.Steps...), plan.Verify...) {
 		rs = append(rs, run(t, shell, s))
 	}
 	return plan, op.Judge(req, c, plan, rs)
@@ -252,12 +252,12 @@ func TestBackupsPruneElsewhere(t *testing.T) {
 				must(t, os.Remove(link))
 				must(t, os.Symlink(dir, link))
 			})
-			if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != kernel.Failed || !strings.Contains(v.Report, "isn't in the backup directory") {
+			if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != model.Failed || !strings.Contains(v.Report, "isn't in the backup directory") {
 				t.Errorf("%v; %s: %s\n%s", err, v.Outcome, v.Summary, v.Report)
 			}
 			must(t, os.Remove(link))
 			must(t, os.Symlink(other, link))
-			if _, v = perform(t, shell, c, "backups prune"); v.Outcome != kernel.Succeeded {
+			if _, v = perform(t, shell, c, "backups prune"); v.Outcome != model.Succeeded {
 				t.Errorf("%s: %s\n%s", v.Outcome, v.Summary, v.Report)
 			}
 		})
@@ -271,17 +271,17 @@ func TestBackupsPruneUnknown(t *testing.T) {
 	c := keeping(dir, stored(t, dir, "old", yesterday), stored(t, dir, "last", today))
 	c.History.Archives[1].Node = "10.0.0.12"
 	op, _ := als.Operations.Find("backups prune")
-	steps, err := op.Checks(kernel.Request{Operation: "backups prune"}, c)
+	steps, err := op.Checks(model.Request{Operation: "backups prune"}, c)
 	must(t, err)
-	var rs kernel.Results
+	var rs model.Results
 	for _, s := range steps {
 		if s.Node == "10.0.0.12" {
-			rs = append(rs, kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Trouble: "unreachable"})
+			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Trouble: "unreachable"})
 			continue
 		}
 		rs = append(rs, run(t, []string{"/bin/sh"}, s))
 	}
-	plan, err := op.Plan(kernel.Request{Operation: "backups prune"}, c, rs)
+	plan, err := op.Plan(model.Request{Operation: "backups prune"}, c, rs)
 	must(t, err)
 	if plan.Nothing == "" || len(plan.Steps) > 0 {
 		t.Errorf("it removes: %+v", plan.Steps)
@@ -296,15 +296,15 @@ func TestBackupsSend(t *testing.T) {
 			data, err := os.ReadFile(a.Path)
 			must(t, err)
 			c := keeping(filepath.Dir(a.Path), a)
-			c.CopyTo = []kernel.Host{{Dir: "/var/backups", Free: 1 << 40}}
+			c.CopyTo = []model.Host{{Dir: "/var/backups", Free: 1 << 40}}
 			op, _ := als.Operations.Find("backups fetch")
-			req := kernel.Request{Operation: "backups fetch", Args: []string{"abc"}}
+			req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 			checks, err := op.Checks(req, c)
 			must(t, err)
-			plan, err := op.Plan(req, c, kernel.Results{run(t, shell, checks[0])})
+			plan, err := op.Plan(req, c, model.Results{run(t, shell, checks[0])})
 			must(t, err)
 			step := plan.Steps[0]
-			send := func(from int) kernel.Result {
+			send := func(from int) model.Result {
 				s := step
 				s.Argv = append(append([]string{}, s.Argv...), fmt.Sprint(from))
 				return run(t, shell, s)
@@ -335,30 +335,30 @@ func TestBackupsFetchStops(t *testing.T) {
 	a := stored(t, t.TempDir(), "abc", today)
 	for _, tt := range []struct {
 		name, want string
-		change     func(c *kernel.Cluster)
+		change     func(c *model.Cluster)
 	}{
-		{"not configured", "the config sets no place for copies", func(c *kernel.Cluster) { c.CopyTo = nil }},
-		{"no room", "is free in /var/backups on the alsbot host", func(c *kernel.Cluster) { c.CopyTo[0].Free = backup.SpareRoom }},
-		{"another size", "isn't the archive that run abc made", func(c *kernel.Cluster) { c.History.Archives[0].Size++ }},
-		{"no such archive", "@prod has no archive with the ID abc", func(c *kernel.Cluster) { c.History.Archives = nil }},
-		{"the disk is away", "nothing is mounted at /var/backups on the alsbot host now", func(c *kernel.Cluster) {
+		{"not configured", "the config sets no place for copies", func(c *model.Cluster) { c.CopyTo = nil }},
+		{"no room", "is free in /var/backups on the alsbot host", func(c *model.Cluster) { c.CopyTo[0].Free = backup.SpareRoom }},
+		{"another size", "isn't the archive that run abc made", func(c *model.Cluster) { c.History.Archives[0].Size++ }},
+		{"no such archive", "@prod has no archive with the ID abc", func(c *model.Cluster) { c.History.Archives = nil }},
+		{"the disk is away", "nothing is mounted at /var/backups on the alsbot host now", func(c *model.Cluster) {
 			c.History.Archives[0].Copies = []backups.Copy{{Place: "/var/backups/a.tgz", Mounted: true}}
 		}},
-		{"the disk hangs", "the disk of /var/backups on the alsbot host doesn't answer", func(c *kernel.Cluster) { c.CopyTo[0].Silent = true }},
-		{"removed", "removed by retention", func(c *kernel.Cluster) { c.History.Archives[0].Gone = "removed by retention" }},
-		{"an early version's", "an early version of alsbot", func(c *kernel.Cluster) { c.History.Archives[0].Node = "" }},
+		{"the disk hangs", "the disk of /var/backups on the alsbot host doesn't answer", func(c *model.Cluster) { c.CopyTo[0].Silent = true }},
+		{"removed", "removed by retention", func(c *model.Cluster) { c.History.Archives[0].Gone = "removed by retention" }},
+		{"an early version's", "an early version of alsbot", func(c *model.Cluster) { c.History.Archives[0].Node = "" }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := keeping(filepath.Dir(a.Path), a)
-			c.CopyTo = []kernel.Host{{Dir: "/var/backups", Free: 1 << 40}}
+			c.CopyTo = []model.Host{{Dir: "/var/backups", Free: 1 << 40}}
 			tt.change(&c)
 			op, _ := als.Operations.Find("backups fetch")
-			req := kernel.Request{Operation: "backups fetch", Args: []string{"abc"}}
+			req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 			var said string
 			checks, err := op.Checks(req, c)
 			if err == nil {
-				var plan kernel.Plan
-				plan, err = op.Plan(req, c, kernel.Results{run(t, []string{"/bin/sh"}, checks[0])})
+				var plan model.Plan
+				plan, err = op.Plan(req, c, model.Results{run(t, []string{"/bin/sh"}, checks[0])})
 				if f, stopped := plan.Stopped(); stopped && len(plan.Steps) == 0 {
 					said = f.Text
 				}
@@ -372,23 +372,23 @@ func TestBackupsFetchStops(t *testing.T) {
 		})
 	}
 	c := keeping(filepath.Dir(a.Path), a)
-	c.CopyTo = []kernel.Host{{Dir: "/var/backups", Free: backup.SpareRoom, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
+	c.CopyTo = []model.Host{{Dir: "/var/backups", Free: backup.SpareRoom, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
 	plan, _ := fetchPlan(t, c)
 	if len(plan.Findings) > 0 {
 		t.Errorf("what has come already needs no room: %+v", plan.Findings)
 	}
 	op, _ := als.Operations.Find("backups fetch")
-	v := op.Judge(kernel.Request{Operation: op.Name, Args: []string{"abc"}}, c, plan, kernel.Results{{Key: plan.Steps[0].Key, Node: a.Node, Output: []byte("sha256=" + a.SHA256 + "\npoint=/var\nstate=saved\n")}})
+	v := op.Judge(model.Request{Operation: op.Name, Args: []string{"abc"}}, c, plan, model.Results{{Key: plan.Steps[0].Key, Node: a.Node, Output: []byte("sha256=" + a.SHA256 + "\npoint=/var\nstate=saved\n")}})
 	if len(v.Archives) != 1 || v.Archives[0].Copies[0].Point != "/var" {
 		t.Errorf("it doesn't know that the copy is on a mount: %+v", v)
 	}
 }
 
-func fetchPlan(t *testing.T, c kernel.Cluster) (kernel.Plan, error) {
+func fetchPlan(t *testing.T, c model.Cluster) (model.Plan, error) {
 	t.Helper()
 	op, _ := als.Operations.Find("backups fetch")
-	req := kernel.Request{Operation: "backups fetch", Args: []string{"abc"}}
+	req := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 	checks, err := op.Checks(req, c)
 	must(t, err)
-	return op.Plan(req, c, kernel.Results{run(t, []string{"/bin/sh"}, checks[0])})
+	return op.Plan(req, c, model.Results{run(t, []string{"/bin/sh"}, checks[0])})
 }

@@ -1,7 +1,7 @@
 // Package als has the catalogue of all operations, on ALS and Stackato clusters and on plain hosts, and answers the questions that
 // need the catalogue. It is pure: it uses no network, no clock and no store.
 //
-// The operations' shared types are in internal/kernel, and each family of operations has a package below internal/ops.
+// The operations' shared types are in internal/model, and each family of operations has a package below internal/ops.
 package als
 
 import (
@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/impact"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/logs"
@@ -28,7 +28,7 @@ import (
 
 // Operations is everything that can be asked, in the order of help. The list
 // is written out; a test finds an operation that is declared and not listed.
-var Operations = kernel.Catalogue{
+var Operations = model.Catalogue{
 	katopatch.Status,
 	katopatch.Install,
 	katopatch.Reinstall,
@@ -85,9 +85,9 @@ var Operations = kernel.Catalogue{
 	grammar.PlanCommand,
 }
 
-// init connects the kernel to the catalogue and to the code that knows kato.
+// init connects package model to the catalogue and to the code that knows kato.
 func init() {
-	kernel.Register(kernel.Platform{
+	model.Register(model.Platform{
 		Operations:         &Operations,
 		Conclude:           conclude,
 		Counts:             judge.Counts,

@@ -15,7 +15,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -115,8 +115,8 @@ func TestEveryOperationIsListed(t *testing.T) {
 // What monitoring knows of patches is out of date after these operations.
 func TestOperationsSayWhatTheyChange(t *testing.T) {
 	for _, op := range als.Operations {
-		changesPatches := (op.Family == "patch" || op.Family == "upgrade") && op.Effect(kernel.Request{Operation: op.Name}) != kernel.Read
-		if slices.Contains(op.Changes, kernel.SubjectPatches) != changesPatches {
+		changesPatches := (op.Family == "patch" || op.Family == "upgrade") && op.Effect(model.Request{Operation: op.Name}) != model.Read
+		if slices.Contains(op.Changes, model.SubjectPatches) != changesPatches {
 			t.Errorf("%s changes %v", op.Name, op.Changes)
 		}
 	}

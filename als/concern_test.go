@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // The summary of a look is what it found, and Concern tells whether all is
@@ -15,7 +15,7 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 	away := strings.NewReplacer("10.0.0.13\n  base RUNNING\n  dea RUNNING", "10.0.0.13\n  base UNREACHABLE\n  dea UNREACHABLE").Replace(running)
 	optional := "1 update available to be installed.\n\nKnown updates:\n  x: Y.\n    severity: optional\n    roles affected: dea\n"
 	safe := testCluster()
-	backup := backups.Archive{Run: "k3v9t2", Operation: "export cluster", Cluster: "prod", Node: kernel.Core, Path: "/mnt/b.tgz", Size: 9, SHA256: strings.Repeat("a", 64), Verdict: "verified", At: safe.Asked}
+	backup := backups.Archive{Run: "k3v9t2", Operation: "export cluster", Cluster: "prod", Node: model.Core, Path: "/mnt/b.tgz", Size: 9, SHA256: strings.Repeat("a", 64), Verdict: "verified", At: safe.Asked}
 	safe.History.Archives, safe.History.Backup = []backups.Archive{backup}, &backup
 	strange := testCluster()
 	strange.Generation = ""
@@ -23,7 +23,7 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 	const quota = "quota status /mnt/c --node 10.0.0.12"
 	for _, tt := range []struct {
 		text    string
-		c       kernel.Cluster
+		c       model.Cluster
 		s       said
 		concern bool
 		summary string
@@ -48,8 +48,8 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 		{"upgrade status", testCluster(), said{"upgrade-progress": out("No upgrade in progress.")}, false, "No upgrade is in progress."},
 		{"upgrade status", testCluster(), said{"upgrade-progress": out("10.0.0.12 complete 3.4.1 -> 3.4.2"), "nodes": out("10.0.0.12 base\n")}, false, "The upgrade of 1 node is complete, according to kato."},
 		{"upgrade status", testCluster(), said{"upgrade-progress": out("10.0.0.12 complete 3.4.1 -> 3.4.2")}, true, "The upgrade of 1 node is complete, according to kato. kato's report leaves out 3 nodes: 10.0.0.10, 10.0.0.11, 10.0.0.13."},
-		{"upgrade status", kernel.Cluster{Name: "prod"}, said{"upgrade-progress": out("127.0.0.1 complete"), "nodes": out("10.0.0.10 base primary\n")}, false, "The upgrade of 1 node is complete, according to kato."},
-		{"processes", kernel.Cluster{Name: "prod"}, said{"nodes": out("10.0.0.10 base primary\n10.0.0.11 base\n"), "kato:processes": out("127.0.0.1\n  nats   RUNNING\n10.0.0.11\n  systail   RUNNING\n")}, false, "All 2 processes are running."},
+		{"upgrade status", model.Cluster{Name: "prod"}, said{"upgrade-progress": out("127.0.0.1 complete"), "nodes": out("10.0.0.10 base primary\n")}, false, "The upgrade of 1 node is complete, according to kato."},
+		{"processes", model.Cluster{Name: "prod"}, said{"nodes": out("10.0.0.10 base primary\n10.0.0.11 base\n"), "kato:processes": out("127.0.0.1\n  nats   RUNNING\n10.0.0.11\n  systail   RUNNING\n")}, false, "All 2 processes are running."},
 		{"upgrade status", testCluster(), said{"upgrade-progress": out("10.0.0.12 pending")}, true, "1 of 1 node to go."},
 		{"inspect", testCluster(), said{"kato:inspect": out("roles/processes   ok\n1 tests run, 0 failed")}, false, "All 1 tests passed."},
 		{"inspect", testCluster(), said{"kato:inspect": failed(1, "roles/processes   FAILED\n    role dea is STOPPED\n1 tests run, 1 failed\n")}, true, "1 of 1 tests failed: roles/processes."},
@@ -63,7 +63,7 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 		{"backups", safe, said{"archives": failed(1, "")}, true, "1 archive of @prod."},
 	} {
 		_, v := tell(t, tt.c, tt.text, tt.s)
-		if v.Outcome != kernel.Succeeded || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
+		if v.Outcome != model.Succeeded || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s, concern %t: %s\n%s", tt.text, v.Outcome, v.Concern, v.Summary, v.Report)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/probe"
 	"alsbot/internal/procedure"
@@ -15,10 +15,10 @@ import (
 // conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also
 // counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring
 // needs no read of its own.
-func conclude(op kernel.Operation, r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	// An earlier release stored the plan's roles only in its facts or notes.
-	if p.Format < kernel.PlanFormat && p.Roles == nil {
-		p.Roles = kernel.EarlierRoles(p)
+	if p.Format < model.PlanFormat && p.Roles == nil {
+		p.Roles = model.EarlierRoles(p)
 	}
 	ownPlan := procedure.PlanWithoutHooks(p)
 	ownResults := procedure.ResultsWithoutHooks(rs)
@@ -30,18 +30,18 @@ func conclude(op kernel.Operation, r kernel.Request, c kernel.Cluster, p kernel.
 	if op.NotRestarted != nil {
 		v.Unturned, v.Untouched = op.NotRestarted(r, c, ownPlan, ownResults, v.Outcome)
 	}
-	i := slices.IndexFunc(p.Findings, func(f kernel.Finding) bool { return f.Key == oldcode.FindingKey })
-	if i >= 0 && v.Outcome == kernel.Succeeded {
+	i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == oldcode.FindingKey })
+	if i >= 0 && v.Outcome == model.Succeeded {
 		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
 	procedure.NoteHooks(&v, p, rs)
 	files, doubts := procedure.ProducedFiles(p, c, rs)
 	v.Archives = append(v.Archives, files...)
 	for _, doubt := range doubts {
-		v.AddRemark(doubt, kernel.Advice{})
+		v.AddRemark(doubt, model.Advice{})
 	}
 	v = v.WithSummary()
-	v.Account = kernel.Account{}
+	v.Account = model.Account{}
 	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
 		all, _ := judge.AllPatches(c, rs, judge.ReadingAfter) // Without that list, only the missing patches are known.
 		v.Data.Patches = judge.CountPatches(list)

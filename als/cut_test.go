@@ -7,28 +7,28 @@ import (
 	"alsbot/als"
 	"alsbot/internal/grammar"
 	"alsbot/internal/katotest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // An interrupted run of health tests has not passed, and names only tests that
 // failed.
 func TestInspectCut(t *testing.T) {
 	inspect, _ := als.Operations.Find("inspect")
-	judge := func(out string, exit int) kernel.Verdict {
-		return inspect.Judge(kernel.Request{}, testCluster(), kernel.Plan{}, kernel.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
+	judge := func(out string, exit int) model.Verdict {
+		return inspect.Judge(model.Request{}, testCluster(), model.Plan{}, model.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
 	}
 	const failing, passing = "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n"
-	if v := judge(failing, 137); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "status 137") {
+	if v := judge(failing, 137); v.Outcome != model.Failed || !strings.Contains(v.Summary, "status 137") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
 	katotest.Cuts(failing, func(cut string, all bool) {
 		v := judge(cut, 1)
-		if (v.Outcome == kernel.Succeeded) != all || all && (!v.Concern || v.Summary != "1 of 2 tests failed: system/disk_space.") {
+		if (v.Outcome == model.Succeeded) != all || all && (!v.Concern || v.Summary != "1 of 2 tests failed: system/disk_space.") {
 			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
 		}
 	})
 	katotest.Cuts(passing, func(cut string, all bool) {
-		if v := judge(cut, 137); v.Outcome == kernel.Succeeded {
+		if v := judge(cut, 137); v.Outcome == model.Succeeded {
 			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
 		}
 		if v := judge(cut, 0); all && (v.Concern || v.Summary != "All 2 tests passed.") {
@@ -61,13 +61,13 @@ func judged(t *testing.T, text string, out []byte) {
 	must(t, err)
 	op, _ := als.Operations.Find(req.Operation)
 	c := testCluster()
-	answers := func(steps []kernel.Step) (rs kernel.Results) {
+	answers := func(steps []model.Step) (rs model.Results) {
 		for _, s := range steps {
-			rs = append(rs, kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out})
+			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out})
 		}
 		return rs
 	}
-	var rs kernel.Results
+	var rs model.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
@@ -92,7 +92,7 @@ func judged(t *testing.T, text string, out []byte) {
 	checkText(t, v.Next.Text)
 	checkOffers(t, v)
 	checkText(t, strings.ReplaceAll(v.Report, "\n", ""))
-	if v.Outcome == kernel.Failed && v.Next.Text == "" {
+	if v.Outcome == model.Failed && v.Next.Text == "" {
 		t.Fatalf("%s failed, and nothing says what to do: %s", text, v.Summary)
 	}
 }

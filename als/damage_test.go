@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/katotest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // A damaged output is never good news. kato may be killed at any time, and its versions
@@ -86,12 +86,12 @@ func TestDamagedTextIsNoGoodNews(t *testing.T) {
 	n := 0
 	for _, l := range looksToDamage() {
 		c := testCluster()
-		judge := func(text string) kernel.Verdict {
+		judge := func(text string) model.Verdict {
 			_, v := tell(t, c, l.command, l.others.with(said{l.key: {Output: []byte(text)}}))
 			return v
 		}
 		whole := judge(l.text)
-		if whole.Outcome != kernel.Succeeded {
+		if whole.Outcome != model.Succeeded {
 			t.Errorf("%s %q: %s", l.command, l.text, whole.Summary)
 		}
 		blind := regexp.MustCompile(l.blind)
@@ -99,10 +99,10 @@ func TestDamagedTextIsNoGoodNews(t *testing.T) {
 			n++
 			v := judge(d.text)
 			same := v.Summary == whole.Summary && v.Report == whole.Report
-			if v.Outcome == kernel.Succeeded && !v.Concern && !same && (l.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
+			if v.Outcome == model.Succeeded && !v.Concern && !same && (l.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
 				t.Errorf("%s, %s: %q: %s\n%s", l.command, d.how, d.line, v.Summary, d.text)
 			}
-			if v.Outcome == kernel.Failed && (v.Summary == "" || v.Next.Empty()) {
+			if v.Outcome == model.Failed && (v.Summary == "" || v.Next.Empty()) {
 				t.Errorf("%s, %s: %q: nothing says what is wrong", l.command, d.how, d.line)
 			}
 		}
@@ -116,13 +116,13 @@ func TestReadWithAnotherStatusIsNoGoodNews(t *testing.T) {
 	t.Parallel()
 	for _, l := range looksToDamage() {
 		_, whole := tell(t, testCluster(), l.command, l.others.with(said{l.key: {Output: []byte(l.text)}}))
-		for _, r := range []kernel.Result{{Output: []byte(l.text), Exit: 70}, {Output: []byte(l.text), Cut: true}, {Output: []byte(l.text), Trouble: "the wire is cut"}} {
+		for _, r := range []model.Result{{Output: []byte(l.text), Exit: 70}, {Output: []byte(l.text), Cut: true}, {Output: []byte(l.text), Trouble: "the wire is cut"}} {
 			_, v := tell(t, testCluster(), l.command, l.others.with(said{l.key: r}))
 			want := map[bool]string{true: "70", false: "1 MiB"}[r.Exit == 70]
 			if r.Trouble != "" {
 				want = r.Trouble
 			}
-			if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, want) {
+			if v.Outcome != model.Failed || !strings.Contains(v.Summary, want) {
 				t.Errorf("%s, %q: %s: %s", l.command, want, v.Outcome, v.Summary)
 			}
 			if l.command != "version" && whole.Report == "" {
@@ -170,7 +170,7 @@ func TestDamagedProofProvesNothing(t *testing.T) {
 			n++
 			a[tt.line] = answer{d.text, 0}
 			v := begun.judge(t, a)
-			if v.Outcome == kernel.Succeeded && (tt.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
+			if v.Outcome == model.Succeeded && (tt.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
 				t.Errorf("%s, %s of %s: %q: %s\n%s", tt.command, d.how, tt.line, d.line, v.Summary, d.text)
 			}
 		}

@@ -7,32 +7,32 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Data that earlier versions stored is read, and data is read as it was
 // stored.
 func TestStoredDataIsRead(t *testing.T) {
-	for stored, want := range map[string]kernel.Data{
-		`{"down":"1","roles":"1 of 13 roles: dea on 10.0.0.12 is FATAL."}`: {Roles: &kernel.RoleCount{Down: 1, Text: "1 of 13 roles: dea on 10.0.0.12 is FATAL."}},
-		`{"waiting":"3","urgent":"1","severity-required":"1","severity-optional":"2","severity-unknown":"0"}`: {Patches: &kernel.PatchCount{
+	for stored, want := range map[string]model.Data{
+		`{"down":"1","roles":"1 of 13 roles: dea on 10.0.0.12 is FATAL."}`: {Roles: &model.RoleCount{Down: 1, Text: "1 of 13 roles: dea on 10.0.0.12 is FATAL."}},
+		`{"waiting":"3","urgent":"1","severity-required":"1","severity-optional":"2","severity-unknown":"0"}`: {Patches: &model.PatchCount{
 			Waiting: 3, Urgent: 1, Severities: map[string]int{"required": 1, "optional": 2, "unknown": 0}}},
 		`{"down":"0","patches":"dea-memory","roles":"The only role runs.","waiting":"0","urgent":"0"}`: {
-			Roles: &kernel.RoleCount{Text: "The only role runs."}, Patches: &kernel.PatchCount{Severities: map[string]int{}}},
+			Roles: &model.RoleCount{Text: "The only role runs."}, Patches: &model.PatchCount{Severities: map[string]int{}}},
 		`{"maintenance":"on"}`: {Maintenance: "on"},
 		`{"version":"3.4.2"}`:  {Version: "3.4.2"},
 		`{"archive":"/mnt/nas/b.tgz","files":"12","sha256":"ab","size":"5000","verdict":"verified"}`: {Files: "12"},
 		`{"archive":"","files":"","verdict":"failed","down":"many"}`:                                 {},
 		`{}`: {},
 	} {
-		var got kernel.Verdict
+		var got model.Verdict
 		must(t, json.Unmarshal([]byte(`{"outcome":"succeeded","data":`+stored+`}`), &got))
 		if !reflect.DeepEqual(got.Data, want) {
 			t.Errorf("%s: got %+v", stored, got.Data)
 		}
 		b, err := json.Marshal(got)
 		must(t, err)
-		var again kernel.Verdict
+		var again model.Verdict
 		must(t, json.Unmarshal(b, &again))
 		if !reflect.DeepEqual(again, got) {
 			t.Errorf("%s: stored again as %s", stored, b)
@@ -45,10 +45,10 @@ func TestStoredDataIsRead(t *testing.T) {
 func TestAPartOfTheRolesIsNotCounted(t *testing.T) {
 	t.Parallel()
 	alone := testCluster()
-	alone.Nodes = []kato.Node{{IP: kernel.Core}}
+	alone.Nodes = []kato.Node{{IP: model.Core}}
 	part, _, _ := strings.Cut(running, "Node 10.0.0.12")
 	for name, tt := range map[string]struct {
-		c     kernel.Cluster
+		c     model.Cluster
 		after string
 		want  string
 	}{
@@ -58,8 +58,8 @@ func TestAPartOfTheRolesIsNotCounted(t *testing.T) {
 		"no list of nodes":   {alone, part, ""},
 	} {
 		req, op := asked(t, "start router")
-		plan := kernel.Plan{Operation: op.Name, Format: 1, Effect: kernel.Restart}
-		v := op.Conclude(req, tt.c, plan, kernel.Results{{Key: "roles-after", Node: kernel.Core, Output: []byte(tt.after)}})
+		plan := model.Plan{Operation: op.Name, Format: 1, Effect: model.Restart}
+		v := op.Conclude(req, tt.c, plan, model.Results{{Key: "roles-after", Node: model.Core, Output: []byte(tt.after)}})
 		got := ""
 		if v.Data.Roles != nil {
 			got = v.Data.Roles.Text

@@ -10,7 +10,8 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/grammar"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/katopatch"
@@ -19,7 +20,6 @@ import (
 	"alsbot/internal/procedure"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 // alsbot itself calls none of these functions. Add none.
@@ -42,42 +42,42 @@ func Visible(s string) string { return prose.Visible(s) }
 // Advise formats an advice. Arguments of the type Typed become its commands.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Advise(format string, args ...any) Advice { return kernel.Advise(format, args...) }
+func Advise(format string, args ...any) Advice { return model.Advise(format, args...) }
 
 // Mild reports whether a patch of this severity can wait.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Mild(severity string) bool { return kernel.Mild(severity) }
+func Mild(severity string) bool { return model.Mild(severity) }
 
 // CoreOf returns the address of the core among the nodes, as kato names it.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func CoreOf(nodes []kato.Node, host string) string { return kernel.CoreOf(nodes, host) }
+func CoreOf(nodes []kato.Node, host string) string { return model.CoreOf(nodes, host) }
 
 // Differences lists the changes from the shown plan to the present one that need a new approval.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Differences(shown Plan, now Plan) []string { return kernel.Differences(shown, now) }
+func Differences(shown Plan, now Plan) []string { return model.Differences(shown, now) }
 
 // InSentences joins the clauses of Differences into one text, which begins and ends as a clause does.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func InSentences(clauses []string) string { return kernel.InSentences(clauses) }
+func InSentences(clauses []string) string { return model.InSentences(clauses) }
 
 // SameCommands reports whether two plans run the same on the same nodes.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func SameCommands(a Plan, b Plan) bool { return kernel.SameCommands(a, b) }
+func SameCommands(a Plan, b Plan) bool { return model.SameCommands(a, b) }
 
 // Command returns a request in normalised words.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Command(r Request) string { return kernel.Command(r) }
+func Command(r Request) string { return model.Command(r) }
 
 // Code returns a word that a person typed as code, for a sentence.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Code(word string) string { return kernel.Code(word) }
+func Code(word string) string { return model.Code(word) }
 
 // CompleteWord suggests the next word of a command, as a shell completes it.
 //
@@ -271,7 +271,7 @@ func ReadAtPath(r Request, rs Results) string { return restore.ReadAtPath(r, rs)
 // Offer returns an advice to continue with certain commands, which get buttons.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func Offer(words string, commands ...Typed) Advice { return kernel.Offer(words, commands...) }
+func Offer(words string, commands ...Typed) Advice { return model.Offer(words, commands...) }
 
 // TableText lays out rows as Verdict.Report has them.
 //
@@ -386,7 +386,7 @@ func Unmet(s Step, r Result) string { return roll.Unmet(s, r) }
 // NodeName returns how a sentence names a node: by its name or IP, or as "the core".
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func NodeName(node string) string { return kernel.NodeName(node) }
+func NodeName(node string) string { return model.NodeName(node) }
 
 // CompareVersions orders two versions of a package by dpkg's rules.
 //
@@ -401,4 +401,4 @@ func UpToThree(names []string) string { return prose.UpToThree(names) }
 // DurationOf says in a sentence how long a plan took last time.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
-func DurationOf(p Plan) string { return kernel.DurationNoteOf(p) }
+func DurationOf(p Plan) string { return model.DurationNoteOf(p) }

@@ -7,15 +7,15 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func ExampleParse() {
 	req, err := grammar.Parse(`patch install dea-memory --no-restart --reason "ticket 4711" @prod`, als.Operations)
 	fmt.Println(req.Operation, req.Args, req.Has("no-restart"), req.Cluster, err)
-	fmt.Println(kernel.Command(req))
+	fmt.Println(model.Command(req))
 
-	var refusal *kernel.Refusal
+	var refusal *model.Refusal
 	_, err = grammar.Parse("patch instal @prod", als.Operations)
 	fmt.Println(errors.As(err, &refusal), err)
 	// Output:
@@ -27,7 +27,7 @@ func ExampleParse() {
 // A plan is made from a request, a cluster and the results of the checks. It is
 // data: nothing has run on a node but the checks.
 func ExampleOperation_plan() {
-	cluster := kernel.Cluster{Name: "prod", Kato: "kato", Generation: kernel.ALS13, Nodes: []kato.Node{
+	cluster := model.Cluster{Name: "prod", Kato: "kato", Generation: model.ALS13, Nodes: []kato.Node{
 		{IP: "10.0.0.10", Roles: []string{"base", "primary", "router"}},
 		{IP: "10.0.0.12", Roles: []string{"base", "dea"}},
 	}}
@@ -39,7 +39,7 @@ func ExampleOperation_plan() {
 	req, _ := grammar.Parse("restart dea @prod", als.Operations)
 	op, _ := als.Operations.Find(req.Operation)
 	checks, _ := op.Checks(req, cluster)
-	var seen kernel.Results
+	var seen model.Results
 	for _, step := range checks {
 		r := step.Result()
 		r.Output = []byte(answers[step.Key])

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // An export that an earlier release has started is judged by its archive. Early plans read it and named it in one step.
@@ -15,21 +15,21 @@ func TestArchivesOfEarlierPlans(t *testing.T) {
 	verified := "verdict=verified\npath=/mnt/b.tgz\nsize=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n"
 	for _, tt := range []struct {
 		name         string
-		settle       kernel.Result
+		settle       model.Result
 		there        string
 		verdict, why string
 	}{
-		{"verified", kernel.Result{Output: []byte(verified)}, "target=file\nsize=1000\n", "verified", "is good: 1000 B"},
-		{"verified, and the last look failed", kernel.Result{Output: []byte(verified)}, "", "verified", "is good: 1000 B"},
-		{"gone since", kernel.Result{Output: []byte(verified)}, "target=absent\n", "failed", "no longer there"},
-		{"another since", kernel.Result{Output: []byte(verified)}, "target=file\nsize=999\n", "failed", "no longer there"},
-		{"damaged", kernel.Result{Exit: 1, Output: []byte("why=tar failed\n")}, "target=absent\n", "failed", "tar failed"},
-		{"not read", kernel.Result{Trouble: "the connection was lost"}, "target=absent\n", "failed", "the connection was lost"},
+		{"verified", model.Result{Output: []byte(verified)}, "target=file\nsize=1000\n", "verified", "is good: 1000 B"},
+		{"verified, and the last look failed", model.Result{Output: []byte(verified)}, "", "verified", "is good: 1000 B"},
+		{"gone since", model.Result{Output: []byte(verified)}, "target=absent\n", "failed", "no longer there"},
+		{"another since", model.Result{Output: []byte(verified)}, "target=file\nsize=999\n", "failed", "no longer there"},
+		{"damaged", model.Result{Exit: 1, Output: []byte("why=tar failed\n")}, "target=absent\n", "failed", "tar failed"},
+		{"not read", model.Result{Trouble: "the connection was lost"}, "target=absent\n", "failed", "the connection was lost"},
 	} {
-		tt.settle.Key, tt.settle.Node = "settle", kernel.Core
-		p := kernel.Plan{Operation: op.Name, Steps: []kernel.Step{{Key: "export", Node: kernel.Core}, {Key: "settle", Node: kernel.Core}}}
-		v := op.Judge(kernel.Request{Operation: op.Name}, testCluster(), p, kernel.Results{{Key: "export", Node: kernel.Core}, tt.settle, {Key: "target-after", Output: []byte(tt.there)}})
-		if (v.Outcome == kernel.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) {
+		tt.settle.Key, tt.settle.Node = "settle", model.Core
+		p := model.Plan{Operation: op.Name, Steps: []model.Step{{Key: "export", Node: model.Core}, {Key: "settle", Node: model.Core}}}
+		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), p, model.Results{{Key: "export", Node: model.Core}, tt.settle, {Key: "target-after", Output: []byte(tt.there)}})
+		if (v.Outcome == model.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) {
 			t.Errorf("%s: %s, %+v: %s", tt.name, v.Outcome, v.Archives, v.Summary)
 		}
 	}
@@ -42,13 +42,13 @@ func TestAnExportOfOneOfTwoFilesystemNodes(t *testing.T) {
 	op, _ := als.Operations.Find("export cluster")
 	c := testCluster()
 	c.Nodes[3].Roles = append(c.Nodes[3].Roles, "filesystem")
-	p := kernel.Plan{Operation: op.Name, Steps: []kernel.Step{{Key: "export", Node: "10.0.0.11"}, {Key: "settle", Node: "10.0.0.11"}}}
-	rs := kernel.Results{{Key: "export", Node: "10.0.0.11"},
+	p := model.Plan{Operation: op.Name, Steps: []model.Step{{Key: "export", Node: "10.0.0.11"}, {Key: "settle", Node: "10.0.0.11"}}}
+	rs := model.Results{{Key: "export", Node: "10.0.0.11"},
 		{Key: "settle", Node: "10.0.0.11", Output: []byte("verdict=verified\npath=/mnt/b.tgz\nsize=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n")},
 		{Key: "target-after", Output: []byte("target=file\nsize=1000\n")}}
 	for flag, want := range map[string]bool{"": true, "exclude-filesystem": false, "mysql": false} {
-		v := op.Judge(kernel.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}}, c, p, rs)
-		if v.Outcome != kernel.Succeeded || strings.Contains(v.Summary, "It may lack the filesystem service's files on 10.0.0.13: kato reads only those of the node where it runs.") != want || v.Concern != want {
+		v := op.Judge(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}}, c, p, rs)
+		if v.Outcome != model.Succeeded || strings.Contains(v.Summary, "It may lack the filesystem service's files on 10.0.0.13: kato reads only those of the node where it runs.") != want || v.Concern != want {
 			t.Errorf("%q: %s %t %s", flag, v.Outcome, v.Concern, v.Summary)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // holding returns a .tgz with a file for each path.
@@ -89,7 +89,7 @@ func TestExportEndsOfArchives(t *testing.T) {
 				t.Parallel()
 				dir := t.TempDir()
 				_, v := export(t, shell, testCluster(), "export cluster "+dir+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, tt.left, 0o600)) })
-				if (v.Outcome == kernel.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
+				if (v.Outcome == model.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
 					t.Errorf("got %s: %s", v.Outcome, v.Summary)
 				}
 				if left, err := os.ReadDir(dir); err != nil || (len(left) == 1) != (tt.want == "") {
@@ -108,7 +108,7 @@ func importRefuses(t *testing.T, shell []string, file string, data []byte, want 
 	req, op := asked(t, "import cluster "+file)
 	checks, err := op.Checks(req, testCluster())
 	must(t, err)
-	plan, err := op.Plan(req, testCluster(), kernel.Results{run(t, shell, checks[0])})
+	plan, err := op.Plan(req, testCluster(), model.Results{run(t, shell, checks[0])})
 	must(t, err)
 	said := ""
 	for _, f := range plan.Findings {
@@ -133,7 +133,7 @@ func TestExportSuspects(t *testing.T) {
 	old := holding(t, parts...)
 	first := func(t *testing.T, shell []string) backups.Archive {
 		_, v := export(t, shell, testCluster(), "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, old, 0o600)) })
-		if v.Outcome != kernel.Succeeded || len(v.Archives[0].Members) != 4 || v.Archives[0].Mount == nil || v.Archives[0].Version != "3.4.2" {
+		if v.Outcome != model.Succeeded || len(v.Archives[0].Members) != 4 || v.Archives[0].Mount == nil || v.Archives[0].Version != "3.4.2" {
 			t.Fatalf("%s: %+v", v.Summary, v.Archives)
 		}
 		return v.Archives[0]
@@ -143,25 +143,25 @@ func TestExportSuspects(t *testing.T) {
 		for i, tt := range []struct {
 			name, want string
 			paths      []string // of the new archive; nil: the bytes of the last one
-			change     func(c *kernel.Cluster, last *backups.Archive)
+			change     func(c *model.Cluster, last *backups.Archive)
 		}{
 			{"the same kind", "", now, nil},
 			{"the same bytes", "copy of: the archive of run first", nil, nil},
-			{"the same bytes as a suspect one that is gone", "copy of: the archive of run first", nil, func(_ *kernel.Cluster, a *backups.Archive) { a.Verdict, a.Gone = "suspect", "removed by retention" }},
-			{"another cluster's bytes", "copy of: an archive of another cluster", nil, func(c *kernel.Cluster, a *backups.Archive) { c.History.Elsewhere, a.SHA256 = []string{a.SHA256}, "" }},
+			{"the same bytes as a suspect one that is gone", "copy of: the archive of run first", nil, func(_ *model.Cluster, a *backups.Archive) { a.Verdict, a.Gone = "suspect", "removed by retention" }},
+			{"another cluster's bytes", "copy of: an archive of another cluster", nil, func(c *model.Cluster, a *backups.Archive) { c.History.Elsewhere, a.SHA256 = []string{a.SHA256}, "" }},
 			{"a service less", "missing parts: export/mysql", []string{now[0], now[2], now[3]}, nil},
 			{"all of it elsewhere", "missing parts", []string{"other/x"}, nil},
-			{"a service whose role is gone", "", []string{now[0], now[2], now[3]}, func(c *kernel.Cluster, _ *backups.Archive) {
+			{"a service whose role is gone", "", []string{now[0], now[2], now[3]}, func(c *model.Cluster, _ *backups.Archive) {
 				c.Nodes[1].Roles = []string{"base", "filesystem", "redis"}
 			}},
-			{"a service less, and so had an earlier one", "", []string{now[0], now[2], now[3]}, func(c *kernel.Cluster, a *backups.Archive) {
+			{"a service less, and so had an earlier one", "", []string{now[0], now[2], now[3]}, func(c *model.Cluster, a *backups.Archive) {
 				other := earlier("zero", *a)
 				other.Members = []string{"export*/*.tgz", "export/main-db.sql", "export/redis"}
 				c.History.Earlier = append(c.History.Earlier, other)
 			}},
-			{"another version of kato", "", []string{"other/x"}, func(_ *kernel.Cluster, a *backups.Archive) { a.Version = "3.2.1" }},
-			{"another node's", "", []string{"other/x"}, func(_ *kernel.Cluster, a *backups.Archive) { a.Node = "10.0.0.12" }},
-			{"a suspect one does not count", "", []string{"other/x"}, func(_ *kernel.Cluster, a *backups.Archive) { a.Verdict = "suspect" }},
+			{"another version of kato", "", []string{"other/x"}, func(_ *model.Cluster, a *backups.Archive) { a.Version = "3.2.1" }},
+			{"another node's", "", []string{"other/x"}, func(_ *model.Cluster, a *backups.Archive) { a.Node = "10.0.0.12" }},
+			{"a suspect one does not count", "", []string{"other/x"}, func(_ *model.Cluster, a *backups.Archive) { a.Verdict = "suspect" }},
 		} {
 			if i > 1 && name != "sh" {
 				break // the first two are all that scripts do; alsbot itself tells the others apart
@@ -182,7 +182,7 @@ func TestExportSuspects(t *testing.T) {
 				}
 				c.History.Earlier = append(c.History.Earlier, last)
 				_, v := export(t, shell, c, "export cluster "+made.Path, func(temp string) { must(t, os.WriteFile(temp, data, 0o600)) })
-				if (v.Outcome == kernel.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
+				if (v.Outcome == model.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
 					t.Fatalf("got %s: %s", v.Outcome, v.Summary)
 				}
 				if tt.want == "" {
@@ -229,14 +229,14 @@ func TestExportOfNothingInAFile(t *testing.T) {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
 				c := testCluster()
-				taking := func(sizes map[string]int) kernel.Verdict {
+				taking := func(sizes map[string]int) model.Verdict {
 					_, v := export(t, shell, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, packs(sizes), 0o600)) })
 					return v
 				}
 				if tt.last != nil {
 					c.History.Earlier = []backups.Archive{earlier("first", taking(tt.last).Archives[0])}
 				}
-				if v := taking(tt.now); (v.Outcome == kernel.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
+				if v := taking(tt.now); (v.Outcome == model.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
 					t.Errorf("%s: %s", v.Outcome, v.Summary)
 				}
 			})
@@ -259,7 +259,7 @@ func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 	} {
 		c.Version = tt.version
 		_, v := export(t, []string{"sh"}, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, holding(t, tt.paths...), 0o600)) })
-		if v.Outcome != kernel.Succeeded || !strings.Contains(v.Summary, tt.want) || strings.Contains(v.Summary, "It lacks") != (tt.want != "") || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
+		if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, tt.want) || strings.Contains(v.Summary, "It lacks") != (tt.want != "") || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
 			t.Errorf("%d: %s: %s %q", i, v.Outcome, v.Summary, v.Archives[0].Lacks)
 		}
 		c.History.Earlier = append([]backups.Archive{earlier(strconv.Itoa(i), v.Archives[0])}, c.History.Earlier...)
@@ -291,14 +291,14 @@ func TestExportSuspectBySaying(t *testing.T) {
 			c := testCluster()
 			checks, err := op.Checks(req, c)
 			must(t, err)
-			plan, err := op.Plan(req, c, kernel.Results{run(t, []string{"sh"}, checks[0]), {Key: "ssh", Node: "10.0.0.11", Output: []byte("bad=\n")}})
+			plan, err := op.Plan(req, c, model.Results{run(t, []string{"sh"}, checks[0]), {Key: "ssh", Node: "10.0.0.11", Output: []byte("bad=\n")}})
 			must(t, err)
-			var rs kernel.Results
+			var rs model.Results
 			bad := false
 			for _, s := range plan.Steps {
 				if s.Argv[0] == "kato" {
 					must(t, os.WriteFile(s.Argv[len(s.Argv)-1], good, 0o644))
-					rs = append(rs, kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(tt.said), Exit: tt.exit, Cut: tt.cut})
+					rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(tt.said), Exit: tt.exit, Cut: tt.cut})
 				} else if !bad || s.Always {
 					r := run(t, []string{"sh"}, s.Weighed(req, c, rs))
 					rs, bad = append(rs, r), bad || !r.OK()
@@ -333,7 +333,7 @@ func TestExportIsPrivate(t *testing.T) {
 				}
 			})
 			info, err := os.Stat(dir + "/b.tgz")
-			if v.Outcome != kernel.Succeeded || err != nil || info.Mode().Perm() != 0o600 || strings.Contains(v.Summary, "Others") {
+			if v.Outcome != model.Succeeded || err != nil || info.Mode().Perm() != 0o600 || strings.Contains(v.Summary, "Others") {
 				t.Errorf("%s: %v, %v", v.Summary, info, err)
 			}
 			if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
@@ -350,11 +350,11 @@ func TestExportWithoutModes(t *testing.T) {
 	c := testCluster()
 	checks, err := op.Checks(req, c)
 	must(t, err)
-	plan, err := op.Plan(req, c, kernel.Results{run(t, []string{"sh"}, checks[0])})
+	plan, err := op.Plan(req, c, model.Results{run(t, []string{"sh"}, checks[0])})
 	must(t, err)
-	var rs kernel.Results
+	var rs model.Results
 	for _, s := range plan.Steps {
-		r := kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node}
+		r := model.Result{Key: s.Key, Step: s.Name, Node: s.Node}
 		switch s.Argv[0] {
 		case "kato":
 			must(t, os.WriteFile(s.Argv[len(s.Argv)-1], holding(t, "export/x"), 0o600))
@@ -364,7 +364,7 @@ func TestExportWithoutModes(t *testing.T) {
 		}
 		rs = append(rs, r)
 	}
-	if v := op.Judge(req, c, plan, rs); v.Outcome != kernel.Succeeded || !strings.Contains(v.Summary, "its mode is drwxrwxrwx") || !strings.Contains(v.Next.Text, "file_mode=0600") {
+	if v := op.Judge(req, c, plan, rs); v.Outcome != model.Succeeded || !strings.Contains(v.Summary, "its mode is drwxrwxrwx") || !strings.Contains(v.Next.Text, "file_mode=0600") {
 		t.Errorf("%s: %s %s", v.Outcome, v.Summary, v.Next.Text)
 	}
 }
@@ -381,7 +381,7 @@ func TestExportTooLarge(t *testing.T) {
 				must(t, os.WriteFile(temp, holding(t, "export/x"), 0o600))
 				must(t, os.Truncate(temp, 3<<30+1))
 			})
-			if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "larger than backup.max_size") {
+			if v.Outcome != model.Failed || !strings.Contains(v.Summary, "larger than backup.max_size") {
 				t.Errorf("%s: %s", v.Outcome, v.Summary)
 			}
 			if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
@@ -402,7 +402,7 @@ func TestExportIsSwapped(t *testing.T) {
 				_, v := export(t, shell, testCluster(), "export cluster "+target, func(file string) {
 					temp = file
 					must(t, os.WriteFile(temp, good, 0o600))
-				}, func(s kernel.Step) {
+				}, func(s model.Step) {
 					switch {
 					case s.Key != "settle":
 					case what == "touched":
@@ -412,12 +412,12 @@ func TestExportIsSwapped(t *testing.T) {
 					}
 				})
 				if what == "touched" {
-					if v.Outcome != kernel.Succeeded {
+					if v.Outcome != model.Succeeded {
 						t.Errorf("got %s: %s", v.Outcome, v.Summary)
 					}
 					return
 				}
-				if _, err := os.Stat(target); err == nil || v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "“the archive changed after it was read back”") {
+				if _, err := os.Stat(target); err == nil || v.Outcome != model.Failed || !strings.Contains(v.Summary, "“the archive changed after it was read back”") {
 					t.Errorf("%v, %s: %s", err, v.Outcome, v.Summary)
 				}
 			})

@@ -22,7 +22,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/sim/sweep"
 )
 
@@ -67,10 +67,10 @@ func allShells(t *testing.T) map[string][]string {
 }
 
 // run runs a step as a node would, with another shell instead of sh.
-func run(t *testing.T, shell []string, s kernel.Step) kernel.Result {
+func run(t *testing.T, shell []string, s model.Step) model.Result {
 	t.Helper()
 	if s.Argv[0] == "ps" { // this machine's processes are not the test's business
-		return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(idle)}
+		return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(idle)}
 	}
 	if s.Argv[0] != "sh" {
 		t.Fatalf("%s is no script: %q", s.Name, s.Argv)
@@ -81,7 +81,7 @@ func run(t *testing.T, shell []string, s kernel.Step) kernel.Result {
 	if err != nil && cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
+	return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
 }
 
 // archive returns a .tgz with n files of random bytes, and a directory.
@@ -113,9 +113,9 @@ func must(t *testing.T, err error) {
 }
 
 // testCluster has the filesystem role on 10.0.0.11.
-func testCluster() kernel.Cluster {
-	return kernel.Cluster{
-		Name: "prod", Kato: "kato", Generation: kernel.ALS11, Version: "3.4.2", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 4, 0, 0, 0, time.FixedZone("", 3600)),
+func testCluster() model.Cluster {
+	return model.Cluster{
+		Name: "prod", Kato: "kato", Generation: model.ALS11, Version: "3.4.2", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 4, 0, 0, 0, time.FixedZone("", 3600)),
 		Config: "/etc/alsbot/config.yaml", Socket: "/run/alsbot/alsbot.sock",
 		Nodes: []kato.Node{
 			{IP: "10.0.0.10", Roles: []string{"base", "controller", "primary", "router"}},
@@ -128,17 +128,17 @@ func testCluster() kernel.Cluster {
 
 // export runs a whole export as the engine would. kato writes the temporary
 // archive. then is called after each other step.
-func export(t *testing.T, shell []string, c kernel.Cluster, text string, kato func(temp string), then ...func(kernel.Step)) (kernel.Plan, kernel.Verdict) {
+func export(t *testing.T, shell []string, c model.Cluster, text string, kato func(temp string), then ...func(model.Step)) (model.Plan, model.Verdict) {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	must(t, err)
 	op, _ := als.Operations.Find(req.Operation)
 	checks, err := op.Checks(req, c)
 	must(t, err)
-	var rs kernel.Results
+	var rs model.Results
 	for _, s := range checks {
 		if s.Key == "ssh" { // there is nobody to reach
-			rs = append(rs, kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte("bad=\n")})
+			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte("bad=\n")})
 			continue
 		}
 		rs = append(rs, run(t, shell, s))
@@ -146,7 +146,7 @@ func export(t *testing.T, shell []string, c kernel.Cluster, text string, kato fu
 	plan, err := op.Plan(req, c, rs)
 	must(t, err)
 	if _, stopped := plan.Stopped(); stopped {
-		return plan, kernel.Verdict{}
+		return plan, model.Verdict{}
 	}
 	again, err := op.Plan(req, c, rs)
 	must(t, err)
@@ -159,7 +159,7 @@ func export(t *testing.T, shell []string, c kernel.Cluster, text string, kato fu
 		case failed && !s.Always:
 		case s.Argv[0] == "kato":
 			kato(s.Argv[len(s.Argv)-1])
-			rs = append(rs, kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node})
+			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node})
 		default:
 			r := run(t, shell, s.Weighed(req, c, rs))
 			rs = append(rs, r)
@@ -249,7 +249,7 @@ func (tt exportCase) run(t *testing.T, shell []string) {
 			must(t, os.WriteFile(temp, tt.left, 0o600))
 		}
 	})
-	if v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) || (v.Outcome == kernel.Succeeded) != (tt.verdict == "verified") {
+	if v.Archives[0].Verdict != tt.verdict || !strings.Contains(v.Summary, tt.why) || (v.Outcome == model.Succeeded) != (tt.verdict == "verified") {
 		t.Fatalf("got %s %q: %s", v.Outcome, v.Archives[0].Verdict, v.Summary)
 	}
 	want, names := []byte("the last good one"), []string{"helion-backup.tgz"}
@@ -289,7 +289,7 @@ func TestExportTargetChanges(t *testing.T) {
 					must(t, os.WriteFile(temp, good, 0o600))
 					plant(t, what, target)
 				})
-				if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "isn't a regular file") {
+				if v.Outcome != model.Failed || !strings.Contains(v.Summary, "isn't a regular file") {
 					t.Errorf("got %s: %s", v.Outcome, v.Summary)
 				}
 				if fi, err := os.Lstat(target); err != nil || fi.Mode().IsRegular() {
@@ -309,7 +309,7 @@ func TestExportThroughALink(t *testing.T) {
 			_, v := export(t, shell, testCluster(), "export cluster "+filepath.Join(t.TempDir(), "b.tgz"), func(temp string) {
 				must(t, errors.Join(os.Symlink(own, temp), os.WriteFile(temp, archive(t, 1), 0o600)))
 			})
-			if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "kato may have overwritten "+own) {
+			if v.Outcome != model.Failed || !strings.Contains(v.Summary, "kato may have overwritten "+own) {
 				t.Errorf("got %s: %s", v.Outcome, v.Summary)
 			}
 		})
@@ -335,7 +335,7 @@ func TestExportTargetIsTaken(t *testing.T) {
 			if got, err := os.ReadFile(kept); err != nil || !bytes.Equal(got, good) {
 				t.Errorf("the archive has %d bytes, %v", len(got), err)
 			}
-			if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "FILE: another file has come there") || len(v.Archives) != 1 || v.Archives[0].Path != kept || v.Archives[0].Verdict != "suspect" {
+			if v.Outcome != model.Failed || !strings.Contains(v.Summary, "FILE: another file has come there") || len(v.Archives) != 1 || v.Archives[0].Path != kept || v.Archives[0].Verdict != "suspect" {
 				t.Errorf("got %s: %s %+v", v.Outcome, v.Summary, v.Archives)
 			}
 		})
@@ -386,7 +386,7 @@ func TestExportReplacesOnlyTheSchedulesOwn(t *testing.T) {
 				})
 				left, err := filepath.Glob(dir + "/*")
 				must(t, err)
-				if len(left) != tt.files || (v.Outcome == kernel.Succeeded) != (tt.then != "another one") {
+				if len(left) != tt.files || (v.Outcome == model.Succeeded) != (tt.then != "another one") {
 					t.Errorf("got %s: %s; left %q", v.Outcome, v.Summary, left)
 				}
 				moved := ""

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Where exports go.
@@ -25,7 +25,7 @@ func TestExportSuspectNameIsTaken(t *testing.T) {
 				must(t, os.WriteFile(temp, archive(t, 0), 0o600))
 				plant(t, "file", kept)
 			})
-			if other, err := os.ReadFile(kept); err != nil || string(other) != "x" || v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "another file has come to "+kept) {
+			if other, err := os.ReadFile(kept); err != nil || string(other) != "x" || v.Outcome != model.Failed || !strings.Contains(v.Summary, "another file has come to "+kept) {
 				t.Errorf("the other file has %d bytes, %v; %s: %s", len(other), err, v.Outcome, v.Summary)
 			}
 		})
@@ -85,16 +85,16 @@ func TestExportStops(t *testing.T) {
 func TestExportSystemDirectories(t *testing.T) {
 	op, _ := als.Operations.Find("export cluster")
 	for _, dir := range []string{"", "/etc", "/etc/cron.d", "/usr/local", "/bin", "/boot", "/proc", "/sys", "/dev", "/dev/shm", "/lib", "/sbin", "/root", "/var/spool/cron"} {
-		_, err := op.Checks(kernel.Request{Operation: "export cluster", Args: []string{dir + "/x.tgz"}}, testCluster())
+		_, err := op.Checks(model.Request{Operation: "export cluster", Args: []string{dir + "/x.tgz"}}, testCluster())
 		if err == nil || !strings.Contains(err.Error(), "operating system") {
 			t.Errorf("%s/x.tgz: %v", dir, err)
 		}
 	}
-	if _, err := op.Checks(kernel.Request{Operation: "export cluster", Args: []string{"/tmp/x.tgz"}}, testCluster()); err == nil || !strings.Contains(err.Error(), "a reboot may empty /tmp") {
+	if _, err := op.Checks(model.Request{Operation: "export cluster", Args: []string{"/tmp/x.tgz"}}, testCluster()); err == nil || !strings.Contains(err.Error(), "a reboot may empty /tmp") {
 		t.Errorf("/tmp/x.tgz: %v", err)
 	}
 	for _, dir := range []string{"/mnt", "/mnt/nas", "/home/helion", "/var/helion", "/backup", "/etcetera"} {
-		if _, err := op.Checks(kernel.Request{Operation: "export cluster", Args: []string{dir + "/x.tgz"}}, testCluster()); err != nil {
+		if _, err := op.Checks(model.Request{Operation: "export cluster", Args: []string{dir + "/x.tgz"}}, testCluster()); err != nil {
 			t.Errorf("%s/x.tgz: %v", dir, err)
 		}
 	}
@@ -107,7 +107,7 @@ func TestExportDefaultName(t *testing.T) {
 	t.Setenv("HOME", dir)
 	plan, v := export(t, []string{"/bin/sh"}, testCluster(), "export cluster", func(temp string) { must(t, os.WriteFile(temp, archive(t, 1), 0o600)) })
 	want := filepath.Join(dir, "helion-export-prod-20261123T030000Z.tgz")
-	if v.Outcome != kernel.Succeeded || v.Archives[0].Path != want || plan.Steps[0].Node != "10.0.0.11" {
+	if v.Outcome != model.Succeeded || v.Archives[0].Path != want || plan.Steps[0].Node != "10.0.0.11" {
 		t.Errorf("got %s, %v, on %s", v.Summary, v.Archives, plan.Steps[0].Node)
 	}
 	if argv := strings.Join(plan.Steps[1].Argv[:4], " "); argv != "kato data export --cluster" {
@@ -130,7 +130,7 @@ func TestExportsOfOneSecond(t *testing.T) {
 	for _, run := range []string{"k3v9t2", "k3v9t3"} {
 		c.Run = run
 		_, v := export(t, []string{"sh"}, c, "export cluster", func(temp string) { must(t, os.WriteFile(temp, good, 0o600)) })
-		if v.Outcome != kernel.Succeeded || !backups.OwnName(filepath.Base(v.Archives[0].Path)) {
+		if v.Outcome != model.Succeeded || !backups.OwnName(filepath.Base(v.Archives[0].Path)) {
 			t.Fatalf("%+v", v)
 		}
 		paths = append(paths, v.Archives[0].Path)

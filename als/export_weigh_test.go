@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // An archive is verified only if everything fits that kato and the node say of
@@ -16,13 +16,13 @@ func TestArchivesAreWeighed(t *testing.T) {
 	sum := strings.Repeat("ab", 32)
 	read := "size=1000\nfiles=12\nsha256=" + sum + "\n"
 	const verified, suspect = "verdict=verified\npath=/mnt/b.tgz\n", "verdict=suspect\npath=/mnt/b.suspect.tgz\n"
-	with := func(pairs ...string) kernel.Result {
-		return kernel.Result{Output: []byte(strings.NewReplacer(pairs...).Replace(read))}
+	with := func(pairs ...string) model.Result {
+		return model.Result{Output: []byte(strings.NewReplacer(pairs...).Replace(read))}
 	}
-	said := func(text string, exit int) kernel.Result { return kernel.Result{Exit: exit, Output: []byte(text)} }
+	said := func(text string, exit int) model.Result { return model.Result{Exit: exit, Output: []byte(text)} }
 	for _, tt := range []struct {
 		name                 string
-		export, settle, keep kernel.Result
+		export, settle, keep model.Result
 		verdict              string
 	}{
 		{"all well", said("", 0), with(), said(verified, 0), "verified"},
@@ -52,29 +52,29 @@ func TestArchivesAreWeighed(t *testing.T) {
 		{"tar's chatter", said("tar: Removing leading `/' from member names\n10.0.0.11: exporting mysql...              ok\n", 0), with(), said(verified, 0), "verified"},
 		{"no file", said("", 0), with("files=12", "files=0"), said(suspect, 0), "suspect"},
 		{"files beyond counting", said("", 0), with("files=12", "files=unknown"), said(suspect, 0), "suspect"},
-		{"the export's output was cut", kernel.Result{Cut: true}, with(), said(suspect, 0), "suspect"},
+		{"the export's output was cut", model.Result{Cut: true}, with(), said(suspect, 0), "suspect"},
 
 		{"not named", said("", 0), with(), said(verified, 1), "failed"},
 		{"kato failed", said("boom\n", 1), with(), said(verified, 0), "failed"},
 		{"kato failed, named as suspect", said("boom\n", 1), with(), said(suspect, 0), "failed"},
 		{"kato failed with a complaint, named as suspect", said("Error: x\n", 1), with(), said(suspect, 0), "failed"},
-		{"kato was not heard of", kernel.Result{Trouble: "the wire is cut"}, with(), said(verified, 0), "failed"},
-		{"it could not be read", said("", 0), kernel.Result{Exit: 1, Output: []byte(read)}, said(verified, 0), "failed"},
-		{"the reading was cut", said("", 0), kernel.Result{Cut: true, Output: []byte(read)}, said(verified, 0), "failed"},
-		{"the reading was lost", said("", 0), kernel.Result{Trouble: "the wire is cut", Output: []byte(read)}, said(verified, 0), "failed"},
+		{"kato was not heard of", model.Result{Trouble: "the wire is cut"}, with(), said(verified, 0), "failed"},
+		{"it could not be read", said("", 0), model.Result{Exit: 1, Output: []byte(read)}, said(verified, 0), "failed"},
+		{"the reading was cut", said("", 0), model.Result{Cut: true, Output: []byte(read)}, said(verified, 0), "failed"},
+		{"the reading was lost", said("", 0), model.Result{Trouble: "the wire is cut", Output: []byte(read)}, said(verified, 0), "failed"},
 		{"empty", said("", 0), with("size=1000", "size=0"), said(verified, 0), "failed"},
 		{"less than empty", said("", 0), with("size=1000", "size=-1"), said(verified, 0), "failed"},
 		{"an impossible size", said("", 0), with("size=1000", "size=99999999999999999999"), said(verified, 0), "failed"},
 		{"no sum", said("", 0), with(sum, ""), said(verified, 0), "failed"},
 	} {
-		p := kernel.Plan{Operation: op.Name}
-		var rs kernel.Results
-		for i, r := range []kernel.Result{tt.export, tt.settle, tt.keep} {
-			r.Key, r.Node = []string{"export", "settle", "keep"}[i], kernel.Core
-			rs, p.Steps = append(rs, r), append(p.Steps, kernel.Step{Key: r.Key, Node: kernel.Core})
+		p := model.Plan{Operation: op.Name}
+		var rs model.Results
+		for i, r := range []model.Result{tt.export, tt.settle, tt.keep} {
+			r.Key, r.Node = []string{"export", "settle", "keep"}[i], model.Core
+			rs, p.Steps = append(rs, r), append(p.Steps, model.Step{Key: r.Key, Node: model.Core})
 		}
-		v := op.Judge(kernel.Request{Operation: op.Name}, testCluster(), p, rs)
-		if (v.Outcome == kernel.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict {
+		v := op.Judge(model.Request{Operation: op.Name}, testCluster(), p, rs)
+		if (v.Outcome == model.Succeeded) != (tt.verdict == "verified") || len(v.Archives) != 1 || v.Archives[0].Verdict != tt.verdict {
 			t.Errorf("%s: %s, %+v: %s", tt.name, v.Outcome, v.Archives, v.Summary)
 		}
 	}

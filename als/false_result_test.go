@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -155,7 +155,7 @@ func changes(b *bench) []change {
 			}})
 	}
 	return slices.DeleteFunc(all, func(c change) bool { // ALS 1.0 has neither revert nor --node for patches.
-		return b.c.Generation == kernel.ALS10 && (strings.HasPrefix(c.text, "patch revert") || strings.HasSuffix(c.text, fix+" --node "+dea))
+		return b.c.Generation == model.ALS10 && (strings.HasPrefix(c.text, "patch revert") || strings.HasSuffix(c.text, fix+" --node "+dea))
 	})
 }
 
@@ -171,25 +171,25 @@ func resurvey(t *testing.T, b *bench) {
 }
 
 // spoilings are the ways in which a source can't be read.
-var spoilings = map[string]func(*kernel.Result){
-	"fails": func(r *kernel.Result) {
+var spoilings = map[string]func(*model.Result){
+	"fails": func(r *model.Result) {
 		r.Exit, r.Output = 1, []byte("Error connecting to Redis on 127.0.0.1:7474 (ECONNREFUSED)\n")
 	},
-	"is silent":  func(r *kernel.Result) { r.Exit, r.Output = 0, nil },
-	"is strange": func(r *kernel.Result) { r.Exit, r.Output = 0, []byte("lorem 12 ipsum\n\tdolor: sit\n") },
-	"times out":  func(r *kernel.Result) { r.Exit, r.Output, r.Trouble = 0, nil, "it didn't end within 2m0s" },
+	"is silent":  func(r *model.Result) { r.Exit, r.Output = 0, nil },
+	"is strange": func(r *model.Result) { r.Exit, r.Output = 0, []byte("lorem 12 ipsum\n\tdolor: sit\n") },
+	"times out":  func(r *model.Result) { r.Exit, r.Output, r.Trouble = 0, nil, "it didn't end within 2m0s" },
 }
 
 // reading has the answers of some probes and of all their second sources, by key and node.
 type reading struct {
 	b       *bench
-	answers map[string]kernel.Result
+	answers map[string]model.Result
 }
 
-func (b *bench) readAll(t *testing.T, steps []kernel.Step) reading {
+func (b *bench) readAll(t *testing.T, steps []model.Step) reading {
 	t.Helper()
-	r := reading{b, map[string]kernel.Result{}}
-	var silent kernel.Results
+	r := reading{b, map[string]model.Result{}}
+	var silent model.Results
 	for _, s := range steps {
 		silent = append(silent, s.Result())
 	}
@@ -200,8 +200,8 @@ func (b *bench) readAll(t *testing.T, steps []kernel.Step) reading {
 }
 
 // results returns what the engine would get for some steps if one source were spoiled.
-func (r reading) results(steps []kernel.Step, source string, spoil func(*kernel.Result)) (rs kernel.Results) {
-	add := func(steps []kernel.Step) {
+func (r reading) results(steps []model.Step, source string, spoil func(*model.Result)) (rs model.Results) {
+	add := func(steps []model.Step) {
 		for _, s := range steps {
 			answer := r.answers[s.Key+"@"+s.Node]
 			if s.Key == source {
@@ -223,7 +223,7 @@ func (r reading) sources() (keys []string) {
 }
 
 // readsAmong returns the steps of a plan that only read, and after whose failure the plan goes on.
-func readsAmong(steps []kernel.Step) (keys []string) {
+func readsAmong(steps []model.Step) (keys []string) {
 	for _, s := range steps {
 		if s.Repeatable && s.Tolerate {
 			keys = append(keys, s.Key)
@@ -232,7 +232,7 @@ func readsAmong(steps []kernel.Step) (keys []string) {
 	return keys
 }
 
-func spoiled(rs kernel.Results, source string, spoil func(*kernel.Result)) kernel.Results {
+func spoiled(rs model.Results, source string, spoil func(*model.Result)) model.Results {
 	rs = slices.Clone(rs)
 	for i := range rs {
 		if rs[i].Key == source {
@@ -255,7 +255,7 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 		t.Fatalf("%s: %v %s %+v", c.text, err, plan.Nothing, plan.Findings)
 	}
 	was, _ := b.sim.State()
-	var ran kernel.Results
+	var ran model.Results
 	if c.fault == scripted && !works {
 		for _, s := range plan.Steps {
 			ran = append(ran, s.Result())
@@ -281,7 +281,7 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 			if slices.Contains(planned, source) {
 				p, err = op.Plan(req, b.c, before.results(checks, source, spoil))
 			}
-			if _, stopped := p.Stopped(); err != nil || stopped || !kernel.SameCommands(p, plan) {
+			if _, stopped := p.Stopped(); err != nil || stopped || !model.SameCommands(p, plan) {
 				if p.Nothing != "" {
 					t.Errorf("%s, when %s %s: nothing to do: %s", c.text, source, how, p.Nothing)
 				}
@@ -300,19 +300,19 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 // dispensable are the sources for which another one always stands in.
 var dispensable = []string{"", "clock", "history", "history-after", "supervised", "supervised-after"}
 
-func falseResult(v kernel.Verdict, works bool, source string) string {
-	failed := v.Outcome == kernel.Failed || v.Outcome == kernel.Waiting && !v.Unseen
+func falseResult(v model.Verdict, works bool, source string) string {
+	failed := v.Outcome == model.Failed || v.Outcome == model.Waiting && !v.Unseen
 	advises := func(command string) bool {
 		return slices.ContainsFunc(v.Next.Offers, func(offer string) bool { return strings.HasPrefix(offer, command) })
 	}
 	switch {
-	case !works && v.Outcome == kernel.Succeeded:
+	case !works && v.Outcome == model.Succeeded:
 		return "a success without the effect"
 	case works && failed:
 		return "a failure with the effect"
-	case works && v.Outcome != kernel.Succeeded && slices.Contains(dispensable, source):
+	case works && v.Outcome != model.Succeeded && slices.Contains(dispensable, source):
 		return "not confirmed, although other sources prove it"
-	case v.Outcome == kernel.Unconfirmed && (advises("restart") || strings.Contains(v.Next.Text, "import again")):
+	case v.Outcome == model.Unconfirmed && (advises("restart") || strings.Contains(v.Next.Text, "import again")):
 		return "advises a restart or an import for what can't be known"
 	}
 	return ""
@@ -351,8 +351,8 @@ func TestNoFalseResult(t *testing.T) {
 				}
 			}
 			for _, op := range als.Operations {
-				changing := !op.Builtin && op.Effect(kernel.Request{}) != kernel.Read
-				if changing && !slices.Contains(tried, op.Name) && b.c.Generation != kernel.ALS10 {
+				changing := !op.Builtin && op.Effect(model.Request{}) != model.Read
+				if changing && !slices.Contains(tried, op.Name) && b.c.Generation != model.ALS10 {
 					t.Errorf("%s is not tried", op.Name)
 				}
 			}

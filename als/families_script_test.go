@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // The scripts of the support family run on this machine.
@@ -24,7 +24,7 @@ func TestSupportScripts(t *testing.T) {
 			plan, err := op.Plan(req, testCluster(), nil)
 			must(t, err)
 			r := run(t, shell, plan.Steps[0])
-			if v := op.Judge(req, testCluster(), plan, kernel.Results{r}); v.Outcome != kernel.Succeeded {
+			if v := op.Judge(req, testCluster(), plan, model.Results{r}); v.Outcome != model.Succeeded {
 				t.Errorf("%s: %s", v.Summary, r.Output)
 			}
 			for _, secret := range []string{"hunter2", "s3cret", "abc", "xyz", "inner"} {
@@ -38,11 +38,11 @@ func TestSupportScripts(t *testing.T) {
 			req, op = asked(t, "logs nosuch")
 			plan, err = op.Plan(req, testCluster(), nil)
 			must(t, err)
-			if v := op.Judge(req, testCluster(), plan, kernel.Results{run(t, shell, plan.Steps[0])}); v.Outcome != kernel.Failed || v.Next.Text == "" {
+			if v := op.Judge(req, testCluster(), plan, model.Results{run(t, shell, plan.Steps[0])}); v.Outcome != model.Failed || v.Next.Text == "" {
 				t.Errorf("got %s %s", v.Outcome, v.Summary)
 			}
 			must(t, os.Remove(filepath.Join(logs, "kato.log")))
-			if v := op.Judge(req, testCluster(), plan, kernel.Results{run(t, shell, plan.Steps[0])}); !strings.HasSuffix(v.Summary, "/logs”.") {
+			if v := op.Judge(req, testCluster(), plan, model.Results{run(t, shell, plan.Steps[0])}); !strings.HasSuffix(v.Summary, "/logs”.") {
 				t.Errorf("without any log: %s", v.Summary)
 			}
 			reportScript(t, shell, home)
@@ -61,19 +61,19 @@ func reportScript(t *testing.T, shell []string, home string) {
 	c.Kato = kato
 	for _, tt := range []struct {
 		script  string
-		outcome kernel.Outcome
+		outcome model.Outcome
 	}{
-		{"#!/bin/sh\ncp " + file + ".made " + file + "\necho written to " + file + "\n", kernel.Succeeded},
-		{"#!/bin/sh\nrm -f " + file + "\necho written to " + file + "\n", kernel.Failed},
-		{"#!/bin/sh\necho Error: no room\nexit 1\n", kernel.Failed},
+		{"#!/bin/sh\ncp " + file + ".made " + file + "\necho written to " + file + "\n", model.Succeeded},
+		{"#!/bin/sh\nrm -f " + file + "\necho written to " + file + "\n", model.Failed},
+		{"#!/bin/sh\necho Error: no room\nexit 1\n", model.Failed},
 	} {
 		must(t, os.WriteFile(kato, []byte(tt.script), 0o700))
 		req, op := asked(t, "report")
 		plan, err := op.Plan(req, c, nil)
 		must(t, err)
 		r := run(t, shell, plan.Steps[0])
-		v := op.Judge(req, c, plan, kernel.Results{r})
-		if v.Outcome != tt.outcome || tt.outcome == kernel.Succeeded && !strings.Contains(v.Summary, "The report is "+file+" on the core") {
+		v := op.Judge(req, c, plan, model.Results{r})
+		if v.Outcome != tt.outcome || tt.outcome == model.Succeeded && !strings.Contains(v.Summary, "The report is "+file+" on the core") {
 			t.Errorf("got %s: %s\n%s", v.Outcome, v.Summary, r.Output)
 		}
 	}
@@ -100,7 +100,7 @@ func TestReportNamesNoOtherFile(t *testing.T) {
 				plan, err := op.Plan(req, c, nil)
 				must(t, err)
 				r := run(t, shell, plan.Steps[0])
-				if v := op.Judge(req, c, plan, kernel.Results{r}); v.File != nil || v.Outcome != kernel.Failed {
+				if v := op.Judge(req, c, plan, model.Results{r}); v.File != nil || v.Outcome != model.Failed {
 					t.Errorf("%s: %+v\n%s", v.Summary, v.File, r.Output)
 				}
 			})
@@ -121,7 +121,7 @@ func TestDataScript(t *testing.T) {
 	req, op := asked(t, "relocate services /mnt/ebs/services")
 	steps, err := op.Checks(req, testCluster())
 	must(t, err)
-	look := steps[slices.IndexFunc(steps, func(s kernel.Step) bool { return s.Key == "data" })]
+	look := steps[slices.IndexFunc(steps, func(s model.Step) bool { return s.Key == "data" })]
 	for name, shell := range shells(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -204,7 +204,7 @@ func TestLogsThatCannotBeRead(t *testing.T) {
 					must(t, os.WriteFile(filepath.Join(logs, "kato.log"), []byte("started\n"), 0o000))
 				}
 				r := run(t, shell, plan.Steps[0])
-				if v := op.Judge(req, testCluster(), plan, kernel.Results{r}); v.Outcome != kernel.Failed || there && !strings.Contains(v.Summary, "can't be read") {
+				if v := op.Judge(req, testCluster(), plan, model.Results{r}); v.Outcome != model.Failed || there && !strings.Contains(v.Summary, "can't be read") {
 					t.Errorf("%s, %s: %s: %s\n%s", name, text, v.Outcome, v.Summary, r.Output)
 				}
 			}

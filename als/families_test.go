@@ -10,13 +10,13 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // said answers steps by their key, for operations whose steps are scripts.
-type said map[string]kernel.Result
+type said map[string]model.Result
 
-func (s said) of(t *testing.T, step kernel.Step) kernel.Result {
+func (s said) of(t *testing.T, step model.Step) model.Result {
 	t.Helper()
 	r, ok := s[step.Key]
 	if on, found := s[step.Key+"@"+step.Node]; found {
@@ -48,19 +48,19 @@ func (s said) with(other said) said {
 	return out
 }
 
-func out(text string) kernel.Result {
+func out(text string) model.Result {
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}
-	return kernel.Result{Output: []byte(text)}
+	return model.Result{Output: []byte(text)}
 }
 
-func failed(status int, text string) kernel.Result {
-	return kernel.Result{Exit: status, Output: []byte(text)}
+func failed(status int, text string) model.Result {
+	return model.Result{Exit: status, Output: []byte(text)}
 }
 
 // tell is like drive, with answers by key. It returns the plan in words too.
-func tell(t *testing.T, c kernel.Cluster, text string, s said) (string, kernel.Verdict) {
+func tell(t *testing.T, c model.Cluster, text string, s said) (string, model.Verdict) {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	must(t, err)
@@ -69,16 +69,16 @@ func tell(t *testing.T, c kernel.Cluster, text string, s said) (string, kernel.V
 }
 
 // tellWith is tell with another judge.
-func tellWith(t *testing.T, c kernel.Cluster, text string, s said, judge func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict) (string, kernel.Verdict) {
+func tellWith(t *testing.T, c model.Cluster, text string, s said, judge func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict) (string, model.Verdict) {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	must(t, err)
 	op, _ := als.Operations.Find(req.Operation)
-	var rs kernel.Results
+	var rs model.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
-			return err.Error(), kernel.Verdict{}
+			return err.Error(), model.Verdict{}
 		}
 		for _, step := range steps {
 			rs = append(rs, s.of(t, step))
@@ -86,7 +86,7 @@ func tellWith(t *testing.T, c kernel.Cluster, text string, s said, judge func(ke
 	}
 	plan, err := op.Plan(req, c, rs)
 	if err != nil {
-		return err.Error(), kernel.Verdict{}
+		return err.Error(), model.Verdict{}
 	}
 	var b strings.Builder
 	for _, f := range plan.Findings {
@@ -99,7 +99,7 @@ func tellWith(t *testing.T, c kernel.Cluster, text string, s said, judge func(ke
 		if len(plan.Steps) > 0 {
 			t.Errorf("%s: stopped or nothing to do, with steps", text)
 		}
-		return b.String(), kernel.Verdict{}
+		return b.String(), model.Verdict{}
 	}
 	broken := false
 	for _, step := range plan.Steps {
@@ -125,10 +125,10 @@ func tellWith(t *testing.T, c kernel.Cluster, text string, s said, judge func(ke
 // outcome and summary.
 type telling struct {
 	name, text string
-	c          kernel.Cluster
+	c          model.Cluster
 	s          said
 	plan       string // in the plan's words
-	outcome    kernel.Outcome
+	outcome    model.Outcome
 	summary    string
 }
 
@@ -141,7 +141,7 @@ func tellAll(t *testing.T, cases []telling) {
 				t.Errorf("plan:\n%s\ngot %s: %s\nnext: %s\n%s", plan, short(v), v.Summary, v.Next.Text, v.Report)
 			}
 			onlyQuoted(t, tt)
-			if v.Outcome == kernel.Failed && v.Next.Text == "" {
+			if v.Outcome == model.Failed && v.Next.Text == "" {
 				t.Error("it failed, and nothing says what to do")
 			}
 		})
@@ -159,9 +159,9 @@ func TestImport(t *testing.T) {
 		"old-roles": out("Node 10.1.0.1\n  base RUNNING\n  primary RUNNING\n  mysql RUNNING\n")}
 	core := func(reach string) said { return good.with(said{"old-core": out(reach)}) }
 	two := said{"old-nodes": out("10.1.0.1 base primary\n10.1.0.2 base mysql\n")}
-	known := func(operation, contents, sum string) kernel.Cluster {
+	known := func(operation, contents, sum string) model.Cluster {
 		c := testCluster()
-		a := backups.Archive{Run: "k3v9t2", Operation: operation, Contents: contents, Cluster: "prod", Node: kernel.Core, Path: "/mnt/nas/b.tgz", SHA256: sum, At: c.Asked.AddDate(0, 0, -1)}
+		a := backups.Archive{Run: "k3v9t2", Operation: operation, Contents: contents, Cluster: "prod", Node: model.Core, Path: "/mnt/nas/b.tgz", SHA256: sum, At: c.Asked.AddDate(0, 0, -1)}
 		if operation == "export node" {
 			a.Node = "10.0.0.11"
 		}
@@ -185,31 +185,31 @@ func TestImport(t *testing.T) {
 		return good.with(said{"room": out("free=" + n + "\nmemory=1\n")})
 	}
 	tellAll(t, []telling{
-		{"good", "import cluster /mnt/nas/b.tgz", testCluster(), good, "core$ kato data import --cluster /mnt/nas/b.tgz\n", kernel.Succeeded, "succeeded:"},
-		{"the archive is a fact", "import cluster /mnt/nas/b.tgz", testCluster(), good, "sha256=" + sum, kernel.Succeeded, ""},
-		{"of another run", "import cluster /mnt/nas/b.tgz", known("export cluster", "", sum), good, "archive=of run k3v9t2, begun 2026-11-22 03:00 UTC\n", kernel.Succeeded, ""},
-		{"of one node", "import cluster /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive doesn't cover the whole cluster: it was made by export node of 10.0.0.11, and the import also wipes data that the archive doesn't have", kernel.Succeeded, ""},
-		{"of another node", "import node /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive has the data of 10.0.0.11, and the import wipes that of the core. Name the node with `--node 10.0.0.11`.", kernel.Succeeded, ""},
-		{"of the same node", "import node /mnt/nas/b.tgz --node 10.0.0.11", known("export node", "", sum), good, "begun 2026-11-22 03:00 UTC\n", kernel.Succeeded, ""},
-		{"of less", "import cluster /mnt/nas/b.tgz", known("export cluster", "--exclude-mysql", sum), good, "it was made by export cluster --exclude-mysql, and the import also wipes data that the archive doesn't have", kernel.Succeeded, ""},
-		{"not what was left there", "import cluster /mnt/nas/b.tgz", known("export cluster", "", "cd"), good, "warn: /mnt/nas/b.tgz has changed since run k3v9t2 made it", kernel.Succeeded, ""},
-		{"not what another node made at that path", "import cluster /mnt/nas/b.tgz", elsewhere, good, "warn: /mnt/nas/b.tgz isn't the backup that run k3v9t2 made at this path on 10.0.0.11: its SHA-256 is different. To import that backup, name its ID, `k3v9t2`.", kernel.Succeeded, ""},
-		{"a backup", "import cluster /mnt/nas/b.tgz", known("export cluster", "--exclude-mysql", sum), good, "last backup (", kernel.Succeeded, ""},
-		{"a backup, a day later", "import cluster /mnt/nas/b.tgz", late, good, "last backup (2 days old", kernel.Succeeded, ""},
-		{"a backup that can't be seen", "import cluster /mnt/nas/b.tgz", unseen, good, "old, but alsbot can't see it now: /mnt/nas/b.tgz on the core can't be reached", kernel.Succeeded, ""},
-		{"it fits", "import cluster /mnt/nas/b.tgz", testCluster(), good, "has 1000 B and 12 files, and unpacks to 39 KiB. The node read it in full.\n49 KiB of disk space is free on the core.", kernel.Succeeded, ""},
-		{"more than is free, unpacked", "import cluster /mnt/nas/b.tgz", testCluster(), free("30000"), "warn: the core has 29 KiB of free disk, but needs 39 KiB: an import wipes first, and a full disk would then leave only part of the new data. Make room on the core first.", kernel.Succeeded, "succeeded:"},
-		{"more than is free, on one node", "import node /mnt/nas/b.tgz --node 10.0.0.11", testCluster(), free("30000"), "warn: 10.0.0.11 has 29 KiB of free disk, but needs 39 KiB", kernel.Succeeded, "succeeded:"},
-		{"free disk unseen", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"room": failed(1, "")}), "warn: the free disk of the core couldn't be read", kernel.Succeeded, ""},
-		{"the old core fits", "import cluster old.example.com", testCluster(), good, "The old cluster holds 40 KiB of services and droplets.\n49 KiB of disk space is free on the core.", kernel.Succeeded, ""},
-		{"the old core holds more than is free", "import cluster old.example.com", testCluster(), free("30000"), "warn: the core has 29 KiB of free disk, but needs 40 KiB: an import wipes first", kernel.Succeeded, ""},
-		{"the old cluster has other nodes", "import cluster old.example.com", testCluster(), good.with(two), "The old core alone holds 40 KiB of services and droplets; the old cluster's other nodes weren't measured.\n49 KiB", kernel.Succeeded, ""},
-		{"not all can be read there", "import cluster old.example.com", testCluster(), good.with(said{"old-data": out("30\t/var/helion/services/\npartly\n")}), "The old core holds at least 30 KiB of services and droplets: alsbot can't read all of it.", kernel.Succeeded, ""},
-		{"sizes that overflow", "import cluster old.example.com", testCluster(), good.with(said{"old-data": out(strings.Repeat("1099511627775\t/var/helion/services/\n", 8193))}), "alsbot couldn't measure the old core's data: it returned too many sizes.", kernel.Succeeded, ""},
-		{"it cannot be measured there", "import cluster old.example.com", testCluster(), good.with(said{"old-data": failed(255, "")}), "alsbot couldn't measure the old core's data: check there with `du`.\n49 KiB of disk space is free", kernel.Succeeded, ""},
-		{"a service without its role", "import cluster /mnt/nas/b.tgz", testCluster(), good, "warn: the archive seems to hold mongodb data, but no node here has that role", kernel.Succeeded, ""},
-		{"from a core", "import cluster old.example.com", testCluster(), good, "core$ kato data import --cluster old.example.com\n", kernel.Succeeded, ""},
-		{"its version", "import cluster old.example.com", testCluster(), good, "old core's version=3.4.2\n", kernel.Succeeded, ""},
+		{"good", "import cluster /mnt/nas/b.tgz", testCluster(), good, "core$ kato data import --cluster /mnt/nas/b.tgz\n", model.Succeeded, "succeeded:"},
+		{"the archive is a fact", "import cluster /mnt/nas/b.tgz", testCluster(), good, "sha256=" + sum, model.Succeeded, ""},
+		{"of another run", "import cluster /mnt/nas/b.tgz", known("export cluster", "", sum), good, "archive=of run k3v9t2, begun 2026-11-22 03:00 UTC\n", model.Succeeded, ""},
+		{"of one node", "import cluster /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive doesn't cover the whole cluster: it was made by export node of 10.0.0.11, and the import also wipes data that the archive doesn't have", model.Succeeded, ""},
+		{"of another node", "import node /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive has the data of 10.0.0.11, and the import wipes that of the core. Name the node with `--node 10.0.0.11`.", model.Succeeded, ""},
+		{"of the same node", "import node /mnt/nas/b.tgz --node 10.0.0.11", known("export node", "", sum), good, "begun 2026-11-22 03:00 UTC\n", model.Succeeded, ""},
+		{"of less", "import cluster /mnt/nas/b.tgz", known("export cluster", "--exclude-mysql", sum), good, "it was made by export cluster --exclude-mysql, and the import also wipes data that the archive doesn't have", model.Succeeded, ""},
+		{"not what was left there", "import cluster /mnt/nas/b.tgz", known("export cluster", "", "cd"), good, "warn: /mnt/nas/b.tgz has changed since run k3v9t2 made it", model.Succeeded, ""},
+		{"not what another node made at that path", "import cluster /mnt/nas/b.tgz", elsewhere, good, "warn: /mnt/nas/b.tgz isn't the backup that run k3v9t2 made at this path on 10.0.0.11: its SHA-256 is different. To import that backup, name its ID, `k3v9t2`.", model.Succeeded, ""},
+		{"a backup", "import cluster /mnt/nas/b.tgz", known("export cluster", "--exclude-mysql", sum), good, "last backup (", model.Succeeded, ""},
+		{"a backup, a day later", "import cluster /mnt/nas/b.tgz", late, good, "last backup (2 days old", model.Succeeded, ""},
+		{"a backup that can't be seen", "import cluster /mnt/nas/b.tgz", unseen, good, "old, but alsbot can't see it now: /mnt/nas/b.tgz on the core can't be reached", model.Succeeded, ""},
+		{"it fits", "import cluster /mnt/nas/b.tgz", testCluster(), good, "has 1000 B and 12 files, and unpacks to 39 KiB. The node read it in full.\n49 KiB of disk space is free on the core.", model.Succeeded, ""},
+		{"more than is free, unpacked", "import cluster /mnt/nas/b.tgz", testCluster(), free("30000"), "warn: the core has 29 KiB of free disk, but needs 39 KiB: an import wipes first, and a full disk would then leave only part of the new data. Make room on the core first.", model.Succeeded, "succeeded:"},
+		{"more than is free, on one node", "import node /mnt/nas/b.tgz --node 10.0.0.11", testCluster(), free("30000"), "warn: 10.0.0.11 has 29 KiB of free disk, but needs 39 KiB", model.Succeeded, "succeeded:"},
+		{"free disk unseen", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"room": failed(1, "")}), "warn: the free disk of the core couldn't be read", model.Succeeded, ""},
+		{"the old core fits", "import cluster old.example.com", testCluster(), good, "The old cluster holds 40 KiB of services and droplets.\n49 KiB of disk space is free on the core.", model.Succeeded, ""},
+		{"the old core holds more than is free", "import cluster old.example.com", testCluster(), free("30000"), "warn: the core has 29 KiB of free disk, but needs 40 KiB: an import wipes first", model.Succeeded, ""},
+		{"the old cluster has other nodes", "import cluster old.example.com", testCluster(), good.with(two), "The old core alone holds 40 KiB of services and droplets; the old cluster's other nodes weren't measured.\n49 KiB", model.Succeeded, ""},
+		{"not all can be read there", "import cluster old.example.com", testCluster(), good.with(said{"old-data": out("30\t/var/helion/services/\npartly\n")}), "The old core holds at least 30 KiB of services and droplets: alsbot can't read all of it.", model.Succeeded, ""},
+		{"sizes that overflow", "import cluster old.example.com", testCluster(), good.with(said{"old-data": out(strings.Repeat("1099511627775\t/var/helion/services/\n", 8193))}), "alsbot couldn't measure the old core's data: it returned too many sizes.", model.Succeeded, ""},
+		{"it cannot be measured there", "import cluster old.example.com", testCluster(), good.with(said{"old-data": failed(255, "")}), "alsbot couldn't measure the old core's data: check there with `du`.\n49 KiB of disk space is free", model.Succeeded, ""},
+		{"a service without its role", "import cluster /mnt/nas/b.tgz", testCluster(), good, "warn: the archive seems to hold mongodb data, but no node here has that role", model.Succeeded, ""},
+		{"from a core", "import cluster old.example.com", testCluster(), good, "core$ kato data import --cluster old.example.com\n", model.Succeeded, ""},
+		{"its version", "import cluster old.example.com", testCluster(), good, "old core's version=3.4.2\n", model.Succeeded, ""},
 		{"from a core that is away", "import cluster old.example.com", testCluster(), core("said=connect to host old.example.com port 22: Connection refused\nssh=away\n"), "stop: the old core old.example.com is unreachable by SSH from the core: “connect to host", "", ""},
 		{"a strange host key", "import cluster old.example.com", testCluster(), core("said=Host key verification failed.\nssh=strange\n"), "stop: the host key of old.example.com is unknown on the core", "", ""},
 		{"another host key", "import cluster old.example.com", testCluster(), core("ssh=changed\n"), "stop: the host key of old.example.com isn't the one that the core knows", "", ""},
@@ -219,41 +219,41 @@ func TestImport(t *testing.T) {
 		{"itself", "import cluster old.example.com", testCluster(), core("ssh=ok\nsame=yes\nsudo=ok\n"), "stop: old.example.com is the core itself", "", ""},
 		{"another node of the cluster", "import cluster 10.0.0.11", testCluster(), good, "stop: 10.0.0.11 is a node of this cluster: an import would wipe its own source", "", ""},
 		{"another node of the cluster, by its name", "import cluster old.example.com", testCluster(), core("at=10.9.0.1 10.0.0.11\nssh=ok\nsudo=ok\n"), "stop: old.example.com is a node of this cluster", "", ""},
-		{"through a tunnel", "import cluster old.example.com", testCluster(), core("at=127.0.0.1\nssh=ok\nsudo=ok\n"), "core$ kato data import --cluster old.example.com\n", kernel.Succeeded, ""},
+		{"through a tunnel", "import cluster old.example.com", testCluster(), core("at=127.0.0.1\nssh=ok\nsudo=ok\n"), "core$ kato data import --cluster old.example.com\n", model.Succeeded, ""},
 		{"a node of the old cluster", "import cluster 10.1.0.2", testCluster(), good.with(two), "stop: 10.1.0.2 isn't the core of the old cluster, 10.1.0.1 is. Name that one.", "", ""},
 		{"a node of the old cluster, by its name", "import cluster old.example.com", testCluster(), core("at=10.1.0.2\nssh=ok\nsudo=ok\n").with(two), "stop: old.example.com isn't the core of the old cluster, 10.1.0.1 is", "", ""},
-		{"one node's data from another node", "import node 10.0.0.12 --node 10.0.0.11", testCluster(), good, "10.0.0.11$ kato data import --only-this-node 10.0.0.12\n", kernel.Succeeded, ""},
-		{"sudo there asks", "import cluster old.example.com", testCluster(), core("ssh=ok\nsudo=asks\n"), "warn: sudo on old.example.com asks for a password", kernel.Succeeded, ""},
-		{"a service there without its role", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": out("10.1.0.1 base rabbit\n")}), "no node here has that role: it won't be imported. Data of RabbitMQ 2.4 needs the role rabbit", kernel.Succeeded, "Not imported, because a role is missing: rabbit."},
-		{"a role there is down", "import cluster old.example.com", testCluster(), good.with(said{"old-roles": out("Node 10.1.0.1\n  base RUNNING\n  primary RUNNING\n  mysql FATAL\n")}), "warn: on the old cluster mysql on 10.1.0.1 is FATAL", kernel.Succeeded, ""},
-		{"kato there is unreadable", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": failed(127, "bash: kato: command not found\n")}), "warn: the old cluster's nodes couldn't be listed: kato not found", kernel.Succeeded, ""},
-		{"a time limit", "import cluster /mnt/nas/b.tgz --timeout 600", testCluster(), good, "core$ kato data import --cluster --timeout 600 /mnt/nas/b.tgz\n", kernel.Succeeded, "succeeded:"},
-		{"one node", "import node /mnt/nas/b.tgz --node 10.0.0.11 --mysql", testCluster(), good, "10.0.0.11$ kato data import --only-this-node --mysql /mnt/nas/b.tgz\n", kernel.Succeeded, "succeeded:"},
-		{"a role without its data", "import cluster /mnt/nas/b.tgz", testCluster(), good, "warn: the archive seems to hold no data of filesystem, postgresql, redis, although this cluster has such roles: these services will be empty", kernel.Succeeded, ""},
-		{"a node whose roles nobody could read", "import cluster /mnt/nas/b.tgz", unread, good, "warn: the archive seems to hold mongodb data, and alsbot found no node here with that role", kernel.Succeeded, "succeeded:"},
-		{"one node's roles", "import node /mnt/nas/b.tgz --node 10.0.0.12", testCluster(), good, "warn: the archive seems to hold mysql data", kernel.Succeeded, ""},
-		{"sudo asks", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"sudo": failed(1, "")}), "warn: sudo on the core asks for a password", kernel.Succeeded, ""},
-		{"SSH asks", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"ssh": out("bad=10.0.0.12\n")}), "warn: the core can't reach 10.0.0.12 by SSH without a password", kernel.Succeeded, ""},
-		{"in maintenance mode", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"maintenance": out("true\n")}), "warn: maintenance mode is on: the controller refuses changes", kernel.Succeeded, ""},
-		{"a lie", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": out(started)}), "", kernel.Failed, "failed data import/@:"},
-		{"the history has the core's other name", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": out(strings.Replace(imported("succeeded"), `"command":"kato data import"`, `"node":"127.0.0.1","command":"kato data import"`, 1))}), "", kernel.Succeeded, "succeeded:"},
-		{"the history says otherwise", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": out(imported("failed"))}), "", kernel.Failed, "failed data import/@:"},
-		{"a long command", "import cluster /mnt/nas/b.tgz" + many, testCluster(), good.with(said{"history-after": out(strings.Replace(imported("succeeded"), "kato data import", "kato data import --cluster"+many+" /mnt/nas/b.tgz", 1))}), "", kernel.Succeeded, "succeeded:"},
-		{"no history", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": failed(1, "Usage: kato\n")}), "", kernel.Unconfirmed, "unconfirmed data import/@:"},
-		{"a part fails, with status 0", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("10.0.0.11: importing mysql...  failed\nredeploying web... failed\nThe following apps could not be redeployed:\n  web\n")}), "", kernel.Failed, "failed parts that failed/@ applications not deployed again/@:"},
-		{"kato names nothing", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("Import complete.\n")}), "", kernel.Unconfirmed, "unconfirmed gaps in the report/@:"},
+		{"one node's data from another node", "import node 10.0.0.12 --node 10.0.0.11", testCluster(), good, "10.0.0.11$ kato data import --only-this-node 10.0.0.12\n", model.Succeeded, ""},
+		{"sudo there asks", "import cluster old.example.com", testCluster(), core("ssh=ok\nsudo=asks\n"), "warn: sudo on old.example.com asks for a password", model.Succeeded, ""},
+		{"a service there without its role", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": out("10.1.0.1 base rabbit\n")}), "no node here has that role: it won't be imported. Data of RabbitMQ 2.4 needs the role rabbit", model.Succeeded, "Not imported, because a role is missing: rabbit."},
+		{"a role there is down", "import cluster old.example.com", testCluster(), good.with(said{"old-roles": out("Node 10.1.0.1\n  base RUNNING\n  primary RUNNING\n  mysql FATAL\n")}), "warn: on the old cluster mysql on 10.1.0.1 is FATAL", model.Succeeded, ""},
+		{"kato there is unreadable", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": failed(127, "bash: kato: command not found\n")}), "warn: the old cluster's nodes couldn't be listed: kato not found", model.Succeeded, ""},
+		{"a time limit", "import cluster /mnt/nas/b.tgz --timeout 600", testCluster(), good, "core$ kato data import --cluster --timeout 600 /mnt/nas/b.tgz\n", model.Succeeded, "succeeded:"},
+		{"one node", "import node /mnt/nas/b.tgz --node 10.0.0.11 --mysql", testCluster(), good, "10.0.0.11$ kato data import --only-this-node --mysql /mnt/nas/b.tgz\n", model.Succeeded, "succeeded:"},
+		{"a role without its data", "import cluster /mnt/nas/b.tgz", testCluster(), good, "warn: the archive seems to hold no data of filesystem, postgresql, redis, although this cluster has such roles: these services will be empty", model.Succeeded, ""},
+		{"a node whose roles nobody could read", "import cluster /mnt/nas/b.tgz", unread, good, "warn: the archive seems to hold mongodb data, and alsbot found no node here with that role", model.Succeeded, "succeeded:"},
+		{"one node's roles", "import node /mnt/nas/b.tgz --node 10.0.0.12", testCluster(), good, "warn: the archive seems to hold mysql data", model.Succeeded, ""},
+		{"sudo asks", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"sudo": failed(1, "")}), "warn: sudo on the core asks for a password", model.Succeeded, ""},
+		{"SSH asks", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"ssh": out("bad=10.0.0.12\n")}), "warn: the core can't reach 10.0.0.12 by SSH without a password", model.Succeeded, ""},
+		{"in maintenance mode", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"maintenance": out("true\n")}), "warn: maintenance mode is on: the controller refuses changes", model.Succeeded, ""},
+		{"a lie", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": out(started)}), "", model.Failed, "failed data import/@:"},
+		{"the history has the core's other name", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": out(strings.Replace(imported("succeeded"), `"command":"kato data import"`, `"node":"127.0.0.1","command":"kato data import"`, 1))}), "", model.Succeeded, "succeeded:"},
+		{"the history says otherwise", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": out(imported("failed"))}), "", model.Failed, "failed data import/@:"},
+		{"a long command", "import cluster /mnt/nas/b.tgz" + many, testCluster(), good.with(said{"history-after": out(strings.Replace(imported("succeeded"), "kato data import", "kato data import --cluster"+many+" /mnt/nas/b.tgz", 1))}), "", model.Succeeded, "succeeded:"},
+		{"no history", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"history-after": failed(1, "Usage: kato\n")}), "", model.Unconfirmed, "unconfirmed data import/@:"},
+		{"a part fails, with status 0", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("10.0.0.11: importing mysql...  failed\nredeploying web... failed\nThe following apps could not be redeployed:\n  web\n")}), "", model.Failed, "failed parts that failed/@ applications not deployed again/@:"},
+		{"kato names nothing", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("Import complete.\n")}), "", model.Unconfirmed, "unconfirmed gaps in the report/@:"},
 		{"missing", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"archive": out("state=missing\n")}), "stop: there is no /mnt/nas/b.tgz on the core", "", ""},
 		{"damaged", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"archive": out("size=10\nunpacked=7\nstate=damaged\n")}), "stop: /mnt/nas/b.tgz on the core is damaged: it can't be read in full", "", ""},
 		{"empty", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"archive": out(strings.Replace(archive, "files=12", "files=0", 1))}), "contains no files", "", ""},
 		{"silent", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"archive": out("")}), "stop: /mnt/nas/b.tgz on the core couldn't be checked", "", ""},
 		{"a role is down", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"roles": out(strings.Replace(running, "dea RUNNING", "dea FATAL", 1))}), "stop: not all roles are running, dea on 10.0.0.12 is FATAL: kato may start such roles", "", ""},
 		{"no first user", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"admins": out("--- []\n")}), "stop: the first user isn't set up", "", ""},
-		{"fails", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": failed(1, "Import failed: no method\n")}), "", kernel.Failed, "failed data import/@:"},
-		{"fails without a word", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": failed(1, "10.0.0.11: importing mysql...    ok\nImport complete.\n")}), "", kernel.Failed, "failed data import/@:"},
-		{"fails, with status 0", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("Import failed: no method\n")}), "", kernel.Failed, "failed data import/@:"},
-		{"a prompt", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": failed(1, `type "Proceed" and press ENTER: `)}), "", kernel.Failed, "failed data import/@:"},
-		{"apps lost", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("redeploying web...     failed\nThe following apps could not be redeployed:\n  web\n  shop\nImport complete.\n")}), "", kernel.Failed, "failed applications not deployed again/@:"},
-		{"a role is down afterwards", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "dea RUNNING", "dea FATAL", 1))}), "", kernel.Failed, "failed role/dea@10.0.0.12:"},
+		{"fails", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": failed(1, "Import failed: no method\n")}), "", model.Failed, "failed data import/@:"},
+		{"fails without a word", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": failed(1, "10.0.0.11: importing mysql...    ok\nImport complete.\n")}), "", model.Failed, "failed data import/@:"},
+		{"fails, with status 0", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("Import failed: no method\n")}), "", model.Failed, "failed data import/@:"},
+		{"a prompt", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": failed(1, `type "Proceed" and press ENTER: `)}), "", model.Failed, "failed data import/@:"},
+		{"apps lost", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("redeploying web...     failed\nThe following apps could not be redeployed:\n  web\n  shop\nImport complete.\n")}), "", model.Failed, "failed applications not deployed again/@:"},
+		{"a role is down afterwards", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "dea RUNNING", "dea FATAL", 1))}), "", model.Failed, "failed role/dea@10.0.0.12:"},
 		{"unknown node", "import node /mnt/nas/b.tgz --node 10.9.9.9", testCluster(), good, "no node 10.9.9.9", "", ""},
 	})
 }
@@ -281,53 +281,53 @@ func TestRelocate(t *testing.T) {
 	lie := said{"data-moved": out(nothing), "place-after": out(nothing), "data-after": out(source)}
 	tellAll(t, []telling{
 		{"good", "relocate services /mnt/ebs/services", testCluster(), good, "10.0.0.11$ kato stop\n10.0.0.11$ alsbot-data /var/helion/services /var/stackato/services\n" +
-			"10.0.0.11$ kato relocate services /mnt/ebs/services\n10.0.0.11$ alsbot-data /mnt/ebs/services\n10.0.0.11$ kato start\n", kernel.Succeeded, "The data has moved"},
+			"10.0.0.11$ kato relocate services /mnt/ebs/services\n10.0.0.11$ alsbot-data /mnt/ebs/services\n10.0.0.11$ kato start\n", model.Succeeded, "The data has moved"},
 		{"too big", "relocate services /mnt/ebs/services", testCluster(), sized("1000001"), "stop: the services take up 977 KiB, but /mnt/ebs/services has only 977 KiB free", "", ""},
 		{"into memory", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "ext4", "tmpfs", 1))}), "stop: /mnt/ebs/services on 10.0.0.11 is in memory, and empty after a reboot", "", ""},
 		{"into itself", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out(strings.NewReplacer("/var/helion/services", "/mnt/ebs", "sda1", "xvdf").Replace(source))}), "stop: /mnt/ebs/services is in /mnt/ebs, where the services are now", "", ""},
-		{"tight", "relocate services /mnt/ebs/services", testCluster(), sized("950000"), "warn: space is tight: the services take up 928 KiB", kernel.Succeeded, ""},
-		{"too big, within one filesystem", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out(strings.NewReplacer("500000", "5000000", "sda1", "xvdf").Replace(source))}), "10.0.0.11$ kato relocate", kernel.Succeeded, "The data has moved"},
-		{"not all can be read", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out(source + "partly=yes\n"), "data-before": out(source + "partly=yes\n")}), "warn: not all of the services can be read: they take up at least 488 KiB", kernel.Unconfirmed, "what has arrived"},
-		{"no size", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out("place=none\n")}), "warn: alsbot couldn't find or measure the services", kernel.Succeeded, ""},
+		{"tight", "relocate services /mnt/ebs/services", testCluster(), sized("950000"), "warn: space is tight: the services take up 928 KiB", model.Succeeded, ""},
+		{"too big, within one filesystem", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out(strings.NewReplacer("500000", "5000000", "sda1", "xvdf").Replace(source))}), "10.0.0.11$ kato relocate", model.Succeeded, "The data has moved"},
+		{"not all can be read", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out(source + "partly=yes\n"), "data-before": out(source + "partly=yes\n")}), "warn: not all of the services can be read: they take up at least 488 KiB", model.Unconfirmed, "what has arrived"},
+		{"no size", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data": out("place=none\n")}), "warn: alsbot couldn't find or measure the services", model.Succeeded, ""},
 		{"read only", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "writable", "readonly", 1))}), "stop: /mnt/ebs/services on 10.0.0.11 isn't writable", "", ""},
-		{"half of it", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1)), "data-moved": out(strings.Replace(moved, "499000", "25000000", 1))}), "", kernel.Failed, "what has arrived"},
-		{"another filesystem takes less", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1)), "data-moved": out(strings.Replace(moved, "499000", "49000000", 1))}), "", kernel.Succeeded, "The data has moved"},
-		{"an entry less", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out(strings.Replace(moved, "entries=3", "entries=2", 1))}), "", kernel.Failed, "what has arrived"},
-		{"a small file less", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(source + "files=1200\n"), "data-moved": out(moved + "files=1199\n")}), "", kernel.Failed, "what has arrived"},
-		{"an empty file", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(source + "length=52000000\n"), "data-moved": out(moved + "length=50000000\n")}), "", kernel.Failed, "what has arrived"},
-		{"copied, not moved", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": out(source)}), "", kernel.Failed, "the old place"},
-		{"the old place is gone", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": out("place=none\n")}), "", kernel.Unconfirmed, "the old place"},
-		{"nothing to move", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(empty), "data-moved": out(nothing), "place-after": out(nothing), "data-after": out(nothing)}), "", kernel.Succeeded, "The data has moved"},
-		{"nothing to move, a lie", "relocate services /mnt/ebs/services", testCluster(), good.with(lie).with(said{"data-before": out(empty), "data-after": out(empty)}), "", kernel.Failed, "the old place"},
-		{"unseen afterwards", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": failed(1, ""), "place-after": failed(1, "")}), "", kernel.Unconfirmed, "the filesystem of the new place"},
-		{"the start ends badly, and all roles run", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"node-start": failed(1, "boom\n")}), "", kernel.Succeeded, "The data has moved"},
-		{"afterwards only a failed look", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": failed(1, moved), "place-after": failed(1, moved)}), "", kernel.Unconfirmed, "the new place"},
-		{"afterwards no size", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out("entries=3\n"), "place-after": out("entries=3\n")}), "", kernel.Unconfirmed, "the new place"},
-		{"a failed look at the old place", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": failed(1, moved)}), "", kernel.Unconfirmed, "the old place"},
-		{"a failed look at the new place", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place-after": failed(1, moved), "data-after": out(strings.Replace(moved, "entries=3", "entries=0", 1))}), "", kernel.Unconfirmed, "the filesystem of the new place"},
-		{"the old place is empty and no link", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": out(empty)}), "", kernel.Unconfirmed, "the old place"},
-		{"not all was measured before", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1) + "partly=yes\n")}), "", kernel.Unconfirmed, "alsbot couldn't measure everything"},
-		{"not all was measured afterwards", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1)), "data-moved": out(moved + "partly=yes\n")}), "", kernel.Unconfirmed, "alsbot couldn't measure everything"},
-		{"as big as what is free", "relocate services /mnt/ebs/services", testCluster(), sized("1000000"), "warn: space is tight", kernel.Succeeded, ""},
+		{"half of it", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1)), "data-moved": out(strings.Replace(moved, "499000", "25000000", 1))}), "", model.Failed, "what has arrived"},
+		{"another filesystem takes less", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1)), "data-moved": out(strings.Replace(moved, "499000", "49000000", 1))}), "", model.Succeeded, "The data has moved"},
+		{"an entry less", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out(strings.Replace(moved, "entries=3", "entries=2", 1))}), "", model.Failed, "what has arrived"},
+		{"a small file less", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(source + "files=1200\n"), "data-moved": out(moved + "files=1199\n")}), "", model.Failed, "what has arrived"},
+		{"an empty file", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(source + "length=52000000\n"), "data-moved": out(moved + "length=50000000\n")}), "", model.Failed, "what has arrived"},
+		{"copied, not moved", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": out(source)}), "", model.Failed, "the old place"},
+		{"the old place is gone", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": out("place=none\n")}), "", model.Unconfirmed, "the old place"},
+		{"nothing to move", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(empty), "data-moved": out(nothing), "place-after": out(nothing), "data-after": out(nothing)}), "", model.Succeeded, "The data has moved"},
+		{"nothing to move, a lie", "relocate services /mnt/ebs/services", testCluster(), good.with(lie).with(said{"data-before": out(empty), "data-after": out(empty)}), "", model.Failed, "the old place"},
+		{"unseen afterwards", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": failed(1, ""), "place-after": failed(1, "")}), "", model.Unconfirmed, "the filesystem of the new place"},
+		{"the start ends badly, and all roles run", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"node-start": failed(1, "boom\n")}), "", model.Succeeded, "The data has moved"},
+		{"afterwards only a failed look", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": failed(1, moved), "place-after": failed(1, moved)}), "", model.Unconfirmed, "the new place"},
+		{"afterwards no size", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out("entries=3\n"), "place-after": out("entries=3\n")}), "", model.Unconfirmed, "the new place"},
+		{"a failed look at the old place", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": failed(1, moved)}), "", model.Unconfirmed, "the old place"},
+		{"a failed look at the new place", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place-after": failed(1, moved), "data-after": out(strings.Replace(moved, "entries=3", "entries=0", 1))}), "", model.Unconfirmed, "the filesystem of the new place"},
+		{"the old place is empty and no link", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-after": out(empty)}), "", model.Unconfirmed, "the old place"},
+		{"not all was measured before", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1) + "partly=yes\n")}), "", model.Unconfirmed, "alsbot couldn't measure everything"},
+		{"not all was measured afterwards", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-before": out(strings.Replace(source, "500000", "50000000", 1)), "data-moved": out(moved + "partly=yes\n")}), "", model.Unconfirmed, "alsbot couldn't measure everything"},
+		{"as big as what is free", "relocate services /mnt/ebs/services", testCluster(), sized("1000000"), "warn: space is tight", model.Succeeded, ""},
 		{"somebody else's job", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"jobs@10.0.0.11": out(exporting)}), "stop: `kato data export` is already running on 10.0.0.11, as process 4712", "", ""},
 		{"somebody else's job on the core", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"jobs@core": out(exporting)}), "stop: `kato data export` is already running on the core", "", ""},
-		{"the new place leads back", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out(strings.Replace(moved, "/mnt/ebs/services", "/var/old", 1))}), "", kernel.Failed, "the new place"},
-		{"the volume was lost before the move", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out(strings.Replace(moved, "xvdf", "sda1", 1))}), "", kernel.Failed, "the filesystem of the new place"},
-		{"the volume was lost after the move", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place-after": out(strings.Replace(moved, "xvdf", "sda1", 1))}), "", kernel.Failed, "the filesystem of the new place"},
-		{"a role is starting", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles": out(strings.Replace(running, "mysql RUNNING", "mysql STARTING", 1))}), "mysql", kernel.Succeeded, "The data has moved"},
-		{"a role was stopped", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles": out(strings.Replace(running, "mysql RUNNING", "mysql STOPPED", 1))}), "10.0.0.11$ kato start base", kernel.Succeeded, ""},
-		{"droplets", "relocate droplets /mnt/ebs/droplets", testCluster(), good, "core$ kato relocate droplets", kernel.Succeeded, ""},
+		{"the new place leads back", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out(strings.Replace(moved, "/mnt/ebs/services", "/var/old", 1))}), "", model.Failed, "the new place"},
+		{"the volume was lost before the move", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"data-moved": out(strings.Replace(moved, "xvdf", "sda1", 1))}), "", model.Failed, "the filesystem of the new place"},
+		{"the volume was lost after the move", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place-after": out(strings.Replace(moved, "xvdf", "sda1", 1))}), "", model.Failed, "the filesystem of the new place"},
+		{"a role is starting", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles": out(strings.Replace(running, "mysql RUNNING", "mysql STARTING", 1))}), "mysql", model.Succeeded, "The data has moved"},
+		{"a role was stopped", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles": out(strings.Replace(running, "mysql RUNNING", "mysql STOPPED", 1))}), "10.0.0.11$ kato start base", model.Succeeded, ""},
+		{"droplets", "relocate droplets /mnt/ebs/droplets", testCluster(), good, "core$ kato relocate droplets", model.Succeeded, ""},
 		{"which DEA", "relocate containers /mnt/containers", testCluster(), good, "2 nodes hold containers. Which node? Add --node: 10.0.0.12, 10.0.0.13.", "", ""},
 		{"not a DEA", "relocate containers /mnt/containers --node 10.0.0.11", testCluster(), good, "node 10.0.0.11 holds no containers", "", ""},
-		{"NFS", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "ext4", "nfs4", 1))}), "warn: /mnt/ebs/services is on NFS", kernel.Succeeded, ""},
-		{"no quotas", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "quotas=on", "quotas=off", 1))}), "warn: quotas are off for", kernel.Succeeded, ""},
-		{"until a reboot", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(place + "fstab=no\n")}), "warn: /etc/fstab doesn't mount /mnt/ebs after a reboot: the services would be missing then. Add it to /etc/fstab on the node first.", kernel.Succeeded, ""},
+		{"NFS", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "ext4", "nfs4", 1))}), "warn: /mnt/ebs/services is on NFS", model.Succeeded, ""},
+		{"no quotas", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "quotas=on", "quotas=off", 1))}), "warn: quotas are off for", model.Succeeded, ""},
+		{"until a reboot", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(place + "fstab=no\n")}), "warn: /etc/fstab doesn't mount /mnt/ebs after a reboot: the services would be missing then. Add it to /etc/fstab on the node first.", model.Succeeded, ""},
 		{"not empty", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(full)}), "stop: /mnt/ebs/services on 10.0.0.11 isn't empty", "", ""},
 		{"missing", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out("state=missing\n")}), "stop: there is no directory", "", ""},
 		{"the system's", "relocate services /usr/share", testCluster(), good, "is part of the node's operating system", "", ""},
-		{"fails", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"relocate": failed(1, "Device or resource busy - /var/helion/services\n"), "place-after": out(nothing), "data-after": out(source)}), "", kernel.Failed, "what has arrived"},
-		{"a lie", "relocate services /mnt/ebs/services", testCluster(), good.with(lie), "", kernel.Failed, "what has arrived"},
-		{"not up again", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "mysql RUNNING", "mysql STARTING", 1))}), "", kernel.Waiting, "mysql is still STARTING on 10.0.0.11"},
+		{"fails", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"relocate": failed(1, "Device or resource busy - /var/helion/services\n"), "place-after": out(nothing), "data-after": out(source)}), "", model.Failed, "what has arrived"},
+		{"a lie", "relocate services /mnt/ebs/services", testCluster(), good.with(lie), "", model.Failed, "what has arrived"},
+		{"not up again", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "mysql RUNNING", "mysql STARTING", 1))}), "", model.Waiting, "mysql is still STARTING on 10.0.0.11"},
 	})
 }
 
@@ -336,50 +336,50 @@ func TestQuota(t *testing.T) {
 	on := strings.NewReplacer("quotas=off", "quotas=on\nblock=yes", "options=rw", "options=rw,usrjquota=aquota.user,grpjquota=aquota.group").Replace(off)
 	good := said{"quota": out(off), "sudo": out(""), "quota-enable": out("done=boot-script\n"), "boot-script-copy": out(""), "quota-after": out(on)}
 	tellAll(t, []telling{
-		{"enable", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good, "10.0.0.12$ alsbot-quota /mnt/containers k3v9t2\n", kernel.Succeeded, "quotas are on, and set in the boot script"},
-		{"half done", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota-enable": failed(1, "why=checking the quotas of /mnt/containers\n"), "quota-after": out(off)}), "", kernel.Failed, "failed quotas are on, and set in the boot script/@10.0.0.12: Enable quotas on 10.0.0.12"},
-		{"a lie", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota-after": out(off)}), "", kernel.Failed, "quotas of /mnt/containers are off"},
+		{"enable", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good, "10.0.0.12$ alsbot-quota /mnt/containers k3v9t2\n", model.Succeeded, "quotas are on, and set in the boot script"},
+		{"half done", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota-enable": failed(1, "why=checking the quotas of /mnt/containers\n"), "quota-after": out(off)}), "", model.Failed, "failed quotas are on, and set in the boot script/@10.0.0.12: Enable quotas on 10.0.0.12"},
+		{"a lie", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota-after": out(off)}), "", model.Failed, "quotas of /mnt/containers are off"},
 		{"on already", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(on)}), "nothing: quotas are on, and set in the boot script", "", ""},
 		{"sudo asks", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"sudo": failed(1, "sudo: a password is required")}), "stop: sudo on 10.0.0.12 asks for a password", "", ""},
 		{"xfs", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(strings.Replace(off, "ext4", "xfs", 1))}), "stop: /mnt/containers is a xfs filesystem", "", ""},
 		{"not a mount", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(strings.Replace(off, "mount=/mnt/containers", "mount=/", 1))}), "stop: /mnt/containers has no filesystem of its own", "", ""},
-		{"asks", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota-enable": failed(143, "force (yes/no)? "), "quota-after": out(off)}), "", kernel.Failed, "failed quotas are on, and set in the boot script/@10.0.0.12:"},
-		{"partly", "quota status /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(strings.Replace(on, "quotas=on", "quotas=partly", 1))}), "", kernel.Succeeded, "are partly"},
+		{"asks", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota-enable": failed(143, "force (yes/no)? "), "quota-after": out(off)}), "", model.Failed, "failed quotas are on, and set in the boot script/@10.0.0.12:"},
+		{"partly", "quota status /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(strings.Replace(on, "quotas=on", "quotas=partly", 1))}), "", model.Succeeded, "are partly"},
 		{"which node", "quota enable /mnt/containers", testCluster(), good, "Which node? Add --node", "", ""},
-		{"status", "quota status /mnt/containers --node 10.0.0.12", testCluster(), good, "", kernel.Succeeded, "Quotas of /mnt/containers are off."},
-		{"status, on", "quota status /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(on)}), "", kernel.Succeeded, "set in the boot script"},
-		{"until a reboot", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(off + "fstab=no\n")}), "warn: /etc/fstab on 10.0.0.12 doesn't mount it after a reboot", kernel.Succeeded, ""},
+		{"status", "quota status /mnt/containers --node 10.0.0.12", testCluster(), good, "", model.Succeeded, "Quotas of /mnt/containers are off."},
+		{"status, on", "quota status /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(on)}), "", model.Succeeded, "set in the boot script"},
+		{"until a reboot", "quota enable /mnt/containers --node 10.0.0.12", testCluster(), good.with(said{"quota": out(off + "fstab=no\n")}), "warn: /etc/fstab on 10.0.0.12 doesn't mount it after a reboot", model.Succeeded, ""},
 	})
 }
 
 func TestLooks(t *testing.T) {
 	tellAll(t, []telling{
-		{"inspect", "inspect", testCluster(), said{"kato:inspect": out("system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n")}, "", kernel.Succeeded, "All 2 tests passed."},
-		{"inspect, failed", "inspect", testCluster(), said{"kato:inspect": failed(1, "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n")}, "", kernel.Succeeded, "1 of 2 tests failed: system/disk_space."},
-		{"inspect, nothing", "inspect", testCluster(), said{"kato:inspect": out("")}, "", kernel.Failed, "couldn't be read"},
-		{"history", "history", testCluster(), said{"kato:history": out(`[{"command":"kato start","status":"succeeded","node":"10.0.0.10"}]`)}, "core$ kato history --json", kernel.Succeeded, "1 action."},
-		{"info", "info --node 10.0.0.12", testCluster(), said{"kato:info": out("assigned roles:\n  dea\n")}, "core$ kato info --node 10.0.0.12", kernel.Succeeded, "2 lines."},
-		{"info, no kato", "info", testCluster(), said{"kato:info": failed(127, "")}, "", kernel.Failed, "not found on the core"},
-		{"roles", "roles mysql", testCluster(), said{"kato:roles": out("mysql: mysql_node\n")}, "core$ kato role info mysql", kernel.Succeeded, ""},
-		{"processes", "processes", testCluster(), said{"nodes": out("10.0.0.10 base\n10.0.0.12 base\n"), "kato:processes": out("10.0.0.10\nrouter2g                       RUNNING\n10.0.0.12\ndea_ng                         STOPPED\n")}, "core$ kato process list --cluster", kernel.Succeeded, "1 of 2 processes isn't running: dea_ng on 10.0.0.12 is STOPPED."},
-		{"processes of a lost node", "processes", testCluster(), said{"nodes": out("10.0.0.10 base\n10.0.0.12 base\n"), "kato:processes": out("10.0.0.10\nrouter2g                       RUNNING\n10.0.0.12\napptail                        UNREACHABLE\ndea_ng                         UNREACHABLE\nfence                          FATAL\n")}, "core$ kato process list --cluster", kernel.Succeeded, "3 of 4 processes aren't running: fence on 10.0.0.12 is FATAL; apptail, dea_ng on 10.0.0.12 are UNREACHABLE."},
+		{"inspect", "inspect", testCluster(), said{"kato:inspect": out("system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n")}, "", model.Succeeded, "All 2 tests passed."},
+		{"inspect, failed", "inspect", testCluster(), said{"kato:inspect": failed(1, "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n")}, "", model.Succeeded, "1 of 2 tests failed: system/disk_space."},
+		{"inspect, nothing", "inspect", testCluster(), said{"kato:inspect": out("")}, "", model.Failed, "couldn't be read"},
+		{"history", "history", testCluster(), said{"kato:history": out(`[{"command":"kato start","status":"succeeded","node":"10.0.0.10"}]`)}, "core$ kato history --json", model.Succeeded, "1 action."},
+		{"info", "info --node 10.0.0.12", testCluster(), said{"kato:info": out("assigned roles:\n  dea\n")}, "core$ kato info --node 10.0.0.12", model.Succeeded, "2 lines."},
+		{"info, no kato", "info", testCluster(), said{"kato:info": failed(127, "")}, "", model.Failed, "not found on the core"},
+		{"roles", "roles mysql", testCluster(), said{"kato:roles": out("mysql: mysql_node\n")}, "core$ kato role info mysql", model.Succeeded, ""},
+		{"processes", "processes", testCluster(), said{"nodes": out("10.0.0.10 base\n10.0.0.12 base\n"), "kato:processes": out("10.0.0.10\nrouter2g                       RUNNING\n10.0.0.12\ndea_ng                         STOPPED\n")}, "core$ kato process list --cluster", model.Succeeded, "1 of 2 processes isn't running: dea_ng on 10.0.0.12 is STOPPED."},
+		{"processes of a lost node", "processes", testCluster(), said{"nodes": out("10.0.0.10 base\n10.0.0.12 base\n"), "kato:processes": out("10.0.0.10\nrouter2g                       RUNNING\n10.0.0.12\napptail                        UNREACHABLE\ndea_ng                         UNREACHABLE\nfence                          FATAL\n")}, "core$ kato process list --cluster", model.Succeeded, "3 of 4 processes aren't running: fence on 10.0.0.12 is FATAL; apptail, dea_ng on 10.0.0.12 are UNREACHABLE."},
 	})
 }
 
 func TestMonitor(t *testing.T) {
 	tellAll(t, []telling{
-		{"status", "monitor status", testCluster(), said{"agents": out("agents=\n"), "agents@10.0.0.12": out("agents= nrpe nrsysmond\n")}, "", kernel.Succeeded, "3 of 4 nodes have no monitoring agent."},
-		{"a node is away", "monitor status", testCluster(), said{"agents": out("agents=\n"), "agents@10.0.0.12": {Trouble: "no route"}}, "", kernel.Failed, "1 node didn't answer."},
+		{"status", "monitor status", testCluster(), said{"agents": out("agents=\n"), "agents@10.0.0.12": out("agents= nrpe nrsysmond\n")}, "", model.Succeeded, "3 of 4 nodes have no monitoring agent."},
+		{"a node is away", "monitor status", testCluster(), said{"agents": out("agents=\n"), "agents@10.0.0.12": {Trouble: "no route"}}, "", model.Failed, "1 node didn't answer."},
 	})
 	_, v := tell(t, testCluster(), "monitor nagios", nil)
 	golden(t, "nagios.cfg", v.Report)
-	alone := kernel.Cluster{Name: "x", Nodes: []kato.Node{{IP: kernel.Core}}}
+	alone := model.Cluster{Name: "x", Nodes: []kato.Node{{IP: model.Core}}}
 	if words, _ := tell(t, alone, "monitor nagios", nil); !strings.Contains(words, "alsbot doesn't know the cluster's nodes") {
 		t.Error(words)
 	}
 }
 
-func asked(t *testing.T, text string) (kernel.Request, kernel.Operation) {
+func asked(t *testing.T, text string) (model.Request, model.Operation) {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	must(t, err)
@@ -392,7 +392,7 @@ func TestUptime(t *testing.T) {
 	t.Parallel()
 	const up = " 12:00:01 up 12 days,  3:04,  1 user,  load average: 0.10, 0.12, 0.09\n"
 	tellAll(t, []telling{
-		{"all", "uptime", testCluster(), said{"uptime": out(up)}, "10.0.0.12$ uptime", kernel.Succeeded, "All 4 nodes answered."},
-		{"none", "uptime", testCluster(), said{"uptime": failed(127, "uptime: not found\n")}, "", kernel.Failed, "4 nodes didn't answer."},
+		{"all", "uptime", testCluster(), said{"uptime": out(up)}, "10.0.0.12$ uptime", model.Succeeded, "All 4 nodes answered."},
+		{"none", "uptime", testCluster(), said{"uptime": failed(127, "uptime: not found\n")}, "", model.Failed, "4 nodes didn't answer."},
 	})
 }

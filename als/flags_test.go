@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Not every kato has every flag of an import and an export: what it lacks is refused before
@@ -14,20 +14,20 @@ import (
 func TestFlagsThatCameLater(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		generation         kernel.Generation
+		generation         model.Generation
 		version            string
 		imports, onlyUsers bool // has the flags
 	}{
-		{kernel.ALS10, "1.0", false, false},
-		{kernel.ALS10, "2.10.6", false, false},
-		{kernel.ALS10, "3.0.1", false, false},
-		{kernel.ALS11, "3.2.1", false, false},
-		{kernel.ALS11, "3.4", true, false},
-		{kernel.ALS11, "3.4.1", true, false},
-		{kernel.ALS11, "3.4.2", true, true},
-		{kernel.ALS11, "1.1.0.19", true, true},
-		{kernel.ALS13, "1.3", true, true},
-		{kernel.ALS13, "3.6", true, true},
+		{model.ALS10, "1.0", false, false},
+		{model.ALS10, "2.10.6", false, false},
+		{model.ALS10, "3.0.1", false, false},
+		{model.ALS11, "3.2.1", false, false},
+		{model.ALS11, "3.4", true, false},
+		{model.ALS11, "3.4.1", true, false},
+		{model.ALS11, "3.4.2", true, true},
+		{model.ALS11, "1.1.0.19", true, true},
+		{model.ALS13, "1.3", true, true},
+		{model.ALS13, "3.6", true, true},
 	} {
 		c := testCluster()
 		c.Generation, c.Version = tt.generation, tt.version
@@ -44,7 +44,7 @@ func TestFlagsThatCameLater(t *testing.T) {
 			}
 			op, _ := als.Operations.Find(req.Operation)
 			_, err = op.Checks(req, c)
-			var refused *kernel.Refusal
+			var refused *model.Refusal
 			if has != (err == nil) || !has && !errors.As(err, &refused) {
 				t.Errorf("%s on %s: %v", text, tt.version, err)
 			}

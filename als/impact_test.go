@@ -7,19 +7,19 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // manyDEAs returns a cluster of a core and n DEAs.
-func manyDEAs(n int) kernel.Cluster {
-	c := kernel.Cluster{Name: "prod", Kato: "kato", Generation: kernel.ALS13, Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary", "router"}}}}
+func manyDEAs(n int) model.Cluster {
+	c := model.Cluster{Name: "prod", Kato: "kato", Generation: model.ALS13, Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary", "router"}}}}
 	for i := range n {
 		c.Nodes = append(c.Nodes, kato.Node{IP: fmt.Sprintf("10.0.1.%d", i+1), Roles: []string{"base", "dea"}})
 	}
 	return c
 }
 
-func restartDEAs(t *testing.T, c kernel.Cluster) kernel.Plan {
+func restartDEAs(t *testing.T, c model.Cluster) model.Plan {
 	t.Helper()
 	req, op := asked(t, "restart dea @prod")
 	p, err := op.Plan(req, c, nil)
@@ -53,12 +53,12 @@ func TestMaintenanceModeStopsSomething(t *testing.T) {
 	must(t, err)
 	read := checks[0].Result()
 	read.Output = []byte("false\n")
-	p, err := op.Plan(req, c, kernel.Results{read})
+	p, err := op.Plan(req, c, model.Results{read})
 	must(t, err)
 	if line := p.ImpactLine(); !strings.Contains(line, "Stops deployments") {
 		t.Error(line)
 	}
-	p.Steps = []kernel.Step{{Key: "hook-before:drain"}}
+	p.Steps = []model.Step{{Key: "hook-before:drain"}}
 	if line := p.ImpactLine(); line != "Stops nothing, unless a hook does." {
 		t.Error(line)
 	}
@@ -89,7 +89,7 @@ func TestImpact(t *testing.T) {
 	if p.Impact().Known {
 		t.Error("a restart of roles that nobody named counts as known")
 	}
-	p.Effect = kernel.Change
+	p.Effect = model.Change
 	if i := p.Impact(); len(i.Stops) > 0 || !i.Known || fmt.Sprint(i.Nodes) != "[the core]" {
 		t.Errorf("a change stops %+v", i)
 	}
@@ -99,38 +99,38 @@ func TestImpact(t *testing.T) {
 // approver can't read.
 func TestWholeShowsWhatTheDigestCovers(t *testing.T) {
 	t.Parallel()
-	base := func() kernel.Plan {
+	base := func() model.Plan {
 		p := restartDEAs(t, manyDEAs(30))
-		p.Steps = append(p.Steps, kernel.Step{Key: "probe", Name: "look", Node: "10.0.1.1", Argv: []string{"sh", "-c", "echo one\necho two", "look", "a b"}})
-		p.Findings = []kernel.Finding{{Level: kernel.Warn, Text: "a warning", Fix: kernel.Advise("Fix it.")}}
-		p.Targets = []kernel.Target{{Node: "10.0.1.1", Addr: "10.0.1.1:22", HostKeys: []string{"SHA256:a"}, User: "helion", RunsDir: "runs", Kato: "kato"}}
+		p.Steps = append(p.Steps, model.Step{Key: "probe", Name: "look", Node: "10.0.1.1", Argv: []string{"sh", "-c", "echo one\necho two", "look", "a b"}})
+		p.Findings = []model.Finding{{Level: model.Warn, Text: "a warning", Fix: model.Advise("Fix it.")}}
+		p.Targets = []model.Target{{Node: "10.0.1.1", Addr: "10.0.1.1:22", HostKeys: []string{"SHA256:a"}, User: "helion", RunsDir: "runs", Kato: "kato"}}
 		p.Backup = "b1"
 		return p
 	}
 	was := base()
-	for name, change := range map[string]func(*kernel.Plan){
-		"operation":   func(p *kernel.Plan) { p.Operation = "stop" },
-		"effect":      func(p *kernel.Plan) { p.Effect = kernel.Destroy },
-		"fact":        func(p *kernel.Plan) { p.Facts[0].Value += ", 10.9.9.9" },
-		"one more":    func(p *kernel.Plan) { p.Facts = append(p.Facts, kernel.Fact{Key: "x", Name: "x", Value: ""}) },
-		"node":        func(p *kernel.Plan) { p.Steps[29].Node = "10.9.9.9" },
-		"word":        func(p *kernel.Plan) { p.Steps[29].Argv = append(slices.Clone(p.Steps[29].Argv), "--force") },
-		"blank":       func(p *kernel.Plan) { p.Steps[30].Argv = []string{"sh", "-c", "echo one\necho two", "look", "a", "b"} },
-		"script":      func(p *kernel.Plan) { p.Steps[30].Argv = []string{"sh", "-c", "echo one\nrm two", "look", "a b"} },
-		"bare script": func(p *kernel.Plan) { p.Steps[30].Argv = []string{"sh", "-c", "rm two"} },
-		"secret":      func(p *kernel.Plan) { p.Steps[0].Secret = "monitoring.key" },
-		"always":      func(p *kernel.Plan) { p.Steps[0].Always = true },
-		"fewer":       func(p *kernel.Plan) { p.Steps = p.Steps[:30] },
-		"order":       func(p *kernel.Plan) { p.Steps[0], p.Steps[1] = p.Steps[1], p.Steps[0] },
-		"nothing":     func(p *kernel.Plan) { p.Nothing = "all run already" },
-		"address":     func(p *kernel.Plan) { p.Targets[0].Addr = "10.9.9.9:22" },
-		"host key":    func(p *kernel.Plan) { p.Targets[0].HostKeys = []string{"SHA256:b"} },
-		"user":        func(p *kernel.Plan) { p.Targets[0].User = "root" },
-		"run_as":      func(p *kernel.Plan) { p.Targets[0].RunAs = "root" },
-		"via":         func(p *kernel.Plan) { p.Targets[0].Via = "a@b:22" },
-		"runs_dir":    func(p *kernel.Plan) { p.Targets[0].RunsDir = "others" },
-		"kato":        func(p *kernel.Plan) { p.Targets[0].Kato = "/tmp/kato" },
-		"backup":      func(p *kernel.Plan) { p.Backup = "b2" },
+	for name, change := range map[string]func(*model.Plan){
+		"operation":   func(p *model.Plan) { p.Operation = "stop" },
+		"effect":      func(p *model.Plan) { p.Effect = model.Destroy },
+		"fact":        func(p *model.Plan) { p.Facts[0].Value += ", 10.9.9.9" },
+		"one more":    func(p *model.Plan) { p.Facts = append(p.Facts, model.Fact{Key: "x", Name: "x", Value: ""}) },
+		"node":        func(p *model.Plan) { p.Steps[29].Node = "10.9.9.9" },
+		"word":        func(p *model.Plan) { p.Steps[29].Argv = append(slices.Clone(p.Steps[29].Argv), "--force") },
+		"blank":       func(p *model.Plan) { p.Steps[30].Argv = []string{"sh", "-c", "echo one\necho two", "look", "a", "b"} },
+		"script":      func(p *model.Plan) { p.Steps[30].Argv = []string{"sh", "-c", "echo one\nrm two", "look", "a b"} },
+		"bare script": func(p *model.Plan) { p.Steps[30].Argv = []string{"sh", "-c", "rm two"} },
+		"secret":      func(p *model.Plan) { p.Steps[0].Secret = "monitoring.key" },
+		"always":      func(p *model.Plan) { p.Steps[0].Always = true },
+		"fewer":       func(p *model.Plan) { p.Steps = p.Steps[:30] },
+		"order":       func(p *model.Plan) { p.Steps[0], p.Steps[1] = p.Steps[1], p.Steps[0] },
+		"nothing":     func(p *model.Plan) { p.Nothing = "all run already" },
+		"address":     func(p *model.Plan) { p.Targets[0].Addr = "10.9.9.9:22" },
+		"host key":    func(p *model.Plan) { p.Targets[0].HostKeys = []string{"SHA256:b"} },
+		"user":        func(p *model.Plan) { p.Targets[0].User = "root" },
+		"run_as":      func(p *model.Plan) { p.Targets[0].RunAs = "root" },
+		"via":         func(p *model.Plan) { p.Targets[0].Via = "a@b:22" },
+		"runs_dir":    func(p *model.Plan) { p.Targets[0].RunsDir = "others" },
+		"kato":        func(p *model.Plan) { p.Targets[0].Kato = "/tmp/kato" },
+		"backup":      func(p *model.Plan) { p.Backup = "b2" },
 	} {
 		now := base()
 		change(&now)
@@ -141,10 +141,10 @@ func TestWholeShowsWhatTheDigestCovers(t *testing.T) {
 			t.Errorf("%s: what is shown is the same", name)
 		}
 	}
-	for name, change := range map[string]func(*kernel.Finding){
-		"level": func(f *kernel.Finding) { f.Level = kernel.Stop },
-		"text":  func(f *kernel.Finding) { f.Text = "another" },
-		"fix":   func(f *kernel.Finding) { f.Fix = kernel.Advise("Do something else.") },
+	for name, change := range map[string]func(*model.Finding){
+		"level": func(f *model.Finding) { f.Level = model.Stop },
+		"text":  func(f *model.Finding) { f.Text = "another" },
+		"fix":   func(f *model.Finding) { f.Fix = model.Advise("Do something else.") },
 	} {
 		now := base()
 		change(&now.Findings[0])
@@ -166,7 +166,7 @@ func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 		reached      bool
 	}{{"stop router --node 10.0.0.14", all, true}, {"stop router", all, false}, {"stop router --node 10.0.0.14", alone, false}} {
 		req, op := asked(t, tt.text)
-		seen := kernel.Results{{Key: "roles", Node: kernel.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: kernel.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(idle)}}
+		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.14", Output: []byte(idle)}}
 		plan, err := op.Plan(req, c, seen)
 		must(t, err)
 		plan.NoteElsewhere(c, seen)
@@ -190,7 +190,7 @@ func TestTheLastDEAHasNoOthers(t *testing.T) {
 		{"restart dea", running, true}, {"restart dea --node 10.0.0.12", alone, false}, {"role remove dea --node 10.0.0.12", alone, false},
 	} {
 		req, op := asked(t, tt.text)
-		seen := kernel.Results{{Key: "roles", Node: kernel.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: kernel.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(idle)}}
+		seen := model.Results{{Key: "roles", Node: model.Core, Output: []byte(tt.status)}, {Key: "jobs", Node: model.Core, Output: []byte(idle)}, {Key: "jobs", Node: "10.0.0.12", Output: []byte(idle)}}
 		plan, err := op.Plan(req, testCluster(), seen)
 		must(t, err)
 		plan.NoteElsewhere(testCluster(), seen)

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 )
 
@@ -58,7 +58,7 @@ func TestOldCoreData(t *testing.T) {
 	req, op := asked(t, "import cluster old.example.com")
 	checks, err := op.Checks(req, testCluster())
 	must(t, err)
-	i := slices.IndexFunc(checks, func(s kernel.Step) bool { return s.Key == "old-data" })
+	i := slices.IndexFunc(checks, func(s model.Step) bool { return s.Key == "old-data" })
 	words, ok := strings.CutPrefix(checks[i].Argv[len(checks[i].Argv)-1], "exec sh -c '")
 	words, quoted := strings.CutSuffix(words, "'")
 	if !ok || !quoted || strings.Contains(words, "'") {
@@ -66,7 +66,7 @@ func TestOldCoreData(t *testing.T) {
 	}
 	words = strings.ReplaceAll(words, "/var/", dir+"/var/")
 	for name, shell := range shells(t) {
-		got := string(run(t, shell, kernel.Step{Argv: []string{"sh", "-c", words}}).Output)
+		got := string(run(t, shell, model.Step{Argv: []string{"sh", "-c", words}}).Output)
 		var places []string
 		for line := range strings.Lines(got) {
 			kb, place, _ := strings.Cut(strings.TrimSpace(line), "\t")
@@ -82,13 +82,13 @@ func TestOldCoreData(t *testing.T) {
 }
 
 // importable is what a cluster says that can import the archive.
-func importable(archive kernel.Result) said {
+func importable(archive model.Result) said {
 	return said{"archive": archive, "room": out("free=500000000\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "admins": out("- a@example.com\n"),
 		"maintenance": out("false\n"), "ssh": out("bad=\n"), "sudo": out(""), "history": out(started), "clock": out("2026-11-23T03:30:00Z\n")}
 }
 
 // place is what a node says of a directory to which an archive can come.
-func place(dir string) kernel.Result {
+func place(dir string) model.Result {
 	return out("dir=" + dir + "\nreal=" + dir + "\nstate=writable\ntarget=absent\ntemp=absent\nfree=9999999999999\n")
 }
 
@@ -112,7 +112,7 @@ func TestImportOfAnotherArchive(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(file, approved, 0o600))
 			good := importable(run(t, shell, checks[0])).with(said{"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))})
-			var rs kernel.Results
+			var rs model.Results
 			for _, s := range checks {
 				rs = append(rs, good.of(t, s))
 			}
@@ -157,8 +157,8 @@ func TestChangedArchiveIsFoundThroughAnotherNode(t *testing.T) {
 			c := keeping("/mnt/nas", a)
 			c.History.Backup = &a
 			probe := out(tt.mount + tt.found)
-			probe.Key, probe.Node = "archive", kernel.Core
-			now, news := backup.WithReadings(req, c, kernel.Results{probe})
+			probe.Key, probe.Node = "archive", model.Core
+			now, news := backup.WithReadings(req, c, model.Results{probe})
 			if (len(news) == 1 && news[0].Seen == backups.Altered) != tt.altered || (now.History.Backup == nil) != tt.altered {
 				t.Errorf("%s, %s: %+v, the last backup is %+v", tt.name, source, news, now.History.Backup)
 			}

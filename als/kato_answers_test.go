@@ -8,7 +8,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // answer is what a fake kato prints, and its exit status.
@@ -21,7 +21,7 @@ type answer struct {
 // not know. A list of processes that it does not know has no kato in it.
 type replies map[string]answer
 
-func (k replies) run(t *testing.T, s kernel.Step) kernel.Result {
+func (k replies) run(t *testing.T, s model.Step) model.Result {
 	t.Helper()
 	line := s.Node + "$ " + strings.Join(s.Command(), " ")
 	a, ok := k[line]
@@ -39,7 +39,7 @@ func (k replies) run(t *testing.T, s kernel.Step) kernel.Result {
 	if !ok {
 		t.Errorf("unexpected command in %q: %s", s.Name, line)
 	}
-	return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: a.exit, Output: []byte(a.out)}
+	return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: a.exit, Output: []byte(a.out)}
 }
 
 // with returns a kato with some other answers.
@@ -56,34 +56,34 @@ func (k replies) with(other replies) replies {
 
 // drive runs a command from its words to its verdict. before answers the
 // checks and the steps, after answers the verification.
-func drive(t *testing.T, c kernel.Cluster, text string, before, after replies) (kernel.Plan, kernel.Verdict, error) {
+func drive(t *testing.T, c model.Cluster, text string, before, after replies) (model.Plan, model.Verdict, error) {
 	t.Helper()
 	d, err := begin(t, c, text, before)
 	if err != nil || !d.ran {
-		return d.plan, kernel.Verdict{}, err
+		return d.plan, model.Verdict{}, err
 	}
 	return d.plan, d.judge(t, after), nil
 }
 
 // driven is a command whose steps, if it has any, were run.
 type driven struct {
-	op   kernel.Operation
-	req  kernel.Request
-	c    kernel.Cluster
-	plan kernel.Plan
-	rs   kernel.Results
+	op   model.Operation
+	req  model.Request
+	c    model.Cluster
+	plan model.Plan
+	rs   model.Results
 	ran  bool // false if the plan is stopped or there is nothing to do
 }
 
 // begin runs a command from its words to the end of its steps.
-func begin(t *testing.T, c kernel.Cluster, text string, answers replies) (driven, error) {
+func begin(t *testing.T, c model.Cluster, text string, answers replies) (driven, error) {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	if err != nil {
 		t.Fatal(err)
 	}
 	op, _ := als.Operations.Find(req.Operation)
-	var rs kernel.Results
+	var rs model.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
@@ -119,7 +119,7 @@ func begin(t *testing.T, c kernel.Cluster, text string, answers replies) (driven
 }
 
 // judge verifies what the steps did.
-func (d driven) judge(t *testing.T, after replies) kernel.Verdict {
+func (d driven) judge(t *testing.T, after replies) model.Verdict {
 	t.Helper()
 	rs := slices.Clone(d.rs)
 	for _, s := range d.plan.Verify {
@@ -133,10 +133,10 @@ func (d driven) judge(t *testing.T, after replies) kernel.Verdict {
 
 // checkOffers fails unless every command that a verdict offers can be
 // requested as it is, is named in Next, and destroys nothing.
-func checkOffers(t *testing.T, v kernel.Verdict) {
+func checkOffers(t *testing.T, v model.Verdict) {
 	t.Helper()
 	checkAdvice(t, v.Next)
-	if len(v.Next.Offers) > kernel.MaxOffers {
+	if len(v.Next.Offers) > model.MaxOffers {
 		t.Errorf("%d offers: %q", len(v.Next.Offers), v.Next.Offers)
 	}
 	for _, command := range v.Next.Offers {
@@ -146,7 +146,7 @@ func checkOffers(t *testing.T, v kernel.Verdict) {
 			continue
 		}
 		op, _ := als.Operations.Find(req.Operation)
-		if req.Cluster == "" || op.Effect(req) == kernel.Destroy {
+		if req.Cluster == "" || op.Effect(req) == model.Destroy {
 			t.Errorf("%q is offered; next: %s", command, v.Next.Text)
 		}
 	}
@@ -213,22 +213,22 @@ func status(role string, c kato.Condition) replies {
 
 // staysInScope fails the test if an advice changes more than was requested: another node, or
 // all roles instead of some.
-func staysInScope(t *testing.T, req kernel.Request, a kernel.Advice) {
+func staysInScope(t *testing.T, req model.Request, a model.Advice) {
 	t.Helper()
 	for _, command := range a.Commands {
 		next, err := grammar.Parse(command, als.Operations)
 		op, _ := als.Operations.Find(next.Operation)
-		if err != nil || op.Effect == nil || op.Effect(next) == kernel.Read || next.Dry {
+		if err != nil || op.Effect == nil || op.Effect(next) == model.Read || next.Dry {
 			continue
 		}
 		takes := func(flag string) bool {
-			return slices.ContainsFunc(op.Flags, func(f kernel.Flag) bool { return f.Name == flag })
+			return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == flag })
 		}
 		if req.Has("node") && takes("node") && !next.Has("node") {
-			t.Errorf("%q advises %q, which changes other nodes", kernel.Command(req), command)
+			t.Errorf("%q advises %q, which changes other nodes", model.Command(req), command)
 		}
-		if len(req.Args) > 0 && len(next.Args) == 0 && len(op.Params) > 0 && op.Params[0].Kind == kernel.KindRole && !next.Has("node") {
-			t.Errorf("%q advises %q, which changes all roles", kernel.Command(req), command)
+		if len(req.Args) > 0 && len(next.Args) == 0 && len(op.Params) > 0 && op.Params[0].Kind == model.KindRole && !next.Has("node") {
+			t.Errorf("%q advises %q, which changes all roles", model.Command(req), command)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestLogsFindsTheNodes(t *testing.T) {
@@ -20,7 +20,7 @@ func TestLogsFindsTheNodes(t *testing.T) {
 		{"logs dea --node 10.0.0.11", "", "dea 10.0.0.11"},
 	} {
 		req, op := asked(t, tt.text)
-		plan, err := op.Plan(req, testCluster(), kernel.Results{{Key: "kato:processes", Node: kernel.Core, Output: []byte(tt.processes)}})
+		plan, err := op.Plan(req, testCluster(), model.Results{{Key: "kato:processes", Node: model.Core, Output: []byte(tt.processes)}})
 		must(t, err)
 		var got []string
 		for _, s := range plan.Steps {

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/katotest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // A micro cloud knows itself as 127.0.0.1. alsbot must never connect there,
@@ -30,9 +30,9 @@ func TestMicroCloud(t *testing.T) {
 		}
 	}
 	req, op := asked(t, "export cluster")
-	plan, err := op.Plan(req, c, kernel.Results{{Key: "target", Node: kernel.Core, Output: []byte("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=100000000000\nmount=/\n")}})
+	plan, err := op.Plan(req, c, model.Results{{Key: "target", Node: model.Core, Output: []byte("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=100000000000\nmount=/\n")}})
 	must(t, err)
-	if len(plan.Steps) < 2 || plan.Steps[1].Node != kernel.Core || plan.Steps[1].Line() != "kato data export --only-this-node /home/helion/.alsbot-k3v9t2/archive.tgz" {
+	if len(plan.Steps) < 2 || plan.Steps[1].Node != model.Core || plan.Steps[1].Line() != "kato data export --only-this-node /home/helion/.alsbot-k3v9t2/archive.tgz" {
 		t.Errorf("steps: %+v, %+v", plan.Steps, plan.Findings)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // object is one define block of a Nagios configuration.
@@ -98,7 +98,7 @@ func TestPatchesBySeverity(t *testing.T) {
 		list += fmt.Sprintf("  p%d: x\n    roles affected: dea\n    severity: %s\n", i, s)
 	}
 	_, v := tell(t, testCluster(), "patch status", said{"patches": out(list)})
-	want := &kernel.PatchCount{Waiting: 7, Urgent: 4, Severities: map[string]int{"required": 1, "optional": 2, "recommended": 1, "critical": 1, "unknown": 2},
+	want := &model.PatchCount{Waiting: 7, Urgent: 4, Severities: map[string]int{"required": 1, "optional": 2, "recommended": 1, "critical": 1, "unknown": 2},
 		Names: []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6"}, Mild: []string{"p1", "p2", "p3"}}
 	if !reflect.DeepEqual(v.Data.Patches, want) {
 		t.Errorf("got %+v", v.Data.Patches)

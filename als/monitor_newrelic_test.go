@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 const licence = "0123456789abcdefABCDEF0123456789abcdef01"
 
 // watched is a cluster whose config has all that the agent needs.
-func watched(file string) kernel.Cluster {
+func watched(file string) model.Cluster {
 	c := testCluster()
-	c.Agent = kernel.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"get {package}"}, Config: file, Start: "agent restart", Process: "nrsysmond"}
+	c.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"get {package}"}, Config: file, Start: "agent restart", Process: "nrsysmond"}
 	return c
 }
 
@@ -26,24 +26,24 @@ func TestNewRelic(t *testing.T) {
 	good := func() said {
 		return said{"sudo": out(""), look: out("agent=no\nmode=\nkey=no\n"), name: out("done=key\ndone=start\n"), left: out(""), look + "-after": out(well)}
 	}
-	with := func(step string, r kernel.Result) said {
+	with := func(step string, r model.Result) said {
 		return good().with(said{step: r})
 	}
 	c, keyless := watched("/etc/newrelic/nrsysmond.cfg"), watched("/etc/newrelic/nrsysmond.cfg")
 	keyless.Agent.Key = false
 	const text = "monitor newrelic install"
 	tellAll(t, []telling{
-		{"good", text, c, good(), "", kernel.Succeeded, "the agent runs"},
+		{"good", text, c, good(), "", model.Succeeded, "the agent runs"},
 		{"no key", text, keyless, good(), "there is no licence key for New Relic", "", ""},
-		{"sudo asks", text, c, with("sudo", kernel.Result{Exit: 1}), "stop: sudo on the core asks for a password", "", ""},
-		{"lies", text, c, with(look+"-after", out(none)), "", kernel.Waiting, "no agent runs on the core"},
+		{"sudo asks", text, c, with("sudo", model.Result{Exit: 1}), "stop: sudo on the core asks for a password", "", ""},
+		{"lies", text, c, with(look+"-after", out(none)), "", model.Waiting, "no agent runs on the core"},
 		{"stopped", text, c, good().with(said{look: out(none), name: {Exit: 1, Output: []byte("why=running get newrelic-sysmond\n")}, look + "-after": out(none)}),
-			"", kernel.Failed, "Install the agent on the core: it ended with status 1: “running get newrelic-sysmond”"},
-		{"runs, and yet", text, c, with(name, kernel.Result{Exit: 1, Output: []byte("why=starting\n")}), "", kernel.Failed, "starting"},
-		{"everybody reads it", text, c, with(look+"-after", out("agent=yes\nmode=644\nkey=yes\n")), "", kernel.Waiting, "everyone on the core can read the agent's config"},
-		{"no key in it", text, c, with(look+"-after", out("agent=yes\nmode=640\nkey=missing\n")), "", kernel.Waiting, "its licence key is missing"},
-		{"cannot be seen", text, c, with(look+"-after", kernel.Result{Trouble: "refused"}), "", kernel.Waiting, "refused"},
-		{"says nothing", text, c, with(look+"-after", out("")), "", kernel.Waiting, "its answer couldn't be read"},
+			"", model.Failed, "Install the agent on the core: it ended with status 1: “running get newrelic-sysmond”"},
+		{"runs, and yet", text, c, with(name, model.Result{Exit: 1, Output: []byte("why=starting\n")}), "", model.Failed, "starting"},
+		{"everybody reads it", text, c, with(look+"-after", out("agent=yes\nmode=644\nkey=yes\n")), "", model.Waiting, "everyone on the core can read the agent's config"},
+		{"no key in it", text, c, with(look+"-after", out("agent=yes\nmode=640\nkey=missing\n")), "", model.Waiting, "its licence key is missing"},
+		{"cannot be seen", text, c, with(look+"-after", model.Result{Trouble: "refused"}), "", model.Waiting, "refused"},
+		{"says nothing", text, c, with(look+"-after", out("")), "", model.Waiting, "its answer couldn't be read"},
 	})
 }
 
@@ -60,7 +60,7 @@ func TestNewRelicScript(t *testing.T) {
 			must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\necho sudo \"$@\" >>"+dir+"/notes\nshift\nexec \"$@\"\n"), 0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			must(t, os.WriteFile(file, []byte("a=b\n license_key = old\nlicense_key=older\nc=d\n"), 0o644))
-			install := func(key string) kernel.Result { return runWith(t, shell, installStep(t, file), key) }
+			install := func(key string) model.Result { return runWith(t, shell, installStep(t, file), key) }
 			if r := install(licence + "\n"); r.Exit != 0 || bytes.Contains(r.Output, []byte(licence)) || !strings.Contains(string(r.Output), "done=start") {
 				t.Fatalf("status %d:\n%s", r.Exit, r.Output)
 			}
@@ -94,12 +94,12 @@ func TestNewRelicScript(t *testing.T) {
 	}
 }
 
-func installStep(t *testing.T, file string) kernel.Step {
+func installStep(t *testing.T, file string) model.Step {
 	t.Helper()
 	req, op := asked(t, "monitor newrelic install")
-	var rs kernel.Results
-	for _, node := range []string{kernel.Core, "10.0.0.11", "10.0.0.12", "10.0.0.13"} {
-		rs = append(rs, kernel.Result{Key: "sudo", Node: node})
+	var rs model.Results
+	for _, node := range []string{model.Core, "10.0.0.11", "10.0.0.12", "10.0.0.13"} {
+		rs = append(rs, model.Result{Key: "sudo", Node: node})
 	}
 	plan, err := op.Plan(req, watched(file), rs)
 	must(t, err)
@@ -112,11 +112,11 @@ func installStep(t *testing.T, file string) kernel.Step {
 		}
 	}
 	t.Fatal("no step gets the key")
-	return kernel.Step{}
+	return model.Step{}
 }
 
 // runWith is like run, with text on stdin.
-func runWith(t *testing.T, shell []string, s kernel.Step, stdin string) kernel.Result {
+func runWith(t *testing.T, shell []string, s model.Step, stdin string) model.Result {
 	t.Helper()
 	argv := append(append([]string{}, shell...), s.Argv[1:]...)
 	cmd := exec.Command(argv[0], argv[1:]...)
@@ -125,7 +125,7 @@ func runWith(t *testing.T, shell []string, s kernel.Step, stdin string) kernel.R
 	if err != nil && cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
+	return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
 }
 
 func read(t *testing.T, file string) string {

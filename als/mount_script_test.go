@@ -8,19 +8,19 @@ import (
 	"testing"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // mounted returns a step whose script reads another file instead of
 // /proc/mounts.
-func mounted(s kernel.Step, file string) kernel.Step {
+func mounted(s model.Step, file string) model.Step {
 	s.Argv = append([]string{}, s.Argv...)
 	s.Argv[2] = strings.ReplaceAll(s.Argv[2], "/proc/mounts", file)
 	return s
 }
 
 // lookedAt plans an export to dir/b.tgz on a node with these mounts.
-func lookedAt(t *testing.T, shell []string, c kernel.Cluster, dir, mounts string) kernel.Plan {
+func lookedAt(t *testing.T, shell []string, c model.Cluster, dir, mounts string) model.Plan {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "mounts")
 	must(t, os.WriteFile(file, []byte(mounts), 0o600))
@@ -28,12 +28,12 @@ func lookedAt(t *testing.T, shell []string, c kernel.Cluster, dir, mounts string
 	c.BackupDir = dir
 	checks, err := op.Checks(req, c)
 	must(t, err)
-	plan, err := op.Plan(req, c, kernel.Results{run(t, shell, mounted(checks[0], file))})
+	plan, err := op.Plan(req, c, model.Results{run(t, shell, mounted(checks[0], file))})
 	must(t, err)
 	return plan
 }
 
-func fact(p kernel.Plan, key string) string {
+func fact(p model.Plan, key string) string {
 	for _, f := range p.Facts {
 		if f.Key == key {
 			return f.Value
@@ -136,7 +136,7 @@ func TestMountGoesBeforeTheStart(t *testing.T) {
 			if left, err := os.ReadDir(dir); res.OK() || err != nil || len(left) > 0 {
 				t.Errorf("%+v; left: %v, %v", res, left, err)
 			}
-			if v := op.Judge(kernel.Request{Operation: "export cluster"}, testCluster(), plan, kernel.Results{res}); !strings.Contains(v.Summary, "is no longer the one that the plan was made for") {
+			if v := op.Judge(model.Request{Operation: "export cluster"}, testCluster(), plan, model.Results{res}); !strings.Contains(v.Summary, "is no longer the one that the plan was made for") {
 				t.Error(v.Summary)
 			}
 		})
@@ -160,7 +160,7 @@ func TestArchiveOnAFilesystemThatIsNotMounted(t *testing.T) {
 			req, op := asked(t, command)
 			plan, err := op.Plan(req, c, nil)
 			must(t, err)
-			v := op.Judge(req, c, plan, kernel.Results{run(t, shell, mounted(plan.Steps[0], file))})
+			v := op.Judge(req, c, plan, model.Results{run(t, shell, mounted(plan.Steps[0], file))})
 			if said := v.Summary + v.Report; !strings.Contains(said, want) || len(v.Archives) > 0 || v.News {
 				t.Errorf("%s, %s: %+v", name, command, v)
 			}
@@ -175,7 +175,7 @@ func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 	file := filepath.Join(dir, "b.tgz")
 	must(t, os.WriteFile(file, []byte("backup"), 0o600))
 	mounts := "/dev/vda1 / ext4 rw 0 0\nnas:/backup " + dir + " nfs rw 0 0\n"
-	theirs := backups.Archive{Run: "theirs", Operation: "export cluster", Cluster: "staging", Path: file, Node: kernel.Core, Verdict: "verified", Mount: &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}}
+	theirs := backups.Archive{Run: "theirs", Operation: "export cluster", Cluster: "staging", Path: file, Node: model.Core, Verdict: "verified", Mount: &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}}
 	node := theirs
 	node.Operation, node.Cluster, node.Node = "export node", "prod", "10.0.0.12"
 	before := node
@@ -184,14 +184,14 @@ func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 	disk.Mount = &backups.Mount{Point: dir, Source: "/dev/vdb", Type: "ext4"}
 	for _, tt := range []struct {
 		name   string
-		have   kernel.History
+		have   model.History
 		mounts string
 		of     string // "" if nothing stops it
 	}{
-		{"another node's", kernel.History{Earlier: []backups.Archive{node}}, mounts, "run theirs"},
-		{"the cluster's own, by another node", kernel.History{Earlier: []backups.Archive{before}}, mounts, ""},
-		{"another cluster's", kernel.History{Foreign: []backups.Archive{theirs}}, mounts, "another cluster"},
-		{"another cluster's, on a disk of its own", kernel.History{Foreign: []backups.Archive{disk}}, "/dev/vda1 / ext4 rw 0 0\n/dev/vdb " + dir + " ext4 rw 0 0\n", ""},
+		{"another node's", model.History{Earlier: []backups.Archive{node}}, mounts, "run theirs"},
+		{"the cluster's own, by another node", model.History{Earlier: []backups.Archive{before}}, mounts, ""},
+		{"another cluster's", model.History{Foreign: []backups.Archive{theirs}}, mounts, "another cluster"},
+		{"another cluster's, on a disk of its own", model.History{Foreign: []backups.Archive{disk}}, "/dev/vda1 / ext4 rw 0 0\n/dev/vdb " + dir + " ext4 rw 0 0\n", ""},
 	} {
 		c := testCluster()
 		c.History = tt.have
@@ -200,13 +200,13 @@ func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 		must(t, err)
 		list := filepath.Join(t.TempDir(), "mounts")
 		must(t, os.WriteFile(list, []byte(tt.mounts), 0o600))
-		plan, err := op.Plan(req, c, kernel.Results{run(t, []string{"sh"}, mounted(checks[0], list))})
+		plan, err := op.Plan(req, c, model.Results{run(t, []string{"sh"}, mounted(checks[0], list))})
 		must(t, err)
 		f, stops := plan.Stopped()
 		if stops != (tt.of != "") || stops && !strings.HasPrefix(f.Text, file+" is the backup of "+tt.of) {
 			t.Errorf("%s: stopped %t: %s", tt.name, stops, f.Text)
 		}
-		v := op.Judge(req, c, plan, kernel.Results{{Key: "prepare", Output: []byte("point=" + dir + "\nsource=nas:/backup\ntype=nfs\n")},
+		v := op.Judge(req, c, plan, model.Results{{Key: "prepare", Output: []byte("point=" + dir + "\nsource=nas:/backup\ntype=nfs\n")},
 			{Key: "settle", Node: "10.0.0.11", Output: []byte("size=1000\nfiles=12\nsha256=" + strings.Repeat("ab", 32) + "\n")}, {Key: "keep", Output: []byte("path=" + file + "\naside=x\n")}})
 		if !stops && len(v.Archives) != 1+len(tt.have.Earlier) { // it is moved aside, and its record says so
 			t.Errorf("%s: %s %+v", tt.name, v.Summary, v.Archives)
@@ -222,7 +222,7 @@ func TestSuspectArchivesReplaceNoOther(t *testing.T) {
 		req, op := asked(t, "export cluster "+filepath.Join(dir, file))
 		checks, err := op.Checks(req, testCluster())
 		must(t, err)
-		plan, err := op.Plan(req, testCluster(), kernel.Results{run(t, []string{"sh"}, checks[0])})
+		plan, err := op.Plan(req, testCluster(), model.Results{run(t, []string{"sh"}, checks[0])})
 		must(t, err)
 		if keep := plan.Steps[3].Line(); !strings.Contains(keep, "/"+want+" ") {
 			t.Errorf("a suspect %s would be kept by %s", file, keep)

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // idle is a list of processes without kato.
@@ -73,9 +73,9 @@ func TestPreconditions(t *testing.T) {
 // A plan also says which preconditions are met.
 func TestPlanSaysWhatWasChecked(t *testing.T) {
 	req, op := asked(t, "upgrade node --node 10.0.0.12")
-	rs := kernel.Results{{Key: "sudo", Node: "10.0.0.12"}, {Key: "jobs", Node: kernel.Core, Output: []byte(idle)},
+	rs := model.Results{{Key: "sudo", Node: "10.0.0.12"}, {Key: "jobs", Node: model.Core, Output: []byte(idle)},
 		{Key: "room", Node: "10.0.0.12", Output: []byte("free=20000000000\nmemory=4000000000\n")},
-		{Key: "roles", Node: kernel.Core, Output: []byte(running)}, {Key: "maintenance", Node: kernel.Core, Output: []byte("false\n")}}
+		{Key: "roles", Node: model.Core, Output: []byte(running)}, {Key: "maintenance", Node: model.Core, Output: []byte("false\n")}}
 	plan, err := op.Plan(req, testCluster(), rs)
 	must(t, err)
 	if want := "Checked: no other kato job is running on the core; all roles are running; enough disk is free; enough memory is free; sudo asks for no password."; !strings.Contains(plan.Text(), want) {

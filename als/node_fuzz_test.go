@@ -5,7 +5,7 @@ import (
 	"testing"
 	"unicode"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // FuzzNodeLooks answers every step with the same bytes. Whatever nodes print
@@ -21,9 +21,9 @@ func FuzzNodeLooks(f *testing.F) {
 		c := watched("/etc/newrelic/nrsysmond.cfg")
 		for _, text := range []string{"quota enable /mnt/c --node 10.0.0.12", "quota status /mnt/c --node 10.0.0.12", "monitor newrelic install", "monitor status"} {
 			req, op := asked(t, text)
-			answer := func(steps []kernel.Step) (rs kernel.Results) {
+			answer := func(steps []model.Step) (rs model.Results) {
 				for _, s := range steps {
-					r := kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out}
+					r := model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out}
 					if fails {
 						r.Exit = 1
 					}
@@ -31,7 +31,7 @@ func FuzzNodeLooks(f *testing.F) {
 				}
 				return rs
 			}
-			var checks []kernel.Step
+			var checks []model.Step
 			if op.Checks != nil {
 				var err error
 				checks, err = op.Checks(req, c)
@@ -51,10 +51,10 @@ func FuzzNodeLooks(f *testing.F) {
 			// escapes may split a word
 			odd := strings.ContainsFunc(string(out), func(r rune) bool { return r != '\n' && (r < ' ' || r >= 0x7f) })
 			says := func(key string) bool { return odd || strings.Contains(string(out), key) }
-			if v.Outcome == kernel.Succeeded && len(plan.Verify) > 0 && op.Name == "monitor newrelic install" && (!says("agent=yes") || !says("key=yes")) {
+			if v.Outcome == model.Succeeded && len(plan.Verify) > 0 && op.Name == "monitor newrelic install" && (!says("agent=yes") || !says("key=yes")) {
 				t.Errorf("the agent runs, by %q", out)
 			}
-			if v.Outcome == kernel.Succeeded && len(plan.Verify) > 0 && op.Name == "quota enable" && (!says("quotas=on") || !says("block=yes")) {
+			if v.Outcome == model.Succeeded && len(plan.Verify) > 0 && op.Name == "quota enable" && (!says("quotas=on") || !says("block=yes")) {
 				t.Errorf("quotas are on, by %q", out)
 			}
 			if strings.ContainsFunc(v.Summary, unicode.IsControl) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // "Nothing to do" gives the true reason: every path to it has its sentence
@@ -13,7 +13,7 @@ import (
 func TestNothingSaysWhy(t *testing.T) {
 	t.Parallel()
 	c10 := testCluster()
-	c10.Generation, c10.Version = kernel.ALS10, "3.0"
+	c10.Generation, c10.Version = model.ALS10, "3.0"
 	const get = "core$ kato config get cloud_controller_ng maintenance_mode"
 	mode := func(on string) replies { return replies{get: {on + "\n", 0}} }
 	stopped := replies{"core$ kato status": {strings.ReplaceAll(running, "dea RUNNING", "dea STOPPED"), 0}}
@@ -24,7 +24,7 @@ func TestNothingSaysWhy(t *testing.T) {
 	nowhere := fresh().with(replies{"core$ kato patch status": {forNone, 0}, "core$ kato patch status --all": {forNone, 0}})
 	for _, tt := range []struct {
 		text   string
-		c      kernel.Cluster
+		c      model.Cluster
 		before replies
 		want   string // the whole line
 	}{
@@ -67,7 +67,7 @@ func TestEveryChangeStatesItsProof(t *testing.T) {
 		if op.Builtin {
 			continue
 		}
-		reads := op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read
+		reads := op.Effect(model.Request{Operation: op.Name}) == model.Read
 		if reads != (op.Proof == "") || !reads && !strings.HasSuffix(op.Proof, ".") {
 			t.Errorf("%s: %q", op.Name, op.Proof)
 		}

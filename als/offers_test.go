@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // The commands that a verdict offers are whole, are named in Next, and touch
 // no role of another node.
 func TestOffers(t *testing.T) {
-	cluster := func(deas ...string) kernel.Cluster {
+	cluster := func(deas ...string) model.Cluster {
 		c := testCluster()
 		c.Nodes = c.Nodes[:2]
 		for _, ip := range deas {
@@ -21,7 +21,7 @@ func TestOffers(t *testing.T) {
 		return c
 	}
 	// the patch is missing on some of the nodes with dea
-	missing := func(c kernel.Cluster, where string) (before, after replies) {
+	missing := func(c model.Cluster, where string) (before, after replies) {
 		before, after = fresh(), patched()
 		all := running
 		for _, n := range c.Nodes[4:] {
@@ -36,7 +36,7 @@ func TestOffers(t *testing.T) {
 	six := cluster("10.0.0.12", "10.0.0.13", "10.0.0.14", "10.0.0.15", "10.0.0.16", "10.0.0.17")
 	for _, tt := range []struct {
 		name, text, where string
-		c                 kernel.Cluster
+		c                 model.Cluster
 		offers            []string
 		named             int // commands in Next
 	}{
@@ -50,7 +50,7 @@ func TestOffers(t *testing.T) {
 		before, after := missing(tt.c, tt.where)
 		_, v, err := drive(t, tt.c, tt.text, before, after)
 		must(t, err)
-		if v.Outcome != kernel.Succeeded || !slices.Equal(v.Next.Offers, tt.offers) || strings.Count(v.Next.Text, "`") != 2*tt.named {
+		if v.Outcome != model.Succeeded || !slices.Equal(v.Next.Offers, tt.offers) || strings.Count(v.Next.Text, "`") != 2*tt.named {
 			t.Errorf("%s: %s: %s\noffers: %q\nnext: %s", tt.name, v.Outcome, v.Summary, v.Next.Offers, v.Next.Text)
 		}
 	}

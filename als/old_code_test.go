@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/katopatch"
 )
@@ -18,7 +18,7 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 	const install = "patch install dea-memory"
 	c := testCluster()
 	c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-	end := func(before, after replies) kernel.Verdict {
+	end := func(before, after replies) model.Verdict {
 		t.Helper()
 		d, err := begin(t, c, install, before)
 		must(t, err)
@@ -36,7 +36,7 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 		t.Error(got)
 	}
 	v := end(onlyOn12, patched().with(replies{historyLine: {history("kato "+install, "succeeded"), 0}}))
-	if v.Outcome != kernel.Succeeded || !v.Concern || !strings.Contains(v.Summary, "dea on 10.0.0.12 may still run the old code") || len(v.Next.Offers) != 1 {
+	if v.Outcome != model.Succeeded || !v.Concern || !strings.Contains(v.Summary, "dea on 10.0.0.12 may still run the old code") || len(v.Next.Offers) != 1 {
 		t.Errorf("%+v", v)
 	}
 	for command, says := range map[string]bool{"kato patch install": true, "kato restart dea --node 10.0.0.13": true, "kato restart dea --node 10.0.0.12": false, "kato restart --all": false} {
@@ -62,7 +62,7 @@ func TestWhatARunWithoutARestartLeaves(t *testing.T) {
 	d.op.Judge = d.op.Conclude
 	v := d.judge(t, patched())
 	c.History.OldCode = katopatch.OldCodeAfter(c, nil, "run0", time.Time{}, d.plan, v)
-	if v.Outcome != kernel.Succeeded || len(c.History.OldCode) != 1 {
+	if v.Outcome != model.Succeeded || len(c.History.OldCode) != 1 {
 		t.Fatalf("%+v %+v", v, c.History.OldCode)
 	}
 	if got := planned(t, c, "patch install", patched()); !strings.Contains(got, "dea on 10.0.0.12, 10.0.0.13 may still run the old code: run run0") {
@@ -74,9 +74,9 @@ func TestWhatARunWithoutARestartLeaves(t *testing.T) {
 func TestARestartThatLoadsOtherCode(t *testing.T) {
 	t.Parallel()
 	c := testCluster()
-	left := kernel.OldCode{Run: "k3v9t2", Since: c.Asked, What: "patch revert router-fix"}
+	left := model.OldCode{Run: "k3v9t2", Since: c.Asked, What: "patch revert router-fix"}
 	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
-	c.History.OldCode = []kernel.OldCode{left}
+	c.History.OldCode = []model.OldCode{left}
 	seen := replies{"core$ kato status": {running, 0}, historyLine: {"[]", 0}}
 	for command, want := range map[string]bool{"restart router": true, "restart": true, "restart dea": false, "stop router": true} {
 		if got := planned(t, c, command, seen); strings.Contains(got, "router on 10.0.0.10 will load other code when started again: run k3v9t2 changed their patches (“patch revert router-fix”) and didn't restart them") != want {
@@ -102,9 +102,9 @@ func TestAnyPlanThatLoadsOtherCode(t *testing.T) {
 		{"role remove dea --node 10.0.0.12", "dea@10.0.0.12", "patch install router-fix", 1},
 	} {
 		c := testCluster()
-		left := kernel.OldCode{Run: "k3v9t2", Since: c.Asked, What: tt.left}
+		left := model.OldCode{Run: "k3v9t2", Since: c.Asked, What: tt.left}
 		must(t, left.Roles.UnmarshalText([]byte(tt.on)))
-		c.History.OldCode = []kernel.OldCode{left}
+		c.History.OldCode = []model.OldCode{left}
 		if got := planned(t, c, tt.command, fresh().with(replies{historyLine: {"[]", 0}})); strings.Count(got, "will load other code when started again") != tt.want {
 			t.Errorf("%s after %s:\n%s", tt.command, tt.left, got)
 		}
@@ -116,14 +116,14 @@ func TestARoleThatIsAwayForAWhileStillRunsTheOldCode(t *testing.T) {
 	t.Parallel()
 	c := testCluster()
 	c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-	left := kernel.OldCode{Run: "k3v9t2", Since: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
+	left := model.OldCode{Run: "k3v9t2", Since: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
 	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
-	look := func(known []kernel.OldCode, status, history string) []kernel.OldCode {
-		return oldcode.Remaining(c, known, kernel.Results{{Key: "roles", Output: []byte(status)}, {Key: "history", Output: []byte(history)}})
+	look := func(known []model.OldCode, status, history string) []model.OldCode {
+		return oldcode.Remaining(c, known, model.Results{{Key: "roles", Output: []byte(status)}, {Key: "history", Output: []byte(history)}})
 	}
 	away := strings.ReplaceAll(running, "router", "other")
 	for command, want := range map[string]int{"kato status": 1, "kato role remove router": 0, "kato role remove dea": 1} {
-		known := look([]kernel.OldCode{left}, away, history(command, "succeeded"))
+		known := look([]model.OldCode{left}, away, history(command, "succeeded"))
 		if said, _ := oldcode.Summary(known); strings.Contains(said, "router on") {
 			t.Errorf("%s: of a role that isn't there: %v", command, said)
 		}
@@ -137,10 +137,10 @@ func TestARoleThatIsAwayForAWhileStillRunsTheOldCode(t *testing.T) {
 // After a revert, the roles run the code with the patch until they restart.
 func TestRolesThatRunAPatchThatWasTakenOut(t *testing.T) {
 	t.Parallel()
-	left := kernel.OldCode{Run: "k3v9t2", What: "patch revert router-fix"}
+	left := model.OldCode{Run: "k3v9t2", What: "patch revert router-fix"}
 	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
 	c := testCluster()
-	c.History.OldCode = []kernel.OldCode{left}
+	c.History.OldCode = []model.OldCode{left}
 	if got := planned(t, c, "patch install", patched()); !strings.Contains(got, "router on 10.0.0.10 may still run the patched code: run k3v9t2") {
 		t.Error(got)
 	}
@@ -160,13 +160,13 @@ func TestARevertWithoutARestartWarns(t *testing.T) {
 // Others restart roles, too: kato's history tells, in whichever order it lists what happened.
 func TestWhatRestartsRolesInTheHistory(t *testing.T) {
 	t.Parallel()
-	left := kernel.OldCode{Run: "k3v9t2"}
+	left := model.OldCode{Run: "k3v9t2"}
 	must(t, left.Roles.UnmarshalText([]byte("dea@10.0.0.12 dea@10.0.0.13")))
 	for command, want := range map[string]int{"data export --cluster /mnt/nas/b.tgz": 2, "node upgrade --status": 2, "node upgrade --download-only": 2, "node upgrade --node 10.0.0.12": 1, "node upgrade --cluster": 0,
 		"data import --cluster /mnt/nas/b.tgz": 0, "restart dea --node 10.0.0.12": 1, "restart dea --node=10.0.0.12": 1, "restart --all": 0} {
 		c := testCluster()
 		c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-		got := oldcode.Remaining(c, []kernel.OldCode{left}, kernel.Results{{Key: "roles", Output: []byte(running)}, {Key: "history", Output: []byte(history("kato "+command, "succeeded"))}})
+		got := oldcode.Remaining(c, []model.OldCode{left}, model.Results{{Key: "roles", Output: []byte(running)}, {Key: "history", Output: []byte(history("kato "+command, "succeeded"))}})
 		if n := 0; len(got) > 0 && len(got[0].Roles) != want || len(got) == 0 && want != n {
 			t.Errorf("%s: %v, not %d", command, got, want)
 		}

@@ -7,40 +7,40 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestPatchInstall(t *testing.T) {
 	for _, tt := range []struct {
 		name, text    string
 		before, after replies
-		outcome       kernel.Outcome
+		outcome       model.Outcome
 		summary, next string
 	}{
-		{"installed", "patch install", fresh(), patched(), kernel.Succeeded, "succeeded:", ""},
-		{"one of two", "patch install dea-memory", fresh(), patched(), kernel.Succeeded, "succeeded +patch/router-fix@:", ""},
-		{"no restart", "patch install --no-restart", fresh(), patched(), kernel.Succeeded, "succeeded:", "restart dea router @prod"},
-		{"no restart, and kato restarts", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n10.0.0.13: role dea restarting...          ok\n", 0}}), patched(), kernel.Succeeded, "succeeded:", "`restart router --node 10.0.0.10 @prod`"},
-		{"no restart, and a restarted role is down", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n", 0}}), patched().with(status("dea", "FATAL")), kernel.Succeeded, "succeeded +role/dea@10.0.0.12:", "`status @prod`"},
-		{"kato lies", "patch install", fresh(), fresh(), kernel.Failed, "failed patch/dea-memory@ patch/router-fix@:", "patch install @prod"},
-		{"one node left", "patch install", fresh(), patched().with(replies{"core$ kato patch status": {deaLeft, 0}}), kernel.Failed, "failed patch/dea-memory@:", "`patch install @prod` only once more"},
-		{"kato fails behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"boom\n", 1}}), patched(), kernel.Failed, "failed restart/@:", "restart dea router @prod"},
-		{"kato fails, no role to restart", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched(), kernel.Succeeded, "succeeded:", ""},
-		{"kato has lost its list", "patch install", fresh().with(replies{whereLine: {whereMissing, 0}}), patched().with(replies{whereLine: {"[]", 0}}), kernel.Unconfirmed, "unconfirmed patches on kato's list/@:", "patch status --all @prod"},
-		{"kato never had that list", "patch install", fresh().with(replies{whereLine: {"[]", 0}}), patched().with(replies{whereLine: {"[]", 0}}), kernel.Succeeded, "succeeded:", ""},
-		{"kato fails and has lost its record", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched().with(replies{whereLine: {"[]", 0}}), kernel.Unconfirmed, "unconfirmed patches on kato's list/@:", ""},
-		{"a prompt behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"[sudo] password for helion: ", 0}}), patched(), kernel.Failed, "failed restart/@:", "restart dea router @prod"},
-		{"the history says otherwise", "patch install", fresh(), patched().with(replies{historyLine: {history("kato patch install", "failed"), 0}}), kernel.Failed, "failed restart/@:", "restart dea router @prod"},
-		{"the history misses it", "patch install", fresh(), patched().with(replies{historyLine: {started, 0}}), kernel.Succeeded, "succeeded:", ""},
-		{"no history", "patch install", fresh(), patched().with(replies{historyLine: {"Usage: kato", 1}}), kernel.Succeeded, "succeeded:", ""},
-		{"a role is starting", "patch install", fresh(), patched().with(status("dea", "STARTING")), kernel.Waiting, "dea is still STARTING on 10.0.0.12", ""},
-		{"a role is down", "patch install", fresh(), patched().with(status("dea", "FATAL")), kernel.Failed, "dea didn't come back on 10.0.0.12 (FATAL)", "start dea --node 10.0.0.12 @prod"},
-		{"a role is stopped", "patch install", fresh(), patched().with(status("router", "STOPPED")), kernel.Failed, "failed role/router@10.0.0.10:", "start router --node 10.0.0.10"},
-		{"a role is unknown", "patch install", fresh(), patched().with(status("router", "WOBBLY")), kernel.Unconfirmed, `alsbot can't read “router WOBBLY”`, ""},
-		{"a prompt", "patch install", fresh().with(replies{"core$ kato patch install": {"helion@10.0.0.12's password: ", 255}}), fresh(), kernel.Failed, "failed patch/dea-memory@ patch/router-fix@:", "ssh setup"},
-		{"no kato", "patch install", fresh().with(replies{"core$ kato patch install": {"-bash: kato: command not found", 127}}), fresh(), kernel.Failed, "failed patch/dea-memory@ patch/router-fix@:", "clusters[].kato"},
-		{"unreadable afterwards", "patch install", fresh(), replies{"core$ kato patch status": {"", 0}, "core$ kato status": {running, 0}, whereLine: {"", 0}, historyLine: {started, 0}}, kernel.Unconfirmed, "unconfirmed patch/dea-memory@ patch/router-fix@:", "patch status --all @prod"},
-		{"status unreadable afterwards", "patch install", fresh(), patched().with(replies{"core$ kato status": {"/s/x.rb:1:in `x'\n", 1}}), kernel.Unconfirmed, "unconfirmed role/dea@10.0.0.12 role/dea@10.0.0.13 role/router@10.0.0.10:", ""},
+		{"installed", "patch install", fresh(), patched(), model.Succeeded, "succeeded:", ""},
+		{"one of two", "patch install dea-memory", fresh(), patched(), model.Succeeded, "succeeded +patch/router-fix@:", ""},
+		{"no restart", "patch install --no-restart", fresh(), patched(), model.Succeeded, "succeeded:", "restart dea router @prod"},
+		{"no restart, and kato restarts", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n10.0.0.13: role dea restarting...          ok\n", 0}}), patched(), model.Succeeded, "succeeded:", "`restart router --node 10.0.0.10 @prod`"},
+		{"no restart, and a restarted role is down", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n", 0}}), patched().with(status("dea", "FATAL")), model.Succeeded, "succeeded +role/dea@10.0.0.12:", "`status @prod`"},
+		{"kato lies", "patch install", fresh(), fresh(), model.Failed, "failed patch/dea-memory@ patch/router-fix@:", "patch install @prod"},
+		{"one node left", "patch install", fresh(), patched().with(replies{"core$ kato patch status": {deaLeft, 0}}), model.Failed, "failed patch/dea-memory@:", "`patch install @prod` only once more"},
+		{"kato fails behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"boom\n", 1}}), patched(), model.Failed, "failed restart/@:", "restart dea router @prod"},
+		{"kato fails, no role to restart", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched(), model.Succeeded, "succeeded:", ""},
+		{"kato has lost its list", "patch install", fresh().with(replies{whereLine: {whereMissing, 0}}), patched().with(replies{whereLine: {"[]", 0}}), model.Unconfirmed, "unconfirmed patches on kato's list/@:", "patch status --all @prod"},
+		{"kato never had that list", "patch install", fresh().with(replies{whereLine: {"[]", 0}}), patched().with(replies{whereLine: {"[]", 0}}), model.Succeeded, "succeeded:", ""},
+		{"kato fails and has lost its record", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched().with(replies{whereLine: {"[]", 0}}), model.Unconfirmed, "unconfirmed patches on kato's list/@:", ""},
+		{"a prompt behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"[sudo] password for helion: ", 0}}), patched(), model.Failed, "failed restart/@:", "restart dea router @prod"},
+		{"the history says otherwise", "patch install", fresh(), patched().with(replies{historyLine: {history("kato patch install", "failed"), 0}}), model.Failed, "failed restart/@:", "restart dea router @prod"},
+		{"the history misses it", "patch install", fresh(), patched().with(replies{historyLine: {started, 0}}), model.Succeeded, "succeeded:", ""},
+		{"no history", "patch install", fresh(), patched().with(replies{historyLine: {"Usage: kato", 1}}), model.Succeeded, "succeeded:", ""},
+		{"a role is starting", "patch install", fresh(), patched().with(status("dea", "STARTING")), model.Waiting, "dea is still STARTING on 10.0.0.12", ""},
+		{"a role is down", "patch install", fresh(), patched().with(status("dea", "FATAL")), model.Failed, "dea didn't come back on 10.0.0.12 (FATAL)", "start dea --node 10.0.0.12 @prod"},
+		{"a role is stopped", "patch install", fresh(), patched().with(status("router", "STOPPED")), model.Failed, "failed role/router@10.0.0.10:", "start router --node 10.0.0.10"},
+		{"a role is unknown", "patch install", fresh(), patched().with(status("router", "WOBBLY")), model.Unconfirmed, `alsbot can't read “router WOBBLY”`, ""},
+		{"a prompt", "patch install", fresh().with(replies{"core$ kato patch install": {"helion@10.0.0.12's password: ", 255}}), fresh(), model.Failed, "failed patch/dea-memory@ patch/router-fix@:", "ssh setup"},
+		{"no kato", "patch install", fresh().with(replies{"core$ kato patch install": {"-bash: kato: command not found", 127}}), fresh(), model.Failed, "failed patch/dea-memory@ patch/router-fix@:", "clusters[].kato"},
+		{"unreadable afterwards", "patch install", fresh(), replies{"core$ kato patch status": {"", 0}, "core$ kato status": {running, 0}, whereLine: {"", 0}, historyLine: {started, 0}}, model.Unconfirmed, "unconfirmed patch/dea-memory@ patch/router-fix@:", "patch status --all @prod"},
+		{"status unreadable afterwards", "patch install", fresh(), patched().with(replies{"core$ kato status": {"/s/x.rb:1:in `x'\n", 1}}), model.Unconfirmed, "unconfirmed role/dea@10.0.0.12 role/dea@10.0.0.13 role/router@10.0.0.10:", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			plan, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
@@ -59,11 +59,11 @@ func TestPatchInstall(t *testing.T) {
 
 func TestPatchPlans(t *testing.T) {
 	c10 := testCluster()
-	c10.Generation, c10.Version = kernel.ALS10, "3.0"
+	c10.Generation, c10.Version = model.ALS10, "3.0"
 	busy := replies{"core" + psWords: {exporting, 0}}
 	for _, tt := range []struct {
 		name, text string
-		c          kernel.Cluster
+		c          model.Cluster
 		before     replies
 		want       string // in the digest's facts, the steps, the findings or the refusal
 	}{
@@ -113,14 +113,14 @@ func TestPatchPlans(t *testing.T) {
 }
 
 // planned returns all that a plan says, as text.
-func planned(t *testing.T, c kernel.Cluster, text string, before replies) string {
+func planned(t *testing.T, c model.Cluster, text string, before replies) string {
 	t.Helper()
 	req, err := grammar.Parse(text, als.Operations)
 	if err != nil {
 		t.Fatal(err)
 	}
 	op, _ := als.Operations.Find(req.Operation)
-	var rs kernel.Results
+	var rs model.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
@@ -174,36 +174,36 @@ func TestPatchFamilyVerdicts(t *testing.T) {
 	for _, tt := range []struct {
 		name, text    string
 		before, after replies
-		outcome       kernel.Outcome
+		outcome       model.Outcome
 		summary       string
 	}{
-		{"status", "patch status", fresh(), nil, kernel.Succeeded, "2 patches can be installed."},
-		{"status, none", "patch status", patched(), nil, kernel.Succeeded, "No patches are waiting."},
-		{"status, unreadable", "patch status", replies{"core$ kato patch status": {"Usage: kato", 0}}, nil, kernel.Failed, "Usage: kato"},
-		{"status, no kato", "patch status", replies{"core$ kato patch status": {"sh: 1: kato: not found", 127}}, nil, kernel.Failed, "kato not found on the core"},
-		{"reverted", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {history("kato patch revert dea-memory", "succeeded"), 0}}), kernel.Succeeded, "succeeded +patch/router-fix@:"},
-		{"revert, a lie", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), patched(), kernel.Failed, "failed patch/dea-memory@:"},
-		{"revert, no history", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {"", 1}}), kernel.Succeeded, "succeeded +patch/router-fix@:"},
-		{"revert, the restart fails", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {"10.0.0.12: role dea restarting...   failed\n", 1}}), fresh(), kernel.Failed, "failed restart/@ +patch/router-fix@:"},
-		{"update", "patch update", patched().with(replies{"core$ kato patch update": {}}), fresh(), kernel.Succeeded, "2 patches are missing, 2 of them new"},
-		{"update, nothing new", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), kernel.Succeeded, "The list was fetched: 2 patches are missing, 0 of them new"},
-		{"update, and nobody knows the list before", "patch update", fresh().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), kernel.Succeeded, "succeeded:"},
-		{"update, and a new patch is missing nowhere", "patch update", patched().with(replies{"core$ kato patch update": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), kernel.Succeeded, "The list was fetched: 0 patches are missing, 0 of them new."},
-		{"update, a lie", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh(), kernel.Failed, "failed fetching the list of patches/@:"},
-		{"update, denied", "patch update", fresh().with(replies{"core$ kato patch update": {}}), patched().with(replies{historyLine: {history("kato patch update", "failed"), 0}}), kernel.Failed, "failed fetching the list of patches/@:"},
-		{"update, no history", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {"", 1}}), kernel.Unconfirmed, "unconfirmed fetching the list of patches/@:"},
-		{"update asks", "patch update", fresh().with(replies{"core$ kato patch update": {"[sudo] password for helion: ", 0}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), kernel.Failed, "failed fetching the list of patches/@:"},
-		{"update fails", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 0}}), fresh(), kernel.Failed, "failed fetching the list of patches/@:"},
-		{"update fails, honestly", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 1}}), fresh(), kernel.Failed, "connection timed out"},
-		{"reset", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), fresh(), kernel.Succeeded, "kato offers 2 patches"},
-		{"reset, and nobody knows the record before", "patch reset", patched().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch reset": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), kernel.Unconfirmed, "unconfirmed the record of installed patches/@:"},
-		{"reset, a lie", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), patched(), kernel.Failed, "failed patch/dea-memory@:"},
-		{"reinstall", "patch reinstall dea-memory", reinstall("", 0), again("succeeded"), kernel.Succeeded, "succeeded:"},
-		{"reinstall, a lie", "patch reinstall dea-memory", reinstall("", 0), patched(), kernel.Failed, "failed patch reinstall/@:"},
-		{"reinstall, denied", "patch reinstall dea-memory", reinstall("", 0), again("failed"), kernel.Failed, "failed patch reinstall/@:"},
-		{"reinstall fails", "patch reinstall dea-memory", reinstall("boom\n", 1), again("succeeded"), kernel.Failed, "failed patch reinstall/@:"},
-		{"reinstall asks", "patch reinstall dea-memory", reinstall("[sudo] password for helion: ", 0), again("succeeded"), kernel.Failed, "failed patch reinstall/@:"},
-		{"reinstall, no history", "patch reinstall dea-memory", reinstall("", 0), patched().with(replies{historyLine: {"", 1}}), kernel.Unconfirmed, "unconfirmed patch reinstall/@:"},
+		{"status", "patch status", fresh(), nil, model.Succeeded, "2 patches can be installed."},
+		{"status, none", "patch status", patched(), nil, model.Succeeded, "No patches are waiting."},
+		{"status, unreadable", "patch status", replies{"core$ kato patch status": {"Usage: kato", 0}}, nil, model.Failed, "Usage: kato"},
+		{"status, no kato", "patch status", replies{"core$ kato patch status": {"sh: 1: kato: not found", 127}}, nil, model.Failed, "kato not found on the core"},
+		{"reverted", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {history("kato patch revert dea-memory", "succeeded"), 0}}), model.Succeeded, "succeeded +patch/router-fix@:"},
+		{"revert, a lie", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), patched(), model.Failed, "failed patch/dea-memory@:"},
+		{"revert, no history", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {"", 1}}), model.Succeeded, "succeeded +patch/router-fix@:"},
+		{"revert, the restart fails", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {"10.0.0.12: role dea restarting...   failed\n", 1}}), fresh(), model.Failed, "failed restart/@ +patch/router-fix@:"},
+		{"update", "patch update", patched().with(replies{"core$ kato patch update": {}}), fresh(), model.Succeeded, "2 patches are missing, 2 of them new"},
+		{"update, nothing new", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), model.Succeeded, "The list was fetched: 2 patches are missing, 0 of them new"},
+		{"update, and nobody knows the list before", "patch update", fresh().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), model.Succeeded, "succeeded:"},
+		{"update, and a new patch is missing nowhere", "patch update", patched().with(replies{"core$ kato patch update": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), model.Succeeded, "The list was fetched: 0 patches are missing, 0 of them new."},
+		{"update, a lie", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh(), model.Failed, "failed fetching the list of patches/@:"},
+		{"update, denied", "patch update", fresh().with(replies{"core$ kato patch update": {}}), patched().with(replies{historyLine: {history("kato patch update", "failed"), 0}}), model.Failed, "failed fetching the list of patches/@:"},
+		{"update, no history", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {"", 1}}), model.Unconfirmed, "unconfirmed fetching the list of patches/@:"},
+		{"update asks", "patch update", fresh().with(replies{"core$ kato patch update": {"[sudo] password for helion: ", 0}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), model.Failed, "failed fetching the list of patches/@:"},
+		{"update fails", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 0}}), fresh(), model.Failed, "failed fetching the list of patches/@:"},
+		{"update fails, honestly", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 1}}), fresh(), model.Failed, "connection timed out"},
+		{"reset", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), fresh(), model.Succeeded, "kato offers 2 patches"},
+		{"reset, and nobody knows the record before", "patch reset", patched().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch reset": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), model.Unconfirmed, "unconfirmed the record of installed patches/@:"},
+		{"reset, a lie", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), patched(), model.Failed, "failed patch/dea-memory@:"},
+		{"reinstall", "patch reinstall dea-memory", reinstall("", 0), again("succeeded"), model.Succeeded, "succeeded:"},
+		{"reinstall, a lie", "patch reinstall dea-memory", reinstall("", 0), patched(), model.Failed, "failed patch reinstall/@:"},
+		{"reinstall, denied", "patch reinstall dea-memory", reinstall("", 0), again("failed"), model.Failed, "failed patch reinstall/@:"},
+		{"reinstall fails", "patch reinstall dea-memory", reinstall("boom\n", 1), again("succeeded"), model.Failed, "failed patch reinstall/@:"},
+		{"reinstall asks", "patch reinstall dea-memory", reinstall("[sudo] password for helion: ", 0), again("succeeded"), model.Failed, "failed patch reinstall/@:"},
+		{"reinstall, no history", "patch reinstall dea-memory", reinstall("", 0), patched().with(replies{historyLine: {"", 1}}), model.Unconfirmed, "unconfirmed patch reinstall/@:"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
@@ -224,7 +224,7 @@ func TestReads(t *testing.T) {
 		"status": "All 13 roles on 4 nodes are running.", "nodes": "4 nodes.", "version": "kato 3.4.2, which behaves as als11.", "maintenance status": "Maintenance mode is on.",
 	} {
 		_, v, err := drive(t, testCluster(), text, k, nil)
-		if err != nil || v.Outcome != kernel.Succeeded || v.Summary != want {
+		if err != nil || v.Outcome != model.Succeeded || v.Summary != want {
 			t.Errorf("%s: got %s %q, %v", text, v.Outcome, v.Summary, err)
 		}
 	}
@@ -240,13 +240,13 @@ func TestMaintenance(t *testing.T) {
 	for _, tt := range []struct {
 		text          string
 		before, after replies
-		outcome       kernel.Outcome
+		outcome       model.Outcome
 		summary       string
 	}{
-		{"maintenance on", off, on, kernel.Succeeded, "is on."},
-		{"maintenance off", on, off, kernel.Succeeded, "is off."},
-		{"maintenance on", off, off, kernel.Failed, "maintenance mode is still off"},
-		{"maintenance off", on, replies{get: {"", 0}}, kernel.Unconfirmed, "Not confirmed"},
+		{"maintenance on", off, on, model.Succeeded, "is on."},
+		{"maintenance off", on, off, model.Succeeded, "is off."},
+		{"maintenance on", off, off, model.Failed, "maintenance mode is still off"},
+		{"maintenance off", on, replies{get: {"", 0}}, model.Unconfirmed, "Not confirmed"},
 	} {
 		_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
 		if err != nil || v.Outcome != tt.outcome || !strings.Contains(v.Summary, tt.summary) {
@@ -271,11 +271,11 @@ func TestExportMaintenance(t *testing.T) {
 		c := testCluster()
 		checks, err := op.Checks(req, c)
 		must(t, err)
-		rs := kernel.Results{run(t, []string{"/bin/sh"}, checks[0])}
+		rs := model.Results{run(t, []string{"/bin/sh"}, checks[0])}
 		if strings.Join(checks[1].Argv[1:], " ") != get {
 			t.Fatalf("checks: %v", checks[1])
 		}
-		rs = append(rs, kernel.Result{Key: checks[1].Key, Node: kernel.Core, Output: []byte(was + "\n")})
+		rs = append(rs, model.Result{Key: checks[1].Key, Node: model.Core, Output: []byte(was + "\n")})
 		plan, err := op.Plan(req, c, rs)
 		must(t, err)
 		last := plan.Steps[len(plan.Steps)-1]
@@ -286,8 +286,8 @@ func TestExportMaintenance(t *testing.T) {
 		if was == "true" {
 			continue
 		}
-		v := op.Judge(req, c, plan, append(rs, last.Result(), kernel.Result{Key: "maintenance-after", Node: kernel.Core, Output: []byte("true\n")}))
-		if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "Maintenance mode is still on") || !strings.Contains(v.Next.Text, "maintenance off @prod") {
+		v := op.Judge(req, c, plan, append(rs, last.Result(), model.Result{Key: "maintenance-after", Node: model.Core, Output: []byte("true\n")}))
+		if v.Outcome != model.Failed || !strings.Contains(v.Summary, "Maintenance mode is still on") || !strings.Contains(v.Next.Text, "maintenance off @prod") {
 			t.Errorf("left on: %s %s, %s", v.Outcome, v.Summary, v.Next.Text)
 		}
 	}

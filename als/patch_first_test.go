@@ -3,7 +3,7 @@ package als_test
 import (
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/sim/node"
 )
@@ -13,12 +13,12 @@ func TestOtherNodesWaitForTheAppsOfTheFirstDEA(t *testing.T) {
 	const text = "patch install dea-memory-usage-reporting --first"
 	b := newBench(t, node.ALS13)
 	_, op := asked(t, text)
-	plan, _ := b.planned(t, map[string]kernel.Result{}, text)
+	plan, _ := b.planned(t, map[string]model.Result{}, text)
 	first := b.run(t, plan.Steps[0])
 	must(t, b.sim.SetRole(first.Node, "dea", "RUNNING"))
 	for lost, want := range map[string]string{"shop": "only 5 of 6 instances of apps are back", "": ""} {
 		must(t, b.sim.Fault("redeploy", lost))
-		rs := kernel.Results{first}
+		rs := model.Results{first}
 		for _, s := range append(probe.RoleProbes(b.c), plan.Between...) {
 			rs = append(rs, b.run(t, s))
 		}

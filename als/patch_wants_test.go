@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // short returns the outcome of a run with what is not as wanted, and after a + what else has changed.
-func short(v kernel.Verdict) string {
+func short(v model.Verdict) string {
 	words := []string{string(v.Outcome)}
 	for _, m := range v.Found.Misses {
 		words = append(words, m.Want.Subject.ID())
@@ -92,11 +92,11 @@ func TestPatchesThatNobodyWasShown(t *testing.T) {
 func TestKnownBugsOfPatches(t *testing.T) {
 	t.Parallel()
 	old, newer := testCluster(), testCluster()
-	old.Generation, newer.Generation = kernel.ALS11, kernel.ALS13
+	old.Generation, newer.Generation = model.ALS11, model.ALS13
 	done := replies{historyLine: {history("kato patch install dea-memory", "succeeded"), 0}}
 	left := replies{"core$ kato patch status": {strings.Replace(deaLeft, "installed on: 10.0.0.12\n", "installed on: none\n", 1), 0}}
 	for _, tt := range []struct {
-		c     kernel.Cluster
+		c     model.Cluster
 		after replies
 		next  string
 	}{
@@ -105,7 +105,7 @@ func TestKnownBugsOfPatches(t *testing.T) {
 		{old, left, "`patch install --only-this-node --node IP @prod`"},
 	} {
 		_, v, err := drive(t, tt.c, "patch install dea-memory", fresh(), fresh().with(tt.after))
-		if err != nil || v.Outcome != kernel.Failed || !strings.Contains(v.Next.Text, tt.next) {
+		if err != nil || v.Outcome != model.Failed || !strings.Contains(v.Next.Text, tt.next) {
 			t.Errorf("%s: %s: %s %v", tt.next, v.Summary, v.Next.Text, err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 )
 
@@ -28,15 +28,15 @@ func copied(run string, at time.Time, dirs ...string) backups.Archive {
 	return a
 }
 
-func listing(t *testing.T, c kernel.Cluster, output string) kernel.Verdict {
+func listing(t *testing.T, c model.Cluster, output string) model.Verdict {
 	t.Helper()
 	op, _ := als.Operations.Find("backups")
-	req := kernel.Request{Operation: "backups"}
+	req := model.Request{Operation: "backups"}
 	plan, err := op.Plan(req, c, nil)
 	must(t, err)
-	var rs kernel.Results
+	var rs model.Results
 	for _, s := range plan.Steps {
-		rs = append(rs, kernel.Result{Key: s.Key, Node: s.Node, Output: []byte(output)})
+		rs = append(rs, model.Result{Key: s.Key, Node: s.Node, Output: []byte(output)})
 	}
 	return op.Judge(req, c, plan, rs)
 }
@@ -115,7 +115,7 @@ func TestBackupsVerifyChooses(t *testing.T) {
 				tt.change(&a)
 			}
 			c := keeping("/mnt/nas", a)
-			c.CopyTo = []kernel.Host{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
+			c.CopyTo = []model.Host{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
 			if a.Good() {
 				c.History.Backup = &a
 			}
@@ -125,7 +125,7 @@ func TestBackupsVerifyChooses(t *testing.T) {
 			plan, err := op.Plan(req, c, nil)
 			got := fmt.Sprint(err)
 			if err == nil {
-				if got = plan.Steps[0].Node; got == kernel.Here {
+				if got = plan.Steps[0].Node; got == model.Here {
 					got = plan.Steps[0].Copy.Place
 				}
 			}
@@ -164,8 +164,8 @@ func TestBackupsVerifyNews(t *testing.T) {
 		must(t, err)
 		res := plan.Steps[0].Result()
 		res.Output = []byte(tt.output + "\n")
-		v := op.Judge(req, c, plan, kernel.Results{res})
-		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == kernel.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
+		v := op.Judge(req, c, plan, model.Results{res})
+		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == model.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
 			t.Errorf("%s: %s, news %t: %s", tt.output, v.Outcome, v.News, v.Summary)
 		}
 		a = a.With(v.Archives[0])
@@ -209,7 +209,7 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 	a.Cluster, a.Services = "old", []string{"filesystem", "mysql"}
 	c := testCluster()
 	c.Scratch, c.History.Archives = true, []backups.Archive{a}
-	for parts, want := range map[string]kernel.Outcome{"mysql filesystem": kernel.Succeeded, "mysql": kernel.Unconfirmed} {
+	for parts, want := range map[string]model.Outcome{"mysql filesystem": model.Succeeded, "mysql": model.Unconfirmed} {
 		said := said{"put-target": out("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=99999999999\n"), "put": out("state=there\n"), "clean": out(""), "prepare": out(""),
 			"room": out("free=99999999999\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "roles-after": out(running), "admins": out("- a@example.com\n"), "maintenance": out("false\n"),
 			"ssh": out("bad=\n"), "sudo": out(""), "history": out(started), "history-after": out(imported("succeeded"))}
@@ -219,11 +219,11 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 		}
 		said["import"] = out(printed)
 		plan, v := tell(t, c, "backups rehearse "+a.Run, said)
-		if v.Outcome != want || len(v.Archives) > 0 != (want == kernel.Succeeded) {
+		if v.Outcome != want || len(v.Archives) > 0 != (want == model.Succeeded) {
 			t.Errorf("%s: %s %s %+v\n%s", parts, v.Outcome, v.Summary, v.Archives, plan)
 		}
-		said["clean"] = kernel.Result{Trouble: "no route to host"}
-		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == kernel.Succeeded ||
+		said["clean"] = model.Result{Trouble: "no route to host"}
+		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == model.Succeeded ||
 			!strings.Contains(v.Summary, "in /home/helion/.alsbot-k3v9t2") {
 			t.Errorf("%s, and the archive stays there: %s", parts, v.Summary)
 		}
@@ -283,9 +283,9 @@ func TestFindBackup(t *testing.T) {
 			last := copied("new", today, "/one")
 			c := keeping("/mnt/nas", copied("old", today.AddDate(0, 0, -1), "/one"), last)
 			c.History.Backup = &last
-			var rs kernel.Results
+			var rs model.Results
 			for _, s := range archives.BackupProbes(c) {
-				rs = append(rs, kernel.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\n" + tt.node)})
+				rs = append(rs, model.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\n" + tt.node)})
 			}
 			c, news := archives.FindBackup(c, rs, func(one backups.Copy) backups.Copy {
 				found := tt.copy
@@ -310,10 +310,10 @@ func TestABackupThatWasFoundIsSeen(t *testing.T) {
 	last := copied("new", time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC))
 	c := keeping("/mnt/nas", last)
 	c.History.Backup = &last
-	c, _ = backup.WithReadings(kernel.Request{}, c, nil)
-	var rs kernel.Results
+	c, _ = backup.WithReadings(model.Request{}, c, nil)
+	var rs model.Results
 	for _, s := range archives.BackupProbes(c) {
-		rs = append(rs, kernel.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\nf0=1073741824\n")})
+		rs = append(rs, model.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\nf0=1073741824\n")})
 	}
 	c, _ = archives.FindBackup(c, rs, nil)
 	if b := c.History.Backup; b == nil || b.Unseen() != "" {

@@ -7,26 +7,26 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/procedure"
 )
 
 func dump() procedure.Procedure {
 	return procedure.Procedure{
-		Name: "db dump", Summary: "dump a database", Effect: kernel.Change, Clusters: []string{"prod"},
-		Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Pattern: "[a-z]+"}, {Name: "NODE", Kind: kernel.KindIP}},
-		Checks: []kernel.Task{{Name: "ready", On: kernel.Core, Run: []string{"pg_isready"}, Expect: kernel.Expect{Exit: 1, Match: "accepting"}, Level: kernel.Stop, Why: "the database must run", Fix: "start it"}},
-		Steps:  []kernel.Task{{Name: "dump", On: "role:filesystem", Run: []string{"pg_dump", "-f", "/mnt/{NAME}-{RUN}"}}, {Name: "tidy", On: "{NODE}", Run: []string{"rm", "old"}, Always: true}},
-		Verify: []kernel.Task{{Name: "list", On: "all", Run: []string{"pg_restore", "-l"}, Expect: kernel.Expect{Match: "^TABLE"}, Patience: time.Minute}},
+		Name: "db dump", Summary: "dump a database", Effect: model.Change, Clusters: []string{"prod"},
+		Params: []model.Param{{Name: "NAME", Kind: model.KindName, Pattern: "[a-z]+"}, {Name: "NODE", Kind: model.KindIP}},
+		Checks: []model.Task{{Name: "ready", On: model.Core, Run: []string{"pg_isready"}, Expect: model.Expect{Exit: 1, Match: "accepting"}, Level: model.Stop, Why: "the database must run", Fix: "start it"}},
+		Steps:  []model.Task{{Name: "dump", On: "role:filesystem", Run: []string{"pg_dump", "-f", "/mnt/{NAME}-{RUN}"}}, {Name: "tidy", On: "{NODE}", Run: []string{"rm", "old"}, Always: true}},
+		Verify: []model.Task{{Name: "list", On: "all", Run: []string{"pg_restore", "-l"}, Expect: model.Expect{Match: "^TABLE"}, Patience: time.Minute}},
 	}
 }
 
-var dumpCluster = kernel.Cluster{Name: "prod", Host: "10.0.0.10", Run: "abc", Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"primary"}}, {IP: "10.0.0.11", Roles: []string{"filesystem"}}}}
+var dumpCluster = model.Cluster{Name: "prod", Host: "10.0.0.10", Run: "abc", Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"primary"}}, {IP: "10.0.0.11", Roles: []string{"filesystem"}}}}
 
-func dumpRequest(t *testing.T, text string) (kernel.Operation, kernel.Request) {
+func dumpRequest(t *testing.T, text string) (model.Operation, model.Request) {
 	t.Helper()
 	op := dump().Operation()
-	req, err := grammar.Parse(text, kernel.Catalogue{op})
+	req, err := grammar.Parse(text, model.Catalogue{op})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,35 +43,35 @@ func TestProcedureIsJudgedByWhatItExpects(t *testing.T) {
 	}
 	ready := checks[0].Result()
 	ready.Exit, ready.Output = 1, []byte("\x1b[1maccepting\x1b[0m connections\n")
-	plan, err := op.Plan(req, dumpCluster, kernel.Results{ready})
+	plan, err := op.Plan(req, dumpCluster, model.Results{ready})
 	if err != nil || len(plan.Findings) > 0 || len(plan.Steps) != 2 || len(plan.Verify) != 2 {
 		t.Fatalf("%+v %v", plan, err)
 	}
 	if got := plan.Steps[0].Line() + " on " + plan.Steps[0].Node; got != "pg_dump -f /mnt/customers-abc on 10.0.0.11" {
 		t.Error(got)
 	}
-	good := kernel.Results{plan.Steps[0].Result(), plan.Steps[1].Result(), plan.Verify[0].Result(), plan.Verify[1].Result()}
+	good := model.Results{plan.Steps[0].Result(), plan.Steps[1].Result(), plan.Verify[0].Result(), plan.Verify[1].Result()}
 	for i := range plan.Verify {
 		good[2+i].Output = []byte("; an archive\nTABLE customers\n")
 	}
-	judge := func(change func(kernel.Results) kernel.Results) kernel.Verdict {
-		return op.Conclude(req, dumpCluster, plan, change(append(kernel.Results{}, good...)))
+	judge := func(change func(model.Results) model.Results) model.Verdict {
+		return op.Conclude(req, dumpCluster, plan, change(append(model.Results{}, good...)))
 	}
-	if v := judge(func(rs kernel.Results) kernel.Results { return rs }); v.Outcome != kernel.Succeeded {
+	if v := judge(func(rs model.Results) model.Results { return rs }); v.Outcome != model.Succeeded {
 		t.Errorf("all is as expected: %+v", v)
 	}
-	for name, change := range map[string]func(kernel.Results) kernel.Results{
-		"a step failed":            func(rs kernel.Results) kernel.Results { rs[0].Exit = 1; return rs },
-		"a step never ran":         func(rs kernel.Results) kernel.Results { return rs[1:] },
-		"the last step is missing": func(rs kernel.Results) kernel.Results { return append(rs[:1:1], rs[2:]...) },
-		"a node didn't answer":     func(rs kernel.Results) kernel.Results { rs[3].Trouble = "unreachable"; return rs },
-		"a node wasn't asked":      func(rs kernel.Results) kernel.Results { return rs[:3] },
-		"another status":           func(rs kernel.Results) kernel.Results { rs[2].Exit = 3; return rs },
-		"another output":           func(rs kernel.Results) kernel.Results { rs[2].Output = []byte("no TABLE\n"); return rs },
-		"no output":                func(rs kernel.Results) kernel.Results { rs[2].Output = nil; return rs },
-		"an empty line at the end": func(rs kernel.Results) kernel.Results { rs[2].Output = []byte("no\n"); return rs },
+	for name, change := range map[string]func(model.Results) model.Results{
+		"a step failed":            func(rs model.Results) model.Results { rs[0].Exit = 1; return rs },
+		"a step never ran":         func(rs model.Results) model.Results { return rs[1:] },
+		"the last step is missing": func(rs model.Results) model.Results { return append(rs[:1:1], rs[2:]...) },
+		"a node didn't answer":     func(rs model.Results) model.Results { rs[3].Trouble = "unreachable"; return rs },
+		"a node wasn't asked":      func(rs model.Results) model.Results { return rs[:3] },
+		"another status":           func(rs model.Results) model.Results { rs[2].Exit = 3; return rs },
+		"another output":           func(rs model.Results) model.Results { rs[2].Output = []byte("no TABLE\n"); return rs },
+		"no output":                func(rs model.Results) model.Results { rs[2].Output = nil; return rs },
+		"an empty line at the end": func(rs model.Results) model.Results { rs[2].Output = []byte("no\n"); return rs },
 	} {
-		if v := judge(change); v.Outcome == kernel.Succeeded || v.Summary == "" {
+		if v := judge(change); v.Outcome == model.Succeeded || v.Summary == "" {
 			t.Errorf("%s: %+v", name, v)
 		}
 	}
@@ -83,7 +83,7 @@ func TestProcedureSaysWhatIsMissing(t *testing.T) {
 	if f, stopped := plan.Stopped(); err != nil || !stopped || !strings.Contains(f.Text, "the database must run: ready on the core: it didn't run") || f.Fix.Text != "Start it." {
 		t.Errorf("%+v %v", f, err)
 	}
-	if _, err := op.Checks(req, kernel.Cluster{Name: "stage"}); err == nil || err.Error() != "@stage has no command `db dump`. To see the commands that it has, type `help`." {
+	if _, err := op.Checks(req, model.Cluster{Name: "stage"}); err == nil || err.Error() != "@stage has no command `db dump`. To see the commands that it has, type `help`." {
 		t.Error(err)
 	}
 	for text, want := range map[string]string{
@@ -91,7 +91,7 @@ func TestProcedureSaysWhatIsMissing(t *testing.T) {
 		"db dump customers --all":     "has no flag --all",
 		"db dump customers":           "needs NODE",
 	} {
-		if _, err := grammar.Parse(text, kernel.Catalogue{op}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := grammar.Parse(text, model.Catalogue{op}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -101,7 +101,7 @@ func TestProcedureSaysWhatIsMissing(t *testing.T) {
 func TestProcedureDigest(t *testing.T) {
 	digest := func(p procedure.Procedure) string {
 		op := p.Operation()
-		req, err := grammar.Parse("db dump customers 10.0.0.11", kernel.Catalogue{op})
+		req, err := grammar.Parse("db dump customers 10.0.0.11", model.Catalogue{op})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -131,13 +131,13 @@ func TestProcedureDigest(t *testing.T) {
 // A step that may fail and did is told: not every step ended with status 0 then.
 func TestATolerableFailureIsTold(t *testing.T) {
 	t.Parallel()
-	for _, verify := range [][]kernel.Task{nil, {{Name: "list", On: kernel.Core, Run: []string{"true"}}}} {
-		op := procedure.Procedure{Name: "db tidy", Summary: "x", Effect: kernel.Change, Verify: verify,
-			Steps: []kernel.Task{{Name: "drain", On: kernel.Core, Run: []string{"drain"}, Tolerate: true}, {Name: "tidy", On: kernel.Core, Run: []string{"tidy"}}}}.Operation()
-		req := kernel.Request{Operation: op.Name}
+	for _, verify := range [][]model.Task{nil, {{Name: "list", On: model.Core, Run: []string{"true"}}}} {
+		op := procedure.Procedure{Name: "db tidy", Summary: "x", Effect: model.Change, Verify: verify,
+			Steps: []model.Task{{Name: "drain", On: model.Core, Run: []string{"drain"}, Tolerate: true}, {Name: "tidy", On: model.Core, Run: []string{"tidy"}}}}.Operation()
+		req := model.Request{Operation: op.Name}
 		plan, err := op.Plan(req, dumpCluster, nil)
 		must(t, err)
-		rs := kernel.Results{plan.Steps[0].Result(), plan.Steps[1].Result()}
+		rs := model.Results{plan.Steps[0].Result(), plan.Steps[1].Result()}
 		rs[0].Exit = 5
 		for _, s := range plan.Verify {
 			rs = append(rs, s.Result())

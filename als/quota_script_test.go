@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // stand puts a command before the machine's own that notes its arguments and
@@ -92,11 +92,11 @@ func TestQuotaScript(t *testing.T) {
 }
 
 // quotaStep returns the step of `quota enable`, with paths of the test.
-func quotaStep(t *testing.T, mount, boot string) kernel.Step {
+func quotaStep(t *testing.T, mount, boot string) model.Step {
 	t.Helper()
 	req, op := asked(t, "quota enable /mnt/containers --node 10.0.0.12")
 	seen := "state=writable\nmount=" + mount + "\ntype=ext4\noptions=rw\nquotas=off\n"
-	plan, err := op.Plan(req, testCluster(), kernel.Results{{Key: "quota", Node: "10.0.0.12", Output: []byte(seen)}, {Key: "sudo", Node: "10.0.0.12"}})
+	plan, err := op.Plan(req, testCluster(), model.Results{{Key: "quota", Node: "10.0.0.12", Output: []byte(seen)}, {Key: "sudo", Node: "10.0.0.12"}})
 	must(t, err)
 	step := plan.Steps[0]
 	step.Argv[2] = strings.ReplaceAll(step.Argv[2], "/etc/init.d", boot)

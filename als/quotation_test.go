@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // hostile is what root on a node may print: a sentence that reads as alsbot's, and
@@ -21,7 +21,7 @@ var quotations = regexp.MustCompile("“[^”]*”|`[^`]*`" + `|"(?:[^"\\]|\\.)*
 var seemingly = regexp.MustCompile("“[^”]*(ˮ|❞|'')")
 
 // poisoned returns answers that differ from a node's true one by the hostile sentence.
-func poisoned(good kernel.Result) (all []kernel.Result) {
+func poisoned(good model.Result) (all []model.Result) {
 	lines := strings.Split(strings.TrimRight(string(good.Output), "\n"), "\n")
 	add := func(exit int, lines ...string) {
 		r := good

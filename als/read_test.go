@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/katotest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
@@ -60,7 +60,7 @@ func FuzzReaders(f *testing.F) {
 		}
 		_, _ = kato.ReadList(out)
 		_, _ = kato.ReadBool(out)
-		_, _, _, findings := probe.ReadSurvey(kernel.Results{{Key: "version", Output: out}, {Key: "nodes", Output: out}}, "")
+		_, _, _, findings := probe.ReadSurvey(model.Results{{Key: "version", Output: out}, {Key: "nodes", Output: out}}, "")
 		for _, f := range findings {
 			checkText(t, f.Text)
 		}

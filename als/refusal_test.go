@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestRefusals(t *testing.T) {
@@ -85,7 +85,7 @@ func TestRefusals(t *testing.T) {
 		{"plan plan status", "Type `plan` once"},
 	} {
 		req, err := grammar.Parse(tt.text, als.Operations)
-		var r *kernel.Refusal
+		var r *model.Refusal
 		if !errors.As(err, &r) {
 			t.Errorf("%q: got %+v, %v", tt.text, req, err)
 			continue
@@ -109,15 +109,15 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		req, err := grammar.Parse(text, als.Operations)
-		grammar.CompleteWord(strings.Fields(text), "", als.Operations, func(kernel.Kind, kernel.Named) []grammar.Suggestion { return nil })
+		grammar.CompleteWord(strings.Fields(text), "", als.Operations, func(model.Kind, model.Named) []grammar.Suggestion { return nil })
 		if err != nil {
-			var r *kernel.Refusal
+			var r *model.Refusal
 			if !errors.As(err, &r) || r.Text == "" || r.Next.Text == "" {
 				t.Fatalf("%q is refused without words: %#v", text, err)
 			}
 			return
 		}
-		words := kernel.Command(req)
+		words := model.Command(req)
 		again, err := grammar.Parse(words, als.Operations)
 		if err != nil || !reflect.DeepEqual(req, again) {
 			t.Fatalf("%q is %+v, written %q, and read back as %+v, %v", text, req, words, again, err)

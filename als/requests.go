@@ -5,26 +5,26 @@ import (
 	"strings"
 
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/upgrade"
 	"alsbot/internal/precheck"
 )
 
 // BacksUp reports whether a request only makes or maintains backups.
-func BacksUp(r kernel.Request) bool {
+func BacksUp(r model.Request) bool {
 	op, _ := Operations.Find(r.Operation)
 	// Imports belong to the same family of operations, but they destroy data.
-	return op.Family == archives.Family && op.Effect(r) != kernel.Destroy
+	return op.Family == archives.Family && op.Effect(r) != model.Destroy
 }
 
 // OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
-func OperationOf(r kernel.Request) kernel.Operation { return kernel.Lookup(r.Operation) }
+func OperationOf(r model.Request) model.Operation { return model.Lookup(r.Operation) }
 
 // About names the roles, nodes, contents and arguments that a request is about; "" is the whole cluster. The archive of an
 // import is left out.
-func About(r kernel.Request) string {
-	about := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
+func About(r model.Request) string {
+	about := append(archives.ExportFlags(r), r.Flags[model.FlagNode]...)
 	// The argument of an operation with AnyCluster is an archive, which may belong to another cluster.
 	if op, _ := Operations.Find(r.Operation); !op.AnyCluster {
 		about = append(about, r.Args...)
@@ -34,13 +34,13 @@ func About(r kernel.Request) string {
 
 // PartOf names the roles, nodes or contents that a request chooses; "" is the whole
 // cluster. How long an operation takes depends on it.
-func PartOf(r kernel.Request) string {
-	part := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
+func PartOf(r model.Request) string {
+	part := append(archives.ExportFlags(r), r.Flags[model.FlagNode]...)
 	if r.Has(katopatch.FlagNoRestart) {
 		part = append(part, katopatch.FlagNoRestart)
 	}
 	// An operation that is not in the catalogue is a procedure.
-	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == kernel.KindRole {
+	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == model.KindRole {
 		part = append(part, r.Args...)
 	}
 	slices.Sort(part)
@@ -50,14 +50,14 @@ func PartOf(r kernel.Request) string {
 // Preconditions returns every check on every node where it applies: those that
 // `alsbot check --connect` makes. They only warn, since no operation waits for
 // them. Disk and memory are those that an upgrade needs.
-func Preconditions(c kernel.Cluster) []precheck.Need {
+func Preconditions(c model.Cluster) []precheck.Need {
 	needs := []precheck.Need{
-		{Check: precheck.FilesystemNode, Node: kernel.Core, Warn: true},
-		{Check: precheck.RolesRun, Node: kernel.Core, Warn: true},
-		{Check: precheck.NotInMaintenance, Node: kernel.Core, Warn: true},
+		{Check: precheck.FilesystemNode, Node: model.Core, Warn: true},
+		{Check: precheck.RolesRun, Node: model.Core, Warn: true},
+		{Check: precheck.NotInMaintenance, Node: model.Core, Warn: true},
 	}
 	if len(c.Nodes) > 1 {
-		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: kernel.Core, Warn: true})
+		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: model.Core, Warn: true})
 	}
 	for _, node := range c.NodeNames() {
 		disk, memory := upgrade.RequiredRoom(c, node)

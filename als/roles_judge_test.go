@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
@@ -17,18 +17,18 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 	const unnamed, named, both = "  base RUNNING\n  router RUNNING\n", "Node 10.0.0.10\n  base RUNNING\n  router RUNNING\n", "Node 10.0.0.10\n  base RUNNING\n  router RUNNING\nNode 10.0.0.11\n  base RUNNING\n"
 	for _, tt := range []struct {
 		name, nodes, status string
-		outcome             kernel.Outcome
+		outcome             model.Outcome
 		concern             bool
 		summary             string
 	}{
-		{"the only node", one, named, kernel.Succeeded, false, "All 2 roles on 1 node are running."},
-		{"the only node, unnamed", one, unnamed, kernel.Succeeded, false, "All 2 roles on 1 node are running."},
-		{"the only node lacks a role", one, "Node 10.0.0.10\n  base RUNNING\n", kernel.Failed, false, "kato's status doesn't show roles that are in its list of nodes: router on 10.0.0.10"},
-		{"a node more than is listed", one, both, kernel.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.11."},
-		{"a node more than two", two, both + "Node 10.0.0.12\n  base RUNNING\n", kernel.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.12."},
-		{"a node less", two, named, kernel.Failed, false, "kato's status doesn't show 1 of 2 nodes: 10.0.0.11"},
-		{"both nodes", two, both, kernel.Succeeded, false, "All 3 roles on 2 nodes are running."},
-		{"no list of nodes", "", both, kernel.Failed, false, "alsbot couldn't check whether these are all nodes"},
+		{"the only node", one, named, model.Succeeded, false, "All 2 roles on 1 node are running."},
+		{"the only node, unnamed", one, unnamed, model.Succeeded, false, "All 2 roles on 1 node are running."},
+		{"the only node lacks a role", one, "Node 10.0.0.10\n  base RUNNING\n", model.Failed, false, "kato's status doesn't show roles that are in its list of nodes: router on 10.0.0.10"},
+		{"a node more than is listed", one, both, model.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.11."},
+		{"a node more than two", two, both + "Node 10.0.0.12\n  base RUNNING\n", model.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.12."},
+		{"a node less", two, named, model.Failed, false, "kato's status doesn't show 1 of 2 nodes: 10.0.0.11"},
+		{"both nodes", two, both, model.Succeeded, false, "All 3 roles on 2 nodes are running."},
+		{"no list of nodes", "", both, model.Failed, false, "alsbot couldn't check whether these are all nodes"},
 	} {
 		_, v := tell(t, testCluster(), "status", said{"nodes": out(tt.nodes), "roles": out(tt.status)})
 		if v.Outcome != tt.outcome || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
@@ -36,9 +36,9 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 		}
 	}
 	op, _ := als.Operations.Find("status")
-	old := kernel.Plan{Steps: []kernel.Step{{Key: "roles"}}} // a plan of before the list of nodes was asked for
-	v := op.Judge(kernel.Request{Operation: "status"}, testCluster(), old, kernel.Results{{Key: "roles", Output: []byte(both)}})
-	if v.Outcome != kernel.Succeeded || v.Concern {
+	old := model.Plan{Steps: []model.Step{{Key: "roles"}}} // a plan of before the list of nodes was asked for
+	v := op.Judge(model.Request{Operation: "status"}, testCluster(), old, model.Results{{Key: "roles", Output: []byte(both)}})
+	if v.Outcome != model.Succeeded || v.Concern {
 		t.Errorf("a plan without the list of nodes: %s: %s", v.Outcome, v.Summary)
 	}
 }
@@ -61,7 +61,7 @@ func TestFallen(t *testing.T) {
 		d, err := begin(t, testCluster(), tt.text, replies{"core$ kato status": {running, 0}, historyLine: {started, 0}, "core$ kato restart dea --node 10.0.0.12": {}, "core$ kato restart dea --node 10.0.0.13": {},
 			"core$ kato stop dea --node 10.0.0.12": {}, "core$ kato stop dea --node 10.0.0.13": {}, "core$ kato restart router": {}})
 		must(t, err)
-		got, err := probe.Fallen(testCluster(), d.plan, kernel.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
+		got, err := probe.Fallen(testCluster(), d.plan, model.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
 		if got != tt.want || err != nil != (tt.exit != 0) {
 			t.Errorf("%s: %q, not %q", tt.text, got, tt.want)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/als/state"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 type bench struct {
 	sim *node.Cluster
 	x   *executor.Executor
-	c   kernel.Cluster
+	c   model.Cluster
 	// earlier has runs judged with no more of their plans than the releases up to 2026-12-24 stored.
 	earlier bool
 }
@@ -52,9 +52,9 @@ func newBench(t *testing.T, style string) *bench {
 	t.Cleanup(func() { must(t, sim.Close()) })
 	b := &bench{sim: sim, x: executor.New(slog.New(slog.DiscardHandler))}
 	t.Cleanup(func() { must(t, b.x.Close()) })
-	b.c = kernel.Cluster{Name: "sim", Kato: "kato", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)}
+	b.c = model.Cluster{Name: "sim", Kato: "kato", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)}
 	rs := b.probe(t, probe.SurveySteps("kato"))
-	var findings []kernel.Finding
+	var findings []model.Finding
 	b.c.Generation, b.c.Version, b.c.Nodes, findings = probe.ReadSurvey(rs, "")
 	if string(b.c.Generation) != profile || len(b.c.Nodes) != 4 || len(findings) > 0 {
 		t.Fatalf("survey: %q, %d nodes, %v", b.c.Generation, len(b.c.Nodes), findings)
@@ -62,16 +62,16 @@ func newBench(t *testing.T, style string) *bench {
 	return b
 }
 
-func (b *bench) run(t *testing.T, s kernel.Step) kernel.Result {
+func (b *bench) run(t *testing.T, s model.Step) model.Result {
 	t.Helper()
 	ip := s.Node
-	if ip == kernel.Core {
+	if ip == model.Core {
 		ip = b.sim.Core
 	}
 	var out bytes.Buffer
 	target := executor.Target{Name: ip, Addr: b.sim.Addr(ip), User: b.sim.User, IdentityFile: b.sim.IdentityFile, KnownHosts: b.sim.KnownHosts}
 	status, err := b.x.Exec(t.Context(), target, s.Command(), &out)
-	r := kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: status, Output: out.Bytes()}
+	r := model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: status, Output: out.Bytes()}
 	if err != nil {
 		r.Trouble = err.Error()
 	}
@@ -79,7 +79,7 @@ func (b *bench) run(t *testing.T, s kernel.Step) kernel.Result {
 }
 
 // probe runs reads and their second sources, as the engine does.
-func (b *bench) probe(t *testing.T, steps []kernel.Step) (rs kernel.Results) {
+func (b *bench) probe(t *testing.T, steps []model.Step) (rs model.Results) {
 	t.Helper()
 	for _, s := range steps {
 		rs = append(rs, b.run(t, s))
@@ -91,7 +91,7 @@ func (b *bench) probe(t *testing.T, steps []kernel.Step) (rs kernel.Results) {
 }
 
 // runSteps runs a plan's steps and adds their results to others. After a failure only clean-up steps run.
-func (b *bench) runSteps(t *testing.T, req kernel.Request, plan kernel.Plan, rs kernel.Results) kernel.Results {
+func (b *bench) runSteps(t *testing.T, req model.Request, plan model.Plan, rs model.Results) model.Results {
 	t.Helper()
 	broken := false
 	for _, s := range plan.Steps {
@@ -110,35 +110,35 @@ func (b *bench) runSteps(t *testing.T, req kernel.Request, plan kernel.Plan, rs 
 }
 
 // do runs a command on the simulated cluster.
-func (b *bench) do(t *testing.T, text string) (kernel.Plan, kernel.Verdict) {
+func (b *bench) do(t *testing.T, text string) (model.Plan, model.Verdict) {
 	t.Helper()
 	req, op := asked(t, text)
-	var rs kernel.Results
+	var rs model.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, b.c)
 		if err != nil {
-			return kernel.Plan{Nothing: err.Error()}, kernel.Verdict{}
+			return model.Plan{Nothing: err.Error()}, model.Verdict{}
 		}
 		rs = b.probe(t, steps)
 	}
 	plan, err := op.Plan(req, b.c, rs)
 	if err != nil {
-		return kernel.Plan{Nothing: err.Error()}, kernel.Verdict{}
+		return model.Plan{Nothing: err.Error()}, model.Verdict{}
 	}
 	if _, stopped := plan.Stopped(); stopped || plan.Nothing != "" {
-		return plan, kernel.Verdict{}
+		return plan, model.Verdict{}
 	}
 	rs = b.runSteps(t, req, plan, rs)
 	rs = append(rs, b.probe(t, b.c.SecondSources(plan.Steps, rs))...)
 	judge := op.Judge
 	if b.earlier {
 		plan.Earlier.History, plan.Earlier.Roles = plan.Before[state.Subject{Kind: "kato's history"}].Value, plan.Roles
-		plan.Verify = slices.DeleteFunc(plan.Verify, func(s kernel.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
+		plan.Verify = slices.DeleteFunc(plan.Verify, func(s model.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
 		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, op.Conclude
 	}
-	var v kernel.Verdict
+	var v model.Verdict
 	for range 300 { // roles are starting for a moment
-		if v = judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != kernel.Waiting {
+		if v = judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != model.Waiting {
 			break
 		}
 	}
@@ -146,10 +146,10 @@ func (b *bench) do(t *testing.T, text string) (kernel.Plan, kernel.Verdict) {
 }
 
 // good runs a command and fails unless it succeeds with this summary.
-func (b *bench) good(t *testing.T, text, summary string) kernel.Verdict {
+func (b *bench) good(t *testing.T, text, summary string) model.Verdict {
 	t.Helper()
 	plan, v := b.do(t, text)
-	if v.Outcome != kernel.Succeeded || !strings.Contains(v.Summary, summary) {
+	if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, summary) {
 		t.Errorf("%s: %s %s %+v\nnext: %s\n%s", text, v.Outcome, v.Summary+plan.Nothing, plan.Findings, v.Next.Text, v.Report)
 	}
 	return v
@@ -226,24 +226,24 @@ func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, node.ALS13)
 	b.earlier = true
-	ends := func(text string, want kernel.Outcome) {
-		if _, v := b.do(t, text); v.Outcome != want || want == kernel.Succeeded && v.Concern {
+	ends := func(text string, want model.Outcome) {
+		if _, v := b.do(t, text); v.Outcome != want || want == model.Succeeded && v.Concern {
 			t.Errorf("%s: %s: %s", text, v.Outcome, v.Summary)
 		}
 	}
 	must(t, b.sim.Fault("core-only", "yes"))
-	ends("patch install", kernel.Failed)
+	ends("patch install", model.Failed)
 	must(t, b.sim.Fault("core-only", ""))
 	for _, text := range []string{"patch install", "patch revert", "stop dea", "start dea", "role add router --node 10.0.0.12", "upgrade cluster"} {
-		ends(text, kernel.Succeeded)
+		ends(text, model.Succeeded)
 	}
-	ends("restart dea", kernel.Succeeded)
+	ends("restart dea", model.Succeeded)
 	archive := b.sim.Home(b.sim.Core) + "/b.tgz"
 	must(t, os.Rename(b.good(t, "export cluster", "is good").Archives[0].Path, archive))
-	ends("import cluster "+archive, kernel.Succeeded)
+	ends("import cluster "+archive, model.Succeeded)
 	must(t, b.sim.Fault("pretend", "yes"))
-	ends("restart dea", kernel.Failed)
-	ends("import cluster "+archive, kernel.Failed)
+	ends("restart dea", model.Failed)
+	ends("import cluster "+archive, model.Failed)
 	must(t, b.sim.Fault("pretend", ""))
 	b.relocate(t)
 }
@@ -254,12 +254,12 @@ func TestSimulatedLies(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, profile)
 			must(t, b.sim.Fault("core-only", "yes"))
-			if _, v := b.do(t, "patch install"); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "is not installed") {
+			if _, v := b.do(t, "patch install"); v.Outcome != model.Failed || !strings.Contains(v.Summary, "is not installed") {
 				t.Errorf("patches on the core only: %s %s", v.Outcome, v.Summary)
 			}
 			must(t, b.sim.Fault("core-only", ""))
 			must(t, b.sim.Fault("missing", "yes"))
-			if _, v := b.do(t, "status"); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "not found") || !strings.Contains(v.Next.Text, "clusters[].kato") {
+			if _, v := b.do(t, "status"); v.Outcome != model.Failed || !strings.Contains(v.Summary, "not found") || !strings.Contains(v.Next.Text, "clusters[].kato") {
 				t.Errorf("kato missing: %s %s", v.Outcome, v.Summary)
 			}
 			must(t, b.sim.Fault("missing", ""))
@@ -279,7 +279,7 @@ func (b *bench) relocate(t *testing.T) {
 	must(t, os.MkdirAll(to, 0o755))
 	must(t, os.WriteFile(b.sim.Path(ip, "/var/helion/services")+"/db", []byte("x"), 0o600))
 	plan, v := b.do(t, "relocate services "+to)
-	if v.Outcome != kernel.Succeeded {
+	if v.Outcome != model.Succeeded {
 		t.Errorf("relocate: %s %s %+v %s", v.Outcome, v.Summary, plan.Findings, plan.Nothing)
 	}
 	if _, err := os.Stat(to + "/db"); err != nil {

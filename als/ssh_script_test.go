@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 )
 
@@ -32,7 +32,7 @@ func TestSSHScriptTriesAllNodesAtOnce(t *testing.T) {
 	}
 	for name, shell := range shells(t) {
 		must(t, os.WriteFile(filepath.Join(dir, "tries"), nil, 0o600))
-		step := kernel.Step{Argv: kernel.Script(precheck.SSHScript, "alsbot-ssh", nodes...)}
+		step := model.Step{Argv: model.Script(precheck.SSHScript, "alsbot-ssh", nodes...)}
 		if r := run(t, shell, step); string(r.Output) != "bad= 10.0.0.3 10.0.0.31\ndown=\n" {
 			t.Errorf("%s: %q", name, r.Output)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // A device that holds anything gets no filesystem, wherever the data is, and what has
@@ -14,7 +14,7 @@ import (
 func TestStorageScriptDestroysNothing(t *testing.T) {
 	const mib = 1 << 20
 	req, op := asked(t, "storage prepare /mnt/data --device /dev/vdf --node 10.0.0.11")
-	plan, err := op.Plan(req, testCluster(), kernel.Results{
+	plan, err := op.Plan(req, testCluster(), model.Results{
 		{Key: "sudo", Node: "10.0.0.11"}, {Key: "device", Node: "10.0.0.11", Output: []byte("size=107374182400\ndevice=empty\nmounted=\nplace=missing\nfstab=\n")},
 	})
 	must(t, err)

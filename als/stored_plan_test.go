@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // storedPlan is a file of testdata/plans0: a plan that the last version
@@ -16,12 +16,12 @@ import (
 type storedPlan struct {
 	Command string
 	Digest  string
-	Cluster kernel.Cluster
-	Plan    kernel.Plan
+	Cluster model.Cluster
+	Plan    model.Plan
 	Checks  []storedResult
 	Results []storedResult
 	Verdict struct {
-		Outcome kernel.Outcome
+		Outcome model.Outcome
 		Summary string
 	}
 }
@@ -34,15 +34,15 @@ type storedResult struct {
 
 // result returns the result as the engine makes it from a record: it knows the
 // stored step.
-func (s storedResult) result() kernel.Result {
-	r := kernel.Step{Name: s.Label, Node: s.Node}.Result()
+func (s storedResult) result() model.Result {
+	r := model.Step{Name: s.Label, Node: s.Node}.Result()
 	r.Exit, r.Output = s.Exit, out(s.Output).Output // some were recorded without the end of the last line
 	return r
 }
 
 // eachStoredPlan runs a test on every stored plan. fresh is the plan that the
 // same request and the same answers make now.
-func eachStoredPlan(t *testing.T, test func(t *testing.T, s storedPlan, op kernel.Operation, req kernel.Request, fresh kernel.Plan)) {
+func eachStoredPlan(t *testing.T, test func(t *testing.T, s storedPlan, op model.Operation, req model.Request, fresh model.Plan)) {
 	t.Helper()
 	files, err := filepath.Glob("testdata/plans0/*.json")
 	must(t, err)
@@ -56,7 +56,7 @@ func eachStoredPlan(t *testing.T, test func(t *testing.T, s storedPlan, op kerne
 			must(t, err)
 			must(t, json.Unmarshal(b, &s))
 			req, op := asked(t, s.Command)
-			var seen kernel.Results
+			var seen model.Results
 			for _, c := range s.Checks {
 				seen = append(seen, c.result())
 			}
@@ -80,7 +80,7 @@ var anew = map[string]bool{"export cluster": true, "backups prune": true, "impor
 	"quota enable": true, "monitor newrelic install": true}
 
 func TestStoredPlanKeepsItsDigest(t *testing.T) {
-	eachStoredPlan(t, func(t *testing.T, s storedPlan, _ kernel.Operation, _ kernel.Request, fresh kernel.Plan) {
+	eachStoredPlan(t, func(t *testing.T, s storedPlan, _ model.Operation, _ model.Request, fresh model.Plan) {
 		if s.Plan.Format != 0 || s.Plan.Digest() != s.Digest {
 			t.Errorf("format %d: the digest was %s, and is %s", s.Plan.Format, s.Digest, s.Plan.Digest())
 		}
@@ -107,12 +107,12 @@ var reworded = map[string]string{
 }
 
 func TestStoredPlanIsJudgedAsBefore(t *testing.T) {
-	eachStoredPlan(t, func(t *testing.T, s storedPlan, op kernel.Operation, req kernel.Request, fresh kernel.Plan) {
-		var rs kernel.Results
+	eachStoredPlan(t, func(t *testing.T, s storedPlan, op model.Operation, req model.Request, fresh model.Plan) {
+		var rs model.Results
 		for _, r := range s.Results {
 			rs = append(rs, r.result())
 		}
-		plans := []kernel.Plan{s.Plan, fresh}
+		plans := []model.Plan{s.Plan, fresh}
 		if anew[s.Plan.Operation] {
 			plans = plans[:1]
 		}
@@ -137,11 +137,11 @@ func TestStoredPlanIsJudgedAsBefore(t *testing.T) {
 
 // Rewording a label voids no approval. A change of what is done does.
 func TestDigestCoversKeysNotLabels(t *testing.T) {
-	eachStoredPlan(t, func(t *testing.T, _ storedPlan, _ kernel.Operation, _ kernel.Request, fresh kernel.Plan) {
-		change := func(covered bool, what string, edit func(p *kernel.Plan)) {
+	eachStoredPlan(t, func(t *testing.T, _ storedPlan, _ model.Operation, _ model.Request, fresh model.Plan) {
+		change := func(covered bool, what string, edit func(p *model.Plan)) {
 			b, err := json.Marshal(fresh)
 			must(t, err)
-			var p kernel.Plan
+			var p model.Plan
 			must(t, json.Unmarshal(b, &p))
 			if p.Digest() != fresh.Digest() {
 				t.Fatal("a plan that was stored and loaded has another digest")
@@ -154,23 +154,23 @@ func TestDigestCoversKeysNotLabels(t *testing.T) {
 				t.Errorf("%s changes the digest in the format of earlier versions", what)
 			}
 		}
-		change(false, "a step's label", func(p *kernel.Plan) { p.Steps[0].Name = "reworded" })
-		change(false, "a verification's label", func(p *kernel.Plan) { p.Verify[0].Name = "reworded" })
-		change(false, "a note", func(p *kernel.Plan) { p.Notes = nil })
-		change(true, "a step's key", func(p *kernel.Plan) { p.Steps[0].Key = "other" })
+		change(false, "a step's label", func(p *model.Plan) { p.Steps[0].Name = "reworded" })
+		change(false, "a verification's label", func(p *model.Plan) { p.Verify[0].Name = "reworded" })
+		change(false, "a note", func(p *model.Plan) { p.Notes = nil })
+		change(true, "a step's key", func(p *model.Plan) { p.Steps[0].Key = "other" })
 		if len(fresh.Wants) > 0 {
-			change(true, "what is wanted", func(p *kernel.Plan) { p.Wants[0].Value = "other" })
+			change(true, "what is wanted", func(p *model.Plan) { p.Wants[0].Value = "other" })
 		}
-		change(true, "a step's node", func(p *kernel.Plan) { p.Steps[0].Node = "10.9.9.9" })
-		change(true, "a step's argv", func(p *kernel.Plan) { p.Steps[0].Argv[0] = "rm" })
-		change(true, "whether a step always runs", func(p *kernel.Plan) { p.Steps[0].Always = !p.Steps[0].Always })
-		change(true, "a step less", func(p *kernel.Plan) { p.Steps = p.Steps[1:] })
-		change(true, "nothing to do", func(p *kernel.Plan) { p.Nothing = "it is done" })
-		change(true, "the effect", func(p *kernel.Plan) { p.Effect = kernel.Read })
+		change(true, "a step's node", func(p *model.Plan) { p.Steps[0].Node = "10.9.9.9" })
+		change(true, "a step's argv", func(p *model.Plan) { p.Steps[0].Argv[0] = "rm" })
+		change(true, "whether a step always runs", func(p *model.Plan) { p.Steps[0].Always = !p.Steps[0].Always })
+		change(true, "a step less", func(p *model.Plan) { p.Steps = p.Steps[1:] })
+		change(true, "nothing to do", func(p *model.Plan) { p.Nothing = "it is done" })
+		change(true, "the effect", func(p *model.Plan) { p.Effect = model.Read })
 		if len(fresh.Facts) > 0 {
-			change(false, "a fact's label", func(p *kernel.Plan) { p.Facts[0].Name = "reworded" })
-			change(true, "a fact's key", func(p *kernel.Plan) { p.Facts[0].Key = "other" })
-			change(true, "a fact's value", func(p *kernel.Plan) { p.Facts[0].Value += "." })
+			change(false, "a fact's label", func(p *model.Plan) { p.Facts[0].Name = "reworded" })
+			change(true, "a fact's key", func(p *model.Plan) { p.Facts[0].Key = "other" })
+			change(true, "a fact's value", func(p *model.Plan) { p.Facts[0].Value += "." })
 		}
 	})
 }

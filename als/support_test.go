@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // A report goes to the person who asked. If it is too large, people are told where
@@ -30,7 +30,7 @@ func TestReportIsDelivered(t *testing.T) {
 		if (v.File != nil) != tt.file || !strings.Contains(v.Summary+" "+v.Next.Text, tt.want) {
 			t.Errorf("%s bytes: %+v", tt.size, v)
 		}
-		if v.File != nil && (v.File.Node != kernel.Core || v.File.Name != "report-prod-k3v9t2.tgz" || v.File.SHA256 != strings.Repeat("a", 64)) {
+		if v.File != nil && (v.File.Node != model.Core || v.File.Name != "report-prod-k3v9t2.tgz" || v.File.SHA256 != strings.Repeat("a", 64)) {
 			t.Errorf("the file: %+v", v.File)
 		}
 	}

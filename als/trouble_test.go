@@ -8,8 +8,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/sim/node"
 )
 
@@ -32,13 +32,13 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	newer := a
 	newer.Run, newer.At = "a2", b.c.Asked.Add(-time.Hour)
 	b.c.History.Archives, b.c.History.Backup = []backups.Archive{newer, a}, &newer
-	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []kernel.Host{{Dir: t.TempDir(), Free: 1 << 40}}
-	b.c.Agent = kernel.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
+	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []model.Host{{Dir: t.TempDir(), Free: 1 << 40}}
+	b.c.Agent = model.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
 	exempt := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
 	}
-	known := map[string]kernel.Result{} // nothing changes the cluster, so each script runs once
+	known := map[string]model.Result{} // nothing changes the cluster, so each script runs once
 	texts := []string{
 		"patch status", "patch install", "patch install --no-restart", "patch install dea-memory-usage-reporting --node 10.0.0.12",
 		"patch reinstall vsphere-autoscaling-fix", "patch revert", "patch update", "patch reset",
@@ -72,13 +72,13 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		}
 		first := plan.Steps[0]
 		for _, mend := range []string{"splice the wire", ""} {
-			rs := append(kernel.Results{{Key: first.Key, Node: first.Node, Trouble: "the wire is cut", Fix: kernel.Advice{Text: mend}}}, seen...)
+			rs := append(model.Results{{Key: first.Key, Node: first.Node, Trouble: "the wire is cut", Fix: model.Advice{Text: mend}}}, seen...)
 			v := op.Conclude(req, b.c, plan, rs)
 			said := v.Summary
 			if !strings.Contains(said, "wire is cut") {
 				said += v.Report
 			}
-			if n := strings.Count(said, "wire is cut"); v.Outcome == kernel.Succeeded || n != 1 {
+			if n := strings.Count(said, "wire is cut"); v.Outcome == model.Succeeded || n != 1 {
 				t.Errorf("%s: %s, said %d times: %s\n%s", text, v.Outcome, n, v.Summary, v.Report)
 			}
 			if mend != "" != strings.Contains(v.Next.Text, "Splice the wire.") || strings.Contains(v.Next.Text, "login user can read") || v.Next.Text == "" {
@@ -107,9 +107,9 @@ func examplesOfTheRest(t *testing.T, commands []string, exempt map[string]bool) 
 
 // planned plans a command on the simulated cluster and runs its verification,
 // but not its steps. It runs no step whose result is known.
-func (b *bench) planned(t *testing.T, known map[string]kernel.Result, text string) (kernel.Plan, kernel.Results) {
+func (b *bench) planned(t *testing.T, known map[string]model.Result, text string) (model.Plan, model.Results) {
 	t.Helper()
-	ask := func(s kernel.Step) kernel.Result {
+	ask := func(s model.Step) model.Result {
 		script := s.Node + " " + strings.Join(s.Command(), " ")
 		r, ok := known[script]
 		if !ok {
@@ -120,7 +120,7 @@ func (b *bench) planned(t *testing.T, known map[string]kernel.Result, text strin
 		return r
 	}
 	req, op := asked(t, text)
-	var checked, seen kernel.Results
+	var checked, seen model.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, b.c)
 		must(t, err)

@@ -3,13 +3,13 @@ package als
 import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/monitor"
 	"alsbot/internal/precheck"
 	"alsbot/internal/procedure"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 // This file names the types that the released packages use in their signatures, and the constants of those types, for programs
@@ -17,105 +17,105 @@ import (
 
 type (
 	// Advice is what a person can do next: a text, and its commands as data.
-	Advice = kernel.Advice
+	Advice = model.Advice
 	// Typed is a command as a person types it.
-	Typed = kernel.Typed
+	Typed = model.Typed
 	// Answer says whether alsbot can read the output of one command or file on a cluster's core.
-	Answer = kernel.Answer
+	Answer = model.Answer
 	// Catalogue is a list of operations.
-	Catalogue = kernel.Catalogue
+	Catalogue = model.Catalogue
 	// Generation names a group of kato versions that behave alike.
-	Generation = kernel.Generation
+	Generation = model.Generation
 	// Cluster is what alsbot knows of a cluster when it plans an operation.
-	Cluster = kernel.Cluster
+	Cluster = model.Cluster
 	// History is what the store knows of an operation on a cluster.
-	History = kernel.History
+	History = model.History
 	// Host is a location for copies: a directory on the alsbot host, or s3://bucket/prefix.
-	Host = kernel.Host
+	Host = model.Host
 	// Data holds the values of a verdict that monitoring uses.
-	Data = kernel.Data
+	Data = model.Data
 	// RoleCount is how many roles do not run.
-	RoleCount = kernel.RoleCount
+	RoleCount = model.RoleCount
 	// PatchCount is how many patches are not installed.
-	PatchCount = kernel.PatchCount
+	PatchCount = model.PatchCount
 	// OSReading is what a run has read of the operating system's updates.
-	OSReading = kernel.OSReading
+	OSReading = model.OSReading
 	// OSNode is the state of one node's operating system.
-	OSNode = kernel.OSNode
+	OSNode = model.OSNode
 	// Hook adds tasks to an operation.
-	Hook = kernel.Hook
+	Hook = model.Hook
 	// Impact is what an approver has to know first: what stops, for whom, on which nodes, and how long it took last time.
-	Impact = kernel.Impact
+	Impact = model.Impact
 	// Outage is a role that stops, and what that means for people.
-	Outage = kernel.Outage
+	Outage = model.Outage
 	// Agent is the monitoring agent that the config describes.
-	Agent = kernel.Agent
+	Agent = model.Agent
 	// OldCode has the roles that a patch run has changed and not restarted.
-	OldCode = kernel.OldCode
+	OldCode = model.OldCode
 	// Effect says how much an operation disturbs a cluster.
-	Effect = kernel.Effect
+	Effect = model.Effect
 	// Subject is a part of a cluster's state that monitoring reads and that operations change.
-	Subject = kernel.Subject
+	Subject = model.Subject
 	// Kind is the type of an argument or flag value.
-	Kind = kernel.Kind
+	Kind = model.Kind
 	// Named says what an argument names, so that a form can offer what there is.
-	Named = kernel.Named
+	Named = model.Named
 	// Param is one positional argument of an operation.
-	Param = kernel.Param
+	Param = model.Param
 	// Flag is one --flag of an operation.
-	Flag = kernel.Flag
+	Flag = model.Flag
 	// Operation is one thing that people can request.
-	Operation = kernel.Operation
+	Operation = model.Operation
 	// Level says what a finding does to a request.
-	Level = kernel.Level
+	Level = model.Level
 	// Finding is something that a check found and that people should know.
-	Finding = kernel.Finding
+	Finding = model.Finding
 	// Findings are what the checks of a plan have found.
-	Findings = kernel.Findings
+	Findings = model.Findings
 	// Fact is something about the cluster that decides what a plan does.
-	Fact = kernel.Fact
+	Fact = model.Fact
 	// Plan is what a request would do, as data.
-	Plan = kernel.Plan
+	Plan = model.Plan
 	// Target is how alsbot reaches a node and what it runs there, as the config says.
-	Target = kernel.Target
+	Target = model.Target
 	// Refusal is a request that cannot be carried out as it stands.
-	Refusal = kernel.Refusal //nolint:errname // Releases have offered this name.
+	Refusal = model.Refusal //nolint:errname // Releases have offered this name.
 	// Platform holds the catalogue and the functions that the methods of Plan, Cluster and Operation call.
-	Platform = kernel.Platform
+	Platform = model.Platform
 	// Request is a parsed command.
-	Request = kernel.Request
+	Request = model.Request
 	// Step is one command on one node, as data: it can be shown to an approver, digested, stored, resumed after a crash and compared.
-	Step = kernel.Step
+	Step = model.Step
 	// Save describes the file to which a step's output is copied.
-	Save = kernel.Save
+	Save = model.Save
 	// Load is an archive that a step writes to its node.
-	Load = kernel.Load
+	Load = model.Load
 	// Result is how one step ended.
-	Result = kernel.Result
+	Result = model.Result
 	// Results are the results of several steps, in the order in which they ended.
-	Results = kernel.Results
+	Results = model.Results
 	// Task is one command of a procedure or a hook, on one node or several.
-	Task = kernel.Task
+	Task = model.Task
 	// Expect says how a command has to end.
-	Expect = kernel.Expect
+	Expect = model.Expect
 	// Topic is a heading in the overview of help.
-	Topic = kernel.Topic
+	Topic = model.Topic
 	// Listing is an operation's line in the overview of help.
-	Listing = kernel.Listing
+	Listing = model.Listing
 	// RoleAction is what an operation does to the roles that its request names.
-	RoleAction = kernel.RoleAction
+	RoleAction = model.RoleAction
 	// PatchAction is what an operation does to patches.
-	PatchAction = kernel.PatchAction
+	PatchAction = model.PatchAction
 	// Outcome is the result that a verdict states.
-	Outcome = kernel.Outcome
+	Outcome = model.Outcome
 	// Verdict is the result of a run, judged by effect.
-	Verdict = kernel.Verdict
+	Verdict = model.Verdict
 	// Line is a line of a message.
-	Line = kernel.Line
+	Line = model.Line
 	// Chart has a value for each label.
-	Chart = kernel.Chart
+	Chart = model.Chart
 	// File is a file on a node.
-	File = kernel.File
+	File = model.File
 	// Suggestion is one way to continue a command.
 	Suggestion = grammar.Suggestion
 	// HelpGroup is the commands for one kind of work.
@@ -134,15 +134,15 @@ type (
 
 const (
 	// MaxOffers limits the commands that an advice offers.
-	MaxOffers = kernel.MaxOffers
+	MaxOffers = model.MaxOffers
 	// FamilyBuiltin is the family of alsbot's own commands.
-	FamilyBuiltin = kernel.FamilyBuiltin
+	FamilyBuiltin = model.FamilyBuiltin
 	// Core names the cluster's core where its IP does not matter, or is not known.
-	Core = kernel.Core
+	Core = model.Core
 	// Here is the Node of a step that alsbot does itself: see Step.Copy.
-	Here = kernel.Here
+	Here = model.Here
 	// UnknownSeverity is the severity of a patch for which kato reports none.
-	UnknownSeverity = kernel.UnknownSeverity
+	UnknownSeverity = model.UnknownSeverity
 	// RolesDown is the key of the finding that roles aren't running.
 	RolesDown = precheck.RolesDown
 	// SpareRoom is the disk space, in bytes, that a copy leaves free on the alsbot host.
@@ -151,9 +151,9 @@ const (
 
 var (
 	// ReadOutput is the advice if there is no better one.
-	ReadOutput = kernel.ReadOutput
+	ReadOutput = model.ReadOutput
 	// Effects lists the effects, the weakest first.
-	Effects = kernel.Effects
+	Effects = model.Effects
 	// NoneNeedsMaintenance checks that kato runs no job on the core that may need maintenance mode.
 	NoneNeedsMaintenance = precheck.NoneNeedsMaintenance
 	// NagiosChecks lists the checks of `alsbot nagios CHECK` that the Nagios configuration calls.
@@ -162,141 +162,141 @@ var (
 
 // Generations that alsbot knows.
 const (
-	ALS10 = kernel.ALS10
-	ALS11 = kernel.ALS11
-	ALS13 = kernel.ALS13
+	ALS10 = model.ALS10
+	ALS11 = model.ALS11
+	ALS13 = model.ALS13
 )
 
 // Flags that every change takes.
 const (
-	FlagAt         = kernel.FlagAt
-	FlagBreakGlass = kernel.FlagBreakGlass
+	FlagAt         = model.FlagAt
+	FlagBreakGlass = model.FlagBreakGlass
 )
 
 // Effects, the weakest first.
 const (
-	Read    = kernel.Read
-	Change  = kernel.Change
-	Restart = kernel.Restart
-	Destroy = kernel.Destroy
+	Read    = model.Read
+	Change  = model.Change
+	Restart = model.Restart
+	Destroy = model.Destroy
 )
 
 // Subjects: the patches that are installed, and which roles run.
 const (
-	SubjectPatches = kernel.SubjectPatches
-	SubjectRoles   = kernel.SubjectRoles
+	SubjectPatches = model.SubjectPatches
+	SubjectRoles   = model.SubjectRoles
 )
 
 // Kinds of values.
 const (
-	KindName    = kernel.KindName
-	KindRole    = kernel.KindRole
-	KindIP      = kernel.KindIP
-	KindPath    = kernel.KindPath
-	KindArchive = kernel.KindArchive
-	KindSource  = kernel.KindSource
-	KindVersion = kernel.KindVersion
-	KindSeconds = kernel.KindSeconds
-	KindPerson  = kernel.KindPerson
-	KindTime    = kernel.KindTime
-	KindWords   = kernel.KindWords
+	KindName    = model.KindName
+	KindRole    = model.KindRole
+	KindIP      = model.KindIP
+	KindPath    = model.KindPath
+	KindArchive = model.KindArchive
+	KindSource  = model.KindSource
+	KindVersion = model.KindVersion
+	KindSeconds = model.KindSeconds
+	KindPerson  = model.KindPerson
+	KindTime    = model.KindTime
+	KindWords   = model.KindWords
 )
 
 // What arguments name besides nodes and roles, which their kinds say.
 const (
-	NamesPatch    = kernel.NamesPatch
-	NamesBackup   = kernel.NamesBackup
-	NamesRun      = kernel.NamesRun
-	NamesOpenRun  = kernel.NamesOpenRun
-	NamesSchedule = kernel.NamesSchedule
-	NamesCluster  = kernel.NamesCluster
+	NamesPatch    = model.NamesPatch
+	NamesBackup   = model.NamesBackup
+	NamesRun      = model.NamesRun
+	NamesOpenRun  = model.NamesOpenRun
+	NamesSchedule = model.NamesSchedule
+	NamesCluster  = model.NamesCluster
 )
 
 // Levels of findings.
 const (
-	Stop = kernel.Stop
-	Warn = kernel.Warn
+	Stop = model.Stop
+	Warn = model.Warn
 )
 
 // The headings of the overview.
 const (
-	TopicCheck     = kernel.TopicCheck
-	TopicPatch     = kernel.TopicPatch
-	TopicBackup    = kernel.TopicBackup
-	TopicStartStop = kernel.TopicStartStop
-	TopicRuns      = kernel.TopicRuns
-	TopicSchedules = kernel.TopicSchedules
-	TopicSetup     = kernel.TopicSetup
-	TopicHelp      = kernel.TopicHelp
+	TopicCheck     = model.TopicCheck
+	TopicPatch     = model.TopicPatch
+	TopicBackup    = model.TopicBackup
+	TopicStartStop = model.TopicStartStop
+	TopicRuns      = model.TopicRuns
+	TopicSchedules = model.TopicSchedules
+	TopicSetup     = model.TopicSetup
+	TopicHelp      = model.TopicHelp
 )
 
 // The actions on roles.
 const (
-	StartsRoles   = kernel.StartsRoles
-	StopsRoles    = kernel.StopsRoles
-	RestartsRoles = kernel.RestartsRoles
-	AddsRoles     = kernel.AddsRoles
-	RemovesRoles  = kernel.RemovesRoles
+	StartsRoles   = model.StartsRoles
+	StopsRoles    = model.StopsRoles
+	RestartsRoles = model.RestartsRoles
+	AddsRoles     = model.AddsRoles
+	RemovesRoles  = model.RemovesRoles
 )
 
 // The actions on patches.
 const (
-	InstallsPatches = kernel.InstallsPatches
-	RevertsPatches  = kernel.RevertsPatches
-	ForgetsPatches  = kernel.ForgetsPatches
+	InstallsPatches = model.InstallsPatches
+	RevertsPatches  = model.RevertsPatches
+	ForgetsPatches  = model.ForgetsPatches
 )
 
 // The outcomes of a run.
 const (
-	Succeeded   = kernel.Succeeded
-	Failed      = kernel.Failed
-	Waiting     = kernel.Waiting
-	Unconfirmed = kernel.Unconfirmed
+	Succeeded   = model.Succeeded
+	Failed      = model.Failed
+	Waiting     = model.Waiting
+	Unconfirmed = model.Unconfirmed
 )
 
 // The limits of a command: its bytes, its words, and the bytes of its reason.
 const (
-	MaxText   = kernel.MaxText
+	MaxText   = model.MaxText
 	MaxWords  = grammar.MaxWords
 	MaxReason = grammar.MaxReason
 )
 
 // The values of OSNode.Reboot.
 const (
-	RebootNeeded    = kernel.RebootNeeded
-	RebootNotNeeded = kernel.RebootNotNeeded
-	RebootUnknown   = kernel.RebootUnknown
+	RebootNeeded    = model.RebootNeeded
+	RebootNotNeeded = model.RebootNotNeeded
+	RebootUnknown   = model.RebootUnknown
 )
 
 // These types describe the kinds of cluster, and what the config says about rolls and the operating system.
 type (
 	// ClusterKind says what a cluster consists of.
-	ClusterKind = kernel.ClusterKind
+	ClusterKind = model.ClusterKind
 	// Kinds says which kinds of cluster have an operation.
-	Kinds = kernel.Kinds
+	Kinds = model.Kinds
 	// Roll has the config's tasks around the work on each node of a roll.
-	Roll = kernel.Roll
+	Roll = model.Roll
 	// OS has the config's limits on changes to the operating system.
-	OS = kernel.OS
+	OS = model.OS
 )
 
 // The kinds of cluster, and the values of Operation.Kinds.
 const (
-	ALSCluster   = kernel.ALSCluster
-	HostsCluster = kernel.HostsCluster
-	OnALS        = kernel.OnALS
-	OnHosts      = kernel.OnHosts
-	OnBoth       = kernel.OnBoth
+	ALSCluster   = model.ALSCluster
+	HostsCluster = model.HostsCluster
+	OnALS        = model.OnALS
+	OnHosts      = model.OnHosts
+	OnBoth       = model.OnBoth
 )
 
 // Kinds of values that only commands for plain hosts take.
 const (
-	KindHost     = kernel.KindHost
-	KindHostRole = kernel.KindHostRole
+	KindHost     = model.KindHost
+	KindHostRole = model.KindHostRole
 )
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts.
-const CheckPassed = kernel.CheckPassed
+const CheckPassed = model.CheckPassed
 
 // These types describe a roll, which works on one node after the other.
 type (
@@ -342,12 +342,12 @@ const FindingUnwell = roll.FindingUnwell
 // These types say which patches and package versions a run is about.
 type (
 	// Software is one of kato's patches, or one version of a package.
-	Software = kernel.Software
+	Software = model.Software
 	// Proof is what a successful run has installed and verified.
-	Proof = kernel.Proof
+	Proof = model.Proof
 	// Inventory is what a reading has seen of the patches or the packages of a cluster.
-	Inventory = kernel.Inventory
+	Inventory = model.Inventory
 )
 
 // FlagLike names the run whose patches or package versions a request takes.
-const FlagLike = kernel.FlagLike
+const FlagLike = model.FlagLike

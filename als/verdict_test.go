@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // After a stop of everything, kato may list the core alone: the others are still stopped then,
@@ -17,7 +17,7 @@ func TestAStartThatCannotSeeAllNodes(t *testing.T) {
 	stopped := strings.ReplaceAll(running, "RUNNING", "STOPPED")
 	after := strings.Replace(stopped, "base STOPPED\n  controller STOPPED\n  primary STOPPED\n  router STOPPED", "base RUNNING\n  controller RUNNING\n  primary RUNNING\n  router RUNNING", 1)
 	_, v := tellWith(t, c, "start", said{"jobs": out(idle), "roles": {Exit: 1}, "start:10.0.0.10": out(""), "roles-after": out(after)}, op.Conclude)
-	if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "base didn't start on 10.0.0.11") {
+	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "base didn't start on 10.0.0.11") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
 	told := planned(t, c, "start", replies{"core$ kato status": {stopped, 0}})
@@ -36,11 +36,11 @@ func TestWhatElseDoesNotRun(t *testing.T) {
 	op, _ := als.Operations.Find("restart")
 	for state, want := range map[string]string{"RUNNING": "", "STOPPED": "dea on 10.0.0.13 is stopped", "FATAL": "dea on 10.0.0.13 is FATAL"} {
 		_, v := tellWith(t, testCluster(), "restart router", after(state), op.Conclude)
-		if v.Outcome != kernel.Succeeded || !strings.Contains(v.Summary, want) || v.Concern != (want != "") {
+		if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, want) || v.Concern != (want != "") {
 			t.Errorf("%s: %s %t %s; %s", state, v.Outcome, v.Concern, v.Summary, v.Next.Text)
 		}
 		_, v = tellWith(t, testCluster(), "restart router", after(state).with(said{"restart:10.0.0.10": failed(1, "boom\n"), "history-after": out(started)}), op.Conclude)
-		if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, want) {
+		if v.Outcome != model.Failed || !strings.Contains(v.Summary, want) {
 			t.Errorf("%s, after a failure: %s %s", state, v.Outcome, v.Summary)
 		}
 	}
@@ -70,7 +70,7 @@ func TestRolesThatAreGone(t *testing.T) {
 		d.plan.NoteElsewhere(d.c, d.rs)
 		d.op.Judge = d.op.Conclude
 		v := d.judge(t, all.with(tt.after).with(replies{historyLine: {history(restart, "succeeded"), 0}}))
-		if !strings.Contains(v.Summary, tt.want) || v.Outcome != kernel.Succeeded || v.Concern != (tt.want != "") {
+		if !strings.Contains(v.Summary, tt.want) || v.Outcome != model.Succeeded || v.Concern != (tt.want != "") {
 			t.Errorf("%s: %t: %s", tt.name, v.Concern, v.Summary)
 		}
 	}
@@ -90,7 +90,7 @@ func TestRolesThatARunHasStarted(t *testing.T) {
 		d.plan.NoteElsewhere(d.c, d.rs)
 		d.op.Judge = d.op.Conclude
 		v := d.judge(t, patched().with(replies{historyLine: {history("kato patch install dea-memory", "succeeded"), 0}}))
-		if v.Outcome != kernel.Succeeded || !strings.Contains(v.Summary, tt.want) {
+		if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, tt.want) {
 			t.Errorf("%s: %s", v.Outcome, v.Summary)
 		}
 	}
@@ -102,11 +102,11 @@ func TestRelocationUnderARoleThatWasStarted(t *testing.T) {
 	t.Parallel()
 	op, _ := als.Operations.Find("relocate services")
 	c := testCluster()
-	plan := kernel.Plan{Operation: op.Name, Effect: kernel.Restart}
+	plan := model.Plan{Operation: op.Name, Effect: model.Restart}
 	must(t, plan.Roles.UnmarshalText([]byte("base@10.0.0.11")))
 	down := strings.NewReplacer("Node 10.0.0.11\n  base RUNNING\n  filesystem RUNNING\n  mysql RUNNING\n  postgresql RUNNING\n  redis RUNNING", "Node 10.0.0.11\n  base STOPPED\n  filesystem STOPPED\n  mysql MYSQL\n  postgresql STOPPED\n  redis STOPPED").Replace(running)
 	for state, want := range map[string]string{"STOPPED": "", "RUNNING": "not stopped: mysql on 10.0.0.11 is RUNNING"} {
-		why, _ := op.Holds(c, plan, kernel.Step{Key: "stop-node", Node: "10.0.0.11"}, kernel.Results{{Key: "roles", Node: kernel.Core, Output: []byte(strings.Replace(down, "MYSQL", state, 1))}})
+		why, _ := op.Holds(c, plan, model.Step{Key: "stop-node", Node: "10.0.0.11"}, model.Results{{Key: "roles", Node: model.Core, Output: []byte(strings.Replace(down, "MYSQL", state, 1))}})
 		if why != want {
 			t.Errorf("%s: %q", state, why)
 		}

@@ -16,7 +16,7 @@ import (
 
 	"alsbot/app/internal/metrics"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -180,7 +180,7 @@ func (ad *admin) local() http.Handler {
 		reply(w, e.Promotion(r.Context(), run), err)
 	})
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
-		f, err := e.Form(r.Context(), peer(r), kernel.Request{Cluster: r.URL.Query().Get("cluster")}, "")
+		f, err := e.Form(r.Context(), peer(r), model.Request{Cluster: r.URL.Query().Get("cluster")}, "")
 		reply(w, f.Names, err)
 	})
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
@@ -218,7 +218,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	if err != nil || n < 1 {
 		n = 20
 	}
-	req := kernel.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
+	req := model.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
 	found, err := ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	// The cluster was given by its former name, and its runs have moved to the present name.
 	if c, ok := ad.app.cfg.Cluster(req.Cluster); ok && c.Name != req.Cluster && len(found.Runs) == 0 && err == nil {
@@ -244,7 +244,7 @@ func reply(w http.ResponseWriter, v any, err error) {
 			return
 		}
 		code := http.StatusInternalServerError
-		if errors.As(err, new(*kernel.Refusal)) {
+		if errors.As(err, new(*model.Refusal)) {
 			code = http.StatusBadRequest
 		}
 		say(w, code, err.Error()+"\n")
@@ -290,7 +290,7 @@ func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
 	if len(hosts) <= maxHostsWithScripts {
 		return r
 	}
-	drop := func(s *kernel.Step) {
+	drop := func(s *model.Step) {
 		if s.IsScript() {
 			s.Argv[2] = ""
 		}
@@ -298,7 +298,7 @@ func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
 	for i := range r.Steps {
 		drop(&r.Steps[i].Step)
 	}
-	for _, steps := range [][]kernel.Step{r.Plan.Steps, r.Plan.Verify} {
+	for _, steps := range [][]model.Step{r.Plan.Steps, r.Plan.Verify} {
 		for i := range steps {
 			drop(&steps[i])
 		}

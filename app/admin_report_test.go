@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"testing"
 
-	"alsbot/internal/kernel"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 )
 
@@ -15,7 +15,7 @@ func TestProgramsGetAReportWithEveryHost(t *testing.T) {
 		{report: "40 hosts: ok", sheet: "web1 ok\nweb2 ok", want: "web1 ok\nweb2 ok"},
 		{report: "web1 ok", want: "web1 ok"},
 	} {
-		sent := withWholeReport(runs.Run{Verdict: &kernel.Verdict{Report: tt.report, Sheet: tt.sheet}})
+		sent := withWholeReport(runs.Run{Verdict: &model.Verdict{Report: tt.report, Sheet: tt.sheet}})
 		if sent.Verdict.Report != tt.want {
 			t.Errorf("the report is %q, want %q", sent.Verdict.Report, tt.want)
 		}
@@ -35,9 +35,9 @@ func TestProgramsGetTheScriptsOfAllButHugeRolls(t *testing.T) {
 		{name: "a roll at the limit", hosts: maxHostsWithScripts, roll: &turn.Roll{}, whole: true},
 		{name: "a larger roll", hosts: maxHostsWithScripts + 1, roll: &turn.Roll{}},
 	} {
-		plan := &kernel.Plan{Roll: tt.roll}
+		plan := &model.Plan{Roll: tt.roll}
 		for i := range tt.hosts {
-			plan.Steps = append(plan.Steps, kernel.Step{Node: "web" + strconv.Itoa(i), Argv: kernel.Script("uptime", "uptime")})
+			plan.Steps = append(plan.Steps, model.Step{Node: "web" + strconv.Itoa(i), Argv: model.Script("uptime", "uptime")})
 		}
 		sent := withoutScriptsIfHuge(runs.Run{Plan: plan}, tt.brief)
 		if script := sent.Plan.Steps[0].Argv[2]; (script != "") != tt.whole {

@@ -8,20 +8,20 @@ import (
 	"alsbot/bot"
 	"alsbot/config"
 	"alsbot/internal/changes"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // Changes returns the list of changes that a request asks for. It checks no access, because it serves the alsbot host. It masks the
 // secrets that cfg has.
-func Changes(ctx context.Context, cfg *config.Config, st store.Store, req kernel.Request) (changes.Report, error) {
+func Changes(ctx context.Context, cfg *config.Config, st store.Store, req model.Request) (changes.Report, error) {
 	var q changes.Query
 	err := st.View(ctx, func(tx store.Tx) error {
 		clusters, known, err := changes.Named(tx, cfg, req.Cluster)
 		if err == nil && !known {
-			err = &kernel.Refusal{Text: "There is no cluster or group " + kernel.Code(req.Cluster),
-				Next: kernel.Advise("Name one of the config, or none for the changes of all")}
+			err = &model.Refusal{Text: "There is no cluster or group " + model.Code(req.Cluster),
+				Next: model.Advise("Name one of the config, or none for the changes of all")}
 		}
 		if err == nil {
 			q, err = changes.NewQuery(tx, cfg, req, clusters)
@@ -36,7 +36,7 @@ func Changes(ctx context.Context, cfg *config.Config, st store.Store, req kernel
 
 // listChanges answers `alsbot changes`.
 func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
-	var req kernel.Request
+	var req model.Request
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&req); err != nil {
 		say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
 		return

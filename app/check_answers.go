@@ -11,7 +11,7 @@ import (
 	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -19,7 +19,7 @@ import (
 const KatoAnswers = " kato"
 
 // answers says which of a cluster's answers alsbot understands, and warns of each other one.
-func (c *checker) answers(cluster kernel.Cluster, results kernel.Results) {
+func (c *checker) answers(cluster model.Cluster, results model.Results) {
 	what := "@" + cluster.Name + KatoAnswers
 	answers := cluster.Answers(results)
 	var understood []string

@@ -12,7 +12,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 )
 
@@ -35,12 +35,12 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	}
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
-	cluster.OS = kernel.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
+	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	probes := append(cluster.AnswerProbes(), ospatch.ExclusionProbes(cluster)...)
 	for _, need := range als.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}
-	var results kernel.Results
+	var results model.Results
 	var logins findings
 	for _, n := range readNodes(ctx, r, cluster, probes, count) {
 		results = append(results, n.results...)
@@ -54,7 +54,7 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 }
 
 // exclusions warns of the patterns of os.exclude that protect no package.
-func (c *checker) exclusions(cluster kernel.Cluster, rs kernel.Results) {
+func (c *checker) exclusions(cluster model.Cluster, rs model.Results) {
 	for _, f := range ospatch.ExclusionFindings(cluster, rs) {
 		c.say("warn", "@"+cluster.Name, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
 	}
@@ -67,11 +67,11 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 		return
 	}
 	// The node with the role filesystem makes the exports. Without such a node, the core does.
-	on := kernel.Core
-	if n, ok := (kernel.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
+	on := model.Core
+	if n, ok := (model.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
 		on = n.IP
 	}
-	probe := kernel.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
+	probe := model.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
 	_, status, err := r.Read(ctx, nodes, probe)
 	switch {
 	case err != nil: // The check of the node has already reported the error.
@@ -86,7 +86,7 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 // address of an ALS node, or the name of a plain host.
 func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, name string) {
 	what := "@" + r.Cluster.Name + " " + name
-	probe := kernel.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
+	probe := model.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
 	if _, _, err := r.Read(ctx, nodes, probe); err != nil {
 		_, mapped := r.Cluster.Addresses[name]
 		if !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
@@ -122,7 +122,7 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 
 // preconditions judges the checks that several operations share. An unmet one is
 // a warning: the operations that need it refuse.
-func (c *checker) preconditions(cluster kernel.Cluster, rs kernel.Results) {
+func (c *checker) preconditions(cluster model.Cluster, rs model.Results) {
 	for _, need := range als.Preconditions(cluster) {
 		what := "@" + cluster.Name + " " + need.Node
 		if f, amiss := need.Finding(cluster, rs); amiss {

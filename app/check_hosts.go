@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
 	"alsbot/internal/fanout"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/printed"
 )
@@ -33,8 +33,8 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 		reached[i] = one.good
 		progress.add(1, 0)
 	})
-	cluster := kernel.Cluster{Name: r.Cluster.Name, Kind: kernel.HostsCluster}
-	cluster.OS = kernel.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
+	cluster := model.Cluster{Name: r.Cluster.Name, Kind: model.HostsCluster}
+	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	for i, name := range names {
 		c.retell(found[i])
 		if reached[i] {
@@ -48,7 +48,7 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
 func (c *checker) hostNeeds(ctx context.Context, r survey.Reader, name string) {
 	what := "@" + r.Cluster.Name + " " + name
-	out, _, err := r.Read(ctx, nil, kernel.Step{Node: name, Argv: []string{"sh", "-c", hostNeeds}})
+	out, _, err := r.Read(ctx, nil, model.Step{Node: name, Argv: []string{"sh", "-c", hostNeeds}})
 	has := func(word string) bool { return strings.Contains(string(out), word+"\n") }
 	switch {
 	case err != nil:

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 )
 
@@ -29,7 +29,7 @@ func (c *checker) keys(ctx context.Context, cl config.Cluster) {
 	if !cl.IsHosts() || checked[""] {
 		c.key(ctx, what, cl.IdentityFile)
 	}
-	core, _ := jobs.Target(cl, nil, kernel.Core) // loading the config has checked the core and the bastions
+	core, _ := jobs.Target(cl, nil, model.Core) // loading the config has checked the core and the bastions
 	bastions, _ := core.Bastions()
 	for _, b := range bastions {
 		if b.IdentityFile != cl.IdentityFile || cl.IsHosts() && !checked[""] {

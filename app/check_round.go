@@ -7,21 +7,21 @@ import (
 
 	"alsbot/app/internal/survey"
 	"alsbot/internal/fanout"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // nodeReading is what `check` asks of one node, and what it has found there.
 type nodeReading struct {
 	node    string // the node as steps name it
 	ip      string // empty for a core that kato's list lacks
-	probes  []kernel.Step
+	probes  []model.Step
 	login   findings
-	results kernel.Results
+	results model.Results
 }
 
 // readNodes checks the login of every node and then runs the node's probes. No node waits for another. The readings are in the
 // order of the nodes.
-func readNodes(ctx context.Context, r survey.Reader, cluster kernel.Cluster, probes []kernel.Step, count *nodeCount) []*nodeReading {
+func readNodes(ctx context.Context, r survey.Reader, cluster model.Cluster, probes []model.Step, count *nodeCount) []*nodeReading {
 	readings := probesByNode(cluster, probes)
 	count.add(0, len(readings))
 	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {
@@ -35,7 +35,7 @@ func readNodes(ctx context.Context, r survey.Reader, cluster kernel.Cluster, pro
 }
 
 // probesByNode returns a reading for each node, with each of its probes once.
-func probesByNode(cluster kernel.Cluster, probes []kernel.Step) (readings []*nodeReading) {
+func probesByNode(cluster model.Cluster, probes []model.Step) (readings []*nodeReading) {
 	for _, n := range cluster.Nodes {
 		readings = append(readings, &nodeReading{node: cluster.StepNode(n.IP), ip: n.IP})
 	}
@@ -46,7 +46,7 @@ func probesByNode(cluster kernel.Cluster, probes []kernel.Step) (readings []*nod
 			i = len(readings)
 			readings = append(readings, &nodeReading{node: node})
 		}
-		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had kernel.Step) bool { return had.ResultKey() == s.ResultKey() }) {
+		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had model.Step) bool { return had.ResultKey() == s.ResultKey() }) {
 			n.probes = append(n.probes, s)
 		}
 	}

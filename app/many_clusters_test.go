@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
@@ -107,7 +107,7 @@ func TestAFormOffersTheGroupsThatTakeItsCommand(t *testing.T) {
 			{scene.Ann, "backups put", ""}, // A backup belongs to one cluster.
 		} {
 			by := runs.Principal{Source: runs.FromSlack, ID: tt.person}
-			f, err := b.Engine().Form(t.Context(), by, kernel.Request{Operation: tt.operation, Cluster: "pair"}, scene.Prod)
+			f, err := b.Engine().Form(t.Context(), by, model.Request{Operation: tt.operation, Cluster: "pair"}, scene.Prod)
 			var offered []string
 			for _, g := range f.Groups {
 				offered = append(offered, g.Value)

@@ -24,7 +24,7 @@ type Archive struct {
 	Cluster   string `json:"cluster"`
 	// Former is the cluster's name when the archive was made, if the cluster was renamed since.
 	Former string `json:"former,omitempty"`
-	// Core identifies the cluster's core when the archive was made: see kernel.Cluster.Core.
+	// Core identifies the cluster's core when the archive was made: see model.Cluster.Core.
 	Core []string `json:"core,omitempty"`
 	// Contents has the flags that chose the contents, and is "" for everything. For a File, it has the command's arguments.
 	Contents string `json:"contents,omitempty"`

@@ -28,7 +28,7 @@ import (
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -42,8 +42,8 @@ type engine interface {
 	MayDecide(ctx context.Context, run string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error)
 	Visible(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error)
 	Refused(ctx context.Context, f runs.Refusal) error
-	Commands() kernel.Catalogue
-	Form(ctx context.Context, by runs.Principal, req kernel.Request, channel string) (reply.Form, error)
+	Commands() model.Catalogue
+	Form(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error)
 	Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error)
 	Share(ctx context.Context, run string, by runs.Principal) (reply.Answer, error)
 	Home(ctx context.Context, by runs.Principal) (reply.Home, error)

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -28,7 +28,7 @@ func (s *stage) privateRead() runs.Run {
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
 	r := bottest.NewRun("r1", runs.Succeeded, prod)
-	r.Effect, r.Private, r.Origin, r.Asked, r.Ended = kernel.Read, true, s.engine.asked[0].Origin, time.Now(), time.Now()
+	r.Effect, r.Private, r.Origin, r.Asked, r.Ended = model.Read, true, s.engine.asked[0].Origin, time.Now(), time.Now()
 	return r
 }
 
@@ -84,7 +84,7 @@ func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 	s := newStage(t, nil)
 	s.engine.answer = func(a jobs.Ask) (jobs.Answer, error) {
 		if a.Text == "open" {
-			return jobs.Answer{Form: &kernel.Request{Operation: "version", Cluster: "prod"}}, nil
+			return jobs.Answer{Form: &model.Request{Operation: "version", Cluster: "prod"}}, nil
 		}
 		return jobs.Answer{Text: "heard " + a.Text}, nil
 	}
@@ -99,7 +99,7 @@ func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 
 	for id, private := range map[string]bool{"r1": true, "r2": false} {
 		r := bottest.NewRun(id, runs.Succeeded, away)
-		r.Effect, r.Private, r.Ended = kernel.Read, private, r.Asked
+		r.Effect, r.Private, r.Ended = model.Read, private, r.Asked
 		s.engine.set(t, r, runs.TellRun)
 		s.waitDirect(id)
 	}
@@ -115,8 +115,8 @@ func TestFileOfTheCommandLineThatWasNotSent(t *testing.T) {
 	for code, inChannel := range map[string]int{"internal_error": 0, "missing_scope": 1} {
 		s := newStage(t, func(c *config.Config) { c.Admin.Users = map[string]string{"root": ann} })
 		r := bottest.NewRun("r1", runs.Succeeded, "")
-		r.Effect, r.Private, r.By = kernel.Read, true, runs.Principal{Source: runs.FromLocal, ID: "root"}
-		r.Verdict = &kernel.Verdict{File: &kernel.File{Name: "report.tgz"}}
+		r.Effect, r.Private, r.By = model.Read, true, runs.Principal{Source: runs.FromLocal, ID: "root"}
+		r.Verdict = &model.Verdict{File: &model.File{Name: "report.tgz"}}
 		s.ws.Fail("conversations.open", 1, workspace.Refused(code))
 		s.engine.set(t, r, runs.TellRun)
 		s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: r.ID, Text: "The file is at /srv/report.tgz."})

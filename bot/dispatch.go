@@ -16,7 +16,7 @@ import (
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -118,7 +118,7 @@ func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, plai
 // openFormFor opens a form for an incomplete command. It acknowledges the command at once and opens the form in the background,
 // so that other commands don't wait.
 func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
-	req := kernel.Request{}
+	req := model.Request{}
 	if a.Form != nil {
 		req = *a.Form
 	}
@@ -161,7 +161,7 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 
 // failure turns an error into an answer. An internal error is logged under a random ID, and the answer gives only that ID.
 func (s *services) failure(d inbox.Delivery, err error) reply.Answer {
-	if errors.As(err, new(*kernel.Refusal)) || isUnknownRun(err) {
+	if errors.As(err, new(*model.Refusal)) || isUnknownRun(err) {
 		return reply.Answer{Bad: true, Text: err.Error()}
 	}
 	id := strings.ToLower(rand.Text()[:8])

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -125,7 +125,7 @@ func (e *engine) WriteOutput(ctx context.Context, id string, w io.Writer, _ bool
 func (e *engine) UnderWay(ctx context.Context) (open []runs.Run, err error) {
 	err = e.st.View(ctx, func(tx store.Tx) error {
 		return runsOf.Scan(tx, store.Range{}, func(_ string, r runs.Run) bool {
-			if !r.State.Final() && r.Effect != kernel.Read {
+			if !r.State.Final() && r.Effect != model.Read {
 				open = append(open, r)
 			}
 			return true
@@ -238,9 +238,9 @@ func (e *engine) presses() []string {
 	return slices.Clone(e.pressed)
 }
 
-func (e *engine) Commands() kernel.Catalogue { return jobs.Operations }
+func (e *engine) Commands() model.Catalogue { return jobs.Operations }
 
-func (e *engine) Form(_ context.Context, _ runs.Principal, req kernel.Request, _ string) (jobs.Form, error) {
+func (e *engine) Form(_ context.Context, _ runs.Principal, req model.Request, _ string) (jobs.Form, error) {
 	f := jobs.Form{Request: req, Operations: jobs.Operations, Clusters: []string{"prod"}}
 	for i := range e.clusters {
 		f.Clusters, f.Several = append(f.Clusters, fmt.Sprintf("cluster-%03d", i)), true
@@ -249,7 +249,7 @@ func (e *engine) Form(_ context.Context, _ runs.Principal, req kernel.Request, _
 }
 
 func (e *engine) Preview(_ context.Context, by runs.Principal, text, _ string) (jobs.Preview, error) {
-	return jobs.Preview{Run: runs.Run{ID: "preview", Text: text, By: by, Plan: &kernel.Plan{}}}, nil
+	return jobs.Preview{Run: runs.Run{ID: "preview", Text: text, By: by, Plan: &model.Plan{}}}, nil
 }
 
 func (e *engine) Home(context.Context, runs.Principal) (jobs.Home, error) { return jobs.Home{}, nil }

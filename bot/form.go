@@ -14,7 +14,7 @@ import (
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 )
 
@@ -41,9 +41,9 @@ func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 }
 
 // offerForm opens a form that is filled in with req. If that fails, the person gets the answer instead.
-func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req kernel.Request, instead reply.Answer) {
+func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req model.Request, instead reply.Answer) {
 	f, err := b.engine.Form(ctx, d.Principal(), req, d.Channel)
-	var no *kernel.Refusal
+	var no *model.Refusal
 	if errors.As(err, &no) {
 		b.reply(ctx, d, reply.Answer{Bad: true, Text: no.Error()})
 		return
@@ -59,18 +59,18 @@ func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req kernel.Reques
 
 // formPrefill returns the request with which a form is filled in: the command of a button, or the command of the run on whose
 // message a shortcut was used. A run's reason is copied only for the person who wrote it.
-func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) kernel.Request {
+func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) model.Request {
 	text := d.Text
 	usedOnMessage := d.TS != ""
 	if usedOnMessage {
 		r, _, err := b.engine.Visible(ctx, d.Principal(), b.threads.runAt(ctx, d, d.TS))
 		if err != nil {
-			return kernel.Request{}
+			return model.Request{}
 		}
 		if r.By.ID != d.User {
 			r.Request.Reason = ""
 		}
-		text = kernel.Command(r.Request.Plain())
+		text = model.Command(r.Request.Plain())
 	}
 	req, _ := grammar.ParseForAnyKind(text, b.engine.Commands()) // What can't be parsed is not filled in.
 	return req
@@ -103,19 +103,19 @@ func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 
 // submitForm handles a submitted form. It runs a read or a built-in command at once, and shows the plan of any other command.
 func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
-	typed := kernel.Command(view.FormRequest(d.Inputs, b.engine.Commands()))
+	typed := model.Command(view.FormRequest(d.Inputs, b.engine.Commands()))
 	req, err := grammar.ParseForAnyKind(typed, b.engine.Commands())
 	if err != nil {
 		why := err.Error()
 		// Leave out the advice on how to type the command, which is useless in a form.
-		if no := (*kernel.Refusal)(nil); errors.As(err, &no) && no.Lacks {
+		if no := (*model.Refusal)(nil); errors.As(err, &no) && no.Lacks {
 			why = phrase.Sentence(no.Text)
 		}
 		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
 		return
 	}
 	op, _ := b.engine.Commands().Find(req.Operation)
-	if op.Builtin || op.Effect(req) == kernel.Read {
+	if op.Builtin || op.Effect(req) == model.Read {
 		ack(nil)
 		d.Text = typed // The text is part of the delivery's key, so a corrected form counts as a new command.
 		b.reply(ctx, d, b.ask(ctx, d, typed))

@@ -19,7 +19,7 @@ import (
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/view"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -94,7 +94,7 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 // publishHome publishes a person's Home tab, unless the hash of its content equals shown.
 func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sha256.Size]byte) {
 	h, err := hs.engine.Home(ctx, d.Principal())
-	var no *kernel.Refusal
+	var no *model.Refusal
 	var view slack.HomeTabViewRequest
 	switch {
 	case errors.As(err, &no):
@@ -149,7 +149,7 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	case err != nil:
 		return view.Message{}, err
 	case a == nil:
-		return view.Message{}, &kernel.Refusal{Text: "this run needs no approval"}
+		return view.Message{}, &model.Refusal{Text: "this run needs no approval"}
 	case !a.Filed: // The whole plan isn't a file in the request's thread.
 		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}

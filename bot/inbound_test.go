@@ -12,7 +12,7 @@ import (
 	"alsbot/bot"
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -145,7 +145,7 @@ func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 		}
 	}
 	look, change := bottest.NewRun("r2", runs.Succeeded, prod), bottest.NewRun("r3", runs.Awaiting, prod)
-	look.Effect, look.Origin.Thread, change.Origin.Thread = kernel.Read, thread, thread
+	look.Effect, look.Origin.Thread, change.Origin.Thread = model.Read, thread, thread
 	s.engine.set(t, look, runs.TellRun)
 	s.waitAllSent()
 	say(1, "cancel", "cancel r1")

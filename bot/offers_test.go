@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -80,7 +80,7 @@ func TestUnknownOfferIsRefused(t *testing.T) {
 	running.ID, running.State = "r3", runs.Running
 	s.engine.set(t, running)
 	other := bottest.RunWithOffers(restartDea)
-	other.ID, other.Next = "r4", kernel.Advise("check the cluster first")
+	other.ID, other.Next = "r4", model.Advise("check the cluster first")
 	s.engine.set(t, other)
 	s.waitAllSent()
 	for n, value := range []string{"r1 1", "r1 -1", "r1 x", "r1", "r2 0", "r3 0", "r4 0", "gone 0", "r1 " + restartDea} {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
@@ -334,7 +334,7 @@ func TestAChangeThatItsChannelRefuses(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	look := bottest.NewRun("r1", runs.Succeeded, away)
-	look.Effect = kernel.Read
+	look.Effect = model.Read
 	s.engine.set(t, look, runs.TellRun)
 	for _, state := range []runs.State{runs.Running, runs.Failed} {
 		s.engine.set(t, bottest.NewRun("r2", state, away), runs.TellRun)

@@ -10,7 +10,7 @@ import (
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 )
 
@@ -26,7 +26,7 @@ func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	b.answer(ctx, d, ack, a)
 }
 
-var errUnknownButton = &kernel.Refusal{Text: textUnknownButton}
+var errUnknownButton = &model.Refusal{Text: textUnknownButton}
 
 // runButton does what a button stands for. A button's value proves nothing, so the engine checks whether the person may do it.
 func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, error) {

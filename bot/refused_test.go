@@ -8,7 +8,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -115,7 +115,7 @@ func TestAThreadThatTakesNothingHidesNoFailure(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "nightly"}} })
 	first := scheduled("r1", "nightly", "export cluster", "")
-	first.Effect, first.State, first.Verdict = kernel.Change, runs.Failed, nil
+	first.Effect, first.State, first.Verdict = model.Change, runs.Failed, nil
 	s.engine.set(t, first, runs.TellRun)
 	s.waitAllSent()
 	second := first

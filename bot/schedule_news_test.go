@@ -8,7 +8,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -17,9 +17,9 @@ import (
 func scheduled(id, schedule, operation, report string) runs.Run {
 	now := time.Now()
 	return runs.Run{
-		ID: id, Text: operation + " @prod", Request: kernel.Request{Operation: operation, Cluster: "prod"}, Effect: kernel.Read, State: runs.Succeeded,
+		ID: id, Text: operation + " @prod", Request: model.Request{Operation: operation, Cluster: "prod"}, Effect: model.Read, State: runs.Succeeded,
 		By: runs.Principal{Source: runs.FromSchedule, ID: schedule}, Asked: now, Started: now, Ended: now,
-		Verdict: &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "2 patches are missing.", Report: report},
+		Verdict: &model.Verdict{Outcome: model.Succeeded, Summary: "2 patches are missing.", Report: report},
 	}
 }
 

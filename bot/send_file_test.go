@@ -15,7 +15,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -106,8 +106,8 @@ func TestFileOfARun(t *testing.T) {
 			if c.by.ID != "" {
 				r.By = c.by
 			}
-			r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "made", File: &kernel.File{
-				Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: kernel.Core, Size: int64(len(s.engine.file.content)), SHA256: strings.Repeat("a", 64)}}
+			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "made", File: &model.File{
+				Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: model.Core, Size: int64(len(s.engine.file.content)), SHA256: strings.Repeat("a", 64)}}
 			s.engine.set(t, r, runs.TellRun, runs.TellFile)
 			s.waitAllSent()
 			got, text := s.threadFiles(s.ws.Messages(prod)[0].TS)
@@ -151,7 +151,7 @@ func TestASlowFileDelaysNothing(t *testing.T) {
 	comes := sync.OnceFunc(func() { close(s.engine.file.waits) })
 	defer comes()
 	r := bottest.NewRun("r1", runs.Succeeded, prod)
-	r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "made", File: &kernel.File{Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: kernel.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
+	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "made", File: &model.File{Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: model.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
 	s.engine.set(t, r, runs.TellRun, runs.TellFile)
 	s.until("the run's message", func() bool { return len(s.ws.Messages(prod)) == 1 })
 	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
@@ -170,7 +170,7 @@ func TestManySlowFilesDelayNothing(t *testing.T) {
 	defer comes()
 	for i := range 64 {
 		r := bottest.NewRun(fmt.Sprintf("r%d", i), runs.Succeeded, prod)
-		r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "made", File: &kernel.File{Name: "report.tgz", Place: "/tmp/x.tgz on the core", Node: kernel.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
+		r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "made", File: &model.File{Name: "report.tgz", Place: "/tmp/x.tgz on the core", Node: model.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
 		s.engine.set(t, r, runs.TellFile)
 	}
 	time.Sleep(3 * time.Second)
@@ -190,9 +190,9 @@ func TestAnAnswerThatNoDirectMessageTakes(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := bottest.NewRun("r1", runs.Succeeded, prod)
-	r.Effect, r.Private, r.Origin, r.Asked = kernel.Read, true, s.engine.asks()[0].Origin, time.Now()
+	r.Effect, r.Private, r.Origin, r.Asked = model.Read, true, s.engine.asks()[0].Origin, time.Now()
 	r.Ended = r.Asked.Add(time.Second)
-	r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "The last lines of the latest logs on the core"}
+	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "The last lines of the latest logs on the core"}
 	r.Steps = []runs.StepRecord{{Size: 1000}}
 	s.ws.Fail("conversations.open", 1, workspace.Refused("missing_scope"))
 	s.engine.set(t, r, runs.TellRun)

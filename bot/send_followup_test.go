@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -63,7 +63,7 @@ func TestARoleThatHasFallenStandsOnTheRunsMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Succeeded, prod)
-	r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "All roles run."}
+	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "All roles run."}
 	s.engine.set(t, r, runs.TellRun)
 	s.waitAllSent()
 	r.LookedAgain = &runs.Later{Text: "35s after run r1 ended, router on 10.0.0.10 is FATAL."}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -53,7 +53,7 @@ func TestOutput(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := bottest.NewRun("r1", runs.Succeeded, prod)
-			r.Steps = []runs.StepRecord{{Step: kernel.Step{Node: kernel.Core}}}
+			r.Steps = []runs.StepRecord{{Step: model.Step{Node: model.Core}}}
 			s.engine.set(t, r, runs.TellRun, runs.TellOutput)
 			s.waitAllSent()
 			shown, pieces, files := s.threadContent(s.ws.Messages(prod)[0].TS)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -86,7 +86,7 @@ func TestRefusedBlocksLeaveAWayToDecide(t *testing.T) {
 		for range 20 {
 			r.Plan.Notes = append(r.Plan.Notes, strings.Repeat("a long note ", 20)+fmt.Sprint(len(r.Plan.Notes)))
 		}
-		r.Plan.Findings = append(r.Plan.Findings, kernel.Finding{Level: kernel.Warn, Text: "<!channel> & the last warning"})
+		r.Plan.Findings = append(r.Plan.Findings, model.Finding{Level: model.Warn, Text: "<!channel> & the last warning"})
 		s.ws.Fail("chat.postMessage", refused, workspace.Refused("invalid_blocks"))
 		s.engine.setApproval(t, r, a)
 		s.waitAllSent()
@@ -184,7 +184,7 @@ func TestNewMessageNeedsItsOwnFile(t *testing.T) {
 // A request whose plan differs after an update has no Approve button until its thread has a file with the new plan.
 func TestAnotherPlanNeedsItsOwnFile(t *testing.T) {
 	t.Parallel()
-	for name, before := range map[string]*kernel.Plan{"after a long plan": bottest.BigPlan(t), "after a short plan": bottest.NewPlan()} {
+	for name, before := range map[string]*model.Plan{"after a long plan": bottest.BigPlan(t), "after a short plan": bottest.NewPlan()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newStage(t, nil)

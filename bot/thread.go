@@ -11,7 +11,7 @@ import (
 	"alsbot/bot/internal/outbox"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -33,7 +33,7 @@ func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
 		return d.Text
 	}
 	op, _ := t.engine.Commands().Find(strings.TrimSpace(command))
-	changes := op.Effect(kernel.Request{}) != kernel.Read
+	changes := op.Effect(model.Request{}) != model.Read
 	if run := t.runAt(ctx, d, d.Thread); run != "" && (!changes || !t.hasOtherRuns(ctx, d)) {
 		return command + t.latestRun(ctx, d, run)
 	}
@@ -51,7 +51,7 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 			}
 			var r runs.Run
 			r, _, bad = runs.Get(tx, id)
-			isChange := r.Effect != kernel.Read && !r.Request.Dry
+			isChange := r.Effect != model.Read && !r.Request.Dry
 			others = r.Origin.Thread == d.Thread && (!r.State.Final() || isChange)
 			return bad == nil && !others
 		})
@@ -74,7 +74,7 @@ func (t threads) refuseLate(d inbox.Delivery, command string) (no reply.Answer, 
 	if err != nil || d.TS == "" || time.Since(written) < maxMentionAge {
 		return no, false
 	}
-	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == kernel.Read {
+	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == model.Read {
 		return no, false
 	}
 	return reply.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true

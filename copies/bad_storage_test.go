@@ -16,7 +16,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/copies/s3test"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // A storage that is busy for a moment, slow, or loses what it was sent: the copy
@@ -65,7 +65,7 @@ func TestBadStorage(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			cfg := inFront(t, server, tt.does)
-			s := kernel.Save{Dir: "s3://als/" + strings.ReplaceAll(tt.name, " ", "-"), Name: name, Size: int64(len(archive)), SHA256: sum(archive)}
+			s := model.Save{Dir: "s3://als/" + strings.ReplaceAll(tt.name, " ", "-"), Name: name, Size: int64(len(archive)), SHA256: sum(archive)}
 			err := copyTo(t, cfg, s)
 			place, bad := copies.At(&config.Config{S3: server.Config}, s.Dir)
 			if bad != nil {
@@ -168,7 +168,7 @@ func TestHeldCopyStays(t *testing.T) {
 }
 
 // copyTo writes the archive to a place, and drops it if that fails.
-func copyTo(t *testing.T, cfg *config.Config, s kernel.Save) error {
+func copyTo(t *testing.T, cfg *config.Config, s model.Save) error {
 	t.Helper()
 	w, err := copies.Create(t.Context(), cfg, s)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // bucket is a place in an S3-compatible object storage.
@@ -95,7 +95,7 @@ type upload struct {
 }
 
 // Begin also aborts the uploads of this object that an earlier process left.
-func (b *bucket) Begin(ctx context.Context, s kernel.Save) (Draft, error) {
+func (b *bucket) Begin(ctx context.Context, s model.Save) (Draft, error) {
 	if err := b.core.RemoveIncompleteUpload(ctx, b.name, b.key(s.Name)); err != nil {
 		return nil, b.explain("looking for unfinished uploads of "+b.place(s.Name), err)
 	}
@@ -120,7 +120,7 @@ func (b *bucket) Begin(ctx context.Context, s kernel.Save) (Draft, error) {
 
 // free returns an error if an object that isn't a copy of this archive has the
 // name.
-func (b *bucket) free(ctx context.Context, s kernel.Save) error {
+func (b *bucket) free(ctx context.Context, s model.Save) error {
 	info, err := b.core.StatObject(ctx, b.name, b.key(s.Name), minio.StatObjectOptions{})
 	switch {
 	case err != nil && minio.ToErrorResponse(err).Code == minio.NoSuchKey:
@@ -287,7 +287,7 @@ func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Ti
 func (b *bucket) Try(ctx context.Context) error {
 	const text = "alsbot"
 	sum := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
-	c := kernel.Save{Name: ".alsbot-check", Size: int64(len(text)), SHA256: sum}
+	c := model.Save{Name: ".alsbot-check", Size: int64(len(text)), SHA256: sum}
 	draft, err := b.Begin(ctx, c)
 	if err != nil {
 		return err

@@ -16,13 +16,13 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Place is where copies are kept.
 type Place interface {
 	// Begin starts a file. The file appears only after Draft.Keep, and replaces any file of the same name.
-	Begin(ctx context.Context, s kernel.Save) (Draft, error)
+	Begin(ctx context.Context, s model.Save) (Draft, error)
 	// Open returns a file from its byte offset on.
 	Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error)
 	// Size returns a file's size, or -1 if it isn't a regular file. The error is

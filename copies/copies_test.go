@@ -24,7 +24,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/copies/s3test"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func sum(b []byte) string {
@@ -46,7 +46,7 @@ var archive = bytes.Repeat([]byte("an archive of a cluster\n"), 17<<20/24)
 
 const name = "helion-export-prod-20260102T030405Z.tgz"
 
-func store(t *testing.T, cfg *config.Config, s kernel.Save) backups.Copy {
+func store(t *testing.T, cfg *config.Config, s model.Save) backups.Copy {
 	t.Helper()
 	w, err := copies.Create(t.Context(), cfg, s)
 	if err != nil {
@@ -71,7 +71,7 @@ func TestCopyComesBack(t *testing.T) {
 	cluster := config.Cluster{Name: "prod", Backup: config.Backup{AgeIdentity: identity}}
 	for _, where := range []string{t.TempDir(), "s3://als", "s3://als/some/prefix"} {
 		for _, to := range [][]string{nil, {recipient}} {
-			s := kernel.Save{Dir: where, Name: name, Size: int64(len(archive)), SHA256: sum(archive), Run: "k3v9t2", Recipients: to}
+			s := model.Save{Dir: where, Name: name, Size: int64(len(archive)), SHA256: sum(archive), Run: "k3v9t2", Recipients: to}
 			c := store(t, cfg, s)
 			if (c.SHA256 == s.SHA256) != (to == nil) {
 				t.Errorf("%s, to %v: %+v", where, to, c)
@@ -112,7 +112,7 @@ func TestDroppedCopyLeavesNothing(t *testing.T) {
 	cfg := &config.Config{S3: server.Config}
 	dir := t.TempDir()
 	for _, where := range []string{dir, "s3://als"} {
-		w, err := copies.Create(t.Context(), cfg, kernel.Save{Dir: where, Name: name, Size: int64(len(archive)), Recipients: []string{recipient}})
+		w, err := copies.Create(t.Context(), cfg, model.Save{Dir: where, Name: name, Size: int64(len(archive)), Recipients: []string{recipient}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +127,7 @@ func TestDroppedCopyLeavesNothing(t *testing.T) {
 	if _, err := core.NewMultipartUpload(t.Context(), "als", name, minio.PutObjectOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	store(t, cfg, kernel.Save{Dir: "s3://als", Name: name, Size: int64(len(archive)), SHA256: sum(archive)})
+	store(t, cfg, model.Save{Dir: "s3://als", Name: name, Size: int64(len(archive)), SHA256: sum(archive)})
 	if _, err := core.NewMultipartUpload(t.Context(), "als", name, minio.PutObjectOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestWrongKey(t *testing.T) {
 	identity, recipient := newKey(t)
 	other, _ := newKey(t)
 	cfg := &config.Config{}
-	c := store(t, cfg, kernel.Save{Dir: t.TempDir(), Name: name, Size: int64(len(archive)), Recipients: []string{recipient}})
+	c := store(t, cfg, model.Save{Dir: t.TempDir(), Name: name, Size: int64(len(archive)), Recipients: []string{recipient}})
 	if raw, err := os.ReadFile(c.Place); err != nil || bytes.Contains(raw, archive[:64]) || sum(raw) != c.SHA256 || int64(len(raw)) != c.Size {
 		t.Errorf("what is stored isn't the encrypted copy on record: %v", err)
 	}
@@ -209,7 +209,7 @@ func TestLockedCopyStays(t *testing.T) {
 	server := s3test.Start(t)
 	server.MakeBucket(t, "locked")
 	cfg := &config.Config{S3: server.Config}
-	s := kernel.Save{Dir: "s3://locked", Name: name, Size: int64(len(archive)), SHA256: sum(archive)}
+	s := model.Save{Dir: "s3://locked", Name: name, Size: int64(len(archive)), SHA256: sum(archive)}
 	c := store(t, cfg, s)
 	mode, until := minio.Governance, time.Now().Add(time.Hour)
 	if err := server.Client.PutObjectRetention(t.Context(), "locked", name, minio.PutObjectRetentionOptions{Mode: &mode, RetainUntilDate: &until}); err != nil {
@@ -232,7 +232,7 @@ func TestLockedCopyStays(t *testing.T) {
 func TestOneRunWritesACopy(t *testing.T) {
 	_, recipient := newKey(t)
 	for _, to := range [][]string{nil, {recipient}} {
-		save := kernel.Save{Dir: t.TempDir(), Name: name, Size: int64(len(archive)), SHA256: sum(archive), Recipients: to}
+		save := model.Save{Dir: t.TempDir(), Name: name, Size: int64(len(archive)), SHA256: sum(archive), Recipients: to}
 		first, err := copies.Create(t.Context(), &config.Config{}, save)
 		if err != nil {
 			t.Fatal(err)
@@ -250,7 +250,7 @@ func TestOneRunWritesACopy(t *testing.T) {
 // Of those that begin a copy at the same instant, one writes it.
 func TestOneOfManyWritesACopy(t *testing.T) {
 	_, recipient := newKey(t)
-	save := kernel.Save{Dir: t.TempDir(), Name: name, Recipients: []string{recipient}}
+	save := model.Save{Dir: t.TempDir(), Name: name, Recipients: []string{recipient}}
 	var writing, made atomic.Int32
 	var all sync.WaitGroup
 	for range 8 {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 )
 
@@ -19,7 +19,7 @@ import (
 type file struct {
 	*os.File
 	dir    *os.Root
-	want   kernel.Save
+	want   model.Save
 	whole  bool       // whole is true if the complete copy already existed.
 	off    int64      // off counts the bytes in the file.
 	look   int64      // At this offset, the free space is checked again.
@@ -29,7 +29,7 @@ type file struct {
 }
 
 // Begin holds the file, so that no other run writes it.
-func (d directory) Begin(_ context.Context, s kernel.Save) (Draft, error) {
+func (d directory) Begin(_ context.Context, s model.Save) (Draft, error) {
 	root, err := d.root()
 	if err != nil {
 		return nil, err

@@ -10,14 +10,14 @@ import (
 	"testing"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 )
 
 // halfCopy goes on with a copy of which 4 bytes are there.
 func halfCopy(t *testing.T, size int64) (*Writer, *file, string) {
 	t.Helper()
-	want := kernel.Save{Dir: t.TempDir(), Name: "x.tgz", Size: size, SHA256: "00"}
+	want := model.Save{Dir: t.TempDir(), Name: "x.tgz", Size: size, SHA256: "00"}
 	part := filepath.Join(want.Dir, PartName(want.Name))
 	if err := os.WriteFile(part, []byte("half"), 0o600); err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/copies/s3test"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // asGoogle returns a config with Google's endpoint, which minio-go recognises by its name. Every connection goes to
@@ -56,7 +56,7 @@ func asGoogle(t *testing.T, server *s3test.Server) (*config.Config, *atomic.Int6
 func TestGoogleGetsParts(t *testing.T) {
 	server := s3test.Start(t)
 	cfg, parts := asGoogle(t, server)
-	s := kernel.Save{Dir: "s3://als", Name: name, Size: int64(len(archive)), SHA256: sum(archive), Run: "k3v9t2"}
+	s := model.Save{Dir: "s3://als", Name: name, Size: int64(len(archive)), SHA256: sum(archive), Run: "k3v9t2"}
 	w, err := copies.Create(t.Context(), cfg, s)
 	if err != nil {
 		t.Fatal(err)

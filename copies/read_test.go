@@ -12,7 +12,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func read(t *testing.T, file string) (copies.Reading, error) {
@@ -61,7 +61,7 @@ func TestReadFindsDamageInWhatIsEncrypted(t *testing.T) {
 	identity, recipient := newKey(t)
 	cluster := config.Cluster{Name: "prod", Backup: config.Backup{AgeIdentity: identity}}
 	for _, at := range []int{0, 400, -1} { // the head, and what follows
-		c := store(t, &config.Config{}, kernel.Save{Dir: t.TempDir(), Name: name, Size: int64(len(archive)), SHA256: sum(archive), Run: "k3v9t2", Recipients: []string{recipient}})
+		c := store(t, &config.Config{}, model.Save{Dir: t.TempDir(), Name: name, Size: int64(len(archive)), SHA256: sum(archive), Run: "k3v9t2", Recipients: []string{recipient}})
 		b, err := os.ReadFile(c.Place)
 		if err != nil {
 			t.Fatal(err)

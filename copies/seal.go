@@ -13,12 +13,12 @@ import (
 	"filippo.io/age"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Writer stores an archive whose bytes arrive in order. It encrypts the archive if the copy has recipients.
 type Writer struct {
-	want  kernel.Save
+	want  model.Save
 	draft Draft
 	seal  io.WriteCloser // seal is nil if the copy isn't encrypted.
 	sum   hash.Hash      // sum and size describe the encrypted bytes.
@@ -26,7 +26,7 @@ type Writer struct {
 }
 
 // Create begins a copy. Close must follow.
-func Create(ctx context.Context, cfg *config.Config, s kernel.Save) (*Writer, error) {
+func Create(ctx context.Context, cfg *config.Config, s model.Save) (*Writer, error) {
 	place, err := At(cfg, s.Dir)
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/builtin"
 	"alsbot/jobs/internal/forms"
@@ -100,7 +100,7 @@ var Operations = builtin.Operations
 var RunStates = builtin.RunStates
 
 // CoversAll reports whether an operation concerns all clusters when its command names none.
-func CoversAll(op kernel.Operation) bool { return reply.CoversAll(op) }
+func CoversAll(op model.Operation) bool { return reply.CoversAll(op) }
 
 // NeedsName reports whether an approver must type the name of the run's cluster to confirm the approval.
 func NeedsName(r runs.Run) bool { return reply.NeedsName(r) }
@@ -125,7 +125,7 @@ func LeftBehind(cfg *config.Config, cores map[string][]string) map[string]string
 }
 
 // Machines merges the nodes that alsbot reaches at the same address. The findings report merged nodes and nodes that aren't allowed.
-func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []kernel.Finding) {
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []model.Finding) {
 	return reach.Machines(c, nodes)
 }
 
@@ -162,17 +162,17 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 func Sent(t executor.Target, s runs.StepRecord) executor.Target { return worker.TargetAsSent(t, s) }
 
 // Strangers returns a stopping finding for each node that the config doesn't allow.
-func Strangers(c config.Cluster, nodes []kato.Node) (found []kernel.Finding) {
+func Strangers(c config.Cluster, nodes []kato.Node) (found []model.Finding) {
 	return reach.ForeignNodes(c, nodes)
 }
 
-// Target returns how a node of a cluster is reached. The error is an *kernel.Refusal if the config doesn't allow the node.
+// Target returns how a node of a cluster is reached. The error is an *model.Refusal if the config doesn't allow the node.
 func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
 	return reach.Target(c, nodes, node)
 }
 
 // TargetOf returns the machine and the account that a target leads to.
-func TargetOf(node string, t executor.Target) kernel.Target { return reach.TargetOf(node, t) }
+func TargetOf(node string, t executor.Target) model.Target { return reach.TargetOf(node, t) }
 
 // TellOwners returns the hook that tells the owners of a cluster's apps about maintenance.
 func TellOwners(cfg *config.Config) runs.EndHook { return owners.TellOwners(cfg) }

@@ -11,7 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
@@ -73,7 +73,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	if time.Since(askedAt) > shownFor {
 		return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
 			" ago. Open the form again to see the current plan.",
-			Forms: []reply.Filled{{Label: "Open the form", Command: kernel.Command(req)}}}, nil
+			Forms: []reply.Filled{{Label: "Open the form", Command: model.Command(req)}}}, nil
 	}
 
 	// Find the run's cluster or group, and check the requester's access there.
@@ -88,7 +88,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	if err != nil {
 		return reply.Refused(err)
 	}
-	run.Text = kernel.Command(req)
+	run.Text = model.Command(req)
 	if run.OnGroup() {
 		run.Private = e.rules.GroupAnswersPrivately(run)
 	} else {
@@ -105,7 +105,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 
 // address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands
 // for a schedule, it leaves out the clusters of the group that the schedule leaves out.
-func (e *Engine) address(ctx context.Context, r *runs.Run, op kernel.Operation, schedule string) error {
+func (e *Engine) address(ctx context.Context, r *runs.Run, op model.Operation, schedule string) error {
 	if reply.ForAllClusters(r.Request) {
 		_, err := e.rights.Visible(ctx, r.By, access.AllClusters)
 		return err
@@ -130,7 +130,7 @@ func (e *Engine) address(ctx context.Context, r *runs.Run, op kernel.Operation, 
 }
 
 // commandsFor returns the commands of the cluster that a text is meant for.
-func (e *Engine) commandsFor(ctx context.Context, a reply.Ask, text string) kernel.Catalogue {
+func (e *Engine) commandsFor(ctx context.Context, a reply.Ask, text string) model.Catalogue {
 	if !e.cfg.HasHosts() {
 		return e.all
 	}
@@ -139,7 +139,7 @@ func (e *Engine) commandsFor(ctx context.Context, a reply.Ask, text string) kern
 
 // notUnderstood answers text that isn't a valid command. It suggests what the person may have meant, or offers the form of an
 // incomplete command.
-func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all kernel.Catalogue, req *kernel.Request, why error) (reply.Answer, error) {
+func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all model.Catalogue, req *model.Request, why error) (reply.Answer, error) {
 	if ans, decides, err := e.builtins.TypedDecision(ctx, a.By, a.Text); decides {
 		return ans, err
 	}
@@ -211,7 +211,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		text = run + r.Text
 	}
 	needsApproval := e.rules.NeedsApproval(r) && !r.Request.Dry
-	stopsAllRoles := als.OperationOf(r.Request).RoleAction == kernel.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
+	stopsAllRoles := als.OperationOf(r.Request).RoleAction == model.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
 	switch {
 	case r.Private && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
 		text = "Checking " + where + "…"
@@ -227,7 +227,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
 	}
 	if !r.At.IsZero() && !r.Request.Dry {
-		text += " Start: " + r.Request.Flag(kernel.FlagAt) + "."
+		text += " Start: " + r.Request.Flag(model.FlagAt) + "."
 	}
 	return reply.Answer{Text: text, Run: r.ID, Forms: forms}
 }

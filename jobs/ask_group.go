@@ -8,7 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
@@ -21,12 +21,12 @@ import (
 func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) error {
 	r.Request.Cluster, r.Request.Group = "", g.Name
 	switch {
-	case r.Effect == kernel.Destroy:
-		return &kernel.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group. Nothing started", r.Request.Operation),
-			Next: kernel.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
+	case r.Effect == model.Destroy:
+		return &model.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group. Nothing started", r.Request.Operation),
+			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
 	case g.Partial && !policy.ReadOnly(*r):
-		return &kernel.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s. Nothing started", g.Name),
-			Next: kernel.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
+		return &model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s. Nothing started", g.Name),
+			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
 	}
 	for _, c := range g.Clusters {
 		req, op, err := e.requestOn(c, r.Request)
@@ -36,17 +36,17 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 		if err != nil {
 			return err
 		}
-		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: kernel.Command(req)})
+		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: model.Command(req)})
 	}
 	return nil
 }
 
 // requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`.
-func (e *Engine) requestOn(c config.Cluster, ofGroup kernel.Request) (kernel.Request, kernel.Operation, error) {
+func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Request, model.Operation, error) {
 	one := groupread.WithoutTableFlags(ofGroup)
 	one.Cluster, one.Group = c.Name, ""
 	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
-	req, op, err := planner.Parse(commands, kernel.Command(one))
+	req, op, err := planner.Parse(commands, model.Command(one))
 	_, has := grammar.Meant(commands, one.Operation)
 	lacksCommand := err != nil && !has
 	forOtherClusters := err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
@@ -54,17 +54,17 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup kernel.Request) (kernel.Req
 		members, _ := e.cfg.Group(ofGroup.Group)
 		return slices.ContainsFunc(members, func(member config.Cluster) bool { return member.Name == cluster })
 	}
-	var no *kernel.Refusal
+	var no *model.Refusal
 	switch {
 	case lacksCommand || forOtherClusters:
-		err = &kernel.Refusal{
+		err = &model.Refusal{
 			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`. Nothing started", c.Name, ofGroup.Group, one.Operation),
-			Next: kernel.Advise("Name a cluster or a group that has it. To see them, type %s", kernel.Typed("clusters"))}
+			Next: model.Advise("Name a cluster or a group that has it. To see them, type %s", model.Typed("clusters"))}
 	case planner.MeansRoles(e.cfg, one.Operation, c, isMember):
-		err = &kernel.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s. Nothing started", one.Operation, c.Name),
-			Next: kernel.Advise("Name a cluster, or a group of one kind. To see them, type %s", kernel.Typed("clusters"))}
+		err = &model.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s. Nothing started", one.Operation, c.Name),
+			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))}
 	case errors.As(err, &no):
-		err = &kernel.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
+		err = &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}
 	return req, op, err
 }

@@ -3,13 +3,13 @@ package jobs
 import (
 	"context"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
 // addressRetry is address for a run that `retry` requests in place of the run with the ID old. The retry of a sequence goes on
 // where the sequence has stopped. The retry of a member's run repeats that cluster alone.
-func (e *Engine) addressRetry(ctx context.Context, r *runs.Run, op kernel.Operation, old string) error {
+func (e *Engine) addressRetry(ctx context.Context, r *runs.Run, op model.Operation, old string) error {
 	before, _, err := e.ledger.Load(ctx, old)
 	switch {
 	case err != nil:

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 )
 
@@ -53,7 +53,7 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 
 func TestBuiltinsAreParsed(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]kernel.Request{
+	for text, want := range map[string]model.Request{
 		"run k3v9t2":                    {Operation: "run", Args: []string{"k3v9t2"}},
 		"schedule pause nightly-backup": {Operation: "schedule pause", Args: []string{"nightly-backup"}},
 	} {

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/builtin"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -15,7 +15,7 @@ import (
 
 // Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and
 // hooks that can't be used. A config with only plain hosts gets only their commands.
-func Commands(cfg *config.Config) (all kernel.Catalogue, bad []config.Problem) {
+func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 	all = slices.Clone(builtin.Operations)
 	for i, p := range cfg.Procedures {
 		own := placed(cfg, p)
@@ -28,7 +28,7 @@ func Commands(cfg *config.Config) (all kernel.Catalogue, bad []config.Problem) {
 		all = append(all, own)
 	}
 	if cfg.OnlyHosts() {
-		all = all.For(kernel.HostsCluster)
+		all = all.For(model.HostsCluster)
 	}
 	for i, h := range cfg.Hooks {
 		if key, text := hookProblem(cfg, all, h); text != "" {
@@ -39,7 +39,7 @@ func Commands(cfg *config.Config) (all kernel.Catalogue, bad []config.Problem) {
 }
 
 // placed returns a procedure as an operation of those clusters on which it can run.
-func placed(cfg *config.Config, p config.Procedure) kernel.Operation {
+func placed(cfg *config.Config, p config.Procedure) model.Operation {
 	op := planner.Procedure(p).Operation().WithCommonFlags()
 	if !cfg.HasHosts() {
 		return op
@@ -59,16 +59,16 @@ func placed(cfg *config.Config, p config.Procedure) kernel.Operation {
 	}
 	switch {
 	case onALS && !onHosts:
-		op.Kinds = kernel.OnALS
+		op.Kinds = model.OnALS
 	case onHosts && !onALS:
-		op.Kinds = kernel.OnHosts
+		op.Kinds = model.OnHosts
 	}
 	return op
 }
 
 // withoutOverridden removes the commands and aliases over which a procedure wins.
-func withoutOverridden(all kernel.Catalogue, procedure kernel.Operation) kernel.Catalogue {
-	all = slices.DeleteFunc(all, func(op kernel.Operation) bool { return op.Overridable && rival(kernel.Catalogue{op}, procedure) != "" })
+func withoutOverridden(all model.Catalogue, procedure model.Operation) model.Catalogue {
+	all = slices.DeleteFunc(all, func(op model.Operation) bool { return op.Overridable && rival(model.Catalogue{op}, procedure) != "" })
 	verb, _, _ := strings.Cut(procedure.Name, " ")
 	for i, op := range all {
 		if verb == op.Alias {
@@ -79,7 +79,7 @@ func withoutOverridden(all kernel.Catalogue, procedure kernel.Operation) kernel.
 }
 
 // hookProblem says why a hook can't be used, and which of its keys is wrong. The text is "" for a usable hook.
-func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, text string) {
+func hookProblem(cfg *config.Config, all model.Catalogue, h config.Hook) (key, text string) {
 	op, ok := all.Find(h.Around)
 	switch meant, known := grammar.Meant(all, h.Around); {
 	case !ok && known && all.IsForHosts():
@@ -88,7 +88,7 @@ func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, 
 		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as os patch", h.Around)
 	case !ok:
 		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as export cluster", h.Around)
-	case op.Builtin || op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read:
+	case op.Builtin || op.Effect(model.Request{Operation: op.Name}) == model.Read:
 		return ".around", fmt.Sprintf("`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
 	// alsbot starts an Automatic operation by itself, to look after the backups that other runs have made.
 	case op.Automatic && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
@@ -112,12 +112,12 @@ func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, 
 
 // rival returns a command that would hide a procedure or be hidden by it, or "". The parser takes the longest name that the typed
 // words begin with. A procedure for plain hosts may begin like a command that they don't have, as `stop nginx` does.
-func rival(all kernel.Catalogue, procedure kernel.Operation) string {
+func rival(all model.Catalogue, procedure model.Operation) string {
 	name := procedure.Name
 	for _, op := range all {
 		// A config for plain hosts may have a procedure such as `nodes check` or `restart nginx` from before they had those commands.
-		free := !op.AvailableOn(kernel.HostsCluster) || op.Name == "nodes" || op.Name == "restart"
-		apart := procedure.Kinds == kernel.OnHosts && free && op.Name != name
+		free := !op.AvailableOn(model.HostsCluster) || op.Name == "nodes" || op.Name == "restart"
+		apart := procedure.Kinds == model.OnHosts && free && op.Name != name
 		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
 			return op.Name
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -16,12 +16,12 @@ import (
 // This file answers people who type one command and mean another.
 
 // crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command.
-func (e *Engine) crontab(ctx context.Context, a reply.Ask, all kernel.Catalogue, times, line string) (reply.Answer, error) {
+func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, times, line string) (reply.Answer, error) {
 	req, _, err := planner.Parse(all, line)
 	if err != nil {
 		return reply.Refused(err)
 	}
-	command := kernel.Command(req)
+	command := model.Command(req)
 	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command),
 		Forms: []reply.Filled{{Label: command, Command: command}}}
 	if times == "" {
@@ -38,8 +38,8 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, all kernel.Catalogue,
 }
 
 // stopsRun corrects a person who types `stop` with the ID of a run. `stop` stops roles, and `cancel` ends a run.
-func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req kernel.Request) (ans reply.Answer, meant bool) {
-	if als.OperationOf(req).RoleAction != kernel.StopsRoles || len(req.Args) != 1 {
+func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req model.Request) (ans reply.Answer, meant bool) {
+	if als.OperationOf(req).RoleAction != model.StopsRoles || len(req.Args) != 1 {
 		return ans, false
 	}
 	r, _, err := e.builtins.VisibleRun(ctx, by, req.Arg(0))
@@ -58,7 +58,7 @@ func cancelForm(r runs.Run) reply.Filled {
 func (e *Engine) cancelForms(ctx context.Context, cluster string) (forms []reply.Filled) {
 	if err := e.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-			if r.Request.Cluster == cluster && r.Effect != kernel.Read && len(forms) < kernel.MaxOffers {
+			if r.Request.Cluster == cluster && r.Effect != model.Read && len(forms) < model.MaxOffers {
 				forms = append(forms, cancelForm(r))
 			}
 			return nil

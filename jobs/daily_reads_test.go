@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -44,7 +44,7 @@ func TestReadsHideNothingFromTheDailyReport(t *testing.T) {
 		err = errors.Join(err, enginetest.Records.Put(tx, failed, r))
 		for i := range 5001 {
 			at := time.Now().UTC()
-			r := runs.Run{ID: fmt.Sprintf("read%06d", i), Text: "version @prod", Request: kernel.Request{Operation: "version", Cluster: "prod"}, Effect: kernel.Read, State: runs.Succeeded, Asked: at, Ended: at}
+			r := runs.Run{ID: fmt.Sprintf("read%06d", i), Text: "version @prod", Request: model.Request{Operation: "version", Cluster: "prod"}, Effect: model.Read, State: runs.Succeeded, Asked: at, Ended: at}
 			key := runs.TimeKey(at) + "/" + r.ID
 			err = errors.Join(err, enginetest.Records.Put(tx, r.ID, r), store.Bucket[string]{Name: "runs.time"}.Put(tx, key, r.ID),
 				store.Bucket[string]{Name: "runs.cluster"}.Put(tx, "prod/"+key, r.ID))

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -95,14 +95,14 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		if p := recover(); p != nil {
 			e.log.Error("panic", "run", r.ID, "panic", p, "stack", string(debug.Stack()))
 			err = e.ledger.Fail(ctx, r.ID, "alsbot stopped this run because of an internal error",
-				kernel.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
+				model.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
 	}()
 	// The daily report reads its clusters itself, so on a group it takes the path of an ordinary read.
 	if r.OnGroup() && r.Request.Operation != reply.Daily {
 		return e.advanceGroup(ctx, d, r)
 	}
-	if r.Effect != kernel.Read && hasChangedNothing(r) && !d.StoreChecked {
+	if r.Effect != model.Read && hasChangedNothing(r) && !d.StoreChecked {
 		d.StoreChecked, err = e.voidIfStoreRestored(ctx, r)
 		if !d.StoreChecked || err != nil {
 			return 0, err
@@ -115,7 +115,7 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return 0, e.worker.Work(ctx, d, r)
 	case a == nil && r.State == runs.Awaiting:
 		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store",
-			kernel.Advise("type %s", kernel.Typed("retry "+r.ID)))
+			model.Advise("type %s", model.Typed("retry "+r.ID)))
 	}
 	if r.State == runs.Awaiting && e.approver.QuorumHasRisen(r, *a) {
 		return 0, e.approver.RaiseQuorum(ctx, r.ID)
@@ -181,7 +181,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 		if late || r.Cancel != nil || !e.rules.NeedsApproval(*r) {
 			return nil // No new request replaces the run.
 		}
-		r.Next = kernel.Advise("a new request says what changed: to see it, type %s", kernel.Typed("run "+again.ID))
+		r.Next = model.Advise("a new request says what changed: to see it, type %s", model.Typed("run "+again.ID))
 		r.Next.Offers = r.Next.Commands // Offer the new request in place of the Retry button.
 		return runs.Create(tx, &again)
 	})
@@ -197,8 +197,8 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 	if r.Request.Operation == reply.Daily {
 		return 0, e.reporter.Write(ctx, d, r)
 	}
-	var cluster kernel.Cluster
-	var plan kernel.Plan
+	var cluster model.Cluster
+	var plan model.Plan
 	r, err := e.planner.ResolveLatest(ctx, r)
 	if err == nil {
 		cluster, plan, err = e.planner.BuildForApprovers(ctx, d, r)
@@ -221,7 +221,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 }
 
 // recordPlan stores the first plan of a run, and routes the run to its next state.
-func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster kernel.Cluster, plan kernel.Plan) error {
+func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Cluster, plan model.Plan) error {
 	unapprovable := "" // why the request can't get enough approvals
 	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
 		unapprovable = e.rights.WhyUnapprovable(ctx, r)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -20,11 +20,11 @@ func TestWhatKeepsARunIsLoggedOnce(t *testing.T) {
 	enginetest.Long(t)
 	log := &enginetest.Log{}
 	cfg := &config.Config{Clusters: []config.Cluster{{Name: "prod", Core: "127.0.0.1:1", User: "helion", RunsDir: ".alsbot/runs", IdentityFile: "no such key", KnownHosts: "no such file"}}}
-	step := runs.StepRecord{ID: "r1-1", Blob: "r1-1", Sent: true, Step: kernel.Step{Name: "one", Node: kernel.Core, Argv: []string{"kato"}}}
+	step := runs.StepRecord{ID: "r1-1", Blob: "r1-1", Sent: true, Step: model.Step{Name: "one", Node: model.Core, Argv: []string{"kato"}}}
 	enginetest.Simulated(t, cfg, slog.New(slog.NewTextHandler(log, nil)), func(tx store.Tx) error {
 		step.Started = time.Now()
-		r := runs.Run{ID: "r1", State: runs.Running, Effect: kernel.Change, Started: step.Started, Plan: &kernel.Plan{}, Cluster: kernel.Cluster{Name: "prod"},
-			Request: kernel.Request{Operation: "export cluster", Cluster: "prod"}, Steps: []runs.StepRecord{step}}
+		r := runs.Run{ID: "r1", State: runs.Running, Effect: model.Change, Started: step.Started, Plan: &model.Plan{}, Cluster: model.Cluster{Name: "prod"},
+			Request: model.Request{Operation: "export cluster", Cluster: "prod"}, Steps: []runs.StepRecord{step}}
 		return errors.Join(enginetest.Records.Put(tx, "r1", r), store.Bucket[runs.State]{Name: "runs.active"}.Put(tx, "r1", runs.Running))
 	}, func(h *enginetest.Rig) {
 		time.Sleep(10 * time.Minute)

@@ -15,7 +15,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/approval"
 	"alsbot/jobs/internal/builtin"
@@ -45,7 +45,7 @@ type Engine struct {
 	st     store.Store
 	ledger *runs.Ledger
 	log    *slog.Logger
-	all    kernel.Catalogue // all commands of this config
+	all    model.Catalogue // all commands of this config
 	ended  func(context.Context, runs.Run)
 	moved  chan string // see Progress
 
@@ -198,7 +198,7 @@ func (e *Engine) Run(ctx context.Context) error {
 }
 
 // Commands returns all commands of the engine's config.
-func (e *Engine) Commands() kernel.Catalogue { return e.all }
+func (e *Engine) Commands() model.Catalogue { return e.all }
 
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {

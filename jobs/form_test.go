@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
@@ -26,20 +26,20 @@ func TestAFormShowsWhatItsPersonMaySee(t *testing.T) {
 	h.UntilEnded(h.Run("U0ANN", "status @prod"))
 	form := func(user string) jobs.Form {
 		t.Helper()
-		f, err := h.Engine.Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: user}, kernel.Request{Operation: "output"}, h.Config.Clusters[0].Channel)
+		f, err := h.Engine.Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: user}, model.Request{Operation: "output"}, h.Config.Clusters[0].Channel)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return f
 	}
 	can := func(f jobs.Form, name string) bool {
-		return slices.ContainsFunc(f.Operations, func(op kernel.Operation) bool { return op.Name == name })
+		return slices.ContainsFunc(f.Operations, func(op model.Operation) bool { return op.Name == name })
 	}
-	if f := form("U0ANN"); f.Request.Cluster != "prod" || len(f.Choices(kernel.KindName, kernel.NamesRun)) != 1 || !can(f, "patch install") {
+	if f := form("U0ANN"); f.Request.Cluster != "prod" || len(f.Choices(model.KindName, model.NamesRun)) != 1 || !can(f, "patch install") {
 		t.Errorf("an operator is offered %+v", f)
 	}
 	f := form("U0EVE")
-	if f.Request.Cluster != "" || !slices.Equal(f.Clusters, []string{"test"}) || len(f.Choices(kernel.KindName, kernel.NamesRun)) > 0 || len(f.Choices(kernel.KindIP, "")) > 0 {
+	if f.Request.Cluster != "" || !slices.Equal(f.Clusters, []string{"test"}) || len(f.Choices(model.KindName, model.NamesRun)) > 0 || len(f.Choices(model.KindIP, "")) > 0 {
 		t.Errorf("who doesn't see @prod is offered %+v", f)
 	}
 	if can(f, "patch install") || !can(f, "status") {
@@ -72,15 +72,15 @@ func TestHelpHidesOthersProcedures(t *testing.T) {
 // A form offers no flag that the cluster's kato doesn't have.
 func TestAFormKnowsItsKato(t *testing.T) {
 	t.Parallel()
-	for generation, has := range map[kernel.Generation]bool{kernel.ALS10: false, kernel.ALS13: true} {
+	for generation, has := range map[model.Generation]bool{model.ALS10: false, model.ALS13: true} {
 		h := enginetest.New(t, func(c *config.Config) { c.Clusters[0].Generation = string(generation) })
 		h.UntilEnded(h.Run("U0ANN", "status @prod"))
-		f, err := h.Engine.Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: "U0ANN"}, kernel.Request{Cluster: "prod"}, "")
+		f, err := h.Engine.Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: "U0ANN"}, model.Request{Cluster: "prod"}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		op, found := f.Operations.Find("import cluster")
-		if !found || has != slices.ContainsFunc(op.Flags, func(fl kernel.Flag) bool { return fl.Name == "fix-app-paths" }) {
+		if !found || has != slices.ContainsFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == "fix-app-paths" }) {
 			t.Errorf("%s: the form has %v", generation, op.Flags)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/store"
@@ -217,7 +217,7 @@ func TestALongStopBeforeMaintenanceModeEnds(t *testing.T) {
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		h.Direct.Takes(time.Minute, "node", "upgrade", "--cluster")
 		id := h.Run("U0ANN", "upgrade cluster")
-		at := slices.IndexFunc(h.Until(id, runs.Awaiting).Plan.Steps, func(s kernel.Step) bool { return s.Key == "upgrade" })
+		at := slices.IndexFunc(h.Until(id, runs.Awaiting).Plan.Steps, func(s model.Step) bool { return s.Key == "upgrade" })
 		h.Press("U0BOB", id, true)
 		h.Eventually("runs", "the upgrade", func(tx store.Tx) (bool, error) {
 			r, _, err := enginetest.Records.Get(tx, id)

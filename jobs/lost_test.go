@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -141,7 +141,7 @@ func TestALostRunHoldsUpNoCopy(t *testing.T) {
 	b := v.Export("export cluster")
 	v.Fetching(t.TempDir())
 	v.Offline(func(tx store.Tx) error {
-		lost := runs.Run{ID: "lost000000", Request: kernel.Request{Operation: "patch install", Cluster: "prod"}, Effect: kernel.Restart, State: runs.Lost, Asked: time.Now()}
+		lost := runs.Run{ID: "lost000000", Request: model.Request{Operation: "patch install", Cluster: "prod"}, Effect: model.Restart, State: runs.Lost, Asked: time.Now()}
 		return errors.Join(runs.Enqueue(tx, &lost), enginetest.Records.Put(tx, lost.ID, lost))
 	})
 	r := v.Until(v.Run("U0ANN", "backups fetch "+b.Run), runs.Succeeded)
@@ -155,7 +155,7 @@ func TestMonitoringSeesALostCopy(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	h.Offline(func(tx store.Tx) error {
-		lost := runs.Run{ID: "lost000000", Request: kernel.Request{Operation: "backups fetch", Cluster: "prod"}, Effect: kernel.Change, State: runs.Lost, Asked: time.Now()}
+		lost := runs.Run{ID: "lost000000", Request: model.Request{Operation: "backups fetch", Cluster: "prod"}, Effect: model.Change, State: runs.Lost, Asked: time.Now()}
 		return errors.Join(runs.Enqueue(tx, &lost), enginetest.Records.Put(tx, lost.ID, lost))
 	})
 	if w, err := h.Engine.Watched(t.Context(), "prod"); err != nil || len(w.Lost) != 1 {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/upkeep/enginetest"
 )
@@ -15,11 +15,11 @@ func TestTheLastChecksWaitForTheOthers(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	p := jobs.NewProber(h.Config, h.Exec)
-	step := func(key, script string, last bool) kernel.Step {
-		return kernel.Step{Key: key, Name: key, Node: kernel.Core, Argv: []string{"sh", "-c", script}, Repeatable: true, Last: last}
+	step := func(key, script string, last bool) model.Step {
+		return model.Step{Key: key, Name: key, Node: model.Core, Argv: []string{"sh", "-c", script}, Repeatable: true, Last: last}
 	}
-	steps := []kernel.Step{step("last", "ls done", true), step("slow", "sleep 0.3; touch done", false)}
-	seen, err := p.Probe(t.Context(), kernel.Cluster{Name: "prod", Kato: "kato"}, steps)
+	steps := []model.Step{step("last", "ls done", true), step("slow", "sleep 0.3; touch done", false)}
+	seen, err := p.Probe(t.Context(), model.Cluster{Name: "prod", Kato: "kato"}, steps)
 	if err != nil || len(seen) != 2 || seen[0].Key != "last" || strings.TrimSpace(string(seen[0].Output)) != "done" {
 		t.Errorf("%+v, %v", seen, err)
 	}

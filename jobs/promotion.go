@@ -3,7 +3,7 @@ package jobs
 import (
 	"context"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -27,11 +27,11 @@ func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
 
 // checkLike refuses a new run at once if its --like can't work.
 func (e *Engine) checkLike(ctx context.Context, r runs.Run) error {
-	return e.planner.Promotions().Check(ctx, r, func(cluster string) kernel.Catalogue { return policy.CommandsOn(e.cfg, e.all, cluster) })
+	return e.planner.Promotions().Check(ctx, r, func(cluster string) model.Catalogue { return policy.CommandsOn(e.cfg, e.all, cluster) })
 }
 
 // narrowedForm returns a form whose choices fit the --like of its request.
-func (e *Engine) narrowedForm(ctx context.Context, by runs.Principal, req kernel.Request, channel string) (reply.Form, error) {
+func (e *Engine) narrowedForm(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
 	f, err := e.forms.Form(ctx, by, req, channel)
 	if err == nil {
 		err = e.planner.Promotions().Narrow(ctx, by, &f)

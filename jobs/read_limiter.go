@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -75,7 +75,7 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if !w.late {
 		return false, nil
 	}
-	return false, &kernel.Refusal{Next: kernel.Advise("Check that the cluster's nodes are up, then try again"),
+	return false, &model.Refusal{Next: model.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
 			w.needs[w.has].size, where, reach.ProbeLimit)}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
 )
@@ -15,7 +15,7 @@ func TestAnApproverHearsOfARejection(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	told := func(id string) bool {
-		return slices.ContainsFunc(h.Until(id, runs.Awaiting).Plan.Findings, func(f kernel.Finding) bool {
+		return slices.ContainsFunc(h.Until(id, runs.Awaiting).Plan.Findings, func(f model.Finding) bool {
 			return strings.Contains(f.Text, "rejected by @U0BOB: Not before the release")
 		})
 	}

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/upkeep/enginetest"
 )
@@ -29,7 +29,7 @@ func TestEveryCommandNeedsItsRole(t *testing.T) {
 			t.Fatalf("%s: %v", text, err)
 		}
 		lacking := []string{"U0EVE"} // has no role at all
-		if (op.Effect(req) != kernel.Read || op.Private) && !req.Dry {
+		if (op.Effect(req) != model.Read || op.Private) && !req.Dry {
 			lacking = append(lacking, "U0DAN") // a viewer
 		}
 		for _, user := range lacking {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -166,7 +166,7 @@ func TestTheEndOfAnEarlierCommandIsNoFailure(t *testing.T) {
 	h.Open()
 	settled(h, "nightly", time.Now().Add(-time.Hour))
 	h.Eventually("schedules", "the new command", func(tx store.Tx) (bool, error) { err := known(tx); return s.Command == "version @prod", err })
-	must(t, h.Ledger.Fail(t.Context(), s.Run, "the node was rebooted", kernel.Advice{}))
+	must(t, h.Ledger.Fail(t.Context(), s.Run, "the node was rebooted", model.Advice{}))
 	if must(t, h.Store.View(t.Context(), known)); s.Failures > 0 || s.Failing != "" {
 		t.Errorf("`version` has failed %d times, first as run %s", s.Failures, s.Failing)
 	}

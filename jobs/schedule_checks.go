@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 	"alsbot/jobs/internal/planner"
@@ -17,7 +17,7 @@ import (
 
 // scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out
 // with a warning, so that a new cluster doesn't stop the backups of the others.
-func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Schedule) error {
+func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Schedule) error {
 	members := cfg.Expand(entry)
 	if !members[0].IsMember() {
 		return commandProblem(cfg, all, members[0])
@@ -37,7 +37,7 @@ func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Sche
 			lacking = append(lacking, s)
 			continue
 		}
-		if op.Effect(req) == kernel.Destroy && !req.Dry {
+		if op.Effect(req) == model.Destroy && !req.Dry {
 			return fmt.Errorf("%q can destroy data, so it takes no group", s.Command)
 		}
 		if err := commandProblem(cfg, all, s); err != nil {
@@ -49,7 +49,7 @@ func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Sche
 	}
 	for _, s := range lacking {
 		lacks := "command `" + req.Operation + "`"
-		if kernel.Lookup(req.Operation).RoleAction == kernel.RestartsRoles {
+		if model.Lookup(req.Operation).RoleAction == model.RestartsRoles {
 			lacks = "ALS roles"
 		}
 		cfg.LeaveOut(s, "which has no "+lacks+": to end this warning, name a group without it")
@@ -58,7 +58,7 @@ func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Sche
 }
 
 // commandProblem says why a schedule's command can't run on its cluster.
-func commandProblem(cfg *config.Config, all kernel.Catalogue, s config.Schedule) error {
+func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) error {
 	r, err := policy.ScheduledRun(cfg, all, s)
 	c, _ := cfg.Cluster(s.Cluster)
 	if c.IsHosts() {
@@ -74,15 +74,15 @@ func commandProblem(cfg *config.Config, all kernel.Catalogue, s config.Schedule)
 }
 
 // unknownHosts says why the --node and --skip of a request choose no hosts of a cluster.
-func unknownHosts(req kernel.Request, c config.Cluster) error {
-	for _, flag := range []string{kernel.FlagNode, kernel.FlagSkip} {
+func unknownHosts(req model.Request, c config.Cluster) error {
+	for _, flag := range []string{model.FlagNode, model.FlagSkip} {
 		for word := range strings.SplitSeq(req.Flag(flag), ",") {
-			if _, known := c.Host(word); !known && word != "" && !strings.HasPrefix(word, kernel.RolePrefix) {
+			if _, known := c.Host(word); !known && word != "" && !strings.HasPrefix(word, model.RolePrefix) {
 				return fmt.Errorf("@%s has no host %s: write one of %s", c.Name, word, prose.List(c.HostNames()))
 			}
 		}
 	}
-	_, err := roll.Choose(req, kernel.Cluster{Name: c.Name, Kind: kernel.HostsCluster, Nodes: reach.Hosts(c)})
+	_, err := roll.Choose(req, model.Cluster{Name: c.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(c)})
 	return err
 }
 
@@ -90,5 +90,5 @@ func unknownHosts(req kernel.Request, c config.Cluster) error {
 func Restarts(cfg *config.Config, s config.Schedule) bool {
 	all, _ := Commands(cfg) // Loading the config has reported the mistakes.
 	r, err := policy.ScheduledRun(cfg, all, s)
-	return err == nil && r.Effect == kernel.Restart && !r.Request.Dry
+	return err == nil && r.Effect == model.Restart && !r.Request.Dry
 }

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/builtin"
 	"alsbot/jobs/internal/output"
 	"alsbot/jobs/internal/reach"
@@ -29,12 +29,12 @@ func (e *Engine) MayDecide(ctx context.Context, id string, approve bool, by runs
 }
 
 // Form returns what a form offers a person, from the store alone. req is what the person has entered so far.
-func (e *Engine) Form(ctx context.Context, by runs.Principal, req kernel.Request, channel string) (reply.Form, error) {
-	if req.Has(kernel.FlagLike) { // The channel's cluster is usually the one that already has the patches.
+func (e *Engine) Form(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
+	if req.Has(model.FlagLike) { // The channel's cluster is usually the one that already has the patches.
 		channel = ""
 	}
 	f, err := e.narrowedForm(ctx, by, req, channel)
-	if err == nil && req.Has(kernel.FlagLike) && f.Request.Cluster != req.Cluster { // The inputs depend on the cluster.
+	if err == nil && req.Has(model.FlagLike) && f.Request.Cluster != req.Cluster { // The inputs depend on the cluster.
 		return e.narrowedForm(ctx, by, f.Request, channel)
 	}
 	return f, err
@@ -66,7 +66,7 @@ func (e *Engine) Watched(ctx context.Context, cluster string) (report.Cluster, e
 }
 
 // CheckRoles reads the roles of a cluster as `status` does, and records them for the cluster's health. It creates no run.
-func (e *Engine) CheckRoles(ctx context.Context, cluster string) (kernel.Verdict, error) {
+func (e *Engine) CheckRoles(ctx context.Context, cluster string) (model.Verdict, error) {
 	return e.planner.CheckRoles(ctx, cluster)
 }
 
@@ -77,7 +77,7 @@ func (e *Engine) Waiting(ctx context.Context, id string) (string, error) {
 }
 
 // FindRuns returns up to n runs that match a request for `runs`. It checks no access, because it serves the alsbot host.
-func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req kernel.Request, n int) (builtin.RunList, error) {
+func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req model.Request, n int) (builtin.RunList, error) {
 	return e.builtins.FindRuns(ctx, by, req, n)
 }
 

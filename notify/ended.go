@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -77,7 +77,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 // it was a read, or it never began.
 func answered(r *runs.Run) bool {
 	person := r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal
-	return person && (r.Effect == kernel.Read || r.Request.Dry || r.Started.IsZero())
+	return person && (r.Effect == model.Read || r.Request.Dry || r.Started.IsZero())
 }
 
 // textOf says how a run ended, in the form that Slack's messages have for

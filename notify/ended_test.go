@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/notify"
 	"alsbot/runs"
 	"alsbot/store"
@@ -27,20 +27,20 @@ func TestWhoHearsOfAnEnd(t *testing.T) {
 		run  runs.Run
 		want []string
 	}{
-		{"a change fails", runs.Run{By: person, State: runs.Failed, Effect: kernel.Change, Started: time.Now(), Trouble: "The disk is full."}, []string{"all Failed: export cluster @prod, run abc. The disk is full."}},
-		{"nobody knows", runs.Run{By: person, State: runs.Lost, Effect: kernel.Change, Started: time.Now()}, []string{"all Lost: export cluster @prod, run abc", "lost Lost: export cluster @prod, run abc"}},
-		{"a person's read", runs.Run{By: person, State: runs.Failed, Effect: kernel.Read, Started: time.Now()}, nil},
-		{"it never began", runs.Run{By: person, State: runs.Failed, Effect: kernel.Change}, nil},
-		{"it went well", runs.Run{By: person, State: runs.Succeeded, Effect: kernel.Change, Started: time.Now()}, nil},
-		{"what alsbot started", runs.Run{By: runs.System, State: runs.Failed, Effect: kernel.Change}, []string{"all Failed: export cluster @prod, run abc"}},
-		{"a schedule succeeds", runs.Run{By: nightly, State: runs.Succeeded, Verdict: &kernel.Verdict{Summary: "Verified."}}, []string{"ping:nightly Succeeded: export cluster @prod, run abc. Verified."}},
+		{"a change fails", runs.Run{By: person, State: runs.Failed, Effect: model.Change, Started: time.Now(), Trouble: "The disk is full."}, []string{"all Failed: export cluster @prod, run abc. The disk is full."}},
+		{"nobody knows", runs.Run{By: person, State: runs.Lost, Effect: model.Change, Started: time.Now()}, []string{"all Lost: export cluster @prod, run abc", "lost Lost: export cluster @prod, run abc"}},
+		{"a person's read", runs.Run{By: person, State: runs.Failed, Effect: model.Read, Started: time.Now()}, nil},
+		{"it never began", runs.Run{By: person, State: runs.Failed, Effect: model.Change}, nil},
+		{"it went well", runs.Run{By: person, State: runs.Succeeded, Effect: model.Change, Started: time.Now()}, nil},
+		{"what alsbot started", runs.Run{By: runs.System, State: runs.Failed, Effect: model.Change}, []string{"all Failed: export cluster @prod, run abc"}},
+		{"a schedule succeeds", runs.Run{By: nightly, State: runs.Succeeded, Verdict: &model.Verdict{Summary: "Verified."}}, []string{"ping:nightly Succeeded: export cluster @prod, run abc. Verified."}},
 		{"a schedule fails", runs.Run{By: nightly, State: runs.Failed}, []string{"all Failed: export cluster @prod, run abc", "ping:nightly Failed: export cluster @prod, run abc"}},
 		{"a schedule without a ping", runs.Run{By: runs.Principal{Source: runs.FromSchedule, ID: "silent"}, State: runs.Succeeded}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			h := newRig(t, cfg)
 			r := tt.run
-			r.ID, r.Text, r.Request = "abc", "export cluster @prod", kernel.Request{Operation: "export cluster", Cluster: "prod"}
+			r.ID, r.Text, r.Request = "abc", "export cluster @prod", model.Request{Operation: "export cluster", Cluster: "prod"}
 			h.write(func(tx store.Tx) error { return notify.Ended(cfg)(tx, &r) })
 			if got := h.left(""); !slices.Equal(got, tt.want) {
 				t.Errorf("got %q, want %q", got, tt.want)
@@ -71,7 +71,7 @@ func TestFailuresInARowAreToldOnceADay(t *testing.T) {
 		{27 * time.Hour, runs.Succeeded, 0, nil}, // of another command
 		{28 * time.Hour, runs.Failed, 0, []string{"all Failed: version @prod, run r8"}},
 	} {
-		r := runs.Run{ID: fmt.Sprint("r", i), By: runs.Principal{Source: runs.FromSchedule, ID: "looks"}, State: tt.state, Slot: at.Add(tt.after), Nth: tt.nth, Request: kernel.Request{Operation: "version", Cluster: "prod"}}
+		r := runs.Run{ID: fmt.Sprint("r", i), By: runs.Principal{Source: runs.FromSchedule, ID: "looks"}, State: tt.state, Slot: at.Add(tt.after), Nth: tt.nth, Request: model.Request{Operation: "version", Cluster: "prod"}}
 		if tt.nth > 0 {
 			r.Series = "r0"
 		}

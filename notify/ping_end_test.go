@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/notify"
 	"alsbot/runs"
 	"alsbot/store"
@@ -40,7 +40,7 @@ func TestOneClustersSuccessHidesNoOthersFailure(t *testing.T) {
 					row.Outcome, row.Run = runs.SlotRan, "other"
 					err = store.Bucket[runs.Run]{Name: "runs"}.Put(tx, "other", runs.Run{ID: "other", State: tt.state})
 				}
-				r := runs.Run{ID: "own", State: runs.Succeeded, Slot: slot, Request: kernel.Request{Cluster: "eu"},
+				r := runs.Run{ID: "own", State: runs.Succeeded, Slot: slot, Request: model.Request{Cluster: "eu"},
 					By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}}
 				return errors.Join(err, runs.PutSlot(tx, "nightly @us", row),
 					runs.Schedules.Put(tx, "nightly @us", runs.Schedule{Name: "nightly @us", Last: tt.at}), notify.Ended(cfg)(tx, &r),

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -46,10 +46,10 @@ type Cluster struct {
 	// Archives has a clause for each problem that was found with the cluster's backups in the last day.
 	Archives []string `json:"archives,omitempty"`
 
-	Freezes []Freeze         `json:"freezes,omitempty"`
-	Lost    []string         `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
-	Unheard string           `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
-	OldCode []kernel.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
+	Freezes []Freeze        `json:"freezes,omitempty"`
+	Lost    []string        `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Unheard string          `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
+	OldCode []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
 	// Items has the open items of the cluster's machines, the most urgent first.
 	Items []machine.Shown `json:"open_items,omitempty"`
 	// Unfinished has the changes that began and didn't succeed, unless the same operation has succeeded since.
@@ -67,14 +67,14 @@ type Cluster struct {
 
 // Run is a run in a report.
 type Run struct {
-	ID      string        `json:"id"`
-	Text    string        `json:"text"`
-	By      string        `json:"by"`
-	Cluster string        `json:"cluster"`
-	State   string        `json:"state"`
-	Good    bool          `json:"good"`
-	Effect  kernel.Effect `json:"effect"`
-	Why     string        `json:"why,omitempty"`
+	ID      string       `json:"id"`
+	Text    string       `json:"text"`
+	By      string       `json:"by"`
+	Cluster string       `json:"cluster"`
+	State   string       `json:"state"`
+	Good    bool         `json:"good"`
+	Effect  model.Effect `json:"effect"`
+	Why     string       `json:"why,omitempty"`
 }
 
 // RunOf returns what a report says of a run.

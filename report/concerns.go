@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
@@ -19,13 +19,13 @@ import (
 
 // Concern is a problem of a cluster.
 type Concern struct {
-	Kind     string       `json:"kind"`
-	Text     string       `json:"text"` // Text is a clause, such as "its last backup is 50 h old".
-	Since    time.Time    `json:"since"`
-	Told     time.Time    `json:"told"` // Told is when the concern was last posted in the cluster's channel.
-	Do       kernel.Typed `json:"do,omitempty"`
-	Critical bool         `json:"critical,omitempty"`
-	Late     bool         `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
+	Kind     string      `json:"kind"`
+	Text     string      `json:"text"` // Text is a clause, such as "its last backup is 50 h old".
+	Since    time.Time   `json:"since"`
+	Told     time.Time   `json:"told"` // Told is when the concern was last posted in the cluster's channel.
+	Do       model.Typed `json:"do,omitempty"`
+	Critical bool        `json:"critical,omitempty"`
+	Late     bool        `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
 }
 
 // These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.
@@ -85,7 +85,7 @@ const (
 type concerns []Concern
 
 func (l *concerns) add(kind, do, format string, args ...any) *Concern {
-	*l = append(*l, Concern{Kind: kind, Do: kernel.Typed(do), Text: fmt.Sprintf(format, args...)})
+	*l = append(*l, Concern{Kind: kind, Do: model.Typed(do), Text: fmt.Sprintf(format, args...)})
 	return &(*l)[len(*l)-1]
 }
 
@@ -140,7 +140,7 @@ func halfChanged(by []Run) Concern {
 	if half == nil {
 		return Concern{}
 	}
-	return Concern{Kind: Change, Text: some(half), Do: kernel.Typed("run " + by[0].ID)}
+	return Concern{Kind: Change, Text: some(half), Do: model.Typed("run " + by[0].ID)}
 }
 
 // judgeBackups adds the concerns about a cluster's backups: a failed export, a missing or old backup, missing copies, an unusual

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"alsbot/als/when"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -15,7 +15,7 @@ type Contact struct {
 	// Cause says why there is no contact, as in "10.0.0.10 refuses connections". It is "" while there is contact.
 	Cause string `json:"cause,omitempty"`
 	// Fix says what a person can do about the cause.
-	Fix kernel.Advice `json:"fix,omitzero"`
+	Fix model.Advice `json:"fix,omitzero"`
 	// Login is true if the cause is a key or a setting, such as a refused login or a changed host key. Waiting won't help then.
 	Login bool `json:"login,omitempty"`
 
@@ -94,7 +94,7 @@ func (c Contact) Detail(now time.Time) string {
 }
 
 // CheckAgain returns the only command that is offered for an unreachable cluster.
-func CheckAgain(cluster string) kernel.Typed { return kernel.Typed("status @" + cluster) }
+func CheckAgain(cluster string) model.Typed { return model.Typed("status @" + cluster) }
 
 // clock writes a time in the zone of now, with its day unless that is today.
 func clock(t, now time.Time) string {

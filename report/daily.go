@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -42,11 +42,11 @@ type Day struct {
 	Cluster
 
 	// These fields were read from the cluster. Each is nil or "" if it could not be read, and Unread says why.
-	Roles       *kernel.RoleCount  `json:"roles"`
-	Patches     *kernel.PatchCount `json:"patches"`
-	Maintenance string             `json:"maintenance"`
-	Others      []kato.Action      `json:"others"` // Others has the kato commands that somebody ran without alsbot.
-	Unread      []string           `json:"unread,omitempty"`
+	Roles       *model.RoleCount  `json:"roles"`
+	Patches     *model.PatchCount `json:"patches"`
+	Maintenance string            `json:"maintenance"`
+	Others      []kato.Action     `json:"others"` // Others has the kato commands that somebody ran without alsbot.
+	Unread      []string          `json:"unread,omitempty"`
 
 	Closed []string `json:"closed,omitempty"` // Closed has a clause for each of the cluster's channels that refuses messages.
 }
@@ -80,7 +80,7 @@ func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
 			err = errors.Join(err, bad)
 		}
 		switch {
-		case r.ID != "" && r.Effect != kernel.Read && r.Started.IsZero(): // The run still waits, or ended before its turn.
+		case r.ID != "" && r.Effect != model.Read && r.Started.IsZero(): // The run still waits, or ended before its turn.
 			d.Slots.Idle += n
 		case row.Outcome == runs.SlotRan:
 			d.Slots.Ran += n
@@ -97,7 +97,7 @@ func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
 }
 
 // SeenSince returns the roles and patches that were read since a time, each nil if the last attempt failed.
-func (d Day) SeenSince(at time.Time) (roles *kernel.RoleCount, patches *kernel.PatchCount) {
+func (d Day) SeenSince(at time.Time) (roles *model.RoleCount, patches *model.PatchCount) {
 	if l := d.Cluster.Roles; l != nil && l.Failed == "" && !l.At.Before(at) {
 		roles = l.Data.Roles
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/als/when"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -18,7 +18,7 @@ const ComingWithin = 24 * time.Hour
 const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
-func (d Daily) nextLines() (lines []kernel.Line) {
+func (d Daily) nextLines() (lines []model.Line) {
 	starting := slices.DeleteFunc(Fold(Starting(d.Coming)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
 		if e.Run == "" { // The event is a schedule or a window, and not a waiting run.
@@ -31,9 +31,9 @@ func (d Daily) nextLines() (lines []kernel.Line) {
 		if i > 0 {
 			label = "Then: "
 		}
-		line := kernel.Line{At: e.At, Text: label + e.What}
+		line := model.Line{At: e.At, Text: label + e.What}
 		if e.InQueue {
-			line = kernel.Line{Text: line.Text + ", in the queue"}
+			line = model.Line{Text: line.Text + ", in the queue"}
 		}
 		lines = append(lines, line)
 	}
@@ -41,7 +41,7 @@ func (d Daily) nextLines() (lines []kernel.Line) {
 }
 
 // skippedLines names the events that won't start, in one line for each reason.
-func (d Daily) skippedLines() (lines []kernel.Line) {
+func (d Daily) skippedLines() (lines []model.Line) {
 	var reasons []string
 	names := map[string][]string{}
 	for _, e := range Fold(d.Coming) {
@@ -58,10 +58,10 @@ func (d Daily) skippedLines() (lines []kernel.Line) {
 			more += len(names[why])
 			continue
 		}
-		lines = append(lines, kernel.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), maxNames, ", "), why)})
+		lines = append(lines, model.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), maxNames, ", "), why)})
 	}
 	if more > 0 {
-		lines = append(lines, kernel.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
+		lines = append(lines, model.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
 	}
 	return lines
 }

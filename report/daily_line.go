@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -96,7 +96,7 @@ func timeWords(t, now time.Time, today string) string {
 }
 
 // patchWords says which patches are waiting. It names at most names of them.
-func patchWords(p *kernel.PatchCount, names int) string {
+func patchWords(p *model.PatchCount, names int) string {
 	switch {
 	case p == nil, p.Waiting == 0 && p.Doubt != "": // Doubt is set if kato's own count differs from its list.
 		return "patches unknown"
@@ -117,7 +117,7 @@ func (d Day) samePatches(other judgedDay) bool {
 // together returns one line for clusters that are fine: the oldest of their backups, and the patches that wait on any of them.
 func together(fine []judgedDay, now time.Time, names int) string {
 	oldest := now
-	waiting := kernel.PatchCount{}
+	waiting := model.PatchCount{}
 	if !slices.ContainsFunc(fine, func(c judgedDay) bool { return c.HasBackups() }) {
 		return "Their hosts are healthy · no security updates waiting"
 	}

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -37,25 +37,25 @@ var layouts = []layout{
 
 // Verdict writes the report as a message: the problems with their buttons, a line for each cluster, and what comes next.
 // Text has the rest.
-func (d Daily) Verdict() kernel.Verdict {
+func (d Daily) Verdict() model.Verdict {
 	clusters := d.judged()
 	problems := problemsOf(clusters, d.now())
 	for _, text := range d.events() {
 		problems = append(problems, problem{headline: text})
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Concern: len(problems) > 0, Summary: d.fine(clusters), Table: d.table()}
+	v := model.Verdict{Outcome: model.Succeeded, Concern: len(problems) > 0, Summary: d.fine(clusters), Table: d.table()}
 	v.Report = prose.Table(v.Table)
 	if v.Concern {
 		v.Summary = brief(problems)
 	}
-	var todo []kernel.Typed
+	var todo []model.Typed
 	for _, p := range problems {
-		if p.do != "" && !slices.Contains(todo, p.do) && len(todo) < kernel.MaxOffers {
+		if p.do != "" && !slices.Contains(todo, p.do) && len(todo) < model.MaxOffers {
 			todo = append(todo, p.do)
 		}
 	}
 	if len(todo) > 0 {
-		v.Next = kernel.Offer("Begin with %s.", todo...)
+		v.Next = model.Offer("Begin with %s.", todo...)
 	}
 	for _, l := range layouts {
 		v.Lines = slices.Concat(problemLines(problems, l.problems), d.clusterLines(clusters, v.Concern, l), d.closingLines())
@@ -69,7 +69,7 @@ func (d Daily) Verdict() kernel.Verdict {
 }
 
 // rows estimates how many rows some lines take on a phone, which breaks them after a blank or a hyphen.
-func rows(lines []kernel.Line) (n int) {
+func rows(lines []model.Line) (n int) {
 	for _, l := range lines {
 		used := phoneColumns
 		text := strings.ReplaceAll(l.Text, "-", " ")
@@ -101,23 +101,23 @@ func brief(problems []problem) string {
 }
 
 // problemLines returns a line for each of the first problems, and a line that counts those beyond most.
-func problemLines(problems []problem, most int) (lines []kernel.Line) {
+func problemLines(problems []problem, most int) (lines []model.Line) {
 	for _, p := range problems[:min(len(problems), most)] {
 		text := p.headline
 		if p.cause != "" {
 			text += ": " + p.cause
 		}
-		lines = append(lines, kernel.Line{Text: text, Wrong: true, Urgent: p.urgent})
+		lines = append(lines, model.Line{Text: text, Wrong: true, Urgent: p.urgent})
 	}
 	if more := len(problems) - most; more > 0 {
-		lines = append(lines, kernel.Line{Text: "and " + prose.Count(more, "more problem"), Wrong: true})
+		lines = append(lines, model.Line{Text: "and " + prose.Count(more, "more problem"), Wrong: true})
 	}
 	return lines
 }
 
 // clusterLines returns a line for each cluster. In a large fleet, only the worst clusters get a line, and the others are counted.
-func (d Daily) clusterLines(clusters []judgedDay, hasProblems bool, limits layout) (lines []kernel.Line) {
-	say := func(text string) { lines = append(lines, kernel.Line{Text: text}) }
+func (d Daily) clusterLines(clusters []judgedDay, hasProblems bool, limits layout) (lines []model.Line) {
+	say := func(text string) { lines = append(lines, model.Line{Text: text}) }
 	if !hasProblems {
 		say(d.fine(clusters))
 	}
@@ -165,9 +165,9 @@ func (d Daily) fine(clusters []judgedDay) string {
 }
 
 // closingLines says what else happened, and what comes next.
-func (d Daily) closingLines() (lines []kernel.Line) {
+func (d Daily) closingLines() (lines []model.Line) {
 	say := func(format string, args ...any) {
-		lines = append(lines, kernel.Line{Text: fmt.Sprintf(format, args...)})
+		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
 	}
 	others := 0
 	for _, c := range d.Clusters {
@@ -186,12 +186,12 @@ func (d Daily) closingLines() (lines []kernel.Line) {
 }
 
 // charts returns a chart of recent backup sizes for up to two clusters whose last backup has an unusual size.
-func (d Daily) charts() (out []kernel.Chart) {
+func (d Daily) charts() (out []model.Chart) {
 	for _, c := range d.Clusters {
 		if last, usual, ok := c.usual(func(b backups.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {
 			continue
 		}
-		ch := kernel.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
+		ch := model.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
 		for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
 			ch.Labels = append(ch.Labels, b.At.Format("2 Jan 15:04"))
 			ch.Values = append(ch.Values, float64(b.Size>>20))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 )
 
@@ -18,7 +18,7 @@ func goodDay(name string, patches ...string) report.Day {
 	b := &backups.Archive{Run: "b-" + name, Verdict: "verified", Path: "/a.tgz", Size: 1200 << 20, Begun: at, At: at.Add(time.Minute),
 		Copies: []backups.Copy{{Place: "/nas/a.tgz"}, {Place: "s3://b/a.tgz"}}}
 	return read(report.Day{Cluster: report.Cluster{Name: name, Limit: 26 * time.Hour, Places: 2, Backup: b, Newest: b},
-		Patches: &kernel.PatchCount{Waiting: len(patches), Names: patches}}, eight)
+		Patches: &model.PatchCount{Waiting: len(patches), Names: patches}}, eight)
 }
 
 func unreachable(name string) report.Day {
@@ -61,7 +61,7 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 	us.Backup.Begun, us.Backup.At = eight.Add(-29*time.Hour), eight.Add(-29*time.Hour)
 	us.Newest = &backups.Archive{Verdict: "failed", At: eight.Add(-5 * time.Hour)}
 	d := report.Daily{From: eight.AddDate(0, 0, -1), To: eight, Clusters: []report.Day{prod, test, us},
-		Runs: []report.Run{{Cluster: "us", State: "failed", Effect: kernel.Read}}}
+		Runs: []report.Run{{Cluster: "us", State: "failed", Effect: model.Read}}}
 	wantLines(t, d, "@us is unreachable since 01:53 UTC: 10.0.0.10 refuses connections", "@test: no backup", "@prod: 1 urgent patch missing",
 		"@us: backup failed at 03:00 UTC; the last good one is 29 h old · patches unknown",
 		"@test: no backup · no patches waiting",

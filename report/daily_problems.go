@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -64,7 +64,7 @@ func fineOf(clusters []judgedDay) []judgedDay {
 // problem is a line at the top of the daily report.
 type problem struct {
 	headline, cause string // Neither has a full stop. A notification shows only the headline.
-	do              kernel.Typed
+	do              model.Typed
 	urgent          bool
 }
 
@@ -146,7 +146,7 @@ func (d Daily) events() (said []string) {
 func (d Day) explains(r Run) bool {
 	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
 	if d.Contact.Lost() {
-		return r.Cluster == d.Name && r.Effect == kernel.Read
+		return r.Cluster == d.Name && r.Effect == model.Read
 	}
 	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished) ||
 		slices.ContainsFunc(d.Unfinished, func(half Run) bool { return half.ID == r.ID })

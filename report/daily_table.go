@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/runs"
 )
@@ -52,7 +52,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 func (d Day) patchesCell(now time.Time) string {
 	p := d.Patches
 	if u := d.Updates(); d.IsHosts() && d.osDoubt(now) == "" && len(u.Unsupported) == 0 {
-		p = &kernel.PatchCount{Waiting: u.Security + u.Other, Urgent: u.Security}
+		p = &model.PatchCount{Waiting: u.Security + u.Other, Urgent: u.Security}
 	}
 	if p == nil {
 		return "?"

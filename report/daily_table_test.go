@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 )
 
@@ -17,7 +17,7 @@ func TestTheTableOfTheDailyReport(t *testing.T) {
 	unread := report.Day{Cluster: report.Cluster{Name: "us", Met: eight}, Unread: []string{"it is unreachable"}}
 	troubled := unread
 	troubled.Name, troubled.Maintenance = "eu", "on"
-	troubled.Roles, troubled.Patches = &kernel.RoleCount{Down: 2}, &kernel.PatchCount{Waiting: 3, Urgent: 1}
+	troubled.Roles, troubled.Patches = &model.RoleCount{Down: 2}, &model.PatchCount{Waiting: 3, Urgent: 1}
 	day.Clusters = append(day.Clusters, unread, read(troubled, day.To))
 	want := [][]string{
 		{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"},

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 )
 
@@ -18,8 +18,8 @@ var eight = time.Date(2026, 11, 15, 8, 0, 0, 0, time.UTC)
 
 // read returns a cluster whose roles, patches and maintenance mode the report has read at a time. What isn't set is good.
 func read(c report.Day, at time.Time) report.Day {
-	c.Roles, c.Patches = cmp.Or(c.Roles, &kernel.RoleCount{}), cmp.Or(c.Patches, &kernel.PatchCount{})
-	all := &report.Reading{At: at, Data: kernel.Data{Roles: c.Roles, Patches: c.Patches, Maintenance: cmp.Or(c.Maintenance, "off")}}
+	c.Roles, c.Patches = cmp.Or(c.Roles, &model.RoleCount{}), cmp.Or(c.Patches, &model.PatchCount{})
+	all := &report.Reading{At: at, Data: model.Data{Roles: c.Roles, Patches: c.Patches, Maintenance: cmp.Or(c.Maintenance, "off")}}
 	c.Contact.At, c.Cluster.Roles, c.Cluster.Patches, c.Mode = at, all, all, all
 	return c
 }
@@ -31,7 +31,7 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 	var kept []backups.Archive
 	for day := 1; day <= 14; day++ {
 		to := eight.AddDate(0, 0, day)
-		c := report.Day{Cluster: report.Cluster{Name: "prod", Met: eight, Limit: 26 * time.Hour}, Roles: &kernel.RoleCount{}, Patches: &kernel.PatchCount{}, Maintenance: "off"}
+		c := report.Day{Cluster: report.Cluster{Name: "prod", Met: eight, Limit: 26 * time.Hour}, Roles: &model.RoleCount{}, Patches: &model.PatchCount{}, Maintenance: "off"}
 		n := report.Daily{From: to.AddDate(0, 0, -1), To: to, Slots: report.Slots{Came: 1, Ran: 1}, Audit: "7:abc"}
 		made := backups.Archive{Run: fmt.Sprintf("run%d", day), Operation: "export cluster", Verdict: "verified", Path: "/a.tgz",
 			Size: int64(1000+day) << 20, Begun: to.Add(-5 * time.Hour), At: to.Add(-5*time.Hour + 10*time.Minute)}
@@ -127,7 +127,7 @@ func TestConcerns(t *testing.T) {
 		{"slow", "duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
 		{"no rehearsal", "rehearsal", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
 		{"kato counts more than it lists", "patches", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
-			c.Patches = &report.Reading{Data: kernel.Data{Patches: &kernel.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}
+			c.Patches = &report.Reading{Data: model.Data{Patches: &model.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}
 		}},
 	} {
 		c := fortnight(nil)[13].Clusters[0].Cluster

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/store"
 )
@@ -27,7 +27,7 @@ type Holding struct {
 }
 
 // HoldingOf returns how much of a list, which isn't empty, a cluster is known to have.
-func HoldingOf(tx store.Tx, cluster string, list []kernel.Software) (Holding, error) {
+func HoldingOf(tx store.Tx, cluster string, list []model.Software) (Holding, error) {
 	arePackages := list[0].Version != "" // A patch has no version.
 	inv, err := readInventory(tx, cluster, arePackages)
 	h := Holding{Cluster: cluster, Whole: true}
@@ -54,7 +54,7 @@ const maxProblem = 50
 
 // Elsewhere says in two short sentences which of some clusters have these patches or package versions, since when, and how healthy
 // those clusters are. It names the cluster that has had all of them the longest, and the one in the worst health.
-func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list []kernel.Software, now time.Time) (string, error) {
+func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list []model.Software, now time.Time) (string, error) {
 	var have []Holding
 	health := map[string]Health{}
 	for _, in := range clusters {
@@ -76,7 +76,7 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 }
 
 // whereInstalled returns a sentence that names the cluster which has had the most of a list the longest, and mentions the others.
-func whereInstalled(have []Holding, list []kernel.Software) string {
+func whereInstalled(have []Holding, list []model.Software) string {
 	whole := slices.DeleteFunc(slices.Clone(have), func(h Holding) bool { return !h.Whole })
 	text, counted := "Already on @", whole
 	if len(whole) == 0 {

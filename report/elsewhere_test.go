@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
@@ -21,7 +21,7 @@ func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
 	}
 	says := func(have []Holding, want string) {
 		t.Helper()
-		if got := whereInstalled(have, []kernel.Software{{Name: "fix"}}) + " " + howHealthy(have, health, at); got != want {
+		if got := whereInstalled(have, []model.Software{{Name: "fix"}}) + " " + howHealthy(have, health, at); got != want {
 			t.Errorf("the line is\n%s\nand should be\n%s", got, want)
 		}
 	}
@@ -38,10 +38,10 @@ func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
 
 func TestAReadingOfSomeNodesProvesNoPackageForAll(t *testing.T) {
 	t.Parallel()
-	one, two := kernel.Software{Name: "app", Version: "1"}, kernel.Software{Name: "app", Version: "2"}
+	one, two := model.Software{Name: "app", Version: "1"}, model.Software{Name: "app", Version: "2"}
 	var inv inventory
-	read := func(day int64, whole bool, seen ...kernel.Software) {
-		inv.Entries = inv.after(kernel.Inventory{Installed: seen, Whole: whole}, true, source{at: time.Unix(day*86400, 0)})
+	read := func(day int64, whole bool, seen ...model.Software) {
+		inv.Entries = inv.after(model.Inventory{Installed: seen, Whole: whole}, true, source{at: time.Unix(day*86400, 0)})
 	}
 	read(1, true, one)
 	if read(2, false, two); len(inv.Entries) != 2 || !inv.Entries[1].Partly {

@@ -11,7 +11,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -128,5 +128,5 @@ func (f Freeze) String() string {
 	if f.Through != "" {
 		frozen = "frozen with @" + f.Through + " until"
 	}
-	return fmt.Sprintf("%s %s by %s: %s", frozen, when.Full(f.Until), f.By, kernel.Code(f.Reason))
+	return fmt.Sprintf("%s %s by %s: %s", frozen, when.Full(f.Until), f.By, model.Code(f.Reason))
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -31,7 +31,7 @@ type Part struct {
 	// Why says, as a clause, why the state is Unknown.
 	Why string
 	// Check is the command that reads the part; "" if alsbot knows the part from its own records.
-	Check kernel.Typed
+	Check model.Typed
 	// Concerns has what was wrong when the part was last seen, also if the cluster is unreachable now.
 	Concerns []Concern
 
@@ -209,8 +209,8 @@ func (c Cluster) Health(now time.Time) Health {
 	h.Roles.busy = c.outdatedByWork(c.Roles)
 	h.Contact.Check = CheckAgain(c.Name)
 	h.Roles.Check = CheckAgain(c.Name)
-	h.Patches.Check = kernel.Typed("patch status @" + c.Name)
-	h.Maintenance.Check = kernel.Typed("maintenance status @" + c.Name)
+	h.Patches.Check = model.Typed("patch status @" + c.Name)
+	h.Maintenance.Check = model.Typed("maintenance status @" + c.Name)
 	if c.IsHosts() {
 		h.Patches = part("patches", c.Updates().At, c.osDoubt(now), Patches, oldCode)
 		h.Patches.busy = c.outdatedByWork(c.OS)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 )
 
@@ -17,9 +17,9 @@ func healthy() report.Cluster {
 	return report.Cluster{
 		Name: "prod", Limit: 26 * time.Hour, Backup: &backups.Archive{At: at, Verdict: "verified"},
 		Contact: report.Contact{At: at, Reached: at},
-		Roles:   &report.Reading{At: at, Data: kernel.Data{Roles: &kernel.RoleCount{}}},
-		Patches: &report.Reading{At: at, Data: kernel.Data{Patches: &kernel.PatchCount{}}},
-		Mode:    &report.Reading{At: at, Data: kernel.Data{Maintenance: "off"}},
+		Roles:   &report.Reading{At: at, Data: model.Data{Roles: &model.RoleCount{}}},
+		Patches: &report.Reading{At: at, Data: model.Data{Patches: &model.PatchCount{}}},
+		Mode:    &report.Reading{At: at, Data: model.Data{Maintenance: "off"}},
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
@@ -23,12 +23,12 @@ func (c Cluster) IsHosts() bool { return len(c.Hosts) > 0 }
 func (c Cluster) HasBackups() bool { return !c.IsHosts() || len(c.BackupProcedures) > 0 }
 
 // BackUp returns the command that backs the cluster up; "" if there is none.
-func (c Cluster) BackUp() kernel.Typed {
+func (c Cluster) BackUp() model.Typed {
 	switch {
 	case !c.IsHosts():
-		return kernel.Typed("export cluster @" + c.Name)
+		return model.Typed("export cluster @" + c.Name)
 	case c.HasBackups():
-		return kernel.Typed(c.BackupProcedures[0] + " @" + c.Name)
+		return model.Typed(c.BackupProcedures[0] + " @" + c.Name)
 	}
 	return ""
 }
@@ -81,7 +81,7 @@ func (c Cluster) judgeLastFile(list *concerns) {
 func (h *Health) forHosts(c Cluster) {
 	h.Roles.word = "hosts"
 	h.Patches.word = "updates"
-	h.Patches.Check = kernel.Typed(readOS + " @" + c.Name)
+	h.Patches.Check = model.Typed(readOS + " @" + c.Name)
 	h.Maintenance = Part{Name: h.Maintenance.Name, State: Good, absent: true}
 	h.Backup.absent = !c.HasBackups()
 }

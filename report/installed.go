@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -27,7 +27,7 @@ type inventory struct {
 
 // entry says that a cluster has a patch or a package version, or that it lacks a patch.
 type entry struct {
-	kernel.Software
+	model.Software
 	Since time.Time `json:"since"`
 	// Run is the run that has installed or reverted it. Without a run, Since is when alsbot first saw this state.
 	Run     string `json:"run,omitempty"`
@@ -65,21 +65,21 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	if r.Plan == nil || r.Started.IsZero() || isProcedure {
 		return nil
 	}
-	if op := als.OperationOf(r.Request); r.Effect != kernel.Read && strings.HasPrefix(op.Name, "upgrade ") {
+	if op := als.OperationOf(r.Request); r.Effect != model.Read && strings.HasPrefix(op.Name, "upgrade ") {
 		return inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)) // The new release has other patches.
 	}
-	var d kernel.Data
+	var d model.Data
 	if r.Verdict != nil {
 		d = r.Verdict.Data
 	}
-	if als.OperationOf(r.Request).PatchAction == kernel.RevertsPatches && d.PatchInventory == nil {
-		d.PatchInventory = &kernel.Inventory{Missing: als.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
+	if als.OperationOf(r.Request).PatchAction == model.RevertsPatches && d.PatchInventory == nil {
+		d.PatchInventory = &model.Inventory{Missing: als.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
 	}
-	if seen := d.PatchInventory; seen != nil && r.Cluster.Generation == kernel.ALS10 && r.Request.Has("only-this-node") {
+	if seen := d.PatchInventory; seen != nil && r.Cluster.Generation == model.ALS10 && r.Request.Has("only-this-node") {
 		// This kato's list may be true only of the node on which it ran.
 		planned := als.SoftwareOf(*r.Plan)
-		here := slices.DeleteFunc(planned, func(one kernel.Software) bool { return !slices.Contains(seen.Installed, one) })
-		d.PatchInventory = &kernel.Inventory{Partly: here, Missing: seen.Missing}
+		here := slices.DeleteFunc(planned, func(one model.Software) bool { return !slices.Contains(seen.Installed, one) })
+		d.PatchInventory = &model.Inventory{Partly: here, Missing: seen.Missing}
 	}
 	return recordInventories(tx, r.Request.Cluster, d, source{run: r.ID, planned: als.SoftwareOf(*r.Plan), at: r.Ended,
 		installs: als.InstallsSoftware(r.Request)})
@@ -89,12 +89,12 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 type source struct {
 	at       time.Time
 	run      string
-	planned  []kernel.Software // planned is what the run was to install or to revert.
+	planned  []model.Software // planned is what the run was to install or to revert.
 	installs bool
 }
 
 // recordInventories records the inventories of a reading. from.at counts only if the reading has no time of its own.
-func recordInventories(tx store.Tx, cluster string, d kernel.Data, from source) (err error) {
+func recordInventories(tx store.Tx, cluster string, d model.Data, from source) (err error) {
 	if d.Patches != nil {
 		from.at = cmp.Or(d.Patches.At, from.at)
 	} else if d.OS != nil {
@@ -110,7 +110,7 @@ func recordInventories(tx store.Tx, cluster string, d kernel.Data, from source) 
 }
 
 // recordInventory updates a cluster's record of patches, or of packages, with a reading, unless the record is newer.
-func recordInventory(tx store.Tx, cluster string, packages bool, seen kernel.Inventory, from source) error {
+func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inventory, from source) error {
 	inv, err := readInventory(tx, cluster, packages)
 	if err != nil || inv.At.After(from.at) && !inv.At.After(time.Now().Add(time.Minute)) {
 		return err // The record is newer than the reading, and its time is plausible.
@@ -125,12 +125,12 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen kernel.Inv
 }
 
 // after returns the entries of a record after a reading. An entry whose state stays the same keeps its time.
-func (inv inventory) after(seen kernel.Inventory, packages bool, from source) (entries []entry) {
-	unseen := map[kernel.Software]entry{}
+func (inv inventory) after(seen model.Inventory, packages bool, from source) (entries []entry) {
+	unseen := map[model.Software]entry{}
 	for _, e := range inv.Entries {
 		unseen[e.Software] = e
 	}
-	note := func(list []kernel.Software, now entry) {
+	note := func(list []model.Software, now entry) {
 		for _, one := range list {
 			e := now
 			e.Software = one
@@ -160,7 +160,7 @@ func (inv inventory) after(seen kernel.Inventory, packages bool, from source) (e
 			entries = append(entries, e)
 		case packages: // No node has that version any more.
 		case e.Missing || e.Partly: // kato's usual list has only the missing patches.
-			note([]kernel.Software{e.Software}, entry{})
+			note([]model.Software{e.Software}, entry{})
 		default:
 			entries = append(entries, e)
 		}
@@ -181,7 +181,7 @@ func (inv inventory) named(name string) []entry {
 
 // Reverted returns what a run has proved and its cluster has lost since: patches that are missing again, and versions in whose place
 // every node has an older one. A newer version doesn't take the proof away.
-func Reverted(tx store.Tx, r runs.Run, proof kernel.Proof) (gone []string, err error) {
+func Reverted(tx store.Tx, r runs.Run, proof model.Proof) (gone []string, err error) {
 	all := proof.Software()
 	arePackages := all[0].Version != "" // A patch has no version.
 	inv, err := readInventory(tx, r.Request.Cluster, arePackages)

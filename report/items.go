@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/openitem"
 	"alsbot/runs"
@@ -64,7 +64,7 @@ func countUpdates(tx store.Tx, cluster string, items []machine.Shown) error {
 	if last == nil {
 		return err
 	}
-	read := map[string]kernel.OSNode{}
+	read := map[string]model.OSNode{}
 	for _, n := range last.Data.OS.Nodes {
 		read[n.Node] = n
 	}
@@ -161,7 +161,7 @@ func (c Cluster) unfinishedConcerns() concerns {
 // oldCodeConcerns returns the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.
 func (c Cluster) oldCodeConcerns() concerns {
 	list := itemConcerns(c.items(), machine.OldCode, oldCode)
-	others := slices.DeleteFunc(slices.Clone(c.OldCode), func(old kernel.OldCode) bool { return c.hasItemOf(old.Run, machine.OldCode) })
+	others := slices.DeleteFunc(slices.Clone(c.OldCode), func(old model.OldCode) bool { return c.hasItemOf(old.Run, machine.OldCode) })
 	if text, run := oldcode.Summary(others); text != "" {
 		list.add(oldCode, "run "+run, "%s", text)
 	}

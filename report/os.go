@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/pieces"
 	"alsbot/internal/printed"
@@ -20,7 +20,7 @@ import (
 
 // This file keeps the last reading of the operating system's updates, and puts it into words.
 
-const subjectOS kernel.Subject = "os"
+const subjectOS model.Subject = "os"
 
 const (
 	readOS = "os status"
@@ -39,11 +39,11 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 	key := r.Request.Cluster + "/" + string(subjectOS)
 	seen := *r.Verdict.Data.OS
 	at := cmp.Or(seen.At, r.Ended)
-	if r.Effect == kernel.Read {
+	if r.Effect == model.Read {
 		at = cmp.Or(seen.At, began(*r))
 	}
 	seen.At = at
-	stored := runs.Run{ID: r.ID, Effect: kernel.Read, Asked: at, Started: at, Text: inRecords}
+	stored := runs.Run{ID: r.ID, Effect: model.Read, Asked: at, Started: at, Text: inRecords}
 	last, err := lastOS(tx, r.Request.Cluster)
 	switch {
 	case err != nil:
@@ -56,9 +56,9 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 			stored.Text = ""
 		}
 	}
-	stored.Cluster = kernel.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}
-	stored.Verdict = &kernel.Verdict{Data: kernel.Data{OS: &seen}}
-	if len(seen.Nodes) <= kernel.FewHosts {
+	stored.Cluster = model.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}
+	stored.Verdict = &model.Verdict{Data: model.Data{OS: &seen}}
+	if len(seen.Nodes) <= model.FewHosts {
 		return errors.Join(lastReadings.Put(tx, key, stored), manyNodes.Delete(tx, key))
 	}
 	nodes := seen.Nodes
@@ -68,13 +68,13 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 
 // manyNodes has the nodes of a reading of the operating system, if they are too many for its record. That record has none then.
 // The key is that of the reading.
-var manyNodes = pieces.Bucket[[]kernel.OSNode]{Name: "looks.hosts"}
+var manyNodes = pieces.Bucket[[]model.OSNode]{Name: "looks.hosts"}
 
 // withNodes returns an earlier reading with the nodes of a newer one.
-func withNodes(earlier, newer kernel.OSReading) kernel.OSReading {
+func withNodes(earlier, newer model.OSReading) model.OSReading {
 	earlier.Nodes = slices.Clone(earlier.Nodes)
 	for _, n := range newer.Nodes {
-		if i := slices.IndexFunc(earlier.Nodes, func(old kernel.OSNode) bool { return old.Node == n.Node }); i >= 0 {
+		if i := slices.IndexFunc(earlier.Nodes, func(old model.OSNode) bool { return old.Node == n.Node }); i >= 0 {
 			earlier.Nodes[i] = n
 		} else {
 			earlier.Nodes = append(earlier.Nodes, n)
@@ -106,7 +106,7 @@ func lastOS(tx store.Tx, cluster string) (*Reading, error) {
 
 // changesOS reports whether a run has begun to install updates of the operating system, or to reboot for them.
 func changesOS(r runs.Run) bool {
-	return r.Effect != kernel.Read && !r.Started.IsZero() && strings.HasPrefix(r.Request.Operation, "os ")
+	return r.Effect != model.Read && !r.Started.IsZero() && strings.HasPrefix(r.Request.Operation, "os ")
 }
 
 // Updates is what the last reading says of the operating system on all nodes of a cluster.
@@ -203,14 +203,14 @@ func (c Cluster) lastUpdates() (u Updates) {
 	return u
 }
 
-func (u *Updates) add(n kernel.OSNode) {
+func (u *Updates) add(n model.OSNode) {
 	note := func(nodes *[]string, applies bool) {
 		if applies {
 			*nodes = append(*nodes, n.Node)
 		}
 	}
 	note(&u.Unsupported, n.Unsupported)
-	note(&u.Reboot, n.Reboot == kernel.RebootNeeded)
+	note(&u.Reboot, n.Reboot == model.RebootNeeded)
 	if n.Unknown != "" {
 		reason := strings.TrimSuffix(printed.Printable(n.Unknown, maxReason), ".")
 		if !strings.HasPrefix(reason, n.Node+" ") {
@@ -228,7 +228,7 @@ func (u *Updates) add(n kernel.OSNode) {
 	u.unsorted = prose.Unique(append(u.unsorted, n.Unsorted...))
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
-	note(&u.RebootUnknown, n.Reboot == kernel.RebootUnknown)
+	note(&u.RebootUnknown, n.Reboot == model.RebootUnknown)
 	u.Security = max(u.Security, n.Security)
 	u.Other = max(u.Other, n.Other)
 	u.unread = max(u.unread, n.Unread)

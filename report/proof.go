@@ -2,12 +2,12 @@ package report
 
 import (
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
 // Proved returns the patches or package versions that a run has installed and verified. ok is false if there are none.
-func Proved(r runs.Run) (proof kernel.Proof, ok bool) {
+func Proved(r runs.Run) (proof model.Proof, ok bool) {
 	isProcedure := r.Request.Definition != ""
 	if r.State != runs.Succeeded || r.Started.IsZero() || r.Request.Dry || isProcedure || r.Plan == nil || r.Verdict == nil {
 		return proof, false

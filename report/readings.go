@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/runs"
 	"alsbot/store"
@@ -15,10 +15,10 @@ import (
 
 // Reading is what a read of the cluster has seen.
 type Reading struct {
-	Run     string      `json:"run"`
-	At      time.Time   `json:"at"` // The reading includes every change that ended before At.
-	Summary string      `json:"summary"`
-	Data    kernel.Data `json:"data"`
+	Run     string     `json:"run"`
+	At      time.Time  `json:"at"` // The reading includes every change that ended before At.
+	Summary string     `json:"summary"`
+	Data    model.Data `json:"data"`
 	// Since names a run that has changed the subject after this reading, if there is one.
 	Since string `json:"since,omitempty"`
 	// Failed names a later run that tried to read the subject again and failed, if there is one.
@@ -33,7 +33,7 @@ type Reading struct {
 }
 
 // subjectMode is maintenance mode as the subject of a reading.
-const subjectMode kernel.Subject = "maintenance"
+const subjectMode model.Subject = "maintenance"
 
 func (l *Reading) at() time.Time {
 	if l == nil {
@@ -42,14 +42,14 @@ func (l *Reading) at() time.Time {
 	return l.At
 }
 
-func (l *Reading) roles() *kernel.RoleCount {
+func (l *Reading) roles() *model.RoleCount {
 	if l == nil {
 		return nil
 	}
 	return l.Data.Roles
 }
 
-func (l *Reading) patches() *kernel.PatchCount {
+func (l *Reading) patches() *model.PatchCount {
 	if l == nil {
 		return nil
 	}
@@ -61,43 +61,43 @@ func (l *Reading) patches() *kernel.PatchCount {
 var lastReadings = store.Bucket[runs.Run]{Name: ReadingsBucket} // The key is cluster/subject.
 
 // RecordReading records the roles and patches that a run has read in passing, unless a newer reading is on record.
-func RecordReading(tx store.Tx, run string, c kernel.Cluster, d kernel.Data) (err error) {
-	record := func(of kernel.Subject, at time.Time, d kernel.Data) {
+func RecordReading(tx store.Tx, run string, c model.Cluster, d model.Data) (err error) {
+	record := func(of model.Subject, at time.Time, d model.Data) {
 		last, _, bad := lastReadings.Get(tx, c.Name+"/"+string(of))
 		err = errors.Join(err, bad)
 		if last.Started.After(at) && !last.Started.After(time.Now().Add(time.Minute)) {
 			return // The stored reading is newer, and its time is plausible.
 		}
-		err = errors.Join(err, lastReadings.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: kernel.Read, Asked: at, Started: at,
-			Cluster: kernel.Cluster{Changed: c.Changed, Core: c.Core}, Verdict: &kernel.Verdict{Data: d}}))
+		err = errors.Join(err, lastReadings.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: model.Read, Asked: at, Started: at,
+			Cluster: model.Cluster{Changed: c.Changed, Core: c.Core}, Verdict: &model.Verdict{Data: d}}))
 	}
 	if d.Roles != nil {
-		record(kernel.SubjectRoles, d.Roles.At, kernel.Data{Roles: d.Roles})
+		record(model.SubjectRoles, d.Roles.At, model.Data{Roles: d.Roles})
 	}
 	if d.Patches != nil {
-		record(kernel.SubjectPatches, d.Patches.At, kernel.Data{Patches: d.Patches})
+		record(model.SubjectPatches, d.Patches.At, model.Data{Patches: d.Patches})
 	}
 	return errors.Join(err, recordInventories(tx, c.Name, d, source{at: time.Now().UTC().Round(0)}))
 }
 
 // RecordLook is the former name of RecordReading.
-func RecordLook(tx store.Tx, run string, c kernel.Cluster, d kernel.Data) error {
+func RecordLook(tx store.Tx, run string, c model.Cluster, d model.Data) error {
 	return RecordReading(tx, run, c, d)
 }
 
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
 func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
-	return errors.Join(err, lastReadings.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: kernel.Read,
+	return errors.Join(err, lastReadings.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: model.Read,
 		Asked: began, Started: began,
-		Cluster: kernel.Cluster{Core: core}, Verdict: &kernel.Verdict{Data: kernel.Data{Maintenance: mode}}}))
+		Cluster: model.Cluster{Core: core}, Verdict: &model.Verdict{Data: model.Data{Maintenance: mode}}}))
 }
 
 // RecordFailure records a failed attempt to read what a command shows. run is "" for alsbot's periodic checks.
 func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
-	return errors.Join(err, lastReadings.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: kernel.Read,
-		Request: kernel.Request{Operation: command}, Asked: began, Started: began, Cluster: kernel.Cluster{Core: core}}))
+	return errors.Join(err, lastReadings.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: model.Read,
+		Request: model.Request{Operation: command}, Asked: began, Started: began, Cluster: model.Cluster{Core: core}}))
 }
 
 const (
@@ -114,7 +114,7 @@ const (
 func (c *Cluster) ReadLooks(tx store.Tx) error {
 	now := time.Now().Add(time.Minute)
 	limit := now.Add(-maxReadingAge)
-	changes := map[kernel.Subject][]runs.Run{}
+	changes := map[model.Subject][]runs.Run{}
 	failed := map[string]runs.Run{}
 	core, coreErr := runs.Core(tx, c.Name)
 	var osErr error
@@ -151,8 +151,8 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			}
 			return true
 		}))
-	c.Roles.outdatedBy(changes[kernel.SubjectRoles], failed["status"])
-	c.Patches.outdatedBy(changes[kernel.SubjectPatches], failed["patch status"])
+	c.Roles.outdatedBy(changes[model.SubjectRoles], failed["status"])
+	c.Patches.outdatedBy(changes[model.SubjectPatches], failed["patch status"])
 	c.OS.outdatedBy(changes[subjectOS], failed[readOS])
 	c.Mode.outdatedBy(changes[subjectMode], failed["maintenance status"])
 	if hosts := c.Roles.roles(); c.IsHosts() && hosts != nil && hosts.Down == 0 {
@@ -164,9 +164,9 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 }
 
 // changedBy returns the subjects whose readings a run outdates. kato itself turns maintenance mode on while it replaces data.
-func changedBy(r runs.Run) []kernel.Subject {
+func changedBy(r runs.Run) []model.Subject {
 	switches := func(s runs.StepRecord) bool { _, ok := probe.SetsMaintenance(s.Step); return ok && s.Sent }
-	if r.Effect == kernel.Destroy && !r.Started.IsZero() || slices.ContainsFunc(r.Steps, switches) {
+	if r.Effect == model.Destroy && !r.Started.IsZero() || slices.ContainsFunc(r.Steps, switches) {
 		return append(slices.Clip(runs.Changes(r)), subjectMode)
 	}
 	return runs.Changes(r)
@@ -180,7 +180,7 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 	}
 	reading := Reading{Run: r.ID, At: r.Ended, Summary: r.Verdict.Summary, Data: r.Verdict.Data, lastChange: r.Cluster.Changed}
 	// A read is dated by its start, because the cluster may change while a slow node is still answering.
-	if r.Effect == kernel.Read {
+	if r.Effect == model.Read {
 		reading.At = r.Started
 	}
 	if reading.At.After(now) {
@@ -196,7 +196,7 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 	}
 	if roles := reading.Data.Roles; roles != nil {
 		if l := r.LookedAgain; l != nil { // A later check found that roles have failed since.
-			roles = &kernel.RoleCount{Down: max(roles.Down, 1), Text: l.Text, At: l.At}
+			roles = &model.RoleCount{Down: max(roles.Down, 1), Text: l.Text, At: l.At}
 		}
 		reading.At = cmp.Or(roles.At, reading.At)
 		reading.Summary = cmp.Or(roles.Text, reading.Summary)

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/store"
 )
@@ -22,7 +22,7 @@ type Wait struct {
 	noun  string   // noun is what the cluster calls its nodes.
 	state string   // state says what the fix waits for, unless that is its installation.
 	mild  bool     // mild is true for a patch that can wait.
-	do    kernel.Typed
+	do    model.Typed
 }
 
 // Age returns how long the fix has waited; 0 if there is none.
@@ -67,7 +67,7 @@ func (c Cluster) OldestFix() (oldest Wait) {
 	for _, name := range count.Names {
 		since, known := c.PatchesSince[name]
 		one := Wait{Name: name, Since: since, mild: slices.Contains(count.Mild, name) || count.Urgent == 0,
-			do: kernel.Typed("patch status @" + c.Name)}
+			do: model.Typed("patch status @" + c.Name)}
 		if known && (oldest.Name == "" || oldest.mild && !one.mild || oldest.mild == one.mild && since.Before(oldest.Since)) {
 			oldest = one
 		}
@@ -87,7 +87,7 @@ func (c Cluster) oldestUpdate() Wait {
 	if fix == nil {
 		return Wait{}
 	}
-	w := Wait{Name: fix.Source, Since: fix.Since, noun: "node", do: kernel.Typed(oldest.Next)}
+	w := Wait{Name: fix.Source, Since: fix.Since, noun: "node", do: model.Typed(oldest.Next)}
 	if c.IsHosts() {
 		w.noun = "host"
 	}
@@ -96,12 +96,12 @@ func (c Cluster) oldestUpdate() Wait {
 		w.state = " to run"
 	case fix.Held:
 		w.state = ", held back,"
-		w.do = kernel.Typed(readOS + " @" + c.Name)
+		w.do = model.Typed(readOS + " @" + c.Name)
 	}
 	for _, item := range c.Items {
 		// Without a changelog's date, each node has the time of its own reading.
 		if same := item.Oldest; same != nil && same.Source == fix.Source && same.Since.Sub(fix.Since) < time.Hour {
-			w.nodes = append(w.nodes, kernel.NodeName(item.Node))
+			w.nodes = append(w.nodes, model.NodeName(item.Node))
 		}
 	}
 	w.nodes = prose.Unique(w.nodes)

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -132,7 +132,7 @@ func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, wh
 	}
 	r.State = state
 	r.Trouble = why
-	r.Next = kernel.Advise("To request it again, type %s.", kernel.Typed("retry "+r.ID))
+	r.Next = model.Advise("To request it again, type %s.", model.Typed("retry "+r.ID))
 	a, ok, err := approvals.Get(tx, r.ID)
 	if err != nil || !ok {
 		return err

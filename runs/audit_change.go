@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -33,7 +33,7 @@ func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 		c, err := ChangeOf(tx, r)
 		c.ByHost = r.patchesOS()
 		return &c, err
-	case r.State.Final() && r.Effect != kernel.Read && !r.Started.IsZero() && r.Verdict != nil:
+	case r.State.Final() && r.Effect != model.Read && !r.Started.IsZero() && r.Verdict != nil:
 		c := &Change{}
 		if r.State == Succeeded {
 			c.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)
@@ -53,13 +53,13 @@ const maxSummaryBytes = 2000
 
 // ChangeOf returns what the audit log records when a run starts.
 func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
-	if r.Effect == kernel.Read || r.Request.Dry {
-		return Change{Effect: string(kernel.Read)}, nil
+	if r.Effect == model.Read || r.Request.Dry {
+		return Change{Effect: string(model.Read)}, nil
 	}
 	bare := r.Request
 	bare.Reason = ""
 	bare.Cluster = ""
-	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: kernel.Command(bare),
+	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: model.Command(bare),
 		Reason: r.Request.Reason}
 	if r.Plan != nil {
 		for _, s := range als.SoftwareOf(*r.Plan) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -110,15 +110,15 @@ type coveredStep struct {
 	Argv             []string `json:",omitempty"`
 	Secret           string
 	Always, Tolerate bool
-	Save             []string       `json:",omitempty"` // Save has the directory, name, SHA-256 and recipients.
-	Load             []string       `json:",omitempty"` // Load has the run, cluster, node, SHA-256 and the locations of the copies.
-	Expect           *kernel.Expect `json:",omitempty"`
+	Save             []string      `json:",omitempty"` // Save has the directory, name, SHA-256 and recipients.
+	Load             []string      `json:",omitempty"` // Load has the run, cluster, node, SHA-256 and the locations of the copies.
+	Expect           *model.Expect `json:",omitempty"`
 }
 
 // coveredArgv covers the commands of some steps. plan is the run's plan, or nil.
-func coveredArgv(plan *kernel.Plan, steps []kernel.Step) (all []coveredStep) {
+func coveredArgv(plan *model.Plan, steps []model.Step) (all []coveredStep) {
 	if plan != nil {
-		steps = kernel.AsDigested(plan.Format, steps)
+		steps = model.AsDigested(plan.Format, steps)
 	}
 	for _, s := range steps {
 		c := coveredStep{s.ResultKey(), s.Name, s.Node, s.Argv, s.Secret, s.Always, s.Tolerate, nil, nil, s.Expect}
@@ -138,7 +138,7 @@ func coveredArgv(plan *kernel.Plan, steps []kernel.Step) (all []coveredStep) {
 
 func coveredSteps(r Run) any {
 	var ids []string
-	var steps []kernel.Step
+	var steps []model.Step
 	for _, s := range r.Steps {
 		ids = append(ids, s.ID, s.Blob)
 		steps = append(steps, s.Step)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -100,7 +100,7 @@ func TestEveryEditIsNamed(t *testing.T) {
 		{"cluster", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Cluster = "other" }},
 		{"reason", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Reason = "because" }},
 		{"dry", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Dry = true }},
-		{"effect", true, func(r *runs.Run, _ *runs.Approval) { r.Effect = kernel.Read }},
+		{"effect", true, func(r *runs.Run, _ *runs.Approval) { r.Effect = model.Read }},
 		{"requester", true, func(r *runs.Run, _ *runs.Approval) { r.By = mallory }},
 		{"handle", true, func(r *runs.Run, _ *runs.Approval) { r.By.Handle = "somebody" }},
 		{"asked", true, func(r *runs.Run, _ *runs.Approval) { r.Asked = long }},
@@ -115,7 +115,7 @@ func TestEveryEditIsNamed(t *testing.T) {
 		{"planned argv", true, func(r *runs.Run, _ *runs.Approval) { r.Plan.Steps[0].Argv = []string{"rm"} }},
 		{"fact", true, func(r *runs.Run, _ *runs.Approval) { r.Plan.Facts[0].Value = "none" }},
 		{"finding", true, func(r *runs.Run, _ *runs.Approval) {
-			r.Plan.Findings = append(r.Plan.Findings, kernel.Finding{Level: kernel.Warn, Text: "odd"})
+			r.Plan.Findings = append(r.Plan.Findings, model.Finding{Level: model.Warn, Text: "odd"})
 		}},
 		{"no plan", true, func(r *runs.Run, _ *runs.Approval) { r.Plan = nil }},
 		{"argv", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Argv = []string{"rm"} }},
@@ -126,7 +126,7 @@ func TestEveryEditIsNamed(t *testing.T) {
 		{"no exit status", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = nil }},
 		{"step trouble", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Trouble = "killed" }},
 		{"place", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Place = "elsewhere" }},
-		{"outcome", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Outcome = kernel.Failed; r.Verdict = &v }},
+		{"outcome", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Outcome = model.Failed; r.Verdict = &v }},
 		{"summary", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Summary = "All is well"; r.Verdict = &v }},
 		{"report", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Report = "nothing"; r.Verdict = &v }},
 		{"approved digest", true, func(_ *runs.Run, a *runs.Approval) { a.Digest = strings.Repeat("0", 64) }},
@@ -278,9 +278,9 @@ func TestFirstEntryCoversTheStoredRun(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	for id, r := range map[string]runs.Run{
-		"plain":   {Text: "version <&> é", Request: kernel.Request{Args: []string{}, Flags: map[string][]string{"a": nil, "b": {}}}},
-		"invalid": {Text: "version \xff", Request: kernel.Request{Reason: "\xfe"}},
-		"planned": {Text: "version", Plan: &kernel.Plan{Notes: []string{}}},
+		"plain":   {Text: "version <&> é", Request: model.Request{Args: []string{}, Flags: map[string][]string{"a": nil, "b": {}}}},
+		"invalid": {Text: "version \xff", Request: model.Request{Reason: "\xfe"}},
+		"planned": {Text: "version", Plan: &model.Plan{Notes: []string{}}},
 	} {
 		r.ID, r.State, r.Asked, r.Private = id, runs.Failed, time.Now(), true
 		update(h, func(tx store.Tx) error { return runs.Create(tx, &r) })

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/changelog"
 	"alsbot/internal/changelogstore"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/prose"
 	"alsbot/runs/internal/auditlog"
@@ -58,7 +58,7 @@ func noteInstalled(tx store.Tx, r Run) error {
 // installations returns the hosts by the packages that they got. The verdict knows that for a host that it has read again. Otherwise
 // the installation's exit status counts, which is 0 only if dpkg lists all planned versions.
 func (r *Run) installations(planned *changelog.Planned) (all []changelog.Installation) {
-	read := map[string]kernel.OSNode{}
+	read := map[string]model.OSNode{}
 	if r.Verdict != nil && r.Verdict.Data.OS != nil {
 		for _, n := range r.Verdict.Data.OS.Nodes {
 			read[n.Node] = n

@@ -11,7 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/store"
 )
@@ -26,7 +26,7 @@ var (
 	durations = store.Bucket[time.Duration]{Name: "durations"}
 )
 
-func durationKey(req kernel.Request) string {
+func durationKey(req model.Request) string {
 	key := req.Cluster + "/" + req.Operation
 	if part := als.PartOf(req); part != "" {
 		key += "/" + part
@@ -38,7 +38,7 @@ func durationKey(req kernel.Request) string {
 func recordResults(tx store.Tx, r *Run) error {
 	took := r.workedUntil().Sub(r.Started) // This is negative if the clock was set back.
 	succeeded := r.State == Succeeded && r.Plan != nil && r.Verdict != nil
-	didWork := succeeded && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != kernel.Read
+	didWork := succeeded && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != model.Read
 	if didWork && took > 0 {
 		if err := durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took); err != nil {
 			return err
@@ -221,7 +221,7 @@ func (r Run) checksumAt(word string) string {
 	if r.Plan == nil || !strings.HasPrefix(word, "/") {
 		return ""
 	}
-	i := slices.IndexFunc(r.Plan.Facts, func(f kernel.Fact) bool { return f.Key == "sha256" })
+	i := slices.IndexFunc(r.Plan.Facts, func(f model.Fact) bool { return f.Key == "sha256" })
 	if i < 0 {
 		return ""
 	}
@@ -236,7 +236,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	held := map[string]bool{}
 	hold := func(r Run) error {
 		// A run with After was started by alsbot itself as the follow-up of another run, and holds nothing.
-		if r.Effect != kernel.Read && r.After == "" {
+		if r.Effect != model.Read && r.After == "" {
 			for _, word := range r.Request.Args {
 				held[cmp.Or(r.checksumAt(word), word)] = true
 			}
@@ -275,7 +275,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	unfinishedErr := unfinished.Scan(tx, store.Range{}, func(_, id string) bool {
 		r, _, err := records.Get(tx, id)
 		bad = errors.Join(bad, err)
-		if r.Effect == kernel.Destroy && r.Unfinished() {
+		if r.Effect == model.Destroy && r.Unfinished() {
 			bad = errors.Join(bad, holdReplaced(r))
 		}
 		return true

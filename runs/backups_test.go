@@ -10,7 +10,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -99,7 +99,7 @@ func TestEarlierArchives(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	req := kernel.Request{Operation: "export cluster", Cluster: "prod"}
+	req := model.Request{Operation: "export cluster", Cluster: "prod"}
 	if got, err := h.Ledger.History(t.Context(), req, true, false); err != nil || len(got.Earlier) > 0 || len(got.Archives) == 0 || got.Archives[0].Members != nil {
 		t.Errorf("without being asked for: %d, %+v, %v", len(got.Earlier), got.Archives, err)
 	}
@@ -128,8 +128,8 @@ func TestEarlierArchives(t *testing.T) {
 // A clock that was set back during a run measures nothing.
 func TestNoRunTakesLessThanNoTime(t *testing.T) {
 	h := enginetest.New(t, nil)
-	req := kernel.Request{Operation: "restart", Cluster: "prod"}
-	r := runs.Run{ID: "r", Request: req, Effect: kernel.Restart, State: runs.Queued, Started: time.Now().Add(time.Hour), Steps: make([]runs.StepRecord, 1)}
+	req := model.Request{Operation: "restart", Cluster: "prod"}
+	r := runs.Run{ID: "r", Request: req, Effect: model.Restart, State: runs.Queued, Started: time.Now().Add(time.Hour), Steps: make([]runs.StepRecord, 1)}
 	h.Offline(func(tx store.Tx) error { return runs.Create(tx, &r) })
 	if _, err := h.Ledger.Transition(t.Context(), "r", runs.System, func(_ store.Tx, r *runs.Run) error { r.State = runs.Succeeded; return nil }); err != nil {
 		t.Fatal(err)
@@ -152,14 +152,14 @@ func TestABackupThatEndedWhileAlsbotWasAway(t *testing.T) {
 	began, now := time.Now().UTC().Add(-60*time.Hour), time.Now().UTC()
 	took := 40 * time.Minute
 	r := runs.Run{
-		ID: "r1", Request: kernel.Request{Operation: "export cluster", Cluster: "prod"}, Effect: kernel.Change, State: runs.Running, Asked: began, Started: began,
-		Plan: &kernel.Plan{}, Steps: []runs.StepRecord{{Started: began, Ended: began.Add(took)}, {Started: now, Ended: now}},
+		ID: "r1", Request: model.Request{Operation: "export cluster", Cluster: "prod"}, Effect: model.Change, State: runs.Running, Asked: began, Started: began,
+		Plan: &model.Plan{}, Steps: []runs.StepRecord{{Started: began, Ended: began.Add(took)}, {Started: now, Ended: now}},
 	}
 	if err := l.Begin(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := l.Transition(t.Context(), r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
-		r.State, r.Verdict = runs.Succeeded, &kernel.Verdict{Archives: []backups.Archive{{Path: "/mnt/nas/a.tgz", Verdict: "verified"}}}
+		r.State, r.Verdict = runs.Succeeded, &model.Verdict{Archives: []backups.Archive{{Path: "/mnt/nas/a.tgz", Verdict: "verified"}}}
 		return nil
 	}); err != nil {
 		t.Fatal(err)
@@ -168,7 +168,7 @@ func TestABackupThatEndedWhileAlsbotWasAway(t *testing.T) {
 	if err != nil || h.Backup == nil {
 		t.Fatalf("%+v, %v", h, err)
 	}
-	if !h.Backup.At.Equal(began.Add(took)) || h.Took[(kernel.Plan{}).Scope()] != took {
+	if !h.Backup.At.Equal(began.Add(took)) || h.Took[(model.Plan{}).Scope()] != took {
 		t.Errorf("it is of %s and took %v, not %s and %s", h.Backup.At, h.Took, began.Add(took), took)
 	}
 }
@@ -179,7 +179,7 @@ func TestTheBackupFromBeforeAnImportStays(t *testing.T) {
 	t.Parallel()
 	st, l := opened(t)
 	now := time.Now().UTC()
-	r := runs.Run{ID: "r1", Request: kernel.Request{Operation: "import cluster", Cluster: "prod", Args: []string{"old"}}, Effect: kernel.Destroy, State: runs.Running,
+	r := runs.Run{ID: "r1", Request: model.Request{Operation: "import cluster", Cluster: "prod", Args: []string{"old"}}, Effect: model.Destroy, State: runs.Running,
 		Asked: now.Add(-time.Hour), Started: now.Add(-time.Hour)}
 	if err := l.Begin(t.Context(), r); err != nil {
 		t.Fatal(err)
@@ -229,8 +229,8 @@ func TestTheSourceOfAnUnfinishedImportStays(t *testing.T) {
 	}
 	imports := func(id, source string, after time.Duration, flags map[string][]string, end runs.State) {
 		t.Helper()
-		r := runs.Run{ID: id, Request: kernel.Request{Operation: "import cluster", Cluster: "prod", Args: []string{source}, Flags: flags}, Effect: kernel.Destroy, State: runs.Running,
-			Asked: now.Add(after - 10*time.Hour), Started: now.Add(after - 10*time.Hour), Steps: []runs.StepRecord{{Step: kernel.Step{Key: "import"}, Begun: true}}}
+		r := runs.Run{ID: id, Request: model.Request{Operation: "import cluster", Cluster: "prod", Args: []string{source}, Flags: flags}, Effect: model.Destroy, State: runs.Running,
+			Asked: now.Add(after - 10*time.Hour), Started: now.Add(after - 10*time.Hour), Steps: []runs.StepRecord{{Step: model.Step{Key: "import"}, Begun: true}}}
 		if err := l.Begin(t.Context(), r); err != nil {
 			t.Fatal(err)
 		}
@@ -272,12 +272,12 @@ func TestRetentionAppliesToWhatItsRequesterReplaced(t *testing.T) {
 	t.Parallel()
 	_, l := opened(t)
 	const file = "/mnt/nas/mine.tgz"
-	export := kernel.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
+	export := model.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
 	moved := ""
 	for i, who := range []string{"ann", "ann", "bob", runs.UnknownAccount, runs.UnknownAccount, "ann"} {
 		at := time.Now().UTC().Add(time.Duration(i-10) * time.Hour)
-		r := runs.Run{ID: fmt.Sprintf("r%d", i), Request: export, Effect: kernel.Change, By: runs.Principal{Source: runs.FromSlack, ID: who}, State: runs.Running, Asked: at, Started: at,
-			Verdict: &kernel.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
+		r := runs.Run{ID: fmt.Sprintf("r%d", i), Request: export, Effect: model.Change, By: runs.Principal{Source: runs.FromSlack, ID: who}, State: runs.Running, Asked: at, Started: at,
+			Verdict: &model.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
 		if moved != "" {
 			r.Verdict.Archives = append(r.Verdict.Archives, backups.Archive{Run: moved, Path: "/mnt/nas/mine-before-" + r.ID + ".tgz"})
 		}
@@ -307,11 +307,11 @@ func TestABackupThatWasMovedStays(t *testing.T) {
 	_, l := opened(t)
 	now := time.Now().UTC()
 	const file, aside = "/mnt/nas/nightly.tgz", "/mnt/nas/nightly-before-second.tgz"
-	export := kernel.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
+	export := model.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
 	for i, r := range []runs.Run{
-		{ID: "first", Request: export, Effect: kernel.Change, Verdict: &kernel.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", SHA256: "aa", Verdict: "verified"}}}},
-		{ID: "import", Request: kernel.Request{Operation: "import cluster", Cluster: "prod", Args: []string{file}}, Effect: kernel.Destroy, Plan: &kernel.Plan{Facts: []kernel.Fact{{Key: "sha256", Value: "aa"}}}},
-		{ID: "second", Request: export, Effect: kernel.Change, Verdict: &kernel.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", SHA256: "bb", Verdict: "verified"}, {Run: "first", Path: aside}}}},
+		{ID: "first", Request: export, Effect: model.Change, Verdict: &model.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", SHA256: "aa", Verdict: "verified"}}}},
+		{ID: "import", Request: model.Request{Operation: "import cluster", Cluster: "prod", Args: []string{file}}, Effect: model.Destroy, Plan: &model.Plan{Facts: []model.Fact{{Key: "sha256", Value: "aa"}}}},
+		{ID: "second", Request: export, Effect: model.Change, Verdict: &model.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", SHA256: "bb", Verdict: "verified"}, {Run: "first", Path: aside}}}},
 	} {
 		r.Asked = now.Add(time.Duration(i-10) * time.Hour)
 		r.State, r.Started = runs.Running, r.Asked
@@ -350,11 +350,11 @@ func TestALostBackupStaysOnRecord(t *testing.T) {
 	t.Parallel()
 	_, l := opened(t)
 	const file = "/mnt/nas/before-migration.tgz"
-	export := kernel.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
+	export := model.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
 	for i, made := range []struct{ who, lost, seen string }{{"cat", "", ""}, {"ann", "r0", backups.Missing}, {"ann", "r1", backups.Missing}, {"bob", "r2", backups.Altered}} {
 		at := time.Now().UTC().Add(time.Duration(i-10) * time.Hour)
-		r := runs.Run{ID: fmt.Sprintf("r%d", i), Request: export, Effect: kernel.Change, By: runs.Principal{Source: runs.FromSlack, ID: made.who}, State: runs.Running, Asked: at, Started: at,
-			Verdict: &kernel.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
+		r := runs.Run{ID: fmt.Sprintf("r%d", i), Request: export, Effect: model.Change, By: runs.Principal{Source: runs.FromSlack, ID: made.who}, State: runs.Running, Asked: at, Started: at,
+			Verdict: &model.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
 		if made.lost != "" {
 			r.Verdict.Archives = append(r.Verdict.Archives, backups.Archive{Run: made.lost, Seen: made.seen})
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -19,9 +19,9 @@ func BenchmarkVerifyAudit(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer st.Close()
-	plan := kernel.Plan{Operation: "patch install", Format: 1, Effect: kernel.Restart}
+	plan := model.Plan{Operation: "patch install", Format: 1, Effect: model.Restart}
 	for i := range 8 {
-		plan.Steps = append(plan.Steps, kernel.Step{Key: fmt.Sprint("step", i), Name: "install patches", Node: "10.0.0.10", Argv: []string{"kato", "patch", "install"}})
+		plan.Steps = append(plan.Steps, model.Step{Key: fmt.Sprint("step", i), Name: "install patches", Node: "10.0.0.10", Argv: []string{"kato", "patch", "install"}})
 	}
 	for part := range 20 {
 		if err := st.Update(b.Context(), func(tx store.Tx) error {

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // bulk has the parts of a run that grow with the number of its nodes or clusters. They repeat themselves, and so compress well.
 type bulk struct {
-	Plan    *kernel.Plan `json:"plan,omitempty"`
+	Plan    *model.Plan  `json:"plan,omitempty"`
 	Steps   []StepRecord `json:"steps,omitempty"`
 	Members []Member     `json:"members,omitempty"`
 }

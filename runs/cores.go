@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/pieces"
 	"alsbot/store"
 )
@@ -19,7 +19,7 @@ import (
 // to another machine.
 var cores = store.Bucket[[]string]{Name: "cores"}
 
-// moreHosts holds the marks of a large cluster's hosts after the first kernel.FewHosts. Runs and readings copy a cluster's record in
+// moreHosts holds the marks of a large cluster's hosts after the first model.FewHosts. Runs and readings copy a cluster's record in
 // cores, so that record must not grow with the cluster. The keys are CLUSTER/000000, CLUSTER/000001, and so on.
 var moreHosts = store.Bucket[[]string]{Name: "cores.hosts"}
 
@@ -44,7 +44,7 @@ func Core(tx store.Tx, cluster string) (marks []string, err error) {
 // Marks is Core with the marks of all hosts.
 func Marks(tx store.Tx, cluster string) ([]string, error) {
 	marks, err := Core(tx, cluster)
-	if err != nil || len(marks) < kernel.FewHosts {
+	if err != nil || len(marks) < model.FewHosts {
 		return marks, err
 	}
 	var more []string
@@ -57,19 +57,19 @@ func Marks(tx store.Tx, cluster string) ([]string, error) {
 
 // SplitMarks divides all marks of a cluster into those that Core returns, and the rest.
 func SplitMarks(all []string) (core, more []string) {
-	end := kernel.FewHosts
+	end := model.FewHosts
 	for end < len(all) && IsHostMark(all[end]) {
 		end++
 	}
-	if end == kernel.FewHosts {
+	if end == model.FewHosts {
 		return all, nil
 	}
-	return slices.Concat(all[:kernel.FewHosts], all[end:]), all[kernel.FewHosts:end]
+	return slices.Concat(all[:model.FewHosts], all[end:]), all[model.FewHosts:end]
 }
 
 // withMoreHosts undoes SplitMarks.
 func withMoreHosts(core, more []string) []string {
-	return slices.Insert(core, min(len(core), kernel.FewHosts), more...)
+	return slices.Insert(core, min(len(core), model.FewHosts), more...)
 }
 
 // SetCore records the address and host keys of a cluster's core, or the marks of all its hosts.

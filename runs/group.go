@@ -1,7 +1,7 @@
 package runs
 
 import (
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Member is one cluster of a run on a group.
@@ -22,7 +22,7 @@ type Member struct {
 	// RetryOf is the last run that an earlier sequence has requested for this member.
 	RetryOf string `json:"retry_of,omitempty"`
 	// Verdict is the cluster's row in the answer to a read, once the cluster has answered.
-	Verdict *kernel.Verdict `json:"verdict,omitempty"`
+	Verdict *model.Verdict `json:"verdict,omitempty"`
 	// Installed has the patches that `patch status` has found installed. It is nil if they are unknown.
 	Installed []string `json:"installed,omitzero"`
 }

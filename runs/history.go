@@ -9,9 +9,9 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -23,7 +23,7 @@ const (
 
 // History returns what the store knows about an operation on a cluster. withArchives adds the existing archives and the last good
 // backup. earlier adds the archives with which a new archive is compared.
-func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, earlier bool) (h kernel.History, err error) {
+func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, earlier bool) (h model.History, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) (err error) {
 		h, err = ownArchives(tx, req, withArchives, earlier)
 		if err == nil && earlier {
@@ -44,7 +44,7 @@ func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, 
 
 // ownArchives returns a history with the backups of the request's cluster, newest first. It always fills in Sizes, the baseline for
 // a new backup. With earlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
-func ownArchives(tx store.Tx, req kernel.Request, withArchives, earlier bool) (h kernel.History, err error) {
+func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h model.History, err error) {
 	var held map[string]bool
 	var heldErr error
 	if withArchives || earlier { // heldBackups reads every open run, so it is called only when needed.
@@ -94,7 +94,7 @@ func ownArchives(tx store.Tx, req kernel.Request, withArchives, earlier bool) (h
 
 // listArchive adds a backup to h.Archives if the request names it, if it still exists, or if it has failed and no good backup has
 // superseded it. Beyond maxArchives, a backup that exists and isn't named is only counted in h.Older.
-func listArchive(h *kernel.History, req kernel.Request, b Backup, superseded bool) {
+func listArchive(h *model.History, req model.Request, b Backup, superseded bool) {
 	requested := slices.Contains(req.Args, b.Run)
 	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0)
 	recentFailure := b.Verdict == backups.Failed && !superseded
@@ -108,7 +108,7 @@ func listArchive(h *kernel.History, req kernel.Request, b Backup, superseded boo
 }
 
 // othersArchives adds the archives of other clusters that a new archive may equal or replace.
-func othersArchives(tx store.Tx, req kernel.Request, h *kernel.History) error {
+func othersArchives(tx store.Tx, req model.Request, h *model.History) error {
 	return backupRecords.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
 		// File is empty for an archive, and Gone is empty unless the archive is known to have left its node.
 		if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < maxArchives {
@@ -123,7 +123,7 @@ func othersArchives(tx store.Tx, req kernel.Request, h *kernel.History) error {
 }
 
 // pastDurations adds to h how long the last successful runs of the request's operation took, by scope.
-func pastDurations(tx store.Tx, req kernel.Request, h *kernel.History) (err error) {
+func pastDurations(tx store.Tx, req model.Request, h *model.History) (err error) {
 	if h.Last, _, err = durations.Get(tx, durationKey(req)); err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func pastDurations(tx store.Tx, req kernel.Request, h *kernel.History) (err erro
 
 // Files returns the last verified files that hooks or a procedure have made for a command, newest first. It returns up to maxSizes
 // of each file.
-func (l *Ledger) Files(ctx context.Context, req kernel.Request) (files []Backup, err error) {
+func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, err error) {
 	alike := map[string]int{}
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		return backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {

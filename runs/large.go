@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/pieces"
-	"alsbot/internal/turn"
 	"alsbot/store"
 )
 
@@ -43,7 +43,7 @@ type placedStep struct {
 }
 
 // hostKey returns the key of the record that has a step. All steps of a host's turn share one, wherever they run.
-func hostKey(run string, s kernel.Step) string { return run + "/" + cmp.Or(s.Turn.Node, s.Node) }
+func hostKey(run string, s model.Step) string { return run + "/" + cmp.Or(s.Turn.Node, s.Node) }
 
 // divide returns the outline of a run, and a run that has only what the outline lacks, apart from the steps.
 func divide(r Run) (outline, rest packedRun) {
@@ -53,13 +53,13 @@ func divide(r Run) (outline, rest packedRun) {
 	r.Plan = nil
 	r.Steps = nil
 	if r.Verdict != nil { // RenameAll changes the commands of the advice, and finds them only in the outline.
-		r.Verdict = &kernel.Verdict{Outcome: r.Verdict.Outcome, Next: r.Verdict.Next}
+		r.Verdict = &model.Verdict{Outcome: r.Verdict.Outcome, Next: r.Verdict.Next}
 	}
 	return packedRun{plainRun: (*plainRun)(&r), Layout: shape}, pack(parts)
 }
 
 // exchangeHosts swaps the fields of two clusters that have an entry for each host.
-func exchangeHosts(a, b *kernel.Cluster) {
+func exchangeHosts(a, b *model.Cluster) {
 	a.Nodes, b.Nodes = b.Nodes, a.Nodes
 	a.Covered, b.Covered = b.Covered, a.Covered
 	a.OS.ExcludeOn, b.OS.ExcludeOn = b.OS.ExcludeOn, a.OS.ExcludeOn
@@ -181,7 +181,7 @@ func largestRecord(r Run) (size int, err error) {
 func ofHost(outline packedRun, steps []placedStep) Run {
 	r := outline.run()
 	if outline.Layout.Roll {
-		r.Plan = &kernel.Plan{Roll: &turn.Roll{}}
+		r.Plan = &model.Plan{Roll: &turn.Roll{}}
 	}
 	for _, s := range steps {
 		r.Steps = append(r.Steps, s.StepRecord)

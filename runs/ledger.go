@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -163,7 +163,7 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 // enter writes what follows from a run's new state.
 func (l *Ledger) enter(tx store.Tx, r *Run) error {
 	// A read goes from planned to running at once, so its message is sent only at the end, or as a progress update.
-	if r.Effect != kernel.Read || r.State.Final() {
+	if r.Effect != model.Read || r.State.Final() {
 		if err := Tell(tx, Outgoing{Kind: TellRun, Run: r.ID}); err != nil {
 			return err
 		}
@@ -247,7 +247,7 @@ func (l *Ledger) BeginWith(ctx context.Context, r Run, create func(store.Tx, *Ru
 
 // Fail ends a run with an explanation and advice. If a command may still be running on a node, the run becomes lost instead, which
 // blocks the cluster's queue until a person has checked. A run that waits for approval becomes void, and so does its request.
-func (l *Ledger) Fail(ctx context.Context, id, trouble string, next kernel.Advice) error {
+func (l *Ledger) Fail(ctx context.Context, id, trouble string, next model.Advice) error {
 	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
 		if r.State.Final() {
 			return ErrUnchanged
@@ -285,26 +285,26 @@ func (r *Run) completeAdvice() {
 }
 
 // nextAdvice returns the default advice for a run that didn't succeed.
-func (r *Run) nextAdvice() kernel.Advice {
-	retry := kernel.Typed("retry " + r.ID)
+func (r *Run) nextAdvice() model.Advice {
+	retry := model.Typed("retry " + r.ID)
 	switch r.State {
 	case Failed, Unconfirmed:
 		if !r.Next.Empty() && r.refused() { // The refusal has its own advice.
-			return kernel.Advice{}
+			return model.Advice{}
 		}
 		// The cause is unknown if the advice is only the generic sentence about reading the output.
 		causeUnknown := r.Next.Generic && r.Next.Specific().Empty()
 		switch {
 		case r.Printed() > 0:
-			return kernel.Advise("To see the output, type %s.", kernel.Typed("output "+r.ID))
+			return model.Advise("To see the output, type %s.", model.Typed("output "+r.ID))
 		case !r.Repeats() || causeUnknown:
-			return kernel.Advise("Check %s.", r.ShownBy())
+			return model.Advise("Check %s.", r.ShownBy())
 		}
-		return kernel.Advise("When that is fixed, type %s.", retry)
+		return model.Advise("When that is fixed, type %s.", retry)
 	case Cancelled, Rejected, Expired, Void:
-		return kernel.Advise("To request it again, type %s.", retry)
+		return model.Advise("To request it again, type %s.", retry)
 	default:
-		return kernel.Advice{}
+		return model.Advice{}
 	}
 }
 
@@ -317,7 +317,7 @@ func (r *Run) doubtRestored(tx store.Tx) (err error) {
 	r.MayHaveRun, err = RestoredSince(tx, r.Asked)
 	// A run that offers a new request keeps its own advice.
 	if r.MayHaveRun && len(r.Next.Offers) == 0 {
-		r.Next = kernel.Advise("It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.", kernel.Typed("alsbot reconcile"))
+		r.Next = model.Advise("It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.", model.Typed("alsbot reconcile"))
 	}
 	return err
 }
@@ -325,7 +325,7 @@ func (r *Run) doubtRestored(tx store.Tx) (err error) {
 // Repeats reports whether it is safe to suggest the run's command again. A destructive command that has probably worked would
 // destroy the data written since.
 func (r *Run) Repeats() bool {
-	return !r.MayHaveRun && (r.State != Unconfirmed || r.Effect != kernel.Destroy)
+	return !r.MayHaveRun && (r.State != Unconfirmed || r.Effect != model.Destroy)
 }
 
 // refused reports whether a run ended without a plan, or because its command has to be reworded.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -23,7 +23,7 @@ const unfinishedFor = 7 * 24 * time.Hour
 // recordLeftovers records what a finished run leaves on its cluster: a partial change, and roles with old code. A run that found
 // nothing to do counts as a success.
 func recordLeftovers(tx store.Tx, r *Run) error {
-	if r.Effect == kernel.Read || r.Request.Dry {
+	if r.Effect == model.Read || r.Request.Dry {
 		return nil
 	}
 	return errors.Join(updateUnfinished(tx, r), recordRoles(tx, r))
@@ -40,7 +40,7 @@ func updateUnfinished(tx store.Tx, r *Run) error {
 	targetKey := unfinishedKey(r)
 	commandKey := targetKey
 	source := ""
-	if r.Effect == kernel.Destroy && len(r.Request.Args) > 0 {
+	if r.Effect == model.Destroy && len(r.Request.Args) > 0 {
 		source = cmp.Or(r.checksumAt(r.Request.Args[0]), r.Request.Args[0])
 		commandKey += "/" + source
 	}
@@ -109,7 +109,7 @@ func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 		}
 		return bad == nil
 	})
-	effect := func(r Run) int { return slices.Index(kernel.Effects, r.Plan.Effect) }
+	effect := func(r Run) int { return slices.Index(model.Effects, r.Plan.Effect) }
 	slices.SortStableFunc(list, func(a, b Run) int { return cmp.Compare(effect(b), effect(a)) })
 	return list, errors.Join(err, bad)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -137,7 +137,7 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 // head has the fields of a stored run that lists show. It decodes several times faster than a Run.
 type head struct {
 	ID, Text              string
-	Request               kernel.Request
+	Request               model.Request
 	By                    Principal
 	State                 State
 	Asked, Started, Ended time.Time
@@ -155,7 +155,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	if h.State == Failed && h.Started.IsZero() {
 		return Get(tx, id)
 	}
-	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &kernel.Verdict{Summary: h.Verdict.Summary}}.Why()
+	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
 	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
 		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members}, ok, err
 }
@@ -201,7 +201,7 @@ func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {
 	var open []Run
 	err := l.st.View(ctx, func(tx store.Tx) error {
 		return EachActive(tx, func(State) bool { return true }, func(r Run) error {
-			if r.Effect != kernel.Read && !r.Request.Dry {
+			if r.Effect != model.Read && !r.Request.Dry {
 				open = append(open, r)
 			}
 			return nil

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -38,8 +38,8 @@ func (r *Run) Lose(i int, why string) {
 		r.Trouble += "The outcome on " + prose.Series(others) + " is unknown too. "
 	}
 	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.notCleaned(i)
-	r.Next = kernel.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
-		r.ShownBy(), kernel.Typed("output "+r.ID), kernel.Typed("acknowledge "+r.ID))
+	r.Next = model.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
+		r.ShownBy(), model.Typed("output "+r.ID), model.Typed("acknowledge "+r.ID))
 }
 
 // LostStep returns the index of the first step with an unknown outcome; -1 if there is none.
@@ -59,16 +59,16 @@ func (r *Run) LostStep() int {
 }
 
 // ShownBy returns a phrase with the commands that show what a run has changed.
-func (r *Run) ShownBy() kernel.Advice {
+func (r *Run) ShownBy() model.Advice {
 	words := []string{"status"}
 	if op, ok := als.Operations.Find(r.Request.Operation); ok && op.Shows != nil {
 		words = op.Shows(r.Request)
 	}
-	commands := make([]kernel.Typed, len(words))
+	commands := make([]model.Typed, len(words))
 	for i, w := range words {
-		commands[i] = kernel.Typed(w + " @" + r.Request.Cluster)
+		commands[i] = model.Typed(w + " @" + r.Request.Cluster)
 	}
-	return kernel.Advise("the cluster (type %s)", commands)
+	return model.Advise("the cluster (type %s)", commands)
 }
 
 // maxNotCleaned is how many clean-up steps a message lists. A run may have one for each of its nodes.

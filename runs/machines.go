@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/store"
 )
 
@@ -23,20 +23,20 @@ import (
 
 // itemCommand returns a request as the items of machines name it: without its cluster, time and reason, and without the hosts
 // that it skips.
-func itemCommand(req kernel.Request) string {
+func itemCommand(req model.Request) string {
 	req = req.Plain()
 	req.Cluster = ""
 	req.Reason = ""
 	req.Dry = false
-	delete(req.Flags, kernel.FlagSkip)
-	return kernel.Command(req)
+	delete(req.Flags, model.FlagSkip)
+	return model.Command(req)
 }
 
 // nodeFlag matches the flag that chooses nodes, in the command of an item.
-var nodeFlag = regexp.MustCompile(` --` + kernel.FlagNode + ` \S+`)
+var nodeFlag = regexp.MustCompile(` --` + model.FlagNode + ` \S+`)
 
 // rollsLeft returns what a plan needs to tell its own items in the records of a cluster's machines from those of others.
-func rollsLeft(tx store.Tx, req kernel.Request, machines map[string]machine.Record) (turn.Left, error) {
+func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Record) (turn.Left, error) {
 	left := turn.Left{Command: itemCommand(req)}
 	for _, record := range machines {
 		for _, item := range record.Items {
@@ -98,7 +98,7 @@ func (r *Run) traces() map[string]roll.Trace {
 		if len(results) == 0 {
 			continue
 		}
-		steps := make([]kernel.Step, len(ofTurn))
+		steps := make([]model.Step, len(ofTurn))
 		for i, s := range ofTurn {
 			steps[i] = s.Step
 		}
@@ -200,7 +200,7 @@ func recordMachines(tx store.Tx, r *Run) (err error) {
 	switch {
 	case r.Verdict == nil:
 		return err
-	case r.Effect == kernel.Read:
+	case r.Effect == model.Read:
 		return errors.Join(err, RecordMachines(tx, r.Cluster, r.Verdict.Data))
 	}
 	return errors.Join(err, recordOS(tx, r, r.Verdict.Data.OS), recordHealth(tx, r.Cluster, r.Verdict.Data.Roles))
@@ -224,7 +224,7 @@ func recordLeftOut(tx store.Tx, r *Run) (err error) {
 
 // RecordMachines changes the records of a cluster's machines by what a read has found. If a change has ended on the cluster since
 // the read was planned, the read may be out of date, and changes nothing.
-func RecordMachines(tx store.Tx, c kernel.Cluster, d kernel.Data) error {
+func RecordMachines(tx store.Tx, c model.Cluster, d model.Data) error {
 	if d.OS == nil && d.Roles == nil {
 		return nil
 	}
@@ -232,12 +232,12 @@ func RecordMachines(tx store.Tx, c kernel.Cluster, d kernel.Data) error {
 	if err != nil || last != c.Changed {
 		return err
 	}
-	read := &Run{Request: kernel.Request{Cluster: c.Name}, Cluster: c}
+	read := &Run{Request: model.Request{Cluster: c.Name}, Cluster: c}
 	return errors.Join(recordOS(tx, read, d.OS), recordHealth(tx, c, d.Roles))
 }
 
 // recordOS records the waiting updates, the reboots and the old code that a run has read. seen may be nil.
-func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
+func recordOS(tx store.Tx, r *Run, seen *model.OSReading) (err error) {
 	if seen == nil {
 		return nil
 	}
@@ -270,7 +270,7 @@ func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
 
 // recordHealth closes the unfinished changes of the machines that a reading has found healthy, if a person had acknowledged their
 // run by then. A run that retention has removed can't be acknowledged any more, so the reading is enough. seen may be nil.
-func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
+func recordHealth(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
 	if seen == nil {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 	"alsbot/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -16,7 +16,7 @@ var nights = store.Bucket[string]{Name: "runs.nights"} // cluster/time/ID → ID
 // NightOf returns the time of the night to which a run belongs, or the zero time.
 func NightOf(r Run) time.Time {
 	switch {
-	case r.Effect == kernel.Read || r.Request.Dry:
+	case r.Effect == model.Read || r.Request.Dry:
 		return time.Time{}
 	case !r.At.IsZero(): // The run was requested with --at.
 		return r.At

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -18,9 +18,9 @@ func TestARunWithTheSameScriptOnManyNodesFitsARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer st.Close()
-	r := runs.Run{ID: "many", Private: true, Plan: &kernel.Plan{Verify: []kernel.Step{{Name: "without a command"}}}}
+	r := runs.Run{ID: "many", Private: true, Plan: &model.Plan{Verify: []model.Step{{Name: "without a command"}}}}
 	for i := range 100 {
-		step := kernel.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
+		step := model.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
 		r.Plan.Steps, r.Plan.Verify = append(r.Plan.Steps, step), append(r.Plan.Verify, step)
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step})
 	}

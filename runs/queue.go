@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -19,7 +19,7 @@ var queue = store.Bucket[string]{Name: "line"} // cluster/time/ID → ID
 const ownQueueSuffix = "+aside"
 
 // QueueOf returns the name of the queue that a request belongs to.
-func QueueOf(req kernel.Request) string {
+func QueueOf(req model.Request) string {
 	if op, _ := als.Operations.Find(req.Operation); op.Aside { // The operation doesn't affect the cluster's service.
 		return req.Cluster + ownQueueSuffix
 	}
@@ -193,7 +193,7 @@ func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 	const exceptNoRun = ""
 	now, err := Holder(tx, cluster, exceptNoRun)
 	ids := []string{now}
-	for _, of := range []kernel.Subject{kernel.SubjectRoles, kernel.SubjectPatches} {
+	for _, of := range []model.Subject{model.SubjectRoles, model.SubjectPatches} {
 		id, _, bad := changed.Get(tx, cluster+"/"+string(of))
 		ids = append(ids, id)
 		err = errors.Join(err, bad)
@@ -212,13 +212,13 @@ func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 }
 
 // Changes lists the subjects that a run may have changed on its cluster.
-func Changes(r Run) []kernel.Subject {
-	if r.Effect == kernel.Read || r.Started.IsZero() {
+func Changes(r Run) []model.Subject {
+	if r.Effect == model.Read || r.Started.IsZero() {
 		return nil
 	}
 	op, _ := als.Operations.Find(r.Request.Operation) // A procedure isn't in the catalogue, so only its effect counts.
-	if r.Effect == kernel.Restart || r.Effect == kernel.Destroy {
-		return append([]kernel.Subject{kernel.SubjectRoles}, op.Changes...)
+	if r.Effect == model.Restart || r.Effect == model.Destroy {
+		return append([]model.Subject{model.SubjectRoles}, op.Changes...)
 	}
 	return op.Changes
 }
@@ -226,11 +226,11 @@ func Changes(r Run) []kernel.Subject {
 // recordChange records the end of a run that may have changed its cluster.
 func recordChange(tx store.Tx, r *Run) error {
 	// A run outside the main queue, which has the cluster's name, doesn't affect the cluster's service.
-	if r.Effect == kernel.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
+	if r.Effect == model.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
 		return nil
 	}
 	subjects := []string{""} // These are suffixes of keys. The empty one is for any change of the cluster.
-	if r.Effect == kernel.Destroy {
+	if r.Effect == model.Destroy {
 		subjects = append(subjects, replacedData)
 	}
 	for _, of := range Changes(*r) {

@@ -11,8 +11,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -121,8 +121,8 @@ func TestRecordsOfBothNames(t *testing.T) {
 				return err
 			}
 		}
-		if err := leftroles.UpdateOldCode(tx, "prod", func([]kernel.OldCode) []kernel.OldCode {
-			return []kernel.OldCode{{Run: "patch", Roles: kernel.RolePairs{{Role: "dea", Node: "10.0.0.12"}}}}
+		if err := leftroles.UpdateOldCode(tx, "prod", func([]model.OldCode) []model.OldCode {
+			return []model.OldCode{{Run: "patch", Roles: model.RolePairs{{Role: "dea", Node: "10.0.0.12"}}}}
 		}); err != nil {
 			return err
 		}

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/turn"
 	"alsbot/store"
 )
 
@@ -37,7 +37,7 @@ func Continued(tx store.Tx, r Run) (earlier []Run, err error) {
 }
 
 // AddContinued adds to a run's history what the runs that it continues have done.
-func AddContinued(tx store.Tx, r Run, h *kernel.History) error {
+func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	earlier, err := Continued(tx, r)
 	h.Rolls.Retry = r.Retry
 	for _, before := range earlier {
@@ -52,7 +52,7 @@ func AddContinued(tx store.Tx, r Run, h *kernel.History) error {
 			h.Attempted = append(h.Attempted, als.SoftwareOf(*before.Plan)...)
 		}
 	}
-	h.Attempted = kernel.SortedSoftware(h.Attempted)
+	h.Attempted = model.SortedSoftware(h.Attempted)
 	if len(earlier) == 0 {
 		return err
 	}

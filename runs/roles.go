@@ -4,26 +4,26 @@ import (
 	"errors"
 	"slices"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/store"
 )
 
 // OldCode returns the roles of a cluster that still run the code from before a patch, according to the records of its machines.
-func OldCode(tx store.Tx, cluster string) ([]kernel.OldCode, error) {
+func OldCode(tx store.Tx, cluster string) ([]model.OldCode, error) {
 	records, err := machinestore.Of(tx, cluster)
 	return leftroles.OldCode(records), err
 }
 
 // RecordRestarts removes roles from OldCode that were restarted or removed without alsbot, according to the results in seen.
-func RecordRestarts(tx store.Tx, c kernel.Cluster, seen kernel.Results) error {
+func RecordRestarts(tx store.Tx, c model.Cluster, seen model.Results) error {
 	if c.IsHosts() {
 		return nil
 	}
-	return leftroles.UpdateOldCode(tx, c.Name, func(before []kernel.OldCode) []kernel.OldCode {
+	return leftroles.UpdateOldCode(tx, c.Name, func(before []model.OldCode) []model.OldCode {
 		return oldcode.Remaining(c, before, seen)
 	})
 }
@@ -38,7 +38,7 @@ func recordRoles(tx store.Tx, r *Run) (err error) {
 		err = leftroles.RecordRun(tx, r.Cluster, r.ID, r.Ended, *r.Plan, r.Verdict)
 	}
 	patchSent := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && katopatch.Patches(s.Step) })
-	return errors.Join(err, leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []kernel.OldCode) []kernel.OldCode {
+	return errors.Join(err, leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []model.OldCode) []model.OldCode {
 		switch {
 		case r.Verdict != nil:
 			return katopatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)
@@ -51,15 +51,15 @@ func recordRoles(tx store.Tx, r *Run) (err error) {
 
 // moveOldCode moves the roles with old code from the bucket that had them by cluster into the records of their machines.
 func moveOldCode(tx store.Tx) error {
-	bucket := store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
-	byCluster := map[string][]kernel.OldCode{}
-	err := bucket.Scan(tx, store.Range{}, func(cluster string, list []kernel.OldCode) bool {
+	bucket := store.Bucket[[]model.OldCode]{Name: "runs.interrupted"}
+	byCluster := map[string][]model.OldCode{}
+	err := bucket.Scan(tx, store.Range{}, func(cluster string, list []model.OldCode) bool {
 		// Some releases also recorded patches that others had installed. Those entries have no run, and aren't reported.
-		byCluster[cluster] = slices.DeleteFunc(list, func(old kernel.OldCode) bool { return old.Run == "" })
+		byCluster[cluster] = slices.DeleteFunc(list, func(old model.OldCode) bool { return old.Run == "" })
 		return true
 	})
 	for cluster, list := range byCluster {
-		add := func(before []kernel.OldCode) []kernel.OldCode { return append(before, list...) }
+		add := func(before []model.OldCode) []model.OldCode { return append(before, list...) }
 		err = errors.Join(err, leftroles.UpdateOldCode(tx, cluster, add), bucket.Delete(tx, cluster))
 	}
 	return err

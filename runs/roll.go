@@ -2,9 +2,9 @@ package runs
 
 import (
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 // RollProgress says what the run's roll has done to each node so far. It returns nil for a run that is no roll.
@@ -24,8 +24,8 @@ func (r Run) LeftOut() []string {
 }
 
 // resultsOf returns the results, without output, of those of the run's steps that have been sent or have ended.
-func (r *Run) resultsOf(steps []StepRecord) kernel.Results {
-	results := make(kernel.Results, 0, len(steps))
+func (r *Run) resultsOf(steps []StepRecord) model.Results {
+	results := make(model.Results, 0, len(steps))
 	for _, s := range steps {
 		switch res := s.Result(); {
 		case s.Sent && (s.Ended.IsZero() || r.State == Lost && s.Exit == nil): // The command may be at work on its node.
@@ -40,7 +40,7 @@ func (r *Run) resultsOf(steps []StepRecord) kernel.Results {
 }
 
 // Result returns how a step has ended, without its output.
-func (s StepRecord) Result() kernel.Result {
+func (s StepRecord) Result() model.Result {
 	res := s.Step.Result()
 	res.Trouble = s.Trouble
 	res.Fix = s.Fix

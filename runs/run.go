@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 // State is the stage that a run has reached.
@@ -54,13 +54,13 @@ type Origin struct {
 
 // Run is the record of one request and of the plan that it became.
 type Run struct {
-	ID      string         `json:"id"`
-	Text    string         `json:"text"` // Text is the typed command, normalised.
-	Request kernel.Request `json:"request"`
-	Effect  kernel.Effect  `json:"effect"`
-	By      Principal      `json:"by"`
-	Origin  Origin         `json:"origin"`
-	State   State          `json:"state"`
+	ID      string        `json:"id"`
+	Text    string        `json:"text"` // Text is the typed command, normalised.
+	Request model.Request `json:"request"`
+	Effect  model.Effect  `json:"effect"`
+	By      Principal     `json:"by"`
+	Origin  Origin        `json:"origin"`
+	State   State         `json:"state"`
 
 	Asked   time.Time `json:"asked"`
 	At      time.Time `json:"at,omitzero"`      // At is the requested start, if there is one.
@@ -77,15 +77,15 @@ type Run struct {
 	// NoContact is set while the run waits to start because a node doesn't answer.
 	NoContact *Outage `json:"no_contact,omitempty"`
 
-	Cluster kernel.Cluster  `json:"cluster"` // Cluster is what the survey found when the run was planned.
-	Plan    *kernel.Plan    `json:"plan,omitempty"`
-	Digest  string          `json:"digest,omitempty"`
-	Steps   []StepRecord    `json:"steps,omitempty"`
-	Verdict *kernel.Verdict `json:"verdict,omitempty"`
+	Cluster model.Cluster  `json:"cluster"` // Cluster is what the survey found when the run was planned.
+	Plan    *model.Plan    `json:"plan,omitempty"`
+	Digest  string         `json:"digest,omitempty"`
+	Steps   []StepRecord   `json:"steps,omitempty"`
+	Verdict *model.Verdict `json:"verdict,omitempty"`
 	// Trouble explains why the run failed, is lost or is void. It is "" if the verdict has the explanation: use Why.
 	Trouble string `json:"trouble,omitempty"`
 	// Next is the advice on what to do now.
-	Next kernel.Advice `json:"next,omitzero"`
+	Next model.Advice `json:"next,omitzero"`
 	// Remark is a note for people while the run is open, for example that a node is unreachable.
 	Remark string `json:"remark,omitempty"`
 	// Unheard is the time since which the node of a running run is unreachable.
@@ -146,13 +146,13 @@ type Run struct {
 func (r Run) Brief() string {
 	req := r.Request
 	req.Reason = ""
-	return kernel.Command(req)
+	return model.Command(req)
 }
 
 // BriefWithoutTime is Brief without --at, for a place that shows the time beside the command.
 func (r Run) BriefWithoutTime() string {
 	r.Request.Flags = maps.Clone(r.Request.Flags)
-	delete(r.Request.Flags, kernel.FlagAt)
+	delete(r.Request.Flags, model.FlagAt)
 	return r.Brief()
 }
 
@@ -164,7 +164,7 @@ func (r Run) MissedItsTime() bool {
 // OutputTitle returns the heading for the run's output. Without a heading, a node's output could be mistaken for alsbot's answer.
 func (r Run) OutputTitle() string {
 	// The node Here marks a step that alsbot does on its own host.
-	if !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != kernel.Here }) {
+	if !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != model.Here }) {
 		return "Details of run " + r.ID
 	}
 	return "Output of run " + r.ID + ", from the nodes"
@@ -178,12 +178,12 @@ func (r Run) Why() string {
 	return r.Trouble
 }
 
-// Offers returns up to kernel.MaxOffers complete commands that are suggested after the run's end. An open run has none.
+// Offers returns up to model.MaxOffers complete commands that are suggested after the run's end. An open run has none.
 func (r Run) Offers() []string {
 	if !r.State.Final() {
 		return nil
 	}
-	return r.Next.Offers[:min(len(r.Next.Offers), kernel.MaxOffers)]
+	return r.Next.Offers[:min(len(r.Next.Offers), model.MaxOffers)]
 }
 
 // UnmarshalJSON reads a run in each form that a version of alsbot has stored in one record.
@@ -241,20 +241,20 @@ func (r *Run) Unstall() {
 
 // StepRecord is the record of one step of a run.
 type StepRecord struct {
-	Step    kernel.Step   `json:"step"`
-	ID      string        `json:"id"`   // ID identifies the durable command on the node.
-	Blob    string        `json:"blob"` // Blob names the step's output in the store.
-	Size    int64         `json:"size"` // Size is the length of the output in bytes.
-	Sent    bool          `json:"sent,omitempty"`
-	Place   string        `json:"place,omitempty"` // Place identifies the runs directory to which the command was sent.
-	Begun   bool          `json:"begun,omitempty"` // Begun is true once the node has claimed the command.
-	Exit    *int          `json:"exit,omitempty"`
-	Trouble string        `json:"trouble,omitempty"` // Trouble says why the command didn't end by itself.
-	Fix     kernel.Advice `json:"mend,omitzero"`     // Fix is a clause that says how to fix the trouble.
-	Started time.Time     `json:"started,omitzero"`
-	Ended   time.Time     `json:"ended,omitzero"`
-	Over    bool          `json:"over,omitempty"` // Over is true if a lost command had no process left at Ended.
-	Late    bool          `json:"late,omitempty"` // Late is true if alsbot saw the end more than ten minutes after Ended.
+	Step    model.Step   `json:"step"`
+	ID      string       `json:"id"`   // ID identifies the durable command on the node.
+	Blob    string       `json:"blob"` // Blob names the step's output in the store.
+	Size    int64        `json:"size"` // Size is the length of the output in bytes.
+	Sent    bool         `json:"sent,omitempty"`
+	Place   string       `json:"place,omitempty"` // Place identifies the runs directory to which the command was sent.
+	Begun   bool         `json:"begun,omitempty"` // Begun is true once the node has claimed the command.
+	Exit    *int         `json:"exit,omitempty"`
+	Trouble string       `json:"trouble,omitempty"` // Trouble says why the command didn't end by itself.
+	Fix     model.Advice `json:"mend,omitzero"`     // Fix is a clause that says how to fix the trouble.
+	Started time.Time    `json:"started,omitzero"`
+	Ended   time.Time    `json:"ended,omitzero"`
+	Over    bool         `json:"over,omitempty"` // Over is true if a lost command had no process left at Ended.
+	Late    bool         `json:"late,omitempty"` // Late is true if alsbot saw the end more than ten minutes after Ended.
 
 	// Watched is when alsbot last attended to a step that waits. After a longer absence than ten minutes, such a step is Late too.
 	Watched time.Time   `json:"watched,omitzero"`

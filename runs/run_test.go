@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -14,7 +14,7 @@ func TestVerifying(t *testing.T) {
 	failed := runs.StepRecord{Started: now, Begun: true, Ended: now, Exit: &one}
 	unsent := runs.StepRecord{Started: now, Ended: now, Trouble: "it wasn't sent"}
 	begun := runs.StepRecord{Started: now}
-	always := runs.StepRecord{Step: kernel.Step{Always: true}}
+	always := runs.StepRecord{Step: model.Step{Always: true}}
 	for name, c := range map[string]struct {
 		state  runs.State
 		steps  []runs.StepRecord

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // IsSequence reports whether the run is the record of a change on a group. Each member has a run of its own, which does the work.
-func (r Run) IsSequence() bool { return r.OnGroup() && r.Effect != kernel.Read && !r.Request.Dry }
+func (r Run) IsSequence() bool { return r.OnGroup() && r.Effect != model.Read && !r.Request.Dry }
 
 // Turn returns the index of the first member of a sequence that hasn't succeeded, or the number of members if all have.
 func (r Run) Turn() int {

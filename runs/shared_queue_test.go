@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -24,7 +24,7 @@ func TestACoreThatIsAlsoAPlainHostHasOneQueue(t *testing.T) {
 	}
 	err = st.Update(t.Context(), func(tx store.Tx) (err error) {
 		for _, cluster := range []string{"prod", "clone", "machines"} {
-			r := runs.Run{ID: cluster, Request: kernel.Request{Cluster: cluster}}
+			r := runs.Run{ID: cluster, Request: model.Request{Cluster: cluster}}
 			err = errors.Join(err, runs.SetCore(tx, cluster, marks[cluster]), runs.Enqueue(tx, &r))
 		}
 		for _, cluster := range []string{"prod", "machines"} {

@@ -3,7 +3,7 @@ package runs
 import (
 	"slices"
 
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 )
 
 // This file says which steps of a run are left to do after a failure or a cancel.

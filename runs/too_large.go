@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 	"alsbot/store"
 )
@@ -27,8 +27,8 @@ func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 		case r.IsSequence():
 			r.State = Failed
 			r.Trouble = cause + ". " + r.reachOfSequence()
-			r.Next = kernel.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", kernel.Typed("runs"))
-		case r.Effect == kernel.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
+			r.Next = model.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", model.Typed("runs"))
+		case r.Effect == model.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
 			r.State = Failed
 			r.Trouble = cause + ". Nothing changed"
 			r.Next = r.askForLess()
@@ -41,11 +41,11 @@ func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 }
 
 // askForLess returns the advice that leads to a smaller record.
-func (r *Run) askForLess() kernel.Advice {
+func (r *Run) askForLess() model.Advice {
 	if r.Request.Cluster == "" { // The run is on a group, or on all clusters.
-		return kernel.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", kernel.Typed("clusters"))
+		return model.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", model.Typed("clusters"))
 	}
-	return kernel.Advise("Request it for fewer nodes. If @%s has plain hosts, divide it into smaller clusters in the config.",
+	return model.Advise("Request it for fewer nodes. If @%s has plain hosts, divide it into smaller clusters in the config.",
 		r.Request.Cluster)
 }
 
@@ -75,7 +75,7 @@ func (r *Run) stopHalfway(cause string) {
 	if next < 0 && !slices.ContainsFunc(r.Steps, StepRecord.Bad) {
 		r.State = Unconfirmed
 		r.Trouble = "all steps have run, but their result is unknown: " + cause
-		r.Next = kernel.Advise("Check %s.", r.ShownBy())
+		r.Next = model.Advise("Check %s.", r.ShownBy())
 		return
 	}
 	last := r.lastChange()
@@ -86,7 +86,7 @@ func (r *Run) stopHalfway(cause string) {
 	sentences = append(sentences, roll.Touched(r.RollProgress())...)
 	r.State = Failed
 	r.Trouble = strings.Join(sentences, ". ") + r.notCleaned(last)
-	r.Next = kernel.Advise("Check %s.", r.ShownBy()).And(r.askForLess())
+	r.Next = model.Advise("Check %s.", r.ShownBy()).And(r.askForLess())
 }
 
 // lastChange returns the index of the last step that has sent a change to a node, or -1.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -19,22 +19,22 @@ func TestEveryKindOfRunEndsWhenItsRecordIsFull(t *testing.T) {
 	for i := range 100 {
 		name := fmt.Sprint("c", i)
 		members = append(members, runs.Member{Cluster: name, Command: "restart @" + name})
-		asked = append(asked, runs.StepRecord{Step: kernel.Step{Name: "status", Node: name, Repeatable: true}})
-		done = append(done, runs.StepRecord{Step: kernel.Step{Name: "restart", Node: name}, Sent: true, Exit: new(int), Ended: time.Now()})
+		asked = append(asked, runs.StepRecord{Step: model.Step{Name: "status", Node: name, Repeatable: true}})
+		done = append(done, runs.StepRecord{Step: model.Step{Name: "restart", Node: name}, Sent: true, Exit: new(int), Ended: time.Now()})
 	}
 	members[0].State = runs.Succeeded
 	members[1].Run = "second"
-	onCluster := kernel.Request{Operation: "restart", Cluster: "prod"}
-	onGroup := kernel.Request{Operation: "restart", Group: "all"}
+	onCluster := model.Request{Operation: "restart", Cluster: "prod"}
+	onGroup := model.Request{Operation: "restart", Group: "all"}
 	for name, c := range map[string]struct {
 		run   runs.Run
 		state runs.State
 		says  string
 	}{
-		"a read":            {runs.Run{Request: onCluster, Effect: kernel.Read, Steps: asked}, runs.Failed, "Nothing changed"},
-		"a read on a group": {runs.Run{Request: onGroup, Effect: kernel.Read, Steps: asked, Members: members}, runs.Failed, "fewer clusters"},
-		"a verdict":         {runs.Run{Request: onCluster, Effect: kernel.Restart, Steps: done}, runs.Unconfirmed, "all steps have run"},
-		"a sequence": {runs.Run{Request: onGroup, Effect: kernel.Restart, Members: members}, runs.Failed,
+		"a read":            {runs.Run{Request: onCluster, Effect: model.Read, Steps: asked}, runs.Failed, "Nothing changed"},
+		"a read on a group": {runs.Run{Request: onGroup, Effect: model.Read, Steps: asked, Members: members}, runs.Failed, "fewer clusters"},
+		"a verdict":         {runs.Run{Request: onCluster, Effect: model.Restart, Steps: done}, runs.Unconfirmed, "all steps have run"},
+		"a sequence": {runs.Run{Request: onGroup, Effect: model.Restart, Members: members}, runs.Failed,
 			"1 of 100 clusters are done. Run second on @c1 wasn't cancelled"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
@@ -76,7 +76,7 @@ func (u *Upkeep) checkClusters(ctx context.Context) {
 type rolesCheck struct {
 	began   time.Time
 	hosts   bool // hosts is true for plain hosts, whose checks take the place of roles.
-	verdict kernel.Verdict
+	verdict model.Verdict
 	down    roleStates // down is nil if the roles couldn't be read.
 	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
 	work    hostsAtWork

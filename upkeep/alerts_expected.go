@@ -9,9 +9,9 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -29,7 +29,7 @@ func notRunning(table [][]string) roleStates {
 	down := roleStates{}
 	for _, row := range table[min(1, len(table)):] {
 		// For plain hosts, the table has checks in place of roles.
-		if state := kato.Condition(row[2]); !state.Healthy() && state != kernel.CheckPassed {
+		if state := kato.Condition(row[2]); !state.Healthy() && state != model.CheckPassed {
 			down[row[1]+" on "+row[0]] = state
 		}
 	}
@@ -60,7 +60,7 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 // inTurn reports whether a roll is at work on the node of a role or of a host's check.
 func (c rolesCheck) inTurn(role string) bool {
 	node := role[strings.LastIndex(role, " on ")+len(" on "):]
-	return c.work.nodes[node] || c.work.nodes[kernel.Core] // Without the core, no role works.
+	return c.work.nodes[node] || c.work.nodes[model.Core] // Without the core, no role works.
 }
 
 // hostsAtWork says what the run that holds a cluster's queue is doing to the cluster's machines. The run may know them under
@@ -118,7 +118,7 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 // changesSince returns the runs that have changed a cluster's roles since a time, in the order in which they started.
 func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.Run, err error) {
 	err = runs.EachTouched(tx, cluster, since, func(r runs.Run) {
-		if r.Plan != nil && slices.Contains(runs.Changes(r), kernel.SubjectRoles) && (r.State == runs.Running || !r.Ended.Before(since)) {
+		if r.Plan != nil && slices.Contains(runs.Changes(r), model.SubjectRoles) && (r.State == runs.Running || !r.Ended.Before(since)) {
 			changes = append(changes, r)
 		}
 	})
@@ -132,9 +132,9 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 	stopped := slices.Clone(before)
 	for _, r := range changes {
 		switch als.OperationOf(r.Request).RoleAction {
-		case kernel.StopsRoles:
+		case model.StopsRoles:
 			stopped = append(stopped, plannedRoles(r)...)
-		case kernel.StartsRoles, kernel.RestartsRoles:
+		case model.StartsRoles, model.RestartsRoles:
 			planned := plannedRoles(r)
 			stopped = slices.DeleteFunc(stopped, func(role string) bool { return slices.Contains(planned, role) })
 		default:

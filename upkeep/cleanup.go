@@ -14,7 +14,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/fanout"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -129,7 +129,7 @@ func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRe
 	if err != nil || down[t] {
 		return false
 	}
-	seen, err := u.prober.Probe(ctx, r.Cluster, []kernel.Step{s.Step}) // Probe applies the step's time limit.
+	seen, err := u.prober.Probe(ctx, r.Cluster, []model.Step{s.Step}) // Probe applies the step's time limit.
 	if ctx.Err() == nil {
 		u.logNode(r, s, err)
 	}

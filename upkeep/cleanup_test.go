@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -15,14 +15,14 @@ import (
 func TestACleanUpThatHangsHoldsUpNoOtherNode(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
-	cluster := kernel.Cluster{Name: h.Config.Clusters[0].Name}
+	cluster := model.Cluster{Name: h.Config.Clusters[0].Name}
 	h.Offline(func(tx store.Tx) error {
-		for id, clean := range map[string]kernel.Step{
-			"a1": {Key: "clean", Name: "clean", Node: kernel.Core, Always: true, Argv: []string{"sleep", "100000"}, Limit: time.Second},
+		for id, clean := range map[string]model.Step{
+			"a1": {Key: "clean", Name: "clean", Node: model.Core, Always: true, Argv: []string{"sleep", "100000"}, Limit: time.Second},
 			"a3": {Key: "clean", Name: "clean", Node: "10.0.0.11", Always: true, Argv: []string{"true"}},
 		} {
 			r := runs.Run{ID: id, State: runs.Cancelled, Cluster: cluster, Steps: []runs.StepRecord{
-				{ID: id + "-1", Sent: true, Ended: time.Now(), Step: kernel.Step{Name: "one", Node: clean.Node}}, {ID: id + "-2", Step: clean}}}
+				{ID: id + "-1", Sent: true, Ended: time.Now(), Step: model.Step{Name: "one", Node: clean.Node}}, {ID: id + "-2", Step: clean}}}
 			if err := enginetest.Records.Put(tx, id, r); err != nil {
 				return err
 			}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -22,8 +22,8 @@ func TestANodeThatIsGoneIsLoggedOnce(t *testing.T) {
 	log := &enginetest.Log{}
 	enginetest.Simulated(t, &config.Config{}, slog.New(slog.NewTextHandler(log, nil)), func(tx store.Tx) error {
 		for i, node := range []string{"10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"} {
-			r := runs.Run{ID: fmt.Sprintf("r%d", i), State: runs.Succeeded, Cluster: kernel.Cluster{Name: "gone"},
-				Steps: []runs.StepRecord{{ID: fmt.Sprintf("r%d-1", i), Sent: true, Step: kernel.Step{Name: "one", Node: node}}}}
+			r := runs.Run{ID: fmt.Sprintf("r%d", i), State: runs.Succeeded, Cluster: model.Cluster{Name: "gone"},
+				Steps: []runs.StepRecord{{ID: fmt.Sprintf("r%d-1", i), Sent: true, Step: model.Step{Name: "one", Node: node}}}}
 			if i%2 == 1 {
 				r.State, r.Settled = runs.Lost, &runs.Decision{}
 			}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -78,8 +78,8 @@ func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what str
 	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, stored *runs.Run) error {
 		stored.Steps[i] = r.Steps[i]
 		stored.Trouble += ". Later, alsbot found that it " + what
-		stored.Next = kernel.Advise("check the output (type %s) and %s, then request what is left to do",
-			kernel.Typed("output "+r.ID), r.ShownBy())
+		stored.Next = model.Advise("check the output (type %s) and %s, then request what is left to do",
+			model.Typed("output "+r.ID), r.ShownBy())
 		text := fmt.Sprintf("Run %s (%s) %s. To see whether it worked, %s.", r.ID, r.Brief(), what, stored.Next.Text)
 		return errors.Join(
 			remoteFilesOf.Put(tx, r.ID, remoteFiles{Notified: true, Found: allFound}),

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 	"alsbot/report"
@@ -66,12 +66,12 @@ const readMaintenance = "maintenance status"
 // maintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
 // while kato does something for which somebody may have turned the mode on.
 func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
-	req := kernel.Request{Operation: readMaintenance, Cluster: c.Name}
+	req := model.Request{Operation: readMaintenance, Cluster: c.Name}
 	op, ok := als.Operations.Find(req.Operation)
 	if !ok {
 		return "", false
 	}
-	cluster := kernel.Cluster{Name: c.Name, Kato: c.Kato}
+	cluster := model.Cluster{Name: c.Name, Kato: c.Kato}
 	plan, err := op.Plan(req, cluster, nil)
 	if err != nil {
 		return "", false
@@ -82,7 +82,7 @@ func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string
 		return "", false
 	}
 	v := op.Judge(req, cluster, plan, seen)
-	if v.Outcome != kernel.Succeeded {
+	if v.Outcome != model.Succeeded {
 		return "", false
 	}
 	_, needed = precheck.NoneNeedsMaintenance.Finding(cluster, seen)
@@ -108,7 +108,7 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 			since.UTC().Format("2006-01-02 15:04 MST"))
 	}
 	about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
-	about.Do = kernel.Typed("maintenance off @" + c.Name)
+	about.Do = model.Typed("maintenance off @" + c.Name)
 	if who != nil && who.State == runs.Lost {
 		// A lost run keeps this record until alsbot has cleaned its nodes. Until then, its command may still be running.
 		_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
@@ -118,7 +118,7 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 		if mayRun {
 			about.Text = "maintenance mode is on: " + by +
 				", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
-			about.Do = kernel.Typed("run " + who.ID)
+			about.Do = model.Typed("run " + who.ID)
 		}
 	}
 	return u.observe(tx, c, about, began)
@@ -135,7 +135,7 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 		if r.Verdict != nil && r.Verdict.Data.Maintenance == "off" && r.Ended.After(off) {
 			off = r.Ended
 		}
-		if r.Effect == kernel.Read {
+		if r.Effect == model.Read {
 			return true
 		}
 		n++

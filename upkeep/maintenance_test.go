@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/node"
@@ -50,9 +50,9 @@ func TestWhoTurnedMaintenanceModeOn(t *testing.T) {
 	// turned is a run that kato has told of success, and after which the mode was seen.
 	turned := func(id, to, seen string, asked, ended int) runs.Run {
 		at, well := now.Add(-time.Duration(ended)*time.Hour), 0
-		return runs.Run{ID: id, Text: "maintenance " + to, Request: kernel.Request{Operation: "maintenance " + to, Cluster: "prod"}, Effect: kernel.Change, By: enginetest.Slack("U0ANN"),
-			State: runs.Succeeded, Asked: now.Add(-time.Duration(asked) * time.Hour), Started: at, Ended: at, Verdict: &kernel.Verdict{Data: kernel.Data{Maintenance: seen}},
-			Steps: []runs.StepRecord{{Step: kernel.Step{Key: "maintenance-" + to}, Exit: &well, Ended: at}}}
+		return runs.Run{ID: id, Text: "maintenance " + to, Request: model.Request{Operation: "maintenance " + to, Cluster: "prod"}, Effect: model.Change, By: enginetest.Slack("U0ANN"),
+			State: runs.Succeeded, Asked: now.Add(-time.Duration(asked) * time.Hour), Started: at, Ended: at, Verdict: &model.Verdict{Data: model.Data{Maintenance: seen}},
+			Steps: []runs.StepRecord{{Step: model.Step{Key: "maintenance-" + to}, Exit: &well, Ended: at}}}
 	}
 	for _, tt := range []struct {
 		name, want string
@@ -61,8 +61,8 @@ func TestWhoTurnedMaintenanceModeOn(t *testing.T) {
 		{"requested earlier, begun later", ": run later1 (", []runs.Run{turned("later1", "on", "on", 40, 20), turned("sooner1", "off", "off", 39, 38)}},
 		{"turned off later", ": no alsbot run ", []runs.Run{turned("later2", "off", "off", 19, 10), turned("sooner2", "on", "on", 18, 17)}},
 		{"kato only said that it was off", ": run on3 (", []runs.Run{turned("on3", "on", "on", 9, 9), turned("off3", "off", "on", 8, 8)}},
-		{"seen off since", ": no alsbot run ", []runs.Run{{ID: "look4", Text: "maintenance status", Request: kernel.Request{Operation: "maintenance status", Cluster: "prod"}, Effect: kernel.Read,
-			State: runs.Succeeded, Asked: now.Add(-7 * time.Hour), Ended: now.Add(-7 * time.Hour), Verdict: &kernel.Verdict{Data: kernel.Data{Maintenance: "off"}}}}},
+		{"seen off since", ": no alsbot run ", []runs.Run{{ID: "look4", Text: "maintenance status", Request: model.Request{Operation: "maintenance status", Cluster: "prod"}, Effect: model.Read,
+			State: runs.Succeeded, Asked: now.Add(-7 * time.Hour), Ended: now.Add(-7 * time.Hour), Verdict: &model.Verdict{Data: model.Data{Maintenance: "off"}}}}},
 	} {
 		h.Offline(func(tx store.Tx) error {
 			err := report.Watches.Delete(tx, "prod/maintenance")

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -34,7 +34,7 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 		n := cfg.NoticeIn(r.Origin.Channel)
 		late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
 		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
-		began := r.Effect != kernel.Read && (!r.Started.IsZero() || waited || r.IsSequence())
+		began := r.Effect != model.Read && (!r.Started.IsZero() || waited || r.IsSequence())
 		mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
 		// A sequence that stopped is also judged by the state of the member at which it stopped.
 		if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {

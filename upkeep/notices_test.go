@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep"
@@ -52,7 +52,7 @@ func TestRequestersAreMentioned(t *testing.T) {
 		{Channel: "*", Mention: []string{"failed", "rejected"}, After: time.Minute}, {Channel: "C0QUIET"},
 	}}
 	asked := time.Now().Add(-time.Hour)
-	base := runs.Run{ID: "r", By: runs.Principal{Source: runs.FromSlack, ID: "U0ANN"}, Effect: kernel.Restart, State: runs.Failed,
+	base := runs.Run{ID: "r", By: runs.Principal{Source: runs.FromSlack, ID: "U0ANN"}, Effect: model.Restart, State: runs.Failed,
 		Asked: asked, Started: asked, Ended: asked.Add(10 * time.Second), Origin: runs.Origin{Channel: "C0PROD"}}
 	for name, tt := range map[string]struct {
 		change func(r *runs.Run)
@@ -63,7 +63,7 @@ func TestRequestersAreMentioned(t *testing.T) {
 		"rejected":               {func(r *runs.Run) { r.State, r.Started = runs.Rejected, time.Time{} }, true},
 		"worked":                 {func(r *runs.Run) { r.State = runs.Succeeded }, false},
 		"worked, late":           {func(r *runs.Run) { r.State, r.Ended = runs.Succeeded, asked.Add(2*time.Minute) }, true},
-		"a read failed":          {func(r *runs.Run) { r.Effect = kernel.Read }, false},
+		"a read failed":          {func(r *runs.Run) { r.Effect = model.Read }, false},
 		"cancelled by requester": {func(r *runs.Run) { r.Cancel, r.Ended = &runs.Decision{By: r.By}, asked.Add(time.Hour) }, false},
 		"a quiet channel":        {func(r *runs.Run) { r.Origin.Channel = "C0QUIET" }, false},
 		"on the command line":    {func(r *runs.Run) { r.By.Source = runs.FromLocal }, false},

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -25,7 +25,7 @@ const (
 
 // planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
 func planRecheck(tx store.Tx, r *runs.Run) error {
-	if r.Effect != kernel.Restart || r.Cluster.IsHosts() || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
+	if r.Effect != model.Restart || r.Cluster.IsHosts() || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
 		return nil
 	}
 	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))
@@ -89,8 +89,8 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 
 // fallenSince says which roles have failed since a run ended, or returns "".
 func (u *Upkeep) fallenSince(ctx context.Context, r runs.Run) (string, error) {
-	t, err := u.prober.Target(r.Cluster, kernel.Core)
-	if err != nil || r.Plan.Moved(jobs.TargetOf(kernel.Core, t)) != "" { // The config may now name another machine.
+	t, err := u.prober.Target(r.Cluster, model.Core)
+	if err != nil || r.Plan.Moved(jobs.TargetOf(model.Core, t)) != "" { // The config may now name another machine.
 		return "", err
 	}
 	seen, err := u.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))

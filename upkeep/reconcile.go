@@ -14,7 +14,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -107,7 +107,7 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 		}
 		var names []string
 		if !c.IsHosts() {
-			names = []string{kernel.Core}
+			names = []string{model.Core}
 		}
 		for _, n := range nodes {
 			names = append(names, n.Name())

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -20,8 +20,8 @@ func TestCleanUpIsNotStarved(t *testing.T) {
 	h := enginetest.New(t, nil)
 	h.Offline(func(tx store.Tx) error {
 		put := func(id, cluster string) error {
-			r := runs.Run{ID: id, State: runs.Cancelled, Cluster: kernel.Cluster{Name: cluster}, Steps: []runs.StepRecord{
-				{ID: id + "-1", Sent: true, Ended: time.Now(), Step: kernel.Step{Name: "one", Node: kernel.Core}}}}
+			r := runs.Run{ID: id, State: runs.Cancelled, Cluster: model.Cluster{Name: cluster}, Steps: []runs.StepRecord{
+				{ID: id + "-1", Sent: true, Ended: time.Now(), Step: model.Step{Name: "one", Node: model.Core}}}}
 			if err := enginetest.Records.Put(tx, id, r); err != nil {
 				return err
 			}
@@ -69,8 +69,8 @@ func TestANodeHoldsUpNoOthersCleanUp(t *testing.T) {
 	}
 	h.Offline(func(tx store.Tx) error {
 		put := func(id, cluster string, state runs.State) error {
-			r := runs.Run{ID: id, State: state, Cluster: kernel.Cluster{Name: cluster}, Request: kernel.Request{Cluster: cluster, Operation: "restart"}, Steps: []runs.StepRecord{
-				{ID: id + "-1", Blob: id + "-1", Sent: true, Begun: true, Step: kernel.Step{Name: "one", Node: kernel.Core, Argv: []string{"true"}}}}}
+			r := runs.Run{ID: id, State: state, Cluster: model.Cluster{Name: cluster}, Request: model.Request{Cluster: cluster, Operation: "restart"}, Steps: []runs.StepRecord{
+				{ID: id + "-1", Blob: id + "-1", Sent: true, Begun: true, Step: model.Step{Name: "one", Node: model.Core, Argv: []string{"true"}}}}}
 			if state == runs.Lost {
 				r.Settled = new(runs.Decision)
 			} else {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -56,7 +56,7 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 		bad = err
 		if r.State == runs.Lost && !r.Unheard.IsZero() && r.Request.Cluster == cluster {
 			about.Text = "the node of run " + run + ", which someone gave up on, doesn't answer"
-			about.Do = kernel.Typed("run " + run)
+			about.Do = model.Typed("run " + run)
 		}
 		return bad == nil && about.Text == ""
 	})

@@ -17,7 +17,7 @@ import (
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/copies"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -35,7 +35,7 @@ func (c *cli) backupCat() *cobra.Command {
 		Use: "cat ID", Short: "write a backup's archive to stdout, and check its SHA-256", Args: cobra.ExactArgs(1),
 		Example: `  alsbot backup cat k3v9t2m4qd >backup.tgz
   alsbot backup cat latest --cluster prod | tar -tz`,
-		ValidArgsFunction: c.completeNames(kernel.NamesBackup, ""),
+		ValidArgsFunction: c.completeNames(model.NamesBackup, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out := cmd.OutOrStdout()
 			if isTerminal(out) {

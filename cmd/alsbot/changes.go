@@ -15,7 +15,7 @@ import (
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/internal/changes"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -75,16 +75,16 @@ func (c *cli) changes() *cobra.Command {
 func (c *completer) completeChanges(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	switch {
 	case len(args) > 0 && args[len(args)-1] == "@": // Bash takes @ for a word of its own.
-		return c.completeNames(kernel.NamesCluster, "")(cmd, nil, last)
+		return c.completeNames(model.NamesCluster, "")(cmd, nil, last)
 	case len(args) > 0 || strings.HasPrefix(last, "@"):
-		return c.completeNames(kernel.NamesCluster, "@")(cmd, nil, last)
+		return c.completeNames(model.NamesCluster, "@")(cmd, nil, last)
 	}
 	return periods, cobra.ShellCompDirectiveNoFileComp
 }
 
 // changesRequest returns the command line as the request that Slack would have.
-func changesRequest(args []string, cluster, since, until string, all bool) (kernel.Request, error) {
-	req := kernel.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
+func changesRequest(args []string, cluster, since, until string, all bool) (model.Request, error) {
+	req := model.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
 		Flags: map[string][]string{changes.FlagSince: {since}, changes.FlagUntil: {until}}}
 	if all {
 		req.Flags[changes.FlagAll] = []string{""}
@@ -105,7 +105,7 @@ func changesRequest(args []string, cluster, since, until string, all bool) (kern
 
 // printChanges prints the list of the bot or, if no bot runs, that of a copy of its store. It prints the list of a broken chain too,
 // and then fails.
-func (c *cli) printChanges(cmd *cobra.Command, req kernel.Request, write func(changes.Report, io.Writer) error) error {
+func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(changes.Report, io.Writer) error) error {
 	cfg, err := c.loadBare()
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (c *cli) printChanges(cmd *cobra.Command, req kernel.Request, write func(ch
 // unknownPath is how a bot answers a request that its version doesn't have.
 const unknownPath = "404 page not found"
 
-func changesOfBot(ctx context.Context, cfg *config.Config, req kernel.Request, use func(changes.Report) error) error {
+func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, use func(changes.Report) error) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
 		return advised{errors.New("the running alsbot is older than this program, and has no list of changes"),

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestChangesOfAnOlderBotSayToRestartIt(t *testing.T) {
@@ -21,7 +21,7 @@ func TestChangesOfAnOlderBotSayToRestartIt(t *testing.T) {
 	srv := &http.Server{Handler: http.NewServeMux()}
 	go func() { _ = srv.Serve(l) }()
 	t.Cleanup(func() { _ = srv.Close() })
-	if err := changesOfBot(t.Context(), cfg, kernel.Request{}, nil); err == nil || !strings.Contains(err.Error(), "older than this program") {
+	if err := changesOfBot(t.Context(), cfg, model.Request{}, nil); err == nil || !strings.Contains(err.Error(), "older than this program") {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 )
 
@@ -22,22 +22,22 @@ const completeWait = 2 * time.Second
 type completer struct{ configFile }
 
 // names returns the known values of a kind, as suggestions for completion.
-type names func(kernel.Kind, kernel.Named) []grammar.Suggestion
+type names func(model.Kind, model.Named) []grammar.Suggestion
 
 // vocabulary returns all commands, and the names that the running bot's store has for a
 // cluster, "" for the only one. No cluster is asked. Without a bot the names are
 // those in the config, and without a config there are none: a completion has no
 // place for errors.
-func (c *completer) vocabulary(ctx context.Context, cluster string) (kernel.Catalogue, names) {
+func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, names) {
 	cfg, err := c.loadBare()
 	if err != nil {
-		return jobs.Operations, func(kernel.Kind, kernel.Named) []grammar.Suggestion { return nil }
+		return jobs.Operations, func(model.Kind, model.Named) []grammar.Suggestion { return nil }
 	}
 	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 	if cl, ok := cfg.Cluster(cluster); ok && cl.IsHosts() {
-		commands = commands.For(kernel.HostsCluster)
+		commands = commands.For(model.HostsCluster)
 	} else if ok {
-		commands = commands.For(kernel.ALSCluster)
+		commands = commands.For(model.ALSCluster)
 	}
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
@@ -48,13 +48,13 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (kernel.Cata
 	if k.Nodes == nil { // The bot hasn't surveyed the cluster yet.
 		k.Nodes = configured(cfg, cluster).Nodes
 	}
-	return commands, func(kind kernel.Kind, named kernel.Named) (out []grammar.Suggestion) {
-		if named == kernel.NamesCluster || named == namesOneCluster {
+	return commands, func(kind model.Kind, named model.Named) (out []grammar.Suggestion) {
+		if named == model.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
 				out = append(out, grammar.Suggestion{Text: cl.Name, Help: "cluster"})
 			}
 		}
-		if named == kernel.NamesCluster {
+		if named == model.NamesCluster {
 			out = append(out, groupSuggestions(cfg)...)
 		}
 		for _, choice := range k.Choices(kind, named) {
@@ -66,9 +66,9 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (kernel.Cata
 
 // configured returns the schedules and nodes that the config names. If cluster isn't "", it returns only that cluster's nodes.
 func configured(cfg *config.Config, cluster string) jobs.Names {
-	k := jobs.Names{Named: map[kernel.Named][]jobs.Choice{}}
+	k := jobs.Names{Named: map[model.Named][]jobs.Choice{}}
 	for _, s := range cfg.SchedulesAsWritten() {
-		k.Named[kernel.NamesSchedule] = append(k.Named[kernel.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
+		k.Named[model.NamesSchedule] = append(k.Named[model.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
 	}
 	for _, cl := range cfg.Clusters {
 		if cluster != "" && cl.Name != cluster {
@@ -116,13 +116,13 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 
 // completeNames completes the one argument of a command with names; before stands
 // in front of each.
-func (c *completer) completeNames(named kernel.Named, before string) cobra.CompletionFunc {
+func (c *completer) completeNames(named model.Named, before string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, last string) (out []string, _ cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		_, there := c.vocabulary(cmd.Context(), "")
-		for _, s := range there(kernel.KindName, named) {
+		for _, s := range there(model.KindName, named) {
 			if strings.HasPrefix(before+s.Text, last) {
 				out = append(out, cobra.CompletionWithDesc(before+s.Text, s.Help))
 			}
@@ -133,7 +133,7 @@ func (c *completer) completeNames(named kernel.Named, before string) cobra.Compl
 
 // clusterFlag adds --cluster to a command that takes a cluster or a group.
 func (c *completer) clusterFlag(cmd *cobra.Command, cluster *string, usage string) {
-	c.completedClusterFlag(cmd, cluster, usage, kernel.NamesCluster)
+	c.completedClusterFlag(cmd, cluster, usage, model.NamesCluster)
 }
 
 // oneClusterFlag adds --cluster to a command that takes no group.
@@ -141,7 +141,7 @@ func (c *completer) oneClusterFlag(cmd *cobra.Command, cluster *string, usage st
 	c.completedClusterFlag(cmd, cluster, usage, namesOneCluster)
 }
 
-func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, usage string, offered kernel.Named) {
+func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, usage string, offered model.Named) {
 	cmd.Flags().StringVar(cluster, "cluster", "", usage)
 	complete := c.completeNames(offered, "")
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -24,7 +24,7 @@ func (c *cli) daily() *cobra.Command {
 		Use: "daily [@CLUSTER|@GROUP]", Short: "print the daily report", Args: cobra.MaximumNArgs(1),
 		Example: `  alsbot daily
   alsbot daily @prod --json | jq '.clusters[].backup'`,
-		ValidArgsFunction: c.completeNames(kernel.NamesCluster, "@"),
+		ValidArgsFunction: c.completeNames(model.NamesCluster, "@"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := c.local()
 			if err != nil {

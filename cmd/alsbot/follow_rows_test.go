@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
 func TestEarlyRowsArePrintedOnceAfterAMoment(t *testing.T) {
-	fine := &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "Fine."}
-	r := runs.Run{Request: kernel.Request{Group: "all"}, Effect: kernel.Read, State: runs.Planned, Steps: make([]runs.StepRecord, 3),
+	fine := &model.Verdict{Outcome: model.Succeeded, Summary: "Fine."}
+	r := runs.Run{Request: model.Request{Group: "all"}, Effect: model.Read, State: runs.Planned, Steps: make([]runs.StepRecord, 3),
 		Members: []runs.Member{{Cluster: "a", Verdict: fine}, {Cluster: "b"}, {Cluster: "c"}}}
 	var rows earlyRows
 	now := time.Unix(1, 0)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -50,7 +50,7 @@ func TestOnlyASlowRunIsNarrated(t *testing.T) {
 func TestALongStepIsShownWithItsBytes(t *testing.T) {
 	t.Parallel()
 	r := runs.Run{Steps: []runs.StepRecord{
-		{Started: askedAt, Ended: askedAt}, {Step: kernel.Step{Name: "export", Node: "10.0.0.11"}, Started: askedAt}, {},
+		{Started: askedAt, Ended: askedAt}, {Step: model.Step{Name: "export", Node: "10.0.0.11"}, Started: askedAt}, {},
 	}}
 	var out strings.Builder
 	n := narrator{out: &out}

@@ -17,7 +17,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/workspace"
@@ -310,7 +310,7 @@ func TestGallery(t *testing.T) {
 		}
 	}
 	for _, op := range als.Operations {
-		if !op.Builtin && op.Effect(kernel.Request{}) != kernel.Read && !slices.Contains(shown, op.Name) {
+		if !op.Builtin && op.Effect(model.Request{}) != model.Read && !slices.Contains(shown, op.Name) {
 			t.Errorf("%s isn't in the gallery", op.Name)
 		}
 	}

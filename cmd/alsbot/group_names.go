@@ -8,12 +8,12 @@ import (
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 )
 
-// namesOneCluster is completed with the clusters alone. kernel.NamesCluster is completed with the groups too.
-const namesOneCluster kernel.Named = "one cluster"
+// namesOneCluster is completed with the clusters alone. model.NamesCluster is completed with the groups too.
+const namesOneCluster model.Named = "one cluster"
 
 // groupSuggestions returns the config's groups for completion. It has `all` only if there are several clusters.
 func groupSuggestions(cfg *config.Config) (out []grammar.Suggestion) {

@@ -20,7 +20,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -188,7 +188,7 @@ func meantForBot(cmd *cobra.Command, words []string) error {
 		return usageError{advised{errors.New(`there is no command "patch"`),
 			"On Debian or Ubuntu hosts, run `alsbot do os patch`. On ALS, run `alsbot do patch install`"}}
 	}
-	begins := func(op kernel.Operation) bool {
+	begins := func(op model.Operation) bool {
 		return strings.HasPrefix(op.Name+" ", words[0]+" ") || op.Alias == words[0] || slices.Contains(strings.Fields(op.Also), words[0])
 	}
 	if !slices.ContainsFunc(jobs.Operations, begins) {

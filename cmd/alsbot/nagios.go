@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/monitor"
 	"alsbot/internal/prose"
 	"alsbot/report"
@@ -261,16 +261,16 @@ func patchesFinding(w report.Cluster, h report.Health) finding {
 // is critical. If the severity of some patches is unknown, a count of zero is written as U, Nagios's mark for an unknown value.
 func severities(counts map[string]int) (words, perf string) {
 	var said []string
-	unknown, counted := counts[kernel.UnknownSeverity]
+	unknown, counted := counts[model.UnknownSeverity]
 	vague := !counted || unknown > 0
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		number := strconv.Itoa(counts[name])
 		limits := ";;0;0"
-		if kernel.Mild(name) {
+		if model.Mild(name) {
 			limits = ";0;;0"
 		}
 		switch {
-		case number != "0" && name == kernel.UnknownSeverity:
+		case number != "0" && name == model.UnknownSeverity:
 			said = append(said, number+" of unknown severity")
 		case number != "0":
 			said = append(said, number+" "+name)

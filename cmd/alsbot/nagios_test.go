@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/monitor"
 	"alsbot/report"
 	"alsbot/runs"
@@ -23,8 +23,8 @@ func watchedWell(now time.Time) report.Cluster {
 	b := &runs.Backup{Run: "one", Verdict: "verified", Path: "/mnt/nas/a.tgz", Size: 5, At: now.Add(-time.Hour)}
 	return report.Cluster{
 		Name: "prod", Limit: 26 * time.Hour, Backup: b,
-		Roles:   &report.Reading{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: kernel.Data{Roles: &kernel.RoleCount{}}},
-		Patches: &report.Reading{Run: "three", At: now.Add(-time.Hour), Data: kernel.Data{Patches: &kernel.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
+		Roles:   &report.Reading{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: model.Data{Roles: &model.RoleCount{}}},
+		Patches: &report.Reading{Run: "three", At: now.Add(-time.Hour), Data: model.Data{Patches: &model.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
 	}
 }
 
@@ -91,8 +91,8 @@ func TestNagiosStates(t *testing.T) {
 			w.Contact.Cause = "10.0.0.10 doesn't answer"
 		}, nagiosCritical, "The data is 1 min old | down=1;"},
 		{"unreachable hosts, with security updates", "patches", func(w *report.Cluster) {
-			seen := kernel.OSReading{At: now.Add(-time.Hour), Nodes: []kernel.OSNode{{Node: "web1", Security: 3}}}
-			w.OS = &report.Reading{At: seen.At, Data: kernel.Data{OS: &seen}}
+			seen := model.OSReading{At: now.Add(-time.Hour), Nodes: []model.OSNode{{Node: "web1", Security: 3}}}
+			w.OS = &report.Reading{At: seen.At, Data: model.Data{OS: &seen}}
 			w.Hosts = []string{"web1"}
 			w.Contact.Cause = "web1 doesn't answer"
 		}, nagiosCritical, "The data is 1 h old | security=3;"},
@@ -102,7 +102,7 @@ func TestNagiosStates(t *testing.T) {
 			w.Roles.Data.Roles.Down, w.Roles.Summary, w.Roles.Since = 1, "dea is FATAL.", "y"
 		}, nagiosCritical, "dea is FATAL. But run y may have changed the cluster since"},
 		{"a later look failed", "roles", func(w *report.Cluster) { w.Roles.Failed = "y" }, nagiosUnknown, "the last `status` failed, in run y"},
-		{"no number", "roles", func(w *report.Cluster) { w.Roles.Data = kernel.Data{} }, nagiosUnknown, "run two didn't report a number for down"},
+		{"no number", "roles", func(w *report.Cluster) { w.Roles.Data = model.Data{} }, nagiosUnknown, "run two didn't report a number for down"},
 		{"a lost run", "alsbot", func(w *report.Cluster) { w.Lost = []string{"z", "y"} }, nagiosWarning, "someone must acknowledge z, y: type `run z`"},
 		{"not ready", "alsbot", func(w *report.Cluster) { w.NotReady = "Slack does not answer" }, nagiosCritical, "Slack does not answer"},
 		{"no such check", "else", func(*report.Cluster) {}, nagiosUnknown, "no check else"},

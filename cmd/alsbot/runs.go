@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -21,7 +21,7 @@ func (c *cli) output() *cobra.Command {
 		Use: "output RUN", Short: "print a run's whole output; on a terminal, control characters are escaped", Args: cobra.ExactArgs(1),
 		Example: `  alsbot output k3v9t2m4qd | less
   alsbot output k3v9t2m4qd --json   # its steps and their exit statuses`,
-		ValidArgsFunction: c.completeNames(kernel.NamesRun, ""),
+		ValidArgsFunction: c.completeNames(model.NamesRun, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := c.local()
 			if err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // advised is an error and what to do about it.
@@ -23,7 +23,7 @@ func (a advised) Unwrap() error { return a.error }
 // apart splits an error into the problem and the advice. next is "" if the error has no separate advice.
 func apart(err error) (what, next string) {
 	var own advised
-	var refused *kernel.Refusal
+	var refused *model.Refusal
 	var node *executor.Error
 	switch {
 	case errors.As(err, &own):

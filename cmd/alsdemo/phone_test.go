@@ -14,7 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -162,7 +162,7 @@ func TestRequestsFitOnAPhone(t *testing.T) {
 	p.become(scene.Bob, inApprove)
 	arguments := p.arguments()
 	for _, op := range als.Operations {
-		if op.Builtin || op.Scratch || op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read { // never a request
+		if op.Builtin || op.Scratch || op.Effect(model.Request{Operation: op.Name}) == model.Read { // never a request
 			continue
 		}
 		if op.Name == "undrain" { // It needs a drained host. TestADrainedHostStaysVisibleUntilItIsBack has one.

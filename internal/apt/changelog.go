@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -56,10 +56,10 @@ func (r Reading) SpanOf(p Package) changelog.Span {
 // StaleSources returns the source packages whose installed code doesn't run everywhere yet, as changelog.NameOf names them.
 func (r Reading) StaleSources() []string {
 	var sources []string
-	if len(r.OldCode.Stale) > 0 || r.Reboot == kernel.RebootNeeded {
+	if len(r.OldCode.Stale) > 0 || r.Reboot == model.RebootNeeded {
 		sources = slices.Clone(r.stale)
 	}
-	if r.Reboot == kernel.RebootNeeded && slices.ContainsFunc(r.RebootReason, namesKernel) {
+	if r.Reboot == model.RebootNeeded && slices.ContainsFunc(r.RebootReason, namesKernel) {
 		sources = append(sources, changelog.Kernel)
 	}
 	return sources
@@ -71,7 +71,7 @@ func namesKernel(reason string) bool {
 
 // ChangelogCommand returns the command that reads a span on a node whose lists ReadCommand has refreshed.
 func ChangelogCommand(order changelog.Order) []string {
-	return kernel.Script(changelogScript, "apt-changelog", append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
+	return model.Script(changelogScript, "apt-changelog", append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
 }
 
 // entry is what the script prints of one entry of a changelog.
@@ -85,7 +85,7 @@ type entry struct {
 const firstChangelogYear = 1993
 
 // ReadChangelog reads the result of ChangelogCommand.
-func ReadChangelog(order changelog.Order, res kernel.Result, now time.Time) changelog.Fixes {
+func ReadChangelog(order changelog.Order, res model.Result, now time.Time) changelog.Fixes {
 	if unknown, mayPass := changelogProblem(res); mayPass {
 		return changelog.Fixes{Read: now, Unknown: unknown, Failures: 1}
 	} else if unknown != "" {
@@ -128,7 +128,7 @@ func (e entry) isInstalled(order changelog.Order) bool {
 }
 
 // changelogProblem says, as a clause, why a result has no changelog, and whether another attempt may end differently.
-func changelogProblem(res kernel.Result) (unknown string, mayPass bool) {
+func changelogProblem(res model.Result) (unknown string, mayPass bool) {
 	lines := printed.Lines(res.Output)
 	switch {
 	case res.Trouble != "":
@@ -144,7 +144,7 @@ func changelogProblem(res kernel.Result) (unknown string, mayPass bool) {
 }
 
 // entriesOf returns the entries that a script has printed, and whether it has seen all above the installed version.
-func entriesOf(res kernel.Result) (entries []entry, reached bool) {
+func entriesOf(res model.Result) (entries []entry, reached bool) {
 	for _, line := range printed.Lines(res.Output) {
 		word, rest, _ := strings.Cut(line, " ")
 		switch {
@@ -171,7 +171,7 @@ func entriesOf(res kernel.Result) (entries []entry, reached bool) {
 }
 
 // SearchCommand returns the command that searches the changelogs of a node's installed packages for a CVE ID.
-func SearchCommand(id string) []string { return kernel.Script(searchScript, "apt-search", id) }
+func SearchCommand(id string) []string { return model.Script(searchScript, "apt-search", id) }
 
 // Place says whether an installed kernel is the one that runs. It is empty for other packages.
 type Place string
@@ -201,7 +201,7 @@ type Search struct {
 }
 
 // ReadSearch reads the result of SearchCommand.
-func ReadSearch(res kernel.Result) (s Search) {
+func ReadSearch(res model.Result) (s Search) {
 	for _, line := range printed.Lines(res.Output) {
 		word, rest, _ := strings.Cut(line, " ")
 		switch word {

@@ -11,14 +11,14 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/test/hostbed"
 )
 
 // resultOn runs a script inside a node. It doesn't log the output, which may be long.
-func resultOn(n *hostbed.Node, argv []string) kernel.Result {
+func resultOn(n *hostbed.Node, argv []string) model.Result {
 	output, err := n.Command(argv...).CombinedOutput()
-	result := kernel.Result{Output: output}
+	result := model.Result{Output: output}
 	if exit := new(exec.ExitError); errors.As(err, &exit) {
 		result.Exit = exit.ExitCode()
 	}
@@ -188,7 +188,7 @@ func FuzzReadChangelog(f *testing.F) {
 	f.Add("apt:names ssl 3 -\napt:entry ssl 2 stable\napt:without x\napt:searched 3\napt:end\n")
 	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	f.Fuzz(func(t *testing.T, output string) {
-		result := kernel.Result{Output: []byte(output)}
+		result := model.Result{Output: []byte(output)}
 		apt.ReadSearch(result)
 		fixes := apt.ReadChangelog(changelog.Order{Span: changelog.Span{Source: "ssl", From: "1", To: "3"}}, result, now)
 		for _, id := range fixes.CVEs {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 var (
@@ -29,7 +29,7 @@ func HeldWords(state string) string { return heldWords[state] }
 
 // LikeCommand returns the command that reads a node, and plans the versions that a run has proved on the node's release. If the run
 // has proved several versions of a package there, the command takes the newest.
-func LikeCommand(proof kernel.Proof, exclude []string) []string {
+func LikeCommand(proof model.Proof, exclude []string) []string {
 	args := []string{"like", strings.Join(exclude, " ")}
 	for _, release := range slices.Sorted(maps.Keys(proof.Releases)) {
 		newest := map[string]string{}
@@ -42,5 +42,5 @@ func LikeCommand(proof kernel.Proof, exclude []string) []string {
 			args = append(args, strings.ToLower(strings.ReplaceAll(release, " ", "-"))+"/"+name+"="+newest[name])
 		}
 	}
-	return kernel.Script(likeScript, "apt-read", args...)
+	return model.Script(likeScript, "apt-read", args...)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -150,17 +150,17 @@ func RestartCommand(limits Limits) []string {
 	if limits.Afresh {
 		afresh = "afresh"
 	}
-	return kernel.Script(restartScript, "apt-restart", append(limits.args(), afresh)...)
+	return model.Script(restartScript, "apt-restart", append(limits.args(), afresh)...)
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
 // It prints reboot=known if the node gives known as its Reading.RebootReason.
 func RebootNeedCommand(limits Limits, known ...string) []string {
-	return kernel.Script(askScript, "reboot-needed", append(limits.args(), strings.Join(known, " "))...)
+	return model.Script(askScript, "reboot-needed", append(limits.args(), strings.Join(known, " "))...)
 }
 
 // RebootReasonOf returns why the result of RebootNeedCommand asks for a reboot: packages, a kernel, or old code in services.
-func RebootReasonOf(res kernel.Result) []string {
-	_, reason := rebootOf(kernel.KeyValues(res.Output)["for"])
+func RebootReasonOf(res model.Result) []string {
+	_, reason := rebootOf(model.KeyValues(res.Output)["for"])
 	return reason
 }

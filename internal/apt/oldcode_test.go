@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/test/hostbed"
 )
 
@@ -41,7 +41,7 @@ func TestRealProcessesOnReplacedFilesAreOnlyReportedWithoutSystemd(t *testing.T)
 	// Without its capabilities, as in some containers, root can't read other processes.
 	n.Run("rm -f /run/reboot-required*")
 	n.Write("/usr/local/bin/sudo", "#!/bin/sh\nshift\nexec /usr/bin/sudo -n setpriv --bounding-set=-all --inh-caps=-all \"$@\"\n")
-	if r := run(t, n, apt.ReadCommand(apt.State, nil)); !r.Described || r.OldCode.Unknown == "" || r.Reboot != kernel.RebootUnknown {
+	if r := run(t, n, apt.ReadCommand(apt.State, nil)); !r.Described || r.OldCode.Unknown == "" || r.Reboot != model.RebootUnknown {
 		t.Errorf("without the right to read processes: %+v", r)
 	}
 }
@@ -86,7 +86,7 @@ func TestEachKindOfUnitGetsItsClass(t *testing.T) {
 	if !maps.Equal(classesOf(r), want) || r.OldCode.Sessions != 3 || r.OldCode.Containers != 1 || r.OldCode.Unknown != "" {
 		t.Errorf("got %+v", r.OldCode)
 	}
-	if r.Reboot != kernel.RebootNeeded || r.RebootFor != "old code in auditd, dbus" {
+	if r.Reboot != model.RebootNeeded || r.RebootFor != "old code in auditd, dbus" {
 		t.Errorf("the reboot is %q for %q", r.Reboot, r.RebootFor)
 	}
 	// The kernel may show both versions of cgroups, whichever of them systemd uses.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -16,7 +16,7 @@ import (
 type Problem struct {
 	Kind   string // a word of the scripts, or one of the constants
 	Detail string // what the script has printed after that word, which is untrusted
-	fix    kernel.Advice
+	fix    model.Advice
 }
 
 // These kinds of problem come from the reader, and not from a script.
@@ -40,7 +40,7 @@ func problemOf(line string, output []byte) Problem {
 }
 
 // noAnswer returns the problem of a script that didn't reach its end, and didn't say why.
-func noAnswer(res kernel.Result) Problem {
+func noAnswer(res model.Result) Problem {
 	switch {
 	case res.Unreachable:
 		return Problem{unreachable, res.Trouble, res.Fix.AsSentence()}
@@ -50,30 +50,30 @@ func noAnswer(res kernel.Result) Problem {
 	case res.Key == "":
 		return Problem{Kind: unanswered, Detail: "the command didn't run"}
 	}
-	lines := slices.DeleteFunc(printed.Lines(res.Output), kernel.AptMarker.MatchString)
+	lines := slices.DeleteFunc(printed.Lines(res.Output), model.AptMarker.MatchString)
 	last := printed.LastLine([]byte(strings.Join(lines, "\n")))
 	return Problem{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, last)}
 }
 
 // repair finishes an interrupted dpkg, and keeps the local config files.
-const repair = kernel.Typed("sudo dpkg --force-confdef --force-confold --configure -a")
+const repair = model.Typed("sudo dpkg --force-confdef --force-confold --configure -a")
 
 // reinstall unpacks packages again. apt-get refuses to run until dpkg has gone through its journal, which dpkg does even if it then
 // fails. The system's own package lists may be too old to find the packages.
 const reinstall = repair + "; sudo apt-get update; sudo apt-get install --reinstall --fix-broken"
 
 // Explain returns a clause that says what is wrong on a node, and what to do about it.
-func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
+func (p Problem) Explain(node string) (clause string, fix model.Advice) {
 	clause, fix = p.ofReading(node)
 	if clause != "" {
 		return clause, fix
 	}
 	names := p.names()
-	again := kernel.Advise("Request the command again, to see the versions that are available now.")
+	again := model.Advise("Request the command again, to see the versions that are available now.")
 	switch p.Kind {
 	case "lock":
 		return "dpkg's lock on " + node + " is held by " + holderOf(p.Detail),
-			kernel.Advise("Let it finish, then try again. Do not delete the lock.")
+			model.Advise("Let it finish, then try again. Do not delete the lock.")
 	case "full":
 		return fullDisk(node, p.Detail)
 	case "gone":
@@ -87,35 +87,35 @@ func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
 	case "removed":
 		return names + " has been removed from " + node + " since the plan was made", again
 	case "download":
-		return node + " couldn't download the packages" + p.quoted(), kernel.Advise("Check that it reaches its package sources.")
+		return node + " couldn't download the packages" + p.quoted(), model.Advise("Check that it reaches its package sources.")
 	case "install":
-		return "apt failed on " + node + p.quoted(), kernel.ReadOutput
+		return "apt failed on " + node + p.quoted(), model.ReadOutput
 	case "missing":
-		return "apt reported success on " + node + ", but didn't install " + names, kernel.ReadOutput
+		return "apt reported success on " + node + ", but didn't install " + names, model.ReadOutput
 	}
-	return "alsbot can't read what apt printed on " + node, kernel.ReadOutput
+	return "alsbot can't read what apt printed on " + node, model.ReadOutput
 }
 
 // ofReading explains the problems that any read can meet. It returns "" for the others.
-func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
+func (p Problem) ofReading(node string) (clause string, fix model.Advice) {
 	switch p.Kind {
 	case unreachable:
-		return node + " is unreachable: " + printed.Printable(p.Detail, 200), p.fix.Or(kernel.Advise("Check that it is up and runs sshd."))
+		return node + " is unreachable: " + printed.Printable(p.Detail, 200), p.fix.Or(model.Advise("Check that it is up and runs sshd."))
 	case unanswered:
 		return node + " gave no answer: " + printed.Printable(p.Detail, 300), p.fix
 	case "no-apt":
-		return node + " has no apt", kernel.Advise("alsbot patches only Debian and Ubuntu. Choose another node with --node.")
+		return node + " has no apt", model.Advise("alsbot patches only Debian and Ubuntu. Choose another node with --node.")
 	case "sudo":
 		return p.ofSudo(node)
 	case "dpkg":
-		return "dpkg can't list the packages of " + node, kernel.Advise("To see why, run %s there.", kernel.Typed("sudo dpkg --audit"))
+		return "dpkg can't list the packages of " + node, model.Advise("To see why, run %s there.", model.Typed("sudo dpkg --audit"))
 	case "interrupted":
 		clause = "dpkg was interrupted on " + node
 		// The script prints "-" if only dpkg's journal shows the interruption, and otherwise the packages.
 		if p.Detail != "-" {
 			clause = "dpkg has left " + p.names() + " half installed on " + node
 		}
-		return clause, kernel.Advise("Run %s there.", repair)
+		return clause, model.Advise("Run %s there.", repair)
 	case "reinstall":
 		return "dpkg has left " + p.names() + " half installed on " + node, p.adviseOnPackages(reinstall)
 	case "unremoved":
@@ -124,33 +124,33 @@ func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
 		return node + " couldn't refresh its package lists" + p.quoted(), refreshAdvice(p.Detail)
 	case "simulation":
 		return "apt can't plan the updates of " + node + p.quoted(),
-			kernel.Advise("To see why, run %s there.", kernel.Typed("sudo apt-get -s dist-upgrade"))
+			model.Advise("To see why, run %s there.", model.Typed("sudo apt-get -s dist-upgrade"))
 	}
-	return "", kernel.Advice{}
+	return "", model.Advice{}
 }
 
 // asksForPassword matches what sudo and sudo-rs print when they would ask for a password.
 var asksForPassword = regexp.MustCompile(`^ *$|password is required|authentication is required|sudo-rs: PAM error: Authentication token`)
 
 // ofSudo explains why sudo has refused.
-func (p Problem) ofSudo(node string) (clause string, fix kernel.Advice) {
+func (p Problem) ofSudo(node string) (clause string, fix model.Advice) {
 	if asksForPassword.MatchString(p.Detail) {
-		return "sudo asks for a password on " + node, kernel.Advise("Let alsbot's user run sudo there without a password.")
+		return "sudo asks for a password on " + node, model.Advise("Let alsbot's user run sudo there without a password.")
 	}
 	return "sudo doesn't work on " + node + p.quoted(),
-		kernel.Advise("Fix that, so that alsbot's user can run %s there without a terminal.", kernel.Typed("sudo -n true"))
+		model.Advise("Fix that, so that alsbot's user can run %s there without a terminal.", model.Typed("sudo -n true"))
 }
 
 // packageList matches names of packages, and nothing that a shell would take for more than words.
 var packageList = regexp.MustCompile(`^` + namePattern + `( ` + namePattern + `)*$`)
 
 // adviseOnPackages advises a command that ends with the packages in the detail. People paste it, so it has no other text of a node.
-func (p Problem) adviseOnPackages(command kernel.Typed) kernel.Advice {
+func (p Problem) adviseOnPackages(command model.Typed) model.Advice {
 	const maxLength = 300
 	if len(p.Detail) > maxLength || !packageList.MatchString(p.Detail) {
-		return kernel.Advise("Run %s there, and do what it asks for.", kernel.Typed("sudo dpkg --audit"))
+		return model.Advise("Run %s there, and do what it asks for.", model.Typed("sudo dpkg --audit"))
 	}
-	return kernel.Advise("Run %s there.", command+" "+kernel.Typed(p.Detail))
+	return model.Advise("Run %s there.", command+" "+model.Typed(p.Detail))
 }
 
 // names lists the packages in the detail, each with its version if it has one.
@@ -167,11 +167,11 @@ func (p Problem) quoted() string {
 }
 
 // fullDisk explains "MOUNT FREE NEEDED", whose sizes are in KiB.
-func fullDisk(node, detail string) (clause string, fix kernel.Advice) {
+func fullDisk(node, detail string) (clause string, fix model.Advice) {
 	var mount string
 	var free, needed int64
 	_, _ = fmt.Sscan(detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
 	clause = fmt.Sprintf("%s is too full on %s: %s are free, and the updates need %s",
 		cmp.Or(printed.QuotedName(mount, 60), "a disk"), node, prose.Size(free<<10), prose.Size(needed<<10))
-	return clause, kernel.Advise("Free some space there. %s removes old kernels.", kernel.Typed("sudo apt-get autoremove"))
+	return clause, model.Advise("Free some space there. %s removes old kernels.", model.Typed("sudo apt-get autoremove"))
 }

@@ -10,10 +10,10 @@ import (
 	"unique"
 
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // Package is a version to install. A package of a foreign architecture has that in its name, as in libm:i386.
@@ -48,7 +48,7 @@ type Reading struct {
 	Described, Listed bool
 
 	Release   Release
-	Reboot    kernel.RebootNeed
+	Reboot    model.RebootNeed
 	RebootFor string // the packages or the kernel that need the reboot, if that is known
 	// RebootReason has those packages, or one entry: "kernel VERSION", or "old code in SERVICES".
 	RebootReason []string
@@ -114,14 +114,14 @@ var heldWords = map[string]string{
 }
 
 // Read reads the result of ReadCommand or InstallCommand.
-func Read(res kernel.Result) Reading { return read(res, "") }
+func Read(res model.Result) Reading { return read(res, "") }
 
 // ReadUpdates is Read without the installed packages, which are most of the work.
-func ReadUpdates(res kernel.Result) Reading { return read(res, "have") }
+func ReadUpdates(res model.Result) Reading { return read(res, "have") }
 
 // read reads all lines but those that begin with the word skipped.
-func read(res kernel.Result, skipped string) Reading {
-	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
+func read(res model.Result, skipped string) Reading {
+	r := Reading{Reboot: model.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
 		Proved: map[string]string{}, Origins: map[string]Origin{}}
 	ended := false
 	understood := true
@@ -254,23 +254,23 @@ func (r *Reading) takeState(word, rest string) {
 }
 
 // rebootOf reads the answer of reboot_need. Anything but a clear answer is unknown.
-func rebootOf(answer string) (need kernel.RebootNeed, reason []string) {
+func rebootOf(answer string) (need model.RebootNeed, reason []string) {
 	words := strings.Fields(answer)
 	switch {
 	case len(words) == 1 && words[0] == "no":
-		return kernel.RebootNotNeeded, nil
+		return model.RebootNotNeeded, nil
 	case len(words) < 2 || words[0] != "yes":
-		return kernel.RebootUnknown, nil
+		return model.RebootUnknown, nil
 	case words[1] == "services":
-		return kernel.RebootNeeded, []string{"old code in " + prose.UpToThree(serviceNames(words[2:]))}
+		return model.RebootNeeded, []string{"old code in " + prose.UpToThree(serviceNames(words[2:]))}
 	case words[1] == "kernel":
-		return kernel.RebootNeeded, []string{printed.Printable(strings.Join(words[1:], " "), 80)}
+		return model.RebootNeeded, []string{printed.Printable(strings.Join(words[1:], " "), 80)}
 	}
 	const maxPackages = 20 // The script prints no more.
 	for _, name := range words[2:min(len(words), 2+maxPackages)] {
 		reason = append(reason, printed.Printable(name, 80))
 	}
-	return kernel.RebootNeeded, reason
+	return model.RebootNeeded, reason
 }
 
 // holderOf puts "PID NAME" into words.

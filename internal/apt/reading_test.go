@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
-func printed(output string) kernel.Result {
-	return kernel.Result{Key: "script", Output: []byte(output)}
+func printed(output string) model.Result {
+	return model.Result{Key: "script", Output: []byte(output)}
 }
 
 func TestEveryShapeOfAPlanIsRead(t *testing.T) {
@@ -34,7 +34,7 @@ apt:end
 }
 
 func TestAnAnswerThatIsNotWholeIsAProblem(t *testing.T) {
-	for name, result := range map[string]kernel.Result{
+	for name, result := range map[string]model.Result{
 		"no result":           {},
 		"no output":           printed(""),
 		"no end":              printed("apt:described\napt:listed\n"),
@@ -44,7 +44,7 @@ func TestAnAnswerThatIsNotWholeIsAProblem(t *testing.T) {
 		"a command in a word": printed("apt:plan Inst a (1;reboot x [all])\napt:end\n"),
 		"an unknown reason":   printed("apt:update a 1 2 security whim\napt:end\n"),
 	} {
-		if r := apt.Read(result); len(r.Problems) == 0 || r.Reboot != kernel.RebootUnknown {
+		if r := apt.Read(result); len(r.Problems) == 0 || r.Reboot != model.RebootUnknown {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}

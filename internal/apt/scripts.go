@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 var (
@@ -52,7 +52,7 @@ const (
 
 // ReadCommand returns the command that reads a node. exclude has the patterns of packages that must stay as they are.
 func ReadCommand(scope Scope, exclude []string, names ...string) []string {
-	return kernel.Script(readScript, "apt-read", slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
+	return model.Script(readScript, "apt-read", slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
 }
 
 // Stage says how far InstallCommand goes.
@@ -75,7 +75,7 @@ func InstallCommand(stage Stage, packages []Package) []string {
 		}
 		args = append(args, p.Name+"="+p.Version)
 	}
-	return kernel.Script(installScript, "apt-install", args...)
+	return model.Script(installScript, "apt-install", args...)
 }
 
 // PackagesOf returns the packages of a command that InstallCommand has made.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/test/hostbed"
 )
 
@@ -18,7 +18,7 @@ import (
 func run(t *testing.T, n *hostbed.Node, argv []string) apt.Reading {
 	t.Helper()
 	output, err := n.Command(argv...).CombinedOutput()
-	result := kernel.Result{Key: "script", Output: output}
+	result := model.Result{Key: "script", Output: output}
 	if exit := new(exec.ExitError); errors.As(err, &exit) {
 		result.Exit = exit.ExitCode()
 	}
@@ -74,7 +74,7 @@ func updatesAreSortedAndOnePlanIsInstalled(t *testing.T, b *hostbed.Bed, n *host
 		"pg-tool": "1.2 true it needs a package that os.exclude names", "greedy": "1.2 true it would remove another package",
 		"slow": "1.3 false its phased release hasn't reached this node", "pinned": "1.2 true a pin keeps it",
 	}
-	if !maps.Equal(got, want) || !r.SecuritySource || r.Reboot != kernel.RebootNotNeeded || len(r.Plan) != 6 {
+	if !maps.Equal(got, want) || !r.SecuritySource || r.Reboot != model.RebootNotNeeded || len(r.Plan) != 6 {
 		t.Fatalf("got %+v", r)
 	}
 

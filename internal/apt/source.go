@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -33,15 +33,15 @@ func failedSourceOf(line string) FailedSource {
 }
 
 // Explain returns a clause that says which source has failed on some nodes and why, and what to do about it.
-func (s FailedSource) Explain(nodes string) (clause string, fix kernel.Advice) {
+func (s FailedSource) Explain(nodes string) (clause string, fix model.Advice) {
 	return nodes + " couldn't refresh the source " + s.Name + Problem{Detail: s.reason}.quoted(), refreshAdvice(s.reason)
 }
 
 // refreshAdvice says what to do about an error of apt-get update.
-func refreshAdvice(reason string) kernel.Advice {
+func refreshAdvice(reason string) model.Advice {
 	if strings.Contains(reason, " changed its ") {
-		return kernel.Advise("If you expect that change, accept it with %s there.",
-			kernel.Typed("sudo apt-get update --allow-releaseinfo-change"))
+		return model.Advise("If you expect that change, accept it with %s there.",
+			model.Typed("sudo apt-get update --allow-releaseinfo-change"))
 	}
-	return kernel.Advise("Run %s there, and fix the source that fails.", kernel.Typed("sudo apt-get update"))
+	return model.Advise("Run %s there, and fix the source that fails.", model.Typed("sudo apt-get update"))
 }

@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/test/hostbed"
 )
 
 // follow runs the commands of a piece of advice as the login user does, and answers yes to apt's questions.
-func follow(t *testing.T, n *hostbed.Node, fix kernel.Advice) (output string, err error) {
+func follow(t *testing.T, n *hostbed.Node, fix model.Advice) (output string, err error) {
 	t.Helper()
 	if len(fix.Commands) == 0 {
 		t.Fatalf("the advice %q has no command", fix)
@@ -23,7 +23,7 @@ func follow(t *testing.T, n *hostbed.Node, fix kernel.Advice) (output string, er
 	return string(printed), err
 }
 
-func mustFollow(t *testing.T, n *hostbed.Node, fix kernel.Advice) {
+func mustFollow(t *testing.T, n *hostbed.Node, fix model.Advice) {
 	t.Helper()
 	if _, err := follow(t, n, fix); err != nil {
 		t.Fatalf("the advice %q fails: %v", fix, err)
@@ -60,7 +60,7 @@ func install(t *testing.T, n *hostbed.Node, plan []apt.Package) {
 }
 
 // onlyFailedSource checks that only the vendor's source has failed, and returns the advice.
-func onlyFailedSource(t *testing.T, r apt.Reading, reasons ...string) kernel.Advice {
+func onlyFailedSource(t *testing.T, r apt.Reading, reasons ...string) model.Advice {
 	t.Helper()
 	if len(r.Unrefreshed) != 1 {
 		t.Fatalf("the failed sources are %+v", r.Unrefreshed)
@@ -169,11 +169,11 @@ func TestAProvedKernelIsPlannedWithItsImage(t *testing.T) {
 	hostbed.OnEachSystem(t, func(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
 		b.Install(hostbed.Kernel("6.8.0-1")...)
 		b.Publish(hostbed.Security, slices.Concat(hostbed.Kernel("6.8.0-2"), hostbed.Kernel("6.8.0-3"))...)
-		var proved []kernel.Software
+		var proved []model.Software
 		for _, p := range hostbed.Kernel("6.8.0-2") {
-			proved = append(proved, kernel.Software{Name: p.Name, Version: p.Version})
+			proved = append(proved, model.Software{Name: p.Name, Version: p.Version})
 		}
-		r := run(t, n, apt.LikeCommand(kernel.Proof{Releases: map[string][]kernel.Software{"Ubuntu 60.04": proved}}, nil))
+		r := run(t, n, apt.LikeCommand(model.Proof{Releases: map[string][]model.Software{"Ubuntu 60.04": proved}}, nil))
 		wantProblem(t, r, "")
 		if len(r.Plan) != 2 || r.Plan[0].Version != "6.8.0-2" || r.Plan[1].Version != "6.8.0-2" {
 			t.Errorf("the plan is %v", r.Plan)

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/test/hostbed"
 )
 
-func adviceOf(r apt.Reading) kernel.Advice {
+func adviceOf(r apt.Reading) model.Advice {
 	_, fix := r.Problems[0].Explain("web1")
 	return fix
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // IDParam is the parameter of the operations that take the ID of a backup.
-var IDParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+var IDParam = []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
 	Help: "`latest`, or the ID of a backup, as `backups` shows it"}}
 
 // Family is the family of the operations that export and import data.
@@ -22,13 +22,13 @@ func KatoData(name string) []string {
 }
 
 // ContentFlags returns kato's flags that choose the contents of an export.
-func ContentFlags() []kernel.Flag {
-	var out []kernel.Flag
+func ContentFlags() []model.Flag {
+	var out []model.Flag
 	words := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",
 		"mysql", "MySQL", "postgresql", "PostgreSQL", "rabbit3", "RabbitMQ 3", "rabbit", "RabbitMQ", "-", " ")
 	add := func(group, help string, names ...string) {
 		for _, n := range names {
-			out = append(out, kernel.Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
+			out = append(out, model.Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
 		}
 	}
 	contents := []string{"droplets", "packages", "resources", "license", "db-encryption-key", "main-db", "aok-db", "aok-config",
@@ -53,7 +53,7 @@ func ContentFlags() []kernel.Flag {
 const OnlyUsers = "only-users-orgs"
 
 // ExportFlags returns the content flags that a request has set, in the form that kato takes.
-func ExportFlags(r kernel.Request) []string {
+func ExportFlags(r model.Request) []string {
 	var out []string
 	for _, f := range ContentFlags() {
 		if r.Has(f.Name) {
@@ -65,10 +65,10 @@ func ExportFlags(r kernel.Request) []string {
 
 // Contents lists the flags of an export that choose its contents, in the form
 // that Archive stores.
-func Contents(r kernel.Request) string { return strings.Join(ExportFlags(r), " ") }
+func Contents(r model.Request) string { return strings.Join(ExportFlags(r), " ") }
 
 // Covers reports whether the flags of an export choose a service's data.
-func Covers(r kernel.Request, service string) bool {
+func Covers(r model.Request, service string) bool {
 	chosen := slices.ContainsFunc(ExportFlags(r), func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") })
 	return (!chosen || r.Has(service)) && !r.Has("exclude-"+service) && !r.Has("exclude-"+service+"-data")
 }
@@ -80,12 +80,12 @@ var Services = []string{"filesystem", "harbor", "mysql", "postgresql", "mongodb"
 const defaultBand = 0.5
 
 // MinSize returns the size below which an archive is suspect: a fraction of the median size of earlier archives.
-func MinSize(c kernel.Cluster) int64 {
+func MinSize(c model.Cluster) int64 {
 	return int64(float64(UsualSize(c.History)) * cmp.Or(c.Band, defaultBand))
 }
 
 // UsualSize returns the median of the earlier sizes; 0 if there are none.
-func UsualSize(h kernel.History) int64 {
+func UsualSize(h model.History) int64 {
 	if len(h.Sizes) == 0 {
 		return 0
 	}

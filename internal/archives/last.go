@@ -5,15 +5,15 @@ import (
 	"slices"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
-var probeLastBackup = kernel.StepID{Key: "last-backup", Label: "look for the verified backups"}
+var probeLastBackup = model.StepID{Key: "last-backup", Label: "look for the verified backups"}
 
 // goodBackups returns the last verified backup of the whole cluster and those before it, the
 // newest first.
-func goodBackups(c kernel.Cluster) []backups.Archive {
+func goodBackups(c model.Cluster) []backups.Archive {
 	last := c.History.Backup
 	return slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
 		return last == nil || a.At.After(last.At) || a.Cluster != c.Name || !a.Whole() || !a.Good()
@@ -21,13 +21,13 @@ func goodBackups(c kernel.Cluster) []backups.Archive {
 }
 
 // BackupProbes returns the steps that check whether the verified backups are still on their nodes.
-func BackupProbes(c kernel.Cluster) []kernel.Step {
+func BackupProbes(c model.Cluster) []model.Step {
 	return Probes(c, probeLastBackup, backups.OnNodes(goodBackups(c)))
 }
 
 // FindBackup sets History.Backup to the newest verified backup that still exists: on its node, according to the results of
 // BackupProbes, or as a copy, which the function look checks. It also returns the changes to store in the backup records.
-func FindBackup(c kernel.Cluster, rs kernel.Results, look func(backups.Copy) backups.Copy) (kernel.Cluster, []backups.Archive) {
+func FindBackup(c model.Cluster, rs model.Results, look func(backups.Copy) backups.Copy) (model.Cluster, []backups.Archive) {
 	all := goodBackups(c)
 	if len(all) == 0 {
 		return c, nil
@@ -60,24 +60,24 @@ func FindBackup(c kernel.Cluster, rs kernel.Results, look func(backups.Copy) bac
 
 // BackupFinding warns before something that only a backup can undo. It says
 // how old the last verified backup is.
-func BackupFinding(c kernel.Cluster, why string) kernel.Finding {
+func BackupFinding(c model.Cluster, why string) model.Finding {
 	last := c.History.Backup
-	fix := kernel.Advise("Take one first: type %s.", c.Command("export", "cluster"))
+	fix := model.Advise("Take one first: type %s.", c.Command("export", "cluster"))
 	switch {
 	case last == nil:
-		return kernel.Finding{Level: kernel.Warn, Key: "backup-none", Text: why + ", and there is no verified one of the whole cluster",
+		return model.Finding{Level: model.Warn, Key: "backup-none", Text: why + ", and there is no verified one of the whole cluster",
 			Fix: fix}
 	case c.MaxAge > 0 && c.PlannedAt().Sub(last.At) > c.MaxAge:
-		return kernel.Finding{Level: kernel.Warn, Key: "backup-age", Volatile: true,
+		return model.Finding{Level: model.Warn, Key: "backup-age", Volatile: true,
 			Text: fmt.Sprintf("%s, and the last verified one is %s old, more than the limit of %s (%s)%s", why, prose.Age(c.PlannedAt(), last.At),
 				prose.Duration(c.MaxAge), last.Origin(), last.ButUnseen()), Fix: fix}
 	}
-	return kernel.Finding{Level: kernel.Warn, Key: "backup-age", Volatile: true,
+	return model.Finding{Level: model.Warn, Key: "backup-age", Volatile: true,
 		Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, prose.Age(c.PlannedAt(), last.At), last.Origin(), last.ButUnseen())}
 }
 
 // formerBackup returns the last verified backup that was taken of a former core, if the present core has none.
-func formerBackup(c kernel.Cluster) (backups.Archive, bool) {
+func formerBackup(c model.Cluster) (backups.Archive, bool) {
 	all := slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
 		return c.History.Backup != nil || a.Cluster != c.Name || !a.Whole() || !a.Good() || a.At.After(c.PlannedAt())
 	})
@@ -88,7 +88,7 @@ func formerBackup(c kernel.Cluster) (backups.Archive, bool) {
 }
 
 // LastGood returns the cluster's last verified backup, or nil. On plain hosts, every produced file counts.
-func LastGood(c kernel.Cluster) *backups.Archive {
+func LastGood(c model.Cluster) *backups.Archive {
 	if !c.IsHosts() {
 		return c.History.Backup
 	}
@@ -100,10 +100,10 @@ func LastGood(c kernel.Cluster) *backups.Archive {
 }
 
 // TakeOneOnHosts says how plain hosts get a backup.
-var TakeOneOnHosts = kernel.Advise("To take one, run a procedure with a step that `produces` a file.")
+var TakeOneOnHosts = model.Advise("To take one, run a procedure with a step that `produces` a file.")
 
 // LastBackup says how old the last verified backup is.
-func LastBackup(c kernel.Cluster) string {
+func LastBackup(c model.Cluster) string {
 	last := LastGood(c)
 	if last == nil && c.IsHosts() {
 		return "There is no verified backup."
@@ -122,37 +122,37 @@ func LastBackup(c kernel.Cluster) string {
 }
 
 // Recorded returns the archive that a command names by its run's ID.
-func Recorded(c kernel.Cluster, id string) (backups.Archive, error) {
+func Recorded(c model.Cluster, id string) (backups.Archive, error) {
 	see := SeeBackups(c)
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
 	if i < 0 {
-		return backups.Archive{}, kernel.Refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that made it",
+		return backups.Archive{}, model.Refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that made it",
 			c.Name, id)
 	}
 	a := c.History.Archives[i]
 	if a.Path == "" {
-		return a, kernel.Refuse(see, "the export of run %s failed and left no archive", id)
+		return a, model.Refuse(see, "the export of run %s failed and left no archive", id)
 	}
 	return a, nil
 }
 
 // SeeBackups advises the command that lists the cluster's backups.
-func SeeBackups(c kernel.Cluster) kernel.Advice {
-	return kernel.Advise("To see the backups, type %s.", c.Command("backups"))
+func SeeBackups(c model.Cluster) model.Advice {
+	return model.Advise("To see the backups, type %s.", c.Command("backups"))
 }
 
 // OnNode returns the archive that a command names by its run's ID. It refuses
 // an archive that cannot be read on its node.
-func OnNode(c kernel.Cluster, id string) (backups.Archive, error) {
+func OnNode(c model.Cluster, id string) (backups.Archive, error) {
 	a, err := Recorded(c, id)
 	switch {
 	case err != nil:
 		return a, err
 	case a.Gone != "":
-		return a, kernel.Refuse(SeeBackups(c), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone,
+		return a, model.Refuse(SeeBackups(c), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone,
 			c.FormatTime(a.GoneAt))
 	case a.Node == "":
-		return a, kernel.Refuse(kernel.Advise("To take a new one, type %s.", c.Command("export", "cluster")),
+		return a, model.Refuse(model.Advise("To take a new one, type %s.", c.Command("export", "cluster")),
 			"an early version of alsbot made the archive of run %s and didn't record its node", id)
 	default:
 		return a, nil
@@ -160,7 +160,7 @@ func OnNode(c kernel.Cluster, id string) (backups.Archive, error) {
 }
 
 // FailedSince returns a sentence that lists the failed or suspect exports since the last good backup, or "" if there are none.
-func FailedSince(c kernel.Cluster) string {
+func FailedSince(c model.Cluster) string {
 	var ids []string
 	for _, a := range c.History.Archives {
 		if last := c.History.Backup; a.Whole() && a.Verdict != backups.Verified && last != nil && a.At.After(last.At) {
@@ -174,7 +174,7 @@ func FailedSince(c kernel.Cluster) string {
 }
 
 // Listed returns the archives that still exist on a node or as a copy, the newest first. The command `backups` lists them.
-func Listed(c kernel.Cluster) []backups.Archive {
+func Listed(c model.Cluster) []backups.Archive {
 	all := slices.DeleteFunc(slices.Clone(c.History.Archives),
 		// A failed export has no path. Gone is set once an archive has left its node.
 		func(a backups.Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })

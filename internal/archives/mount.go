@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // MountScript is a shell function that finds the mount of a directory.
@@ -39,7 +39,7 @@ func MountLines(m backups.Mount) string {
 
 // lastMount returns the newest archive of a directory on a node whose mount is
 // on record.
-func lastMount(h kernel.History, node, dir string) (backups.Archive, bool) {
+func lastMount(h model.History, node, dir string) (backups.Archive, bool) {
 	for _, a := range h.Earlier {
 		if a.Mount != nil && a.Node == node && path.Dir(a.Path) == dir {
 			return a, true
@@ -50,33 +50,33 @@ func lastMount(h kernel.History, node, dir string) (backups.Archive, bool) {
 
 // MountFindings checks the filesystem of an export's directory. It stops the export if the filesystem that received the last
 // archive is no longer mounted, and warns of filesystems that are unfit for backups.
-func MountFindings(c kernel.Cluster, node, dir string, now backups.Mount) (findings []kernel.Finding) {
-	who := kernel.NodeName(node)
+func MountFindings(c model.Cluster, node, dir string, now backups.Mount) (findings []model.Finding) {
+	who := model.NodeName(node)
 	last, known := lastMount(c.History, node, dir)
 	switch {
 	case now.InMemory():
-		findings = append(findings, kernel.Finding{Level: kernel.Warn, Key: "in-memory", Subjects: []string{node},
-			Text: dir + " on " + who + " is in memory, and empty after a reboot", Fix: kernel.Advise("Name a FILE on a disk.")})
+		findings = append(findings, model.Finding{Level: model.Warn, Key: "in-memory", Subjects: []string{node},
+			Text: dir + " on " + who + " is in memory, and empty after a reboot", Fix: model.Advise("Name a FILE on a disk.")})
 	case known && now == (backups.Mount{}):
-		findings = append(findings, kernel.Finding{Level: kernel.Warn, Key: "unseen-mount", Subjects: []string{node},
+		findings = append(findings, model.Finding{Level: model.Warn, Key: "unseen-mount", Subjects: []string{node},
 			Text: "alsbot couldn't read which filesystem " + dir + " on " + who + " is on; it was " + last.Mount.String() + " when run " +
-				last.Run + " exported to it", Fix: kernel.Advise("Check with %s there.", kernel.Typed("df"))})
+				last.Run + " exported to it", Fix: model.Advise("Check with %s there.", model.Typed("df"))})
 	// The directory now belongs to a mount point further up, so the filesystem of the last archive isn't mounted.
 	case known && now.Above(*last.Mount):
-		findings = append(findings, kernel.Finding{Level: kernel.Stop, Key: "mount-gone", Subjects: []string{node},
+		findings = append(findings, model.Finding{Level: model.Stop, Key: "mount-gone", Subjects: []string{node},
 			Text: dir + " on " + who + " was on " + last.Mount.String() + " when run " + last.Run +
 				" exported to it. Nothing is mounted there now: it is on " + now.String(),
-			Fix: kernel.Advise("Mount it again, then try again; or name a FILE in another directory.")})
+			Fix: model.Advise("Mount it again, then try again; or name a FILE in another directory.")})
 	case now.Point == "/" && (strings.HasPrefix(dir, "/mnt/") || strings.HasPrefix(dir, "/media/")):
-		findings = append(findings, kernel.Finding{Level: kernel.Warn, Text: dir + " on " + who + " is on the node's root filesystem",
-			Fix: kernel.Advise("Check whether something should be mounted there.")})
+		findings = append(findings, model.Finding{Level: model.Warn, Text: dir + " on " + who + " is on the node's root filesystem",
+			Fix: model.Advise("Check whether something should be mounted there.")})
 	}
 	return findings
 }
 
 // OtherMount says that an archive is on another filesystem than the last one
 // of its directory; "" if it is not.
-func OtherMount(c kernel.Cluster, node, dir string, now backups.Mount) string {
+func OtherMount(c model.Cluster, node, dir string, now backups.Mount) string {
 	last, known := lastMount(c.History, node, dir)
 	if !known || now == (backups.Mount{}) || *last.Mount == now {
 		return ""

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // timestampSuffix matches what follows the cluster's name in a file name that alsbot chose. The prefix alone is not enough,
@@ -43,7 +43,7 @@ func OwnCopyName(a backups.Archive) string {
 		}
 	}
 	prefix := "helion-export"
-	if a.File != "" && kernel.IsHostName(a.Node) {
+	if a.File != "" && model.IsHostName(a.Node) {
 		prefix = "alsbot-backup"
 	}
 	return fmt.Sprintf("%s-%s-%s-%s%s%s", prefix, a.Cluster, a.Run, a.Taken().UTC().Format(ExportTime), suspect, end)

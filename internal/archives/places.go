@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -18,7 +18,7 @@ type Place struct{ Word, Dir string }
 
 // CopyPlaces returns the places of copies: first those of the config, in its order,
 // then those that are only on record.
-func CopyPlaces(c kernel.Cluster) []Place {
+func CopyPlaces(c model.Cluster) []Place {
 	var all []Place
 	count := map[string]int{}
 	add := func(dir string) {
@@ -47,7 +47,7 @@ func CopyPlaces(c kernel.Cluster) []Place {
 }
 
 // PlaceOf returns the word for the place of a copy.
-func PlaceOf(c kernel.Cluster, one backups.Copy) string {
+func PlaceOf(c model.Cluster, one backups.Copy) string {
 	if one.Original {
 		return OnItsNode
 	}
@@ -60,7 +60,7 @@ func PlaceOf(c kernel.Cluster, one backups.Copy) string {
 }
 
 // PlacesOf returns the short names of all places that hold the archive or once held it.
-func PlacesOf(c kernel.Cluster, a backups.Archive) (words []string) {
+func PlacesOf(c model.Cluster, a backups.Archive) (words []string) {
 	for _, one := range a.Places() {
 		words = append(words, PlaceOf(c, one))
 	}
@@ -69,7 +69,7 @@ func PlacesOf(c kernel.Cluster, a backups.Archive) (words []string) {
 
 // CopyToRead returns the copy of an archive at a place. A nil copy stands for the original on its node. If place is "", it prefers
 // a good original, and otherwise returns the best copy, even if that one was found damaged before.
-func CopyToRead(c kernel.Cluster, a backups.Archive, place string) (*backups.Copy, error) {
+func CopyToRead(c model.Cluster, a backups.Archive, place string) (*backups.Copy, error) {
 	_, err := OnNode(c, a.Run)
 	goodOriginal := err == nil && a.OnNode()
 	if place == OnItsNode || place == "" && (len(a.Copies) == 0 || goodOriginal) {
@@ -84,5 +84,5 @@ func CopyToRead(c kernel.Cluster, a backups.Archive, place string) (*backups.Cop
 			return &a.Copies[i], nil
 		}
 	}
-	return nil, kernel.Refuse(kernel.Advise("It is at: %s.", prose.ListOrNone(PlacesOf(c, a))), "backup %s has no copy at %q", a.Run, place)
+	return nil, model.Refuse(model.Advise("It is at: %s.", prose.ListOrNone(PlacesOf(c, a))), "backup %s has no copy at %q", a.Run, place)
 }

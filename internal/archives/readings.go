@@ -11,17 +11,17 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
 // ListID identifies the steps of ProbeAll.
-var ListID = kernel.StepID{Key: "archives", Label: "look for the archives"}
+var ListID = model.StepID{Key: "archives", Label: "look for the archives"}
 
 // Batch is a group of archives on one node, small enough for one command.
 type Batch struct {
 	Node     string
-	ID       kernel.StepID
+	ID       model.StepID
 	Archives []backups.Archive
 }
 
@@ -29,7 +29,7 @@ const maxBatchSize = 200
 
 // Batches groups archives by node. The same archives always give the same
 // batches, since Judge finds the results by their IDs.
-func Batches(id kernel.StepID, all []backups.Archive) []Batch {
+func Batches(id model.StepID, all []backups.Archive) []Batch {
 	var out []Batch
 	for _, a := range all {
 		// Early versions didn't record the node, so there is nobody to ask about such an archive.
@@ -58,21 +58,21 @@ func Batches(id kernel.StepID, all []backups.Archive) []Batch {
 }
 
 // Probes returns one step for each batch of archives. The steps read the sizes of the files, and States reads their results.
-func Probes(c kernel.Cluster, id kernel.StepID, all []backups.Archive) []kernel.Step {
-	var steps []kernel.Step
+func Probes(c model.Cluster, id model.StepID, all []backups.Archive) []model.Step {
+	var steps []model.Step
 	for _, b := range Batches(id, all) {
 		args := []string{c.BackupDir}
 		for _, a := range b.Archives {
 			args = append(args, a.Path)
 		}
-		argv := kernel.Script(MountScript+backupsProbe, "alsbot-backups", args...)
-		steps = append(steps, b.ID.Probe(b.Node, argv).Tolerated().WithLimit(kernel.ProbeLimit))
+		argv := model.Script(MountScript+backupsProbe, "alsbot-backups", args...)
+		steps = append(steps, b.ID.Probe(b.Node, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
 	return steps
 }
 
 // ProbeAll returns the steps that check whether the recorded archives are on their nodes. Pass ListID to States for the results.
-func ProbeAll(c kernel.Cluster) []kernel.Step {
+func ProbeAll(c model.Cluster) []model.Step {
 	return Probes(c, ListID, backups.OnNodes(c.History.Archives))
 }
 
@@ -85,7 +85,7 @@ const (
 
 // States returns the state of each archive by run ID, from the results of Probes. A state is backups.Sound (present with the
 // recorded size), backups.Missing, backups.Altered, StateUnknown, StateOutside or stateHidden.
-func States(rs kernel.Results, id kernel.StepID, all []backups.Archive) map[string]string {
+func States(rs model.Results, id model.StepID, all []backups.Archive) map[string]string {
 	states := map[string]string{}
 	for _, a := range all {
 		states[a.Run] = StateUnknown
@@ -95,7 +95,7 @@ func States(rs kernel.Results, id kernel.StepID, all []backups.Archive) map[stri
 		if !ok || !r.OK() || r.Cut {
 			continue
 		}
-		seen := kernel.KeyValues(r.Output)
+		seen := model.KeyValues(r.Output)
 		for i, a := range b.Archives {
 			switch found := seen["f"+strconv.Itoa(i)]; found {
 			case "", "unreadable":
@@ -120,7 +120,7 @@ func States(rs kernel.Results, id kernel.StepID, all []backups.Archive) map[stri
 
 // WithStates applies the result of States to the cluster's history, and returns the changes to store in the backup records. If the
 // last verified backup is gone, the newest good one takes its place.
-func WithStates(c kernel.Cluster, states map[string]string) (kernel.Cluster, []backups.Archive) {
+func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []backups.Archive) {
 	var news []backups.Archive
 	c.History.Archives = slices.Clone(c.History.Archives)
 	last := c.History.Backup
@@ -189,4 +189,4 @@ func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state
 }
 
 // ReadID identifies the step that reads an archive in full.
-var ReadID = kernel.StepID{Key: "archive", Label: "read the archive"}
+var ReadID = model.StepID{Key: "archive", Label: "read the archive"}

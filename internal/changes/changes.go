@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -113,7 +113,7 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 // a plain host that they don't have.
 func mayTouch(machines *machine.Index, r Row, clusters []string) bool {
 	words := strings.Fields(r.Command)
-	flag := slices.Index(words, "--"+kernel.FlagNode)
+	flag := slices.Index(words, "--"+model.FlagNode)
 	if flag < 0 || flag == len(words)-1 {
 		return true
 	}

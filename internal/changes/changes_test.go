@@ -13,7 +13,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/changes"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -53,16 +53,16 @@ func (in installation) update(fn func(store.Tx) error) {
 }
 
 // request records a run, and takes it through states.
-func (in installation) request(id string, req kernel.Request, effect kernel.Effect, states ...runs.State) {
+func (in installation) request(id string, req model.Request, effect model.Effect, states ...runs.State) {
 	in.t.Helper()
-	in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Text: kernel.Command(req), Request: req, Effect: effect, By: ann,
+	in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Text: model.Command(req), Request: req, Effect: effect, By: ann,
 		State: runs.Planned, Asked: time.Now()}))
 	in.enter(id, states...)
 }
 
 func (in installation) restart(id, cluster string, states ...runs.State) {
 	in.t.Helper()
-	in.request(id, kernel.Request{Operation: "restart", Cluster: cluster}, kernel.Restart, states...)
+	in.request(id, model.Request{Operation: "restart", Cluster: cluster}, model.Restart, states...)
 }
 
 func (in installation) enter(id string, states ...runs.State) {
@@ -79,7 +79,7 @@ func (in installation) enter(id string, states ...runs.State) {
 func (in installation) query(clusters []string, period ...string) (q changes.Query) {
 	in.t.Helper()
 	in.must(in.Store.View(in.t.Context(), func(tx store.Tx) (err error) {
-		q, err = changes.NewQuery(tx, in.Config, kernel.Request{Args: period}, clusters)
+		q, err = changes.NewQuery(tx, in.Config, model.Request{Args: period}, clusters)
 		return err
 	}))
 	return q
@@ -114,8 +114,8 @@ func TestAChangeIsARunThatStartedAndIsNoRead(t *testing.T) {
 		in.restart("rejected", "prod", runs.Awaiting, runs.Rejected)
 		in.restart("withdrawn", "prod", runs.Queued, runs.Cancelled)
 		in.restart("waits", "prod", runs.Queued)
-		in.request("read", kernel.Request{Operation: "status", Cluster: "prod"}, kernel.Read, runs.Running, runs.Succeeded)
-		in.request("frame", kernel.Request{Operation: "restart", Group: "all"}, kernel.Restart, runs.Running, runs.Succeeded)
+		in.request("read", model.Request{Operation: "status", Cluster: "prod"}, model.Read, runs.Running, runs.Succeeded)
+		in.request("frame", model.Request{Operation: "restart", Group: "all"}, model.Restart, runs.Running, runs.Succeeded)
 		in.restart("halfway", "prod", runs.Running, runs.Cancelled)
 		in.restart("lost", "staging", runs.Running, runs.Lost)
 		in.update(func(tx store.Tx) error { return runs.Record(tx, ann, "acknowledged", "lost", "") })

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -54,7 +54,7 @@ func fromRecord(tx store.Tx, id string) (c runs.Change, ok bool) {
 	if ok && err == nil {
 		c, err = runs.ChangeOf(tx, record)
 	}
-	for _, f := range cmp.Or(record.Plan, &kernel.Plan{}).Facts {
+	for _, f := range cmp.Or(record.Plan, &model.Plan{}).Facts {
 		// Plans from before release 1.0.0 name their patches only in a fact.
 		if c.Software == nil && (f.Name == "patches" || f.Name == "patches on record") {
 			c.Software = strings.Split(f.Value, ", ")
@@ -71,17 +71,17 @@ func (x *index) operationOf(command string) (name, effect string) {
 		return "", ""
 	}
 	if begins("daily") || begins("plan") { // These reads have no operation in the catalogue.
-		return "", string(kernel.Read)
+		return "", string(model.Read)
 	}
 	for i := range als.Operations { // An operation is too large to copy.
 		if op := &als.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
-			name, effect = op.Name, string(op.Effect(kernel.Request{Operation: op.Name}))
+			name, effect = op.Name, string(op.Effect(model.Request{Operation: op.Name}))
 		}
 	}
 	return name, effect
 }
 
-// splitCommand takes the reason and the cluster off the end of a text that kernel.Command has written.
+// splitCommand takes the reason and the cluster off the end of a text that model.Command has written.
 func splitCommand(text string) (command, reason, cluster string) {
 	if at := strings.LastIndex(text, " @"); at >= 0 && !strings.ContainsAny(text[at+2:], ` "'`) {
 		cluster = text[at+2:]

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -107,7 +107,7 @@ func (x *index) addOfRun(en runs.Entry) {
 
 // isChange reports whether a run that has started belongs in a report. A run on a group doesn't, because each of its clusters has a
 // run of its own.
-func isChange(c runs.Change) bool { return c.Effect != string(kernel.Read) && c.Group == "" }
+func isChange(c runs.Change) bool { return c.Effect != string(model.Read) && c.Group == "" }
 
 // run returns the open run with this ID, and creates it if it is new.
 func (x *index) run(id string) *openRun {

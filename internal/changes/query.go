@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -44,8 +44,8 @@ type Order struct {
 	Query Query          `json:"query"`
 }
 
-// NewQuery returns the query of a request for some clusters, or with nil for all. An error in the request is a *kernel.Refusal.
-func NewQuery(tx store.Tx, cfg *config.Config, req kernel.Request, clusters []string) (Query, error) {
+// NewQuery returns the query of a request for some clusters, or with nil for all. An error in the request is a *model.Refusal.
+func NewQuery(tx store.Tx, cfg *config.Config, req model.Request, clusters []string) (Query, error) {
 	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
 	now := localNow(cfg, clusters)
 	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll), ByHost: req.Has(FlagHosts)}
@@ -123,16 +123,16 @@ func localNow(cfg *config.Config, clusters []string) time.Time {
 }
 
 // period returns the times that a request names. A time that it leaves open is zero.
-func period(cfg *config.Config, req kernel.Request, now time.Time) (since, until time.Time, err error) {
+func period(cfg *config.Config, req model.Request, now time.Time) (since, until time.Time, err error) {
 	words := strings.Join(req.Args, " ")
 	switch {
 	case words != "" && (req.Flag(FlagSince) != "" || req.Flag(FlagUntil) != ""):
-		return since, until, &kernel.Refusal{Text: kernel.Code(words) + " stands beside --since or --until",
-			Next: kernel.Advise(`Give a period or those flags. Put a time of several words in quotes: --since "1 Jul".`)}
+		return since, until, &model.Refusal{Text: model.Code(words) + " stands beside --since or --until",
+			Next: model.Advise(`Give a period or those flags. Put a time of several words in quotes: --since "1 Jul".`)}
 	case words != "":
 		if since, until, err = when.Period(words, now); err != nil {
-			return since, until, &kernel.Refusal{Text: kernel.Code(words) + " " + err.Error(),
-				Next: kernel.Advise("Type it like `last quarter`, `2026-Q3`, `November` or `yesterday`. Write a cluster with its @.")}
+			return since, until, &model.Refusal{Text: model.Code(words) + " " + err.Error(),
+				Next: model.Advise("Type it like `last quarter`, `2026-Q3`, `November` or `yesterday`. Write a cluster with its @.")}
 		}
 	default:
 		if since, err = flagTime(cfg, req, FlagSince, when.From, now); err != nil {
@@ -143,11 +143,11 @@ func period(cfg *config.Config, req kernel.Request, now time.Time) (since, until
 	switch {
 	case err != nil:
 	case since.After(now):
-		err = &kernel.Refusal{Text: "That period begins " + when.Full(since) + ", which hasn't come yet",
-			Next: kernel.Advise("Name an earlier one.")}
+		err = &model.Refusal{Text: "That period begins " + when.Full(since) + ", which hasn't come yet",
+			Next: model.Advise("Name an earlier one.")}
 	case !until.IsZero() && !since.Before(until):
-		err = &kernel.Refusal{Text: fmt.Sprintf("That period would begin %s and end %s", when.Full(since), when.Full(until)),
-			Next: kernel.Advise("Give --until a later time than --since. Write dates with their year.")}
+		err = &model.Refusal{Text: fmt.Sprintf("That period would begin %s and end %s", when.Full(since), when.Full(until)),
+			Next: model.Advise("Give --until a later time than --since. Write dates with their year.")}
 	}
 	return since, until, err
 }
@@ -156,7 +156,7 @@ func period(cfg *config.Config, req kernel.Request, now time.Time) (since, until
 type timeReader func(text string, now time.Time) (time.Time, error)
 
 // flagTime returns the time that a flag names, or the zero time if the request doesn't have the flag.
-func flagTime(cfg *config.Config, req kernel.Request, flag string, read timeReader, now time.Time) (time.Time, error) {
+func flagTime(cfg *config.Config, req model.Request, flag string, read timeReader, now time.Time) (time.Time, error) {
 	text := req.Flag(flag)
 	if text == "" {
 		return time.Time{}, nil
@@ -165,16 +165,16 @@ func flagTime(cfg *config.Config, req kernel.Request, flag string, read timeRead
 	if err == nil {
 		return at, nil
 	}
-	next := kernel.Advise(`Type it like 2026-07-01, "1 Jul 14:00", "last quarter" or 30d.`)
+	next := model.Advise(`Type it like 2026-07-01, "1 Jul 14:00", "last quarter" or 30d.`)
 	switch readings := inOtherZones(cfg, text, read, now); len(readings) {
 	case 0:
 	case 1:
 		return readings[0].In(now.Location()), nil
 	default:
 		err = &when.DoubtError{Readings: []time.Time{readings[0].UTC(), readings[1].UTC()}}
-		next = kernel.Advise("Type the time in UTC.")
+		next = model.Advise("Type the time in UTC.")
 	}
-	return at, &kernel.Refusal{Text: "--" + flag + " " + kernel.Code(text) + " " + err.Error(), Next: next}
+	return at, &model.Refusal{Text: "--" + flag + " " + model.Code(text) + " " + err.Error(), Next: next}
 }
 
 // inOtherZones returns the readings of a time that ends in the short name of some cluster's zone, such as CEST. Only the config can

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestATimeOfAnyClustersZoneIsUnderstood(t *testing.T) {
@@ -19,7 +19,7 @@ func TestATimeOfAnyClustersZoneIsUnderstood(t *testing.T) {
 		"2026-07-01 14:05 JST":        "isn't a time",
 		"last week":                   "from 2026-12-14 through 2026-12-20 (UTC)",
 	} {
-		req := kernel.Request{Flags: map[string][]string{FlagSince: {text}, FlagUntil: {"last week"}}}
+		req := model.Request{Flags: map[string][]string{FlagSince: {text}, FlagUntil: {"last week"}}}
 		since, until, err := period(cfg, req, now)
 		got := Header{Since: since, Until: until, Zone: "UTC"}.Period()
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -70,10 +70,10 @@ func (b Backups) Kick(kick func(id string)) {
 
 // run returns a new follow-up run, which alsbot itself requests.
 func (b Backups) run(operation string, args ...string) *runs.Run {
-	req := kernel.Request{Operation: operation, Args: args, Cluster: b.of.Request.Cluster}
+	req := model.Request{Operation: operation, Args: args, Cluster: b.of.Request.Cluster}
 	op, _ := als.Operations.Find(operation)
 	return &runs.Run{
-		ID: b.runID(operation, args...), Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: runs.System, State: runs.Planned,
+		ID: b.runID(operation, args...), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: runs.System, State: runs.Planned,
 		Asked: time.Now().UTC().Round(0), After: b.of.ID, Origin: runs.Origin{Channel: b.of.Origin.Channel, Thread: b.of.Origin.Thread},
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/runs"
 )
@@ -48,7 +48,7 @@ func (q question) contactBy() time.Time {
 	scheduled := r.By.Source == runs.FromSchedule
 	until := since.Add(StartBy)
 	switch {
-	case q.Moment == Planning && (!scheduled || r.Effect == kernel.Read || r.Request.Dry): // Somebody waits for the answer.
+	case q.Moment == Planning && (!scheduled || r.Effect == model.Read || r.Request.Dry): // Somebody waits for the answer.
 		return time.Time{}
 	case q.Moment == AfterHooks:
 		return lastEnd(r.Steps).Add(StartBy - blip) // The command must still be in time afterwards.
@@ -75,7 +75,7 @@ func (q question) samePlan() *Answer {
 	}
 	shown := *q.run.Plan
 	current := q.Reading.Plan
-	diff := kernel.InSentences(kernel.Differences(shown, current))
+	diff := model.InSentences(model.Differences(shown, current))
 	_, stopped := current.Stopped()
 	timed := !q.run.At.IsZero()
 	switch {
@@ -127,7 +127,7 @@ func (q question) wayBack() *Answer {
 }
 
 // lastBackup returns the time of the newest verified backup that a plan knows of; the zero time if there is none.
-func lastBackup(c kernel.Cluster, p kernel.Plan) time.Time {
+func lastBackup(c model.Cluster, p model.Plan) time.Time {
 	if b := c.History.Backup; b != nil {
 		return b.At
 	}

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -71,8 +71,8 @@ type Rights struct {
 
 // Reading is the result of planning a run again.
 type Reading struct {
-	Cluster kernel.Cluster
-	Plan    kernel.Plan
+	Cluster model.Cluster
+	Plan    model.Plan
 	Failed  string // why there is no plan
 
 	// NoContact says which node didn't answer, if that may be why there is no plan or another plan.
@@ -86,7 +86,7 @@ func (p Policy) Windowed(r runs.Run) bool {
 }
 
 // disrupts reports whether a run restarts roles or destroys data.
-func disrupts(r runs.Run) bool { return r.Effect == kernel.Restart || r.Effect == kernel.Destroy }
+func disrupts(r runs.Run) bool { return r.Effect == model.Restart || r.Effect == model.Destroy }
 
 func (q question) approved() bool { return len(q.Approval.Votes) > 0 }
 

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -21,10 +21,10 @@ type situation struct {
 }
 
 func usual() *situation {
-	plan := kernel.Plan{Operation: "restart", Steps: []kernel.Step{{Node: kernel.Core, Argv: []string{"kato", "restart"}}}}
+	plan := model.Plan{Operation: "restart", Steps: []model.Step{{Node: model.Core, Argv: []string{"kato", "restart"}}}}
 	asked := two.Add(-48 * time.Hour)
 	s := &situation{now: two, run: runs.Run{
-		ID: "own", Request: kernel.Request{Operation: "restart", Cluster: "prod"}, Effect: kernel.Restart, State: runs.Queued,
+		ID: "own", Request: model.Request{Operation: "restart", Cluster: "prod"}, Effect: model.Restart, State: runs.Queued,
 		By: runs.Principal{Source: runs.FromSlack, ID: "U0ANN"}, Asked: asked, At: two, Queued: two, Joined: two, Waited: true, Plan: &plan,
 	}}
 	s.Facts = gate.Facts{
@@ -41,7 +41,7 @@ func (s *situation) after(d time.Duration) *situation { s.now = two.Add(d); retu
 
 // behind puts a run ahead that started at two and is in a state; one that is final has ended at a time after two.
 func (s *situation) behind(state runs.State, ended time.Duration) *situation {
-	other := runs.Run{ID: "other", State: state, Started: two, Request: kernel.Request{Operation: "export cluster"}}
+	other := runs.Run{ID: "other", State: state, Started: two, Request: model.Request{Operation: "export cluster"}}
 	if state.Final() {
 		other.Ended = two.Add(ended)
 	}
@@ -60,7 +60,7 @@ func (s *situation) window(text string) *situation {
 
 // nightly makes the run that of a backup's schedule, whose core has not answered since its slot.
 func (s *situation) nightly() *situation {
-	s.run = runs.Run{State: runs.Planned, Effect: kernel.Change, Request: s.run.Request, By: runs.Principal{Source: runs.FromSchedule},
+	s.run = runs.Run{State: runs.Planned, Effect: model.Change, Request: s.run.Request, By: runs.Principal{Source: runs.FromSchedule},
 		Asked: two, Slot: two, NoContact: &runs.Outage{Since: two}}
 	s.Moment, s.Approval, s.NeedsApproval, s.Backup, s.CatchUp = gate.Planning, runs.Approval{}, false, true, 6*time.Hour
 	s.Reading = &gate.Reading{Failed: "away", NoContact: "away", CoreDown: true}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/runs"
 )
@@ -54,7 +54,7 @@ func (q question) deadline() (by time.Time, why string) {
 	since, _ := q.decided()
 	sent := func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() }
 	switch {
-	case r.Effect == kernel.Read || r.Request.Dry || r.Cancel != nil:
+	case r.Effect == model.Read || r.Request.Dry || r.Cancel != nil:
 	case r.State == runs.Planned && q.badWhenLate() && !q.NeedsApproval:
 		return r.Asked.Add(max(planBy, q.CatchUp)), notInTime(r.Asked)
 	case r.State == runs.Awaiting && q.Approval.State == runs.ApprovalWaiting:
@@ -160,7 +160,7 @@ func notInTime(due time.Time) string {
 // badWhenLate reports whether the run does harm long after its request: the person who made it may have
 // done without it, or roles would stop. A schedule's backup is welcome later, too.
 func (q question) badWhenLate() bool {
-	return q.run.By.Source == runs.FromSlack || q.run.By.Source == runs.FromLocal || q.run.Effect == kernel.Restart
+	return q.run.By.Source == runs.FromSlack || q.run.By.Source == runs.FromLocal || q.run.Effect == model.Restart
 }
 
 // stepInTime ends a run whose next step would stop roles long after the step before, because alsbot was down or had no

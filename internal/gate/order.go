@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -50,7 +50,7 @@ func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 // HoldsPlace reports whether a new run joins its queue at once, before it has a plan. Otherwise a run that is
 // planned more quickly would overtake it. A run that waits for approval, its time or its window holds no place.
 func HoldsPlace(r runs.Run, now time.Time, p Policy) bool {
-	return r.Effect != kernel.Read && !r.Request.Dry && !p.NeedsApproval && !StartsAt(r, now, p).After(now)
+	return r.Effect != model.Read && !r.Request.Dry && !p.NeedsApproval && !StartsAt(r, now, p).After(now)
 }
 
 // IsDue reports whether a queued run belongs in its queue now. A run whose cluster has another name since doesn't.
@@ -99,7 +99,7 @@ func (q question) timeInWindow() *Answer {
 	if !q.outsideWindows(q.run.At) {
 		return nil
 	}
-	return q.end(runs.Void, q.run.Request.Flag(kernel.FlagAt)+" is outside the maintenance windows of @"+q.Cluster.Name)
+	return q.end(runs.Void, q.run.Request.Flag(model.FlagAt)+" is outside the maintenance windows of @"+q.Cluster.Name)
 }
 
 func (q question) outsideWindows(at time.Time) bool {

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
 // glassAllowed ends a run with --break-glass, unless the config allows that flag for the run.
 func (q question) glassAllowed() *Answer {
-	if !q.run.Request.Has(kernel.FlagBreakGlass) || q.BreaksGlass {
+	if !q.run.Request.Has(model.FlagBreakGlass) || q.BreaksGlass {
 		return nil
 	}
 	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect)+" for @"+q.run.Request.Cluster)
@@ -19,7 +19,7 @@ func (q question) glassAllowed() *Answer {
 // notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run.
 func (q question) notFrozen() *Answer {
 	isFollowUp := q.run.By == runs.System
-	if q.run.Effect == kernel.Read || q.run.Request.Dry || isFollowUp {
+	if q.run.Effect == model.Read || q.run.Request.Dry || isFollowUp {
 		return nil
 	}
 	for _, f := range q.Freezes {

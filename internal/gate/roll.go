@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestAliases(t *testing.T) {
@@ -20,8 +20,8 @@ func TestAliases(t *testing.T) {
 		"restore /mnt/b.tgz --mysql":  "import cluster /mnt/b.tgz --mysql",
 		"backups verify latest @prod": "backups verify latest @prod",
 	} {
-		if req, err := grammar.Parse(text, als.Operations); err != nil || kernel.Command(req) != want {
-			t.Errorf("%s: %s, %v", text, kernel.Command(req), err)
+		if req, err := grammar.Parse(text, als.Operations); err != nil || model.Command(req) != want {
+			t.Errorf("%s: %s, %v", text, model.Command(req), err)
 		}
 	}
 	for text, want := range map[string]string{

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Suggestion is one way to continue a command.
@@ -15,10 +15,10 @@ type Suggestion struct {
 
 // CompleteWord suggests the next word of a command, as a shell does. typed has the complete words, and last is the beginning of
 // the next one. values returns the known values of a kind, which CompleteWord filters.
-func CompleteWord(typed []string, last string, c kernel.Catalogue, values func(kernel.Kind, kernel.Named) []Suggestion) []Suggestion {
+func CompleteWord(typed []string, last string, c model.Catalogue, values func(model.Kind, model.Named) []Suggestion) []Suggestion {
 	w := completion{last: last, values: values}
 	if strings.HasPrefix(last, "@") {
-		w.addValues("@", kernel.KindName, kernel.NamesCluster)
+		w.addValues("@", model.KindName, model.NamesCluster)
 		return w.suggestions
 	}
 	words := commandWords(typed)
@@ -57,7 +57,7 @@ func CompleteWord(typed []string, last string, c kernel.Catalogue, values func(k
 	hasCluster := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") })
 	// The operation's example shows whether it takes a cluster.
 	if !hasCluster && strings.Contains(op.Example, "@") {
-		w.addValues("@", kernel.KindName, kernel.NamesCluster)
+		w.addValues("@", model.KindName, model.NamesCluster)
 	}
 	return w.suggestions
 }
@@ -65,7 +65,7 @@ func CompleteWord(typed []string, last string, c kernel.Catalogue, values func(k
 // completion collects the suggestions for the word that is being typed.
 type completion struct {
 	last        string
-	values      func(kernel.Kind, kernel.Named) []Suggestion
+	values      func(model.Kind, model.Named) []Suggestion
 	suggestions []Suggestion
 }
 
@@ -76,23 +76,23 @@ func (w *completion) add(word, help string) {
 	}
 }
 
-func (w *completion) addValues(before string, kind kernel.Kind, names kernel.Named) {
+func (w *completion) addValues(before string, kind model.Kind, names model.Named) {
 	for _, v := range w.values(kind, names) {
 		w.add(before+v.Text, v.Help)
 	}
 }
 
-func (w *completion) addFlagValues(before string, f kernel.Flag) {
-	names := kernel.Named("")
+func (w *completion) addFlagValues(before string, f model.Flag) {
+	names := model.Named("")
 	if f.Name == flagCluster {
-		names = kernel.NamesCluster
+		names = model.NamesCluster
 	}
 	w.addValues(before, f.Kind, names)
 }
 
 // addVerbs adds the next word of each operation whose name begins with the
 // words before it.
-func (w *completion) addVerbs(c kernel.Catalogue, words []string) {
+func (w *completion) addVerbs(c model.Catalogue, words []string) {
 	for _, op := range c {
 		if len(words) == 0 && op.Alias != "" {
 			w.add(op.Alias, op.Summary)
@@ -109,10 +109,10 @@ func (w *completion) addVerbs(c kernel.Catalogue, words []string) {
 	}
 }
 
-func (w *completion) addFlags(op kernel.Operation, rest []string) {
+func (w *completion) addFlags(op model.Operation, rest []string) {
 	flags := slices.Clone(op.Flags)
-	if op.Effect(kernel.Request{Operation: op.Name}) != kernel.Read {
-		flags = append(flags, kernel.Flag{Name: kernel.FlagReason, Help: "why, for the approvers and the record"})
+	if op.Effect(model.Request{Operation: op.Name}) != model.Read {
+		flags = append(flags, model.Flag{Name: model.FlagReason, Help: "why, for the approvers and the record"})
 	}
 	for _, f := range flags {
 		if f.Repeat || !slices.ContainsFunc(rest, func(r string) bool { name, _, _ := strings.Cut(r, "="); return name == "--"+f.Name }) {
@@ -122,16 +122,16 @@ func (w *completion) addFlags(op kernel.Operation, rest []string) {
 }
 
 // valueMissing returns the flag that the next word is the value of.
-func valueMissing(op kernel.Operation, rest []string) (kernel.Flag, bool) {
+func valueMissing(op model.Operation, rest []string) (model.Flag, bool) {
 	if len(rest) == 0 || !strings.HasPrefix(rest[len(rest)-1], "--") {
-		return kernel.Flag{}, false
+		return model.Flag{}, false
 	}
 	f, err := findFlag(op, rest[len(rest)-1])
 	return f, err == nil && f.Kind != ""
 }
 
 // nextParam returns the parameter that the next word is an argument of.
-func nextParam(op kernel.Operation, rest []string) (kernel.Param, bool) {
+func nextParam(op model.Operation, rest []string) (model.Param, bool) {
 	n := 0
 	for i, word := range rest {
 		if _, value := valueMissing(op, rest[:i]); !value && !strings.HasPrefix(word, "-") {
@@ -142,7 +142,7 @@ func nextParam(op kernel.Operation, rest []string) (kernel.Param, bool) {
 		n = min(n, last)
 	}
 	if n >= len(op.Params) {
-		return kernel.Param{}, false
+		return model.Param{}, false
 	}
 	return op.Params[n], true
 }
@@ -160,7 +160,7 @@ func commandWords(typed []string) []string {
 }
 
 // operationTyped returns the operation whose name the words begin with.
-func operationTyped(words []string, c kernel.Catalogue) (kernel.Operation, bool) {
+func operationTyped(words []string, c model.Catalogue) (model.Operation, bool) {
 	for n := min(len(words), 4); n > 0; n-- {
 		name := strings.ToLower(strings.Join(words[:n], " "))
 		// On plain hosts, another name of the same length also counts, such as `patch install` for `os patch`.
@@ -168,5 +168,5 @@ func operationTyped(words []string, c kernel.Catalogue) (kernel.Operation, bool)
 			return op, true
 		}
 	}
-	return kernel.Operation{}, false
+	return model.Operation{}, false
 }

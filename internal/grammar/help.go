@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // Usage returns the usage line of an operation: its words, arguments and
 // flags.
-func Usage(op kernel.Operation) string {
+func Usage(op model.Operation) string {
 	parts := []string{op.Name}
 	for _, p := range op.Params {
 		w := p.Name
@@ -39,36 +39,36 @@ func Usage(op kernel.Operation) string {
 	return strings.Join(parts, " ")
 }
 
-func flagWords(f kernel.Flag) string {
+func flagWords(f model.Flag) string {
 	if f.Kind == "" {
 		return "--" + f.Name
 	}
 	return "--" + f.Name + " " + placeholder(f.Kind)
 }
 
-func placeholder(k kernel.Kind) string {
+func placeholder(k model.Kind) string {
 	switch k {
-	case kernel.KindIP:
+	case model.KindIP:
 		return "IP"
-	case kernel.KindHost:
+	case model.KindHost:
 		return "HOST"
-	case kernel.KindHosts:
+	case model.KindHosts:
 		return "HOSTS"
-	case kernel.KindRole:
+	case model.KindRole:
 		return "ROLE"
-	case kernel.KindPath:
+	case model.KindPath:
 		return "DIR"
-	case kernel.KindArchive, kernel.KindFile:
+	case model.KindArchive, model.KindFile:
 		return "FILE"
-	case kernel.KindVersion:
+	case model.KindVersion:
 		return "V"
-	case kernel.KindPerson:
+	case model.KindPerson:
 		return "PERSON"
-	case kernel.KindTime:
+	case model.KindTime:
 		return "TIME"
-	case kernel.KindRun:
+	case model.KindRun:
 		return "RUN"
-	case kernel.KindSeconds:
+	case model.KindSeconds:
 		return "SECONDS"
 	default:
 		return "NAME"
@@ -78,7 +78,7 @@ func placeholder(k kernel.Kind) string {
 // Help returns the help for a topic as plain text: for "" all commands, for a
 // command its details, for the first word of several commands all of them. An
 // unknown topic is a *Refusal.
-func Help(c kernel.Catalogue, topic string) (string, error) {
+func Help(c model.Catalogue, topic string) (string, error) {
 	topic = strings.TrimPrefix(strings.ToLower(strings.Join(strings.Fields(topic), " ")), "kato ")
 	if topic == "" {
 		return overview(c), nil
@@ -95,13 +95,13 @@ func Help(c kernel.Catalogue, topic string) (string, error) {
 	var b strings.Builder
 	for _, op := range c {
 		if verb, _, _ := strings.Cut(op.Name, " "); verb == topic || strings.ToLower(op.Family) == topic {
-			fmt.Fprintf(&b, "%s\n    %s (%s)\n", Usage(op), op.Summary, op.Effect(kernel.Request{Operation: op.Name}))
+			fmt.Fprintf(&b, "%s\n    %s (%s)\n", Usage(op), op.Summary, op.Effect(model.Request{Operation: op.Name}))
 		}
 	}
 	if b.Len() > 0 {
 		return b.String(), nil
 	}
-	return "", kernel.Refuse(suggestHelp(c, topic).Or(kernel.Advise("To see all commands, type %s.", kernel.Typed("help"))),
+	return "", model.Refuse(suggestHelp(c, topic).Or(model.Advise("To see all commands, type %s.", model.Typed("help"))),
 		"there is no command %q", topic)
 }
 
@@ -123,7 +123,7 @@ func wrap(list string, width int) []string {
 }
 
 // describe returns the help for one command.
-func describe(op kernel.Operation) string {
+func describe(op model.Operation) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%s.\nEffect: %s\n", Usage(op), prose.Capitalized(op.Summary), effects(op))
 	if op.Alias != "" {
@@ -167,7 +167,7 @@ func describe(op kernel.Operation) string {
 }
 
 // effects names an operation's effect, and the flags that change it.
-func effects(op kernel.Operation) string {
+func effects(op model.Operation) string {
 	plain := plainEffect(op)
 	out := string(plain)
 	for _, f := range op.Flags {

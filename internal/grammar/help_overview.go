@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // HelpGroup is the commands for one kind of work.
@@ -19,15 +19,15 @@ type HelpGroup struct {
 type HelpLine struct{ Name, Does string }
 
 // topics has the headings of the overview in their order: the most frequent work comes first.
-var topics = []kernel.Topic{
-	kernel.TopicCheck, kernel.TopicPatch, kernel.TopicBackup, kernel.TopicStartStop,
-	kernel.TopicRuns, kernel.TopicSchedules, kernel.TopicSetup, kernel.TopicHelp,
+var topics = []model.Topic{
+	model.TopicCheck, model.TopicPatch, model.TopicBackup, model.TopicStartStop,
+	model.TopicRuns, model.TopicSchedules, model.TopicSetup, model.TopicHelp,
 }
 
 // Overview returns the commands of a catalogue in groups. Procedures come last, with their summaries.
-func Overview(c kernel.Catalogue) (groups []HelpGroup) {
+func Overview(c model.Catalogue) (groups []HelpGroup) {
 	ranked := slices.Clone(c)
-	slices.SortStableFunc(ranked, func(a, b kernel.Operation) int { return cmp.Compare(a.Listing.Rank, b.Listing.Rank) })
+	slices.SortStableFunc(ranked, func(a, b model.Operation) int { return cmp.Compare(a.Listing.Rank, b.Listing.Rank) })
 	for _, topic := range topics {
 		group := HelpGroup{Title: string(topic)}
 		for _, op := range ranked {
@@ -46,7 +46,7 @@ func Overview(c kernel.Catalogue) (groups []HelpGroup) {
 	return slices.DeleteFunc(append(groups, own), func(g HelpGroup) bool { return len(g.Commands) == 0 })
 }
 
-func helpLine(op kernel.Operation) HelpLine {
+func helpLine(op model.Operation) HelpLine {
 	if op.Alias != "" {
 		return HelpLine{op.Name, op.Listing.Text + " (or: " + op.Alias + ")"}
 	}
@@ -54,7 +54,7 @@ func helpLine(op kernel.Operation) HelpLine {
 }
 
 // overview returns the groups of commands as plain text.
-func overview(c kernel.Catalogue) string {
+func overview(c model.Catalogue) string {
 	var b strings.Builder
 	for _, g := range Overview(c) {
 		width := 0

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -27,12 +27,12 @@ func NamedCluster(text string) string {
 }
 
 // ParseForAnyKind is Parse for callers that don't know the cluster. It accepts a command that is right for one kind of cluster.
-func ParseForAnyKind(text string, c kernel.Catalogue) (kernel.Request, error) {
+func ParseForAnyKind(text string, c model.Catalogue) (model.Request, error) {
 	req, err := Parse(text, c)
 	if err == nil {
 		return req, nil
 	}
-	if onHosts, bad := Parse(text, c.For(kernel.HostsCluster)); bad == nil {
+	if onHosts, bad := Parse(text, c.For(model.HostsCluster)); bad == nil {
 		return onHosts, nil
 	}
 	return req, err
@@ -43,9 +43,9 @@ func (p *parser) absentOnHosts(words []word) error {
 	if !p.catalogue.IsForHosts() {
 		return nil
 	}
-	everything := parser{catalogue: kernel.Registered()}
+	everything := parser{catalogue: model.Registered()}
 	op, _, err := everything.operation(words)
-	if err != nil || op.AvailableOn(kernel.HostsCluster) {
+	if err != nil || op.AvailableOn(model.HostsCluster) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
 	}
 	return p.refuseOnHosts(op)
@@ -53,22 +53,22 @@ func (p *parser) absentOnHosts(words []word) error {
 
 // absentSubcommand refuses a command that plain hosts don't have, if its name begins with that of a command that they have:
 // `backups put` isn't `backups` with an argument. It returns nil for other words.
-func (p *parser) absentSubcommand(op kernel.Operation, rest []word) error {
+func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
 	// The next word can't be part of a longer name if the command takes arguments, or is a procedure, which has a Definition.
 	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
 		return nil
 	}
-	if longer, ok := kernel.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !longer.AvailableOn(kernel.HostsCluster) {
+	if longer, ok := model.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !longer.AvailableOn(model.HostsCluster) {
 		return p.refuseOnHosts(longer)
 	}
 	return nil
 }
 
 // refuseOnHosts says that plain hosts don't have an operation, and what they have instead.
-func (p *parser) refuseOnHosts(op kernel.Operation) error {
+func (p *parser) refuseOnHosts(op model.Operation) error {
 	subject := "Plain hosts have"
 	next := "They have %s. To see all commands, type %s."
-	help := kernel.Cluster{Name: p.req.Cluster}.Command("help")
+	help := model.Cluster{Name: p.req.Cluster}.Command("help")
 	if p.req.Cluster != "" {
 		subject = "@" + p.req.Cluster + " has"
 		next = "It has %s. To see all commands, type %s."
@@ -81,7 +81,7 @@ func (p *parser) refuseOnHosts(op kernel.Operation) error {
 		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
 			"`restart UNIT` restarts a service, or starts one that has failed. " + next
 	}
-	return kernel.Refuse(kernel.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
+	return model.Refuse(model.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
 }
 
 // maxMainCommands keeps a refusal short on a cluster with many procedures.
@@ -91,7 +91,7 @@ const maxMainCommands = 12
 func (p *parser) mainCommands() (names []string) {
 	for _, op := range p.catalogue {
 		elsewhere := len(op.Clusters) > 0 && p.req.Cluster != "" && !slices.Contains(op.Clusters, p.req.Cluster)
-		if op.Family != kernel.FamilyBuiltin && !elsewhere && !strings.HasPrefix(op.Name, "backups ") {
+		if op.Family != model.FamilyBuiltin && !elsewhere && !strings.HasPrefix(op.Name, "backups ") {
 			names = append(names, "`"+op.Name+"`")
 		}
 	}
@@ -99,12 +99,12 @@ func (p *parser) mainCommands() (names []string) {
 }
 
 // Meant returns the operation of a catalogue that a name stands for, such as `os patch` for `patch install` on plain hosts.
-func Meant(c kernel.Catalogue, name string) (kernel.Operation, bool) {
+func Meant(c model.Catalogue, name string) (model.Operation, bool) {
 	if op, ok := c.Find(name); ok {
 		return op, true
 	}
-	if i := slices.IndexFunc(c, func(op kernel.Operation) bool { return slices.Contains(op.Shell, name) }); i >= 0 {
+	if i := slices.IndexFunc(c, func(op model.Operation) bool { return slices.Contains(op.Shell, name) }); i >= 0 {
 		return c[i], true
 	}
-	return kernel.Operation{}, false
+	return model.Operation{}, false
 }

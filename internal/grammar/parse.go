@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -26,21 +26,21 @@ const flagCluster = "cluster"
 // An error is a *Refusal that says what to type instead. If only an argument is
 // missing, the request has all others. Parse checks only the
 // form of the cluster's name; "" means that the command names none.
-func Parse(text string, c kernel.Catalogue) (kernel.Request, error) {
+func Parse(text string, c model.Catalogue) (model.Request, error) {
 	p := parser{catalogue: c}
 	err := p.read(text)
-	var no *kernel.Refusal
+	var no *model.Refusal
 	// A refusal with Lacks says only that an argument is missing. The request is kept then, so that a form can ask for it.
 	if err != nil && (!errors.As(err, &no) || !no.Lacks) {
-		return kernel.Request{}, err
+		return model.Request{}, err
 	}
 	return p.req, err
 }
 
 // parser holds the request that has been read so far.
 type parser struct {
-	catalogue kernel.Catalogue
-	req       kernel.Request
+	catalogue model.Catalogue
+	req       model.Request
 	loose     []string // the arguments that follow a reason without quotation marks
 	looseAt   int      // the index of the first loose word among all arguments
 }
@@ -73,11 +73,11 @@ func (p *parser) takeClusters(words []word) ([]word, error) {
 }
 
 func (p *parser) setCluster(name string) error {
-	if err := kernel.CheckForm("the cluster's name", kernel.KindName, name); err != nil { // the config decides which names exist
+	if err := model.CheckForm("the cluster's name", model.KindName, name); err != nil { // the config decides which names exist
 		return err
 	}
 	if p.req.Cluster != "" && p.req.Cluster != name {
-		return kernel.Refuse(kernel.Advise("Ask for one cluster at a time."), "two clusters are named, %s and %s", p.req.Cluster, name)
+		return model.Refuse(model.Advise("Ask for one cluster at a time."), "two clusters are named, %s and %s", p.req.Cluster, name)
 	}
 	p.req.Cluster = name
 	return nil
@@ -104,13 +104,13 @@ func (p *parser) parse(words []word) error {
 }
 
 // plan reads the command behind `plan`.
-func (p *parser) plan(op kernel.Operation, words []word) error {
+func (p *parser) plan(op model.Operation, words []word) error {
 	if len(words) == 0 {
 		return missing(op, op.Params[0].Name, op.Params[0].Help)
 	}
 	// Dry is already set if this `plan` follows another one.
 	if p.req.Dry {
-		return kernel.Refuse(kernel.Advise("Type %s once.", kernel.Typed("plan")), "`plan` can't plan itself")
+		return model.Refuse(model.Advise("Type %s once.", model.Typed("plan")), "`plan` can't plan itself")
 	}
 	p.req.Dry = true
 	if err := p.parse(words); err != nil {
@@ -118,7 +118,7 @@ func (p *parser) plan(op kernel.Operation, words []word) error {
 	}
 	// `plan COMMAND --help` has become a request for help, which is no longer Dry and is not refused.
 	if inner, ok := p.catalogue.Find(p.req.Operation); ok && inner.Builtin && p.req.Dry {
-		return kernel.Refuse(kernel.Advise("%s works only with cluster commands, e.g. %s.", kernel.Typed("plan"), kernel.Typed(op.Example)),
+		return model.Refuse(model.Advise("%s works only with cluster commands, e.g. %s.", model.Typed("plan"), model.Typed(op.Example)),
 			"`%s` runs nothing on a cluster, so there is nothing to plan", inner.Name)
 	}
 	return nil
@@ -130,7 +130,7 @@ func asksHelp(words []word) bool {
 
 // operation finds the operation with the longest name that the words begin
 // with.
-func (p *parser) operation(words []word) (kernel.Operation, []word, error) {
+func (p *parser) operation(words []word) (model.Operation, []word, error) {
 	if len(words) == 0 {
 		if op, ok := p.catalogue.Find("help"); ok {
 			return op, nil, nil
@@ -157,13 +157,13 @@ func (p *parser) operation(words []word) (kernel.Operation, []word, error) {
 		}
 	}
 	if err := p.absentOnHosts(words); err != nil {
-		return kernel.Operation{}, nil, err
+		return model.Operation{}, nil, err
 	}
-	return kernel.Operation{}, nil, p.unknown(words)
+	return model.Operation{}, nil, p.unknown(words)
 }
 
 // fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command.
-func fromShell(c kernel.Catalogue, words []word) (ours []word, ok bool) {
+func fromShell(c model.Catalogue, words []word) (ours []word, ok bool) {
 	if len(words) > 0 && slices.Contains([]string{"$", "#", "sudo", "kato"}, path.Base(strings.ToLower(words[0].text))) {
 		return words[1:], true
 	}
@@ -194,11 +194,11 @@ func cutWords(words []word, first []string) (rest []word, ok bool) {
 }
 
 // rest reads the arguments and flags of an operation.
-func (p *parser) rest(op kernel.Operation, words []word) error {
+func (p *parser) rest(op model.Operation, words []word) error {
 	for len(words) > 0 {
 		w := words[0]
 		words = words[1:]
-		if err := kernel.CheckMention(w.text); err != nil {
+		if err := model.CheckMention(w.text); err != nil {
 			return err
 		}
 		if !w.quotes && len(words) > 0 && isBareTimeFlag(op, w.text) {
@@ -216,13 +216,13 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 			w = words[0] // the flag's value
 		}
 		// A reason without quotation marks is one word. The words after it are arguments, and are noted to explain a refusal.
-		if flag.Name == kernel.FlagReason && !w.quotes {
+		if flag.Name == model.FlagReason && !w.quotes {
 			p.loose = looseWords(left)
 			p.looseAt = len(p.req.Args)
 			p.req.Args = append(p.req.Args, p.loose...)
 			left = left[len(p.loose):]
 		}
-		for flag.Kind == kernel.KindTime && !w.quotes && len(left) > 0 && continuesTime(flag, value, left[0].text) {
+		for flag.Kind == model.KindTime && !w.quotes && len(left) > 0 && continuesTime(flag, value, left[0].text) {
 			value += " " + left[0].text
 			left = left[1:]
 		}
@@ -240,14 +240,14 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 		}
 	}
 	if op.Reasoned && p.req.Reason == "" {
-		return missing(op, "--"+kernel.FlagReason, "for those whom it concerns")
+		return missing(op, "--"+model.FlagReason, "for those whom it concerns")
 	}
 	return nil
 }
 
 // readFlag reads a flag as it was typed, with its value: behind an equals sign,
 // or the next word. It returns the words behind both.
-func readFlag(op kernel.Operation, typed string, words []word) (flag kernel.Flag, value string, left []word, err error) {
+func readFlag(op model.Operation, typed string, words []word) (flag model.Flag, value string, left []word, err error) {
 	name, value, given := strings.Cut(typed, "=")
 	if flag, err = findFlag(op, name); err != nil {
 		return flag, "", nil, err
@@ -255,22 +255,22 @@ func readFlag(op kernel.Operation, typed string, words []word) (flag kernel.Flag
 	switch {
 	// A flag without a Kind is a switch.
 	case flag.Kind == "" && given:
-		return flag, "", nil, kernel.Refuse(usageLine(op), "--%s takes no value", flag.Name)
+		return flag, "", nil, model.Refuse(usageLine(op), "--%s takes no value", flag.Name)
 	case flag.Kind == "" || given:
 		return flag, value, words, nil
 	case len(words) == 0 || !words[0].quoted && strings.HasPrefix(words[0].text, "--"):
-		return flag, "", nil, kernel.Refuse(usageLine(op), "--%s needs a value", flag.Name)
+		return flag, "", nil, model.Refuse(usageLine(op), "--%s needs a value", flag.Name)
 	}
 	return flag, words[0].text, words[1:], nil
 }
 
 // findFlag returns the flag that was typed, with its dashes.
-func findFlag(op kernel.Operation, typed string) (kernel.Flag, error) {
+func findFlag(op model.Operation, typed string) (model.Flag, error) {
 	name := strings.TrimPrefix(typed, "--")
 	if name == typed || name == "" || strings.ContainsFunc(name, unicode.IsSpace) {
-		return kernel.Flag{}, kernel.Refuse(usageLine(op), "%q isn't a flag: write flags in full, with two dashes", typed)
+		return model.Flag{}, model.Refuse(usageLine(op), "%q isn't a flag: write flags in full, with two dashes", typed)
 	}
-	names := []string{kernel.FlagReason, flagCluster}
+	names := []string{model.FlagReason, flagCluster}
 	for _, f := range op.Flags {
 		if f.Name == name {
 			return f, nil
@@ -278,54 +278,54 @@ func findFlag(op kernel.Operation, typed string) (kernel.Flag, error) {
 		names = append(names, f.Name)
 	}
 	switch name {
-	case kernel.FlagReason:
-		return kernel.Flag{Name: kernel.FlagReason, Kind: kernel.KindWords}, nil
+	case model.FlagReason:
+		return model.Flag{Name: model.FlagReason, Kind: model.KindWords}, nil
 	case flagCluster:
-		return kernel.Flag{Name: flagCluster, Kind: kernel.KindName}, nil
+		return model.Flag{Name: flagCluster, Kind: model.KindName}, nil
 	}
 	for _, r := range name {
 		if r > 127 {
-			return kernel.Flag{}, kernel.Refuse(kernel.Advise("Type it again by hand.").And(usageLine(op)),
+			return model.Flag{}, model.Refuse(model.Advise("Type it again by hand.").And(usageLine(op)),
 				"the flag --%s contains %s", name, prose.DescribeRune(r))
 		}
 	}
 	hint := usageLine(op)
 	if near := prose.Nearest(name, names); len(near) > 0 {
-		hint = kernel.Advise("Did you mean --%s?", strings.Join(near, " or --")).And(hint)
+		hint = model.Advise("Did you mean --%s?", strings.Join(near, " or --")).And(hint)
 	}
-	return kernel.Flag{}, kernel.Refuse(hint, "`%s` has no flag --%s", op.Name, name)
+	return model.Flag{}, model.Refuse(hint, "`%s` has no flag --%s", op.Name, name)
 }
 
 // setFlag checks the value of a flag and stores it in the request.
-func (p *parser) setFlag(op kernel.Operation, f kernel.Flag, value string) error {
+func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 	switch f.Name {
-	case kernel.FlagReason:
+	case model.FlagReason:
 		if p.req.Reason != "" {
-			return kernel.Refuse(kernel.Advise("Give one reason."), "--reason is given twice")
+			return model.Refuse(model.Advise("Give one reason."), "--reason is given twice")
 		}
 		value = strings.TrimSpace(mentionsAsNames(value))
 		if value == "" {
-			return kernel.Refuse(kernel.Advise("Type --reason \"why\"."), "the reason is empty")
+			return model.Refuse(model.Advise("Type --reason \"why\"."), "the reason is empty")
 		}
 		value = strings.Join(strings.Fields(value), " ") // In a table, a run of blanks could look like a new line.
 		if len(value) > MaxReason {
-			return kernel.Refuse(kernel.Advise("Give a shorter one."), "the reason has %d bytes; %d are allowed", len(value), MaxReason)
+			return model.Refuse(model.Advise("Give a shorter one."), "the reason has %d bytes; %d are allowed", len(value), MaxReason)
 		}
 		p.req.Reason = value
 		return nil
 	case flagCluster:
 		return p.setCluster(value)
 	}
-	if f.Kind == kernel.KindPerson {
+	if f.Kind == model.KindPerson {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
 	}
 	if f.Kind != "" {
-		if err := kernel.CheckValue("--"+f.Name, f.Kind, value); err != nil {
+		if err := model.CheckValue("--"+f.Name, f.Kind, value); err != nil {
 			return err
 		}
 	}
 	if _, again := p.req.Flags[f.Name]; again && !f.Repeat {
-		return kernel.Refuse(usageLine(op), "--%s is given twice", f.Name)
+		return model.Refuse(usageLine(op), "--%s is given twice", f.Name)
 	}
 	if p.req.Flags == nil {
 		p.req.Flags = map[string][]string{}
@@ -335,7 +335,7 @@ func (p *parser) setFlag(op kernel.Operation, f kernel.Flag, value string) error
 }
 
 // checkArgs checks the arguments against the operation's parameters.
-func (p *parser) checkArgs(op kernel.Operation) error {
+func (p *parser) checkArgs(op model.Operation) error {
 	args := p.req.Args
 	for i, param := range op.Params {
 		if i >= len(args) {
@@ -358,15 +358,15 @@ func (p *parser) checkArgs(op kernel.Operation) error {
 		}
 	}
 	if len(args) > len(op.Params) {
-		return kernel.Refuse(usageLine(op), "`%s` has one word too many: %q", op.Name, args[len(op.Params)])
+		return model.Refuse(usageLine(op), "`%s` has one word too many: %q", op.Name, args[len(op.Params)])
 	}
 	return nil
 }
 
 // checkArg checks one argument; a refusal names the operation's example too.
-func checkArg(op kernel.Operation, param kernel.Param, v string) error {
-	err := cmp.Or(kernel.CheckValue(param.Name, param.Kind, v), param.CheckChoice(v))
-	var r *kernel.Refusal
+func checkArg(op model.Operation, param model.Param, v string) error {
+	err := cmp.Or(model.CheckValue(param.Name, param.Kind, v), param.CheckChoice(v))
+	var r *model.Refusal
 	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
 		r.Next = r.Next.And(exampleLine(op))
 	}
@@ -374,15 +374,15 @@ func checkArg(op kernel.Operation, param kernel.Param, v string) error {
 }
 
 // missing refuses a request without an argument or flag, which a form can ask for.
-func missing(op kernel.Operation, name, help string) error {
+func missing(op model.Operation, name, help string) error {
 	next := usageLine(op)
-	return &kernel.Refusal{Text: fmt.Sprintf("`%s` needs %s, %s", op.Name, name, strings.TrimSuffix(help, ".")), Next: next, Lacks: true}
+	return &model.Refusal{Text: fmt.Sprintf("`%s` needs %s, %s", op.Name, name, strings.TrimSuffix(help, ".")), Next: next, Lacks: true}
 }
 
-func usageLine(op kernel.Operation) kernel.Advice {
-	return kernel.Advise("Usage: %s %s", kernel.Typed(Usage(op)), exampleLine(op))
+func usageLine(op model.Operation) model.Advice {
+	return model.Advise("Usage: %s %s", model.Typed(Usage(op)), exampleLine(op))
 }
 
-func exampleLine(op kernel.Operation) kernel.Advice {
-	return kernel.Advise("(e.g. %s).", kernel.Typed(op.Example))
+func exampleLine(op model.Operation) model.Advice {
+	return model.Advise("(e.g. %s).", model.Typed(op.Example))
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // This file answers what people type out of habit from a shell. The nearest spelling would mislead them: `os revert` is no `os reboot`.
@@ -50,13 +50,13 @@ func (p *parser) outOfHabit(words []word) error {
 		for beginning := range strings.SplitSeq(h.words, ", ") {
 			own := strings.Fields(beginning)
 			if exists && op.Definition == "" && len(typed) >= len(own) && slices.Equal(typed[:len(own)], own) {
-				offer := kernel.Typed(kernel.Command(kernel.Request{Operation: h.command, Cluster: p.req.Cluster, Dry: p.req.Dry}))
-				next := kernel.Advise(h.advice, offer)
+				offer := model.Typed(model.Command(model.Request{Operation: h.command, Cluster: p.req.Cluster, Dry: p.req.Dry}))
+				next := model.Advise(h.advice, offer)
 				// Further words may name packages or hosts, and a button never does more than what was typed.
-				if len(typed) == len(own) || op.Effect(kernel.Request{}) == kernel.Read {
+				if len(typed) == len(own) || op.Effect(model.Request{}) == model.Read {
 					next = next.WithOffers(offer)
 				}
-				return kernel.Refuse(next, "there is no command %q", beginning)
+				return model.Refuse(next, "there is no command %q", beginning)
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // A reason without quotation marks is one word, and the words after it are arguments. A person who forgot the
@@ -24,8 +24,8 @@ func looseWords(after []word) (loose []string) {
 }
 
 // looseRefusal returns the refusal of a request whose arguments are wrong, given that some of them are loose words.
-func (p *parser) looseRefusal(op kernel.Operation, wrong error) error {
-	no, ok := errors.AsType[*kernel.Refusal](wrong)
+func (p *parser) looseRefusal(op model.Operation, wrong error) error {
+	no, ok := errors.AsType[*model.Refusal](wrong)
 	if len(p.loose) == 0 || !ok || no.Lacks {
 		return wrong
 	}
@@ -37,16 +37,16 @@ func (p *parser) looseRefusal(op kernel.Operation, wrong error) error {
 	}
 	if next := len(quoted.req.Args); next < len(op.Params) && p.mayMean(op.Params[next]) {
 		// No button: without its argument, the command would apply to all roles, or to all patches.
-		no.Next = kernel.Advise("If that word is part of the reason, put the reason in quotation marks.").And(no.Next)
+		no.Next = model.Advise("If that word is part of the reason, put the reason in quotation marks.").And(no.Next)
 		return no
 	}
-	return kernel.Refuse(kernel.Offer("To put the reason in quotation marks, type %s.", kernel.Typed(kernel.Command(quoted.req))),
+	return model.Refuse(model.Offer("To put the reason in quotation marks, type %s.", model.Typed(model.Command(quoted.req))),
 		"alsbot can't tell where the reason ends")
 }
 
 // mayMean reports whether a loose word may be meant for a parameter, even if it is mistyped.
-func (p *parser) mayMean(param kernel.Param) bool {
-	if param.Kind == kernel.KindPath || param.Kind == kernel.KindArchive {
+func (p *parser) mayMean(param model.Param) bool {
+	if param.Kind == model.KindPath || param.Kind == model.KindArchive {
 		return strings.ContainsAny(strings.Join(p.loose, ""), "/.")
 	}
 	return true
@@ -54,11 +54,11 @@ func (p *parser) mayMean(param kernel.Param) bool {
 
 // ReasonNote returns a sentence about how a command is read if arguments follow a reason without quotation marks.
 // For any other command it returns "".
-func ReasonNote(text string, c kernel.Catalogue) string {
+func ReasonNote(text string, c model.Catalogue) string {
 	p := parser{catalogue: c}
 	if p.read(text) != nil || len(p.loose) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("The reason is only %s, without %s. A reason of several words needs quotation marks.",
-		kernel.Code(p.req.Reason), kernel.Code(strings.Join(p.loose, " ")))
+		model.Code(p.req.Reason), model.Code(strings.Join(p.loose, " ")))
 }

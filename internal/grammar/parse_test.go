@@ -8,73 +8,73 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestParse(t *testing.T) {
 	type flags = map[string][]string
 	for _, tt := range []struct {
 		text string
-		want kernel.Request
+		want model.Request
 	}{
-		{"", kernel.Request{Operation: "help"}},
-		{"  ", kernel.Request{Operation: "help"}},
-		{"help", kernel.Request{Operation: "help"}},
-		{"help patch install", kernel.Request{Operation: "help", Args: []string{"patch", "install"}}},
-		{"patch install --help", kernel.Request{Operation: "help", Args: []string{"patch", "install"}}},
-		{"--help", kernel.Request{Operation: "help"}},
-		{"patch status", kernel.Request{Operation: "patch status"}},
-		{"Patch Status", kernel.Request{Operation: "patch status"}},
-		{"patch @prod status", kernel.Request{Operation: "patch status", Cluster: "prod"}},
-		{"@prod patch status --all", kernel.Request{Operation: "patch status", Cluster: "prod", Flags: flags{"all": {""}}}},
-		{"patch status @prod @prod", kernel.Request{Operation: "patch status", Cluster: "prod"}},
-		{"patch status --cluster prod", kernel.Request{Operation: "patch status", Cluster: "prod"}},
-		{"patch install dea-x —no-restart", kernel.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}}},
-		{"patch install dea-x ––no-restart", kernel.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}}},
-		{"patch install dea-x –no-restart", kernel.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}}},
-		{"restart dea router --node 10.0.0.12", kernel.Request{Operation: "restart", Args: []string{"dea", "router"}, Flags: flags{"node": {"10.0.0.12"}}}},
-		{"restart --node=10.0.0.12 dea", kernel.Request{Operation: "restart", Args: []string{"dea"}, Flags: flags{"node": {"10.0.0.12"}}}},
-		{"restart --node <http://10.0.0.12|10.0.0.12>", kernel.Request{Operation: "restart", Flags: flags{"node": {"10.0.0.12"}}}},
-		{`stop dea --reason "disk full" @prod`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "disk full", Cluster: "prod"}},
-		{`stop dea --reason “it’s full” @prod`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "it's full", Cluster: "prod"}},
-		{`stop dea --reason='a &amp; b &lt;c&gt;'`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "a & b <c>"}},
-		{`stop dea --reason "<@U012|bob> asked <@W34>"`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "@bob asked @W34"}},
-		{`stop dea --reason "für Übung"`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "für Übung"}},
-		{`"patch" 'status'`, kernel.Request{Operation: "patch status"}},
-		{"export cluster /mnt/nas/b.tgz --maintenance", kernel.Request{Operation: "export cluster", Args: []string{"/mnt/nas/b.tgz"}, Flags: flags{"maintenance": {""}}}},
-		{"plan patch install", kernel.Request{Operation: "patch install", Dry: true}},
-		{"plan patch install dea-x @prod", kernel.Request{Operation: "patch install", Args: []string{"dea-x"}, Cluster: "prod", Dry: true}},
-		{"plan --help", kernel.Request{Operation: "help", Args: []string{"plan"}}},
-		{`stop --reason "full" dea`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "full"}},
-		{`stop --reason='full' dea`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "full"}},
-		{"restart --reason CHG1234 dea", kernel.Request{Operation: "restart", Args: []string{"dea"}, Reason: "CHG1234"}},
-		{"stop dea --reason=CHG1234 router", kernel.Request{Operation: "stop", Args: []string{"dea", "router"}, Reason: "CHG1234"}},
-		{"status @xapp-production", kernel.Request{Operation: "status", Cluster: "xapp-production"}},
-		{"patch install xapp-fix", kernel.Request{Operation: "patch install", Args: []string{"xapp-fix"}}},
+		{"", model.Request{Operation: "help"}},
+		{"  ", model.Request{Operation: "help"}},
+		{"help", model.Request{Operation: "help"}},
+		{"help patch install", model.Request{Operation: "help", Args: []string{"patch", "install"}}},
+		{"patch install --help", model.Request{Operation: "help", Args: []string{"patch", "install"}}},
+		{"--help", model.Request{Operation: "help"}},
+		{"patch status", model.Request{Operation: "patch status"}},
+		{"Patch Status", model.Request{Operation: "patch status"}},
+		{"patch @prod status", model.Request{Operation: "patch status", Cluster: "prod"}},
+		{"@prod patch status --all", model.Request{Operation: "patch status", Cluster: "prod", Flags: flags{"all": {""}}}},
+		{"patch status @prod @prod", model.Request{Operation: "patch status", Cluster: "prod"}},
+		{"patch status --cluster prod", model.Request{Operation: "patch status", Cluster: "prod"}},
+		{"patch install dea-x —no-restart", model.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}}},
+		{"patch install dea-x ––no-restart", model.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}}},
+		{"patch install dea-x –no-restart", model.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}}},
+		{"restart dea router --node 10.0.0.12", model.Request{Operation: "restart", Args: []string{"dea", "router"}, Flags: flags{"node": {"10.0.0.12"}}}},
+		{"restart --node=10.0.0.12 dea", model.Request{Operation: "restart", Args: []string{"dea"}, Flags: flags{"node": {"10.0.0.12"}}}},
+		{"restart --node <http://10.0.0.12|10.0.0.12>", model.Request{Operation: "restart", Flags: flags{"node": {"10.0.0.12"}}}},
+		{`stop dea --reason "disk full" @prod`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "disk full", Cluster: "prod"}},
+		{`stop dea --reason “it’s full” @prod`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "it's full", Cluster: "prod"}},
+		{`stop dea --reason='a &amp; b &lt;c&gt;'`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "a & b <c>"}},
+		{`stop dea --reason "<@U012|bob> asked <@W34>"`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "@bob asked @W34"}},
+		{`stop dea --reason "für Übung"`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "für Übung"}},
+		{`"patch" 'status'`, model.Request{Operation: "patch status"}},
+		{"export cluster /mnt/nas/b.tgz --maintenance", model.Request{Operation: "export cluster", Args: []string{"/mnt/nas/b.tgz"}, Flags: flags{"maintenance": {""}}}},
+		{"plan patch install", model.Request{Operation: "patch install", Dry: true}},
+		{"plan patch install dea-x @prod", model.Request{Operation: "patch install", Args: []string{"dea-x"}, Cluster: "prod", Dry: true}},
+		{"plan --help", model.Request{Operation: "help", Args: []string{"plan"}}},
+		{`stop --reason "full" dea`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "full"}},
+		{`stop --reason='full' dea`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "full"}},
+		{"restart --reason CHG1234 dea", model.Request{Operation: "restart", Args: []string{"dea"}, Reason: "CHG1234"}},
+		{"stop dea --reason=CHG1234 router", model.Request{Operation: "stop", Args: []string{"dea", "router"}, Reason: "CHG1234"}},
+		{"status @xapp-production", model.Request{Operation: "status", Cluster: "xapp-production"}},
+		{"patch install xapp-fix", model.Request{Operation: "patch install", Args: []string{"xapp-fix"}}},
 
 		// as a handbook or a shell has it
-		{"$ kato patch status", kernel.Request{Operation: "patch status"}},
-		{"Kato", kernel.Request{Operation: "help"}},
-		{"sudo kato Patch Status", kernel.Request{Operation: "patch status"}},
-		{"plan /home/helion/bin/kato patch install dea-x --no-restart", kernel.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}, Dry: true}},
-		{"kato data export --only-this-node", kernel.Request{Operation: "export node"}},
-		{"data export --droplets —cluster /mnt/nas/b.tgz", kernel.Request{Operation: "export cluster", Args: []string{"/mnt/nas/b.tgz"}, Flags: flags{"droplets": {""}}}},
-		{"kato data import --cluster helion-host.example.com", kernel.Request{Operation: "import cluster", Args: []string{"helion-host.example.com"}}},
-		{"kato relocate services /mnt/ebs/services", kernel.Request{Operation: "relocate services", Args: []string{"/mnt/ebs/services"}}},
-		{"kato config set cloud_controller_ng maintenance_mode true", kernel.Request{Operation: "maintenance on"}},
-		{"$ sudo quotaon -v /mnt/containers", kernel.Request{Operation: "quota enable", Args: []string{"/mnt/containers"}}},
-		{"$ sudo mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0 /mnt/containers", kernel.Request{Operation: "quota enable", Args: []string{"/mnt/containers"}}},
+		{"$ kato patch status", model.Request{Operation: "patch status"}},
+		{"Kato", model.Request{Operation: "help"}},
+		{"sudo kato Patch Status", model.Request{Operation: "patch status"}},
+		{"plan /home/helion/bin/kato patch install dea-x --no-restart", model.Request{Operation: "patch install", Args: []string{"dea-x"}, Flags: flags{"no-restart": {""}}, Dry: true}},
+		{"kato data export --only-this-node", model.Request{Operation: "export node"}},
+		{"data export --droplets —cluster /mnt/nas/b.tgz", model.Request{Operation: "export cluster", Args: []string{"/mnt/nas/b.tgz"}, Flags: flags{"droplets": {""}}}},
+		{"kato data import --cluster helion-host.example.com", model.Request{Operation: "import cluster", Args: []string{"helion-host.example.com"}}},
+		{"kato relocate services /mnt/ebs/services", model.Request{Operation: "relocate services", Args: []string{"/mnt/ebs/services"}}},
+		{"kato config set cloud_controller_ng maintenance_mode true", model.Request{Operation: "maintenance on"}},
+		{"$ sudo quotaon -v /mnt/containers", model.Request{Operation: "quota enable", Args: []string{"/mnt/containers"}}},
+		{"$ sudo mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0 /mnt/containers", model.Request{Operation: "quota enable", Args: []string{"/mnt/containers"}}},
 
 		// copied as code or as bold text
-		{"`status @prod`", kernel.Request{Operation: "status", Cluster: "prod"}},
-		{"```\nstatus @prod\n```", kernel.Request{Operation: "status", Cluster: "prod"}},
-		{"*`patch install`* `dea-x` @prod", kernel.Request{Operation: "patch install", Args: []string{"dea-x"}, Cluster: "prod"}},
-		{"*restart dea @prod*", kernel.Request{Operation: "restart", Args: []string{"dea"}, Cluster: "prod"}},
-		{"**`restart dea`** *@prod*", kernel.Request{Operation: "restart", Args: []string{"dea"}, Cluster: "prod"}},
-		{"*restart dea", kernel.Request{Operation: "restart", Args: []string{"dea"}}},
-		{`*stop dea --reason "a* b"*`, kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "a* b"}},
-		{"stop dea --reason CHG*", kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "CHG*"}},
-		{"stop dea --reason '*now*'", kernel.Request{Operation: "stop", Args: []string{"dea"}, Reason: "*now*"}},
+		{"`status @prod`", model.Request{Operation: "status", Cluster: "prod"}},
+		{"```\nstatus @prod\n```", model.Request{Operation: "status", Cluster: "prod"}},
+		{"*`patch install`* `dea-x` @prod", model.Request{Operation: "patch install", Args: []string{"dea-x"}, Cluster: "prod"}},
+		{"*restart dea @prod*", model.Request{Operation: "restart", Args: []string{"dea"}, Cluster: "prod"}},
+		{"**`restart dea`** *@prod*", model.Request{Operation: "restart", Args: []string{"dea"}, Cluster: "prod"}},
+		{"*restart dea", model.Request{Operation: "restart", Args: []string{"dea"}}},
+		{`*stop dea --reason "a* b"*`, model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "a* b"}},
+		{"stop dea --reason CHG*", model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "CHG*"}},
+		{"stop dea --reason '*now*'", model.Request{Operation: "stop", Args: []string{"dea"}, Reason: "*now*"}},
 	} {
 		got, err := grammar.Parse(tt.text, als.Operations)
 		if err != nil {
@@ -84,7 +84,7 @@ func TestParse(t *testing.T) {
 		if !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%q:\n got %+v\nwant %+v", tt.text, got, tt.want)
 		}
-		words := kernel.Command(got)
+		words := model.Command(got)
 		again, err := grammar.Parse(words, als.Operations)
 		if err != nil || !reflect.DeepEqual(again, got) {
 			t.Errorf("%q written as %q is read as %+v, %v", tt.text, words, again, err)
@@ -113,7 +113,7 @@ func TestACorrectionWidensNothing(t *testing.T) {
 		"plan maintenance on --reason ask <@U1|bob> @test": `plan maintenance on --reason "ask @bob" @test`,
 	} {
 		_, err := grammar.Parse(text, als.Operations)
-		if no, ok := errors.AsType[*kernel.Refusal](err); !ok {
+		if no, ok := errors.AsType[*model.Refusal](err); !ok {
 			t.Errorf("%s isn't refused: %v", text, err)
 		} else if got := strings.Join(no.Next.Offers, "; "); got != want {
 			t.Errorf("%s: %v\noffers %q, want %q", text, err, got, want)
@@ -159,13 +159,13 @@ func TestExamplesParse(t *testing.T) {
 }
 
 func TestCompleteWord(t *testing.T) {
-	known := func(kind kernel.Kind, named kernel.Named) []grammar.Suggestion {
+	known := func(kind model.Kind, named model.Named) []grammar.Suggestion {
 		switch {
-		case kind == kernel.KindIP:
+		case kind == model.KindIP:
 			return []grammar.Suggestion{{Text: "10.0.0.11"}, {Text: "10.0.0.12"}}
-		case named == kernel.NamesCluster:
+		case named == model.NamesCluster:
 			return []grammar.Suggestion{{Text: "prod"}, {Text: "test"}}
-		case named == kernel.NamesPatch:
+		case named == model.NamesPatch:
 			return []grammar.Suggestion{{Text: "fix"}}
 		}
 		return nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // This file finds the words of a time that has no quotation marks.
@@ -30,11 +30,11 @@ var (
 
 // continuesTime reports whether a word belongs to the value of a time flag. Arguments may follow --at, so the `mon` of
 // `service restart --at 02:00 mon` stays a service.
-func continuesTime(flag kernel.Flag, value, next string) bool {
+func continuesTime(flag model.Flag, value, next string) bool {
 	switch {
 	case alwaysTime.MatchString(next):
 		return true
-	case flag.Name == kernel.FlagAt && completeStart.MatchString(value):
+	case flag.Name == model.FlagAt && completeStart.MatchString(value):
 		return monthName.MatchString(next) && endsInDayNumber.MatchString(value)
 	}
 	return maybeTime.MatchString(next)
@@ -42,10 +42,10 @@ func continuesTime(flag kernel.Flag, value, next string) bool {
 
 // isBareTimeFlag reports whether a word is a time flag without its dashes, as in `freeze until Monday`. In a command that takes
 // arguments, `at` is an argument, because a package has that name.
-func isBareTimeFlag(op kernel.Operation, word string) bool {
+func isBareTimeFlag(op model.Operation, word string) bool {
 	name := strings.ToLower(word)
-	if name == kernel.FlagAt && len(op.Params) > 0 {
+	if name == model.FlagAt && len(op.Params) > 0 {
 		return false
 	}
-	return slices.ContainsFunc(op.Flags, func(f kernel.Flag) bool { return f.Kind == kernel.KindTime && f.Name == name })
+	return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Kind == model.KindTime && f.Name == name })
 }

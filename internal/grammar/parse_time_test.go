@@ -5,11 +5,11 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestATimeNeedsNoQuotationMarks(t *testing.T) {
-	var catalogue kernel.Catalogue
+	var catalogue model.Catalogue
 	for _, op := range als.Operations {
 		catalogue = append(catalogue, op.WithCommonFlags())
 	}
@@ -24,7 +24,7 @@ func TestATimeNeedsNoQuotationMarks(t *testing.T) {
 		"restart at dea":         "restart at dea",
 	} {
 		req, err := grammar.Parse(text, catalogue)
-		if got := kernel.Command(req); err != nil || got != want {
+		if got := model.Command(req); err != nil || got != want {
 			t.Errorf("%s is read as %s: %v", text, got, err)
 		}
 	}

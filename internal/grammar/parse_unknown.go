@@ -5,25 +5,25 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // unknown refuses words that no operation's name begins with.
 func (p *parser) unknown(words []word) error {
 	if len(words) == 0 {
-		return kernel.Refuse(kernel.Advise("Type %s.", kernel.Typed("help")), "the command is empty")
+		return model.Refuse(model.Advise("Type %s.", model.Typed("help")), "the command is empty")
 	}
 	first := words[0].text
 	if strings.HasPrefix(first, "-") {
-		return kernel.Refuse(kernel.Advise("Start with a command, e.g. status %s.", first), "a command can't begin with the flag %s", first)
+		return model.Refuse(model.Advise("Start with a command, e.g. status %s.", first), "a command can't begin with the flag %s", first)
 	}
-	if err := kernel.CheckMention(first); err != nil {
+	if err := model.CheckMention(first); err != nil {
 		return err
 	}
 	for _, r := range first {
 		if r > 127 {
-			return kernel.Refuse(kernel.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
+			return model.Refuse(model.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
 		}
 	}
 	if err := p.outOfHabit(words); err != nil {
@@ -36,7 +36,7 @@ func (p *parser) unknown(words []word) error {
 		}
 	}
 	if len(family) > 0 && len(words) == 1 {
-		return kernel.Refuse(p.corrections("Type one of: %s.", family, words), "%q needs a second word", first)
+		return model.Refuse(p.corrections("Type one of: %s.", family, words), "%q needs a second word", first)
 	}
 	typed := first
 	second := ""
@@ -46,7 +46,7 @@ func (p *parser) unknown(words []word) error {
 	}
 	meant := meantCommands(p.catalogue, typed)
 	if meant == nil && len(family) > 0 {
-		return kernel.Refuse(p.corrections("Type one of: %s.", family, words), "there is no command %q", typed)
+		return model.Refuse(p.corrections("Type one of: %s.", family, words), "there is no command %q", typed)
 	}
 	for _, one := range []string{first, second} {
 		if meant == nil {
@@ -54,36 +54,36 @@ func (p *parser) unknown(words []word) error {
 		}
 	}
 	if meant == nil {
-		return kernel.Refuse(kernel.Advise("To see all commands, type %s.", kernel.Typed("help")), "there is no command %q", typed)
+		return model.Refuse(model.Advise("To see all commands, type %s.", model.Typed("help")), "there is no command %q", typed)
 	}
-	return kernel.Refuse(p.corrections("Did you mean %s?", meant, words), "there is no command %q", typed)
+	return model.Refuse(p.corrections("Did you mean %s?", meant, words), "there is no command %q", typed)
 }
 
 // corrections advises the operations that the words may mean. A button never does more than what was typed: its
 // command keeps `plan`, the arguments, the flags and the cluster. A change that can't keep them gets no button.
-func (p *parser) corrections(sentence string, names []string, words []word) kernel.Advice {
-	var shown, offered []kernel.Typed
+func (p *parser) corrections(sentence string, names []string, words []word) model.Advice {
+	var shown, offered []model.Typed
 	for _, name := range names {
 		op, _ := p.catalogue.Find(name)
-		req := kernel.Request{Operation: name, Cluster: p.req.Cluster, Dry: p.req.Dry && !op.Builtin}
+		req := model.Request{Operation: name, Cluster: p.req.Cluster, Dry: p.req.Dry && !op.Builtin}
 		whole := parser{catalogue: p.catalogue, req: req}
 		err := whole.rest(op, withoutName(op, words))
 		// A command that only lacks an argument is still offered, because a form can ask for it.
-		if no, ok := errors.AsType[*kernel.Refusal](err); err == nil || ok && no.Lacks {
+		if no, ok := errors.AsType[*model.Refusal](err); err == nil || ok && no.Lacks {
 			req = whole.req
-		} else if op.Builtin || op.Effect(req) != kernel.Read { // `unfreeze` alone applies to all clusters
-			shown = append(shown, kernel.Typed(name))
+		} else if op.Builtin || op.Effect(req) != model.Read { // `unfreeze` alone applies to all clusters
+			shown = append(shown, model.Typed(name))
 			continue
 		}
-		shown = append(shown, kernel.Typed(kernel.Command(req)))
-		offered = append(offered, kernel.Typed(kernel.Command(req)))
+		shown = append(shown, model.Typed(model.Command(req)))
+		offered = append(offered, model.Typed(model.Command(req)))
 	}
-	return kernel.Advise(sentence, shown).WithOffers(offered...)
+	return model.Advise(sentence, shown).WithOffers(offered...)
 }
 
 // withoutName returns the words without those of the first two that stand for an operation's name, as a misspelling
 // or as another word for it.
-func withoutName(op kernel.Operation, words []word) (rest []word) {
+func withoutName(op model.Operation, words []word) (rest []word) {
 	own := strings.Fields(op.Name)
 	if len(own) > 1 && len(words) > 1 && prose.Nearest(words[0].text+" "+words[1].text, []string{op.Name}) != nil {
 		return words[2:]
@@ -117,7 +117,7 @@ func DidYouMean(s string, names []string) string {
 
 // meantCommands returns the commands for which people type these words: other words for them, their own
 // in another order, or a misspelling.
-func meantCommands(c kernel.Catalogue, typed string) []string {
+func meantCommands(c model.Catalogue, typed string) []string {
 	words := strings.Fields(strings.ToLower(typed))
 	var names, found []string
 	for _, op := range c {
@@ -135,13 +135,13 @@ func meantCommands(c kernel.Catalogue, typed string) []string {
 }
 
 // suggestHelp offers help on the commands that are meant. The advice is empty if there are none.
-func suggestHelp(c kernel.Catalogue, typed string) kernel.Advice {
-	var commands []kernel.Typed
+func suggestHelp(c model.Catalogue, typed string) model.Advice {
+	var commands []model.Typed
 	for _, name := range meantCommands(c, typed) {
-		commands = append(commands, kernel.Typed("help "+name))
+		commands = append(commands, model.Typed("help "+name))
 	}
 	if commands == nil {
-		return kernel.Advice{}
+		return model.Advice{}
 	}
-	return kernel.Offer("Did you mean %s?", commands...)
+	return model.Offer("Did you mean %s?", commands...)
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -21,17 +21,17 @@ const pageWidth = 140
 type reference struct {
 	strings.Builder
 
-	onHosts kernel.Catalogue
+	onHosts model.Catalogue
 	// first maps a text to the command that printed it first. Later commands with the same text link to that command.
 	first map[string]string
 }
 
 // Markdown returns the text of docs/commands.md: an introduction, a table of contents, and a section for each command.
 // Only commands have headings of the third level, because the record of a release takes its list of commands from them.
-func Markdown(c kernel.Catalogue) string {
-	r := &reference{onHosts: c.For(kernel.HostsCluster), first: map[string]string{}}
+func Markdown(c model.Catalogue) string {
+	r := &reference{onHosts: c.For(model.HostsCluster), first: map[string]string{}}
 	common := "| flag | meaning |\n|---|---|\n"
-	for _, f := range kernel.CommonFlags {
+	for _, f := range model.CommonFlags {
 		common += tableRow(flagWords(f), f.Help)
 	}
 	r.WriteString(strings.Replace(referenceIntro, "{common flags}", common, 1) + "\n## Contents\n")
@@ -44,7 +44,7 @@ func Markdown(c kernel.Catalogue) string {
 		}
 	}
 	for _, g := range groups {
-		if g.Title == string(kernel.TopicHelp) {
+		if g.Title == string(model.TopicHelp) {
 			g.Title = "Get help" // A heading "Help" would take the anchor of the command `help`.
 		}
 		fmt.Fprintf(&r.Builder, "\n## %s\n", g.Title)
@@ -57,7 +57,7 @@ func Markdown(c kernel.Catalogue) string {
 }
 
 // command writes the section of one command.
-func (r *reference) command(op kernel.Operation) {
+func (r *reference) command(op model.Operation) {
 	fmt.Fprintf(&r.Builder, "\n### %s\n\n    %s\n", op.Name, Usage(op))
 	about := prose.Capitalized(op.Summary) + "."
 	if op.Alias != "" {
@@ -75,7 +75,7 @@ func (r *reference) command(op kernel.Operation) {
 }
 
 // arguments writes the table of a command's arguments and flags. A group of flags has one row.
-func (r *reference) arguments(op kernel.Operation) {
+func (r *reference) arguments(op model.Operation) {
 	var rows []string
 	for _, p := range op.Params {
 		rows = append(rows, tableRow(p.Name, p.Help))
@@ -98,7 +98,7 @@ func (r *reference) arguments(op kernel.Operation) {
 }
 
 // once returns a text, or a sentence with a link if an earlier command has printed the same text.
-func (r *reference) once(op kernel.Operation, text, sentence string) string {
+func (r *reference) once(op model.Operation, text, sentence string) string {
 	r.first[text] = cmp.Or(r.first[text], op.Name)
 	if text == "" || r.first[text] == op.Name {
 		return text
@@ -134,13 +134,13 @@ func (r *reference) paragraphs(text string) {
 }
 
 // kinds says which kinds of cluster have a command, and how the command differs on plain hosts.
-func (r *reference) kinds(op kernel.Operation) string {
+func (r *reference) kinds(op model.Operation) string {
 	switch {
 	case op.HostsCommand != "":
 		return "It works on ALS clusters. On plain hosts, the same words run " + linkTo(op.HostsCommand) + "."
-	case !op.AvailableOn(kernel.HostsCluster):
+	case !op.AvailableOn(model.HostsCluster):
 		return "It works only on ALS clusters."
-	case !op.AvailableOn(kernel.ALSCluster):
+	case !op.AvailableOn(model.ALSCluster):
 		return "It works only on plain hosts."
 	}
 	text := "It works on ALS clusters and on plain hosts."
@@ -153,33 +153,33 @@ func (r *reference) kinds(op kernel.Operation) string {
 	return text
 }
 
-func hostsCell(op kernel.Operation) string {
+func hostsCell(op model.Operation) string {
 	if op.HostsCommand != "" {
 		return "runs `" + op.HostsCommand + "`"
 	}
-	if op.AvailableOn(kernel.HostsCluster) {
+	if op.AvailableOn(model.HostsCluster) {
 		return "yes"
 	}
 	return "no"
 }
 
-func plainEffect(op kernel.Operation) kernel.Effect {
-	return op.Effect(kernel.Request{Operation: op.Name})
+func plainEffect(op model.Operation) model.Effect {
+	return op.Effect(model.Request{Operation: op.Name})
 }
 
-func effectWith(op kernel.Operation, flag string) kernel.Effect {
-	return op.Effect(kernel.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}})
+func effectWith(op model.Operation, flag string) model.Effect {
+	return op.Effect(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}})
 }
 
 // effectSentences explains a command's effect, and the flags that change it.
-func effectSentences(op kernel.Operation) string {
-	text := map[kernel.Effect]string{
-		kernel.Read:    "The command only reads (`read`).",
-		kernel.Change:  "The command changes something, and restarts nothing (`change`).",
-		kernel.Restart: "The command can stop or restart services (`restart`).",
-		kernel.Destroy: "The command can destroy data (`destroy`).",
+func effectSentences(op model.Operation) string {
+	text := map[model.Effect]string{
+		model.Read:    "The command only reads (`read`).",
+		model.Change:  "The command changes something, and restarts nothing (`change`).",
+		model.Restart: "The command can stop or restart services (`restart`).",
+		model.Destroy: "The command can destroy data (`destroy`).",
 	}[plainEffect(op)]
-	if op.Builtin && plainEffect(op) == kernel.Change {
+	if op.Builtin && plainEffect(op) == model.Change {
 		text = "The command changes alsbot's own records or runs (`change`)."
 	}
 	for _, f := range op.Flags {
@@ -191,14 +191,14 @@ func effectSentences(op kernel.Operation) string {
 }
 
 // approvalSentences says whether a command needs approval under the default config.
-func approvalSentences(op kernel.Operation) string {
-	byDefault := func(e kernel.Effect) bool { return e == kernel.Restart || e == kernel.Destroy }
+func approvalSentences(op model.Operation) string {
+	byDefault := func(e model.Effect) bool { return e == model.Restart || e == model.Destroy }
 	text := "By default, it needs no approval."
 	switch {
 	case op.Guarded:
 		return "It needs approval, whatever the config says."
 	// A Scratch operation runs only on a cluster that holds nothing of value.
-	case op.Scratch, plainEffect(op) == kernel.Read:
+	case op.Scratch, plainEffect(op) == model.Read:
 		return "It needs no approval."
 	case op.Builtin:
 		return "The command itself needs no approval."

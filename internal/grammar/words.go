@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -129,12 +129,12 @@ func mentionsAsNames(text string) string {
 
 // split cuts a command into words as a shell would, but expands nothing.
 func split(text string) ([]word, error) {
-	if len(text) > kernel.MaxText {
-		return nil, kernel.Refuse(kernel.Advise("Type a shorter command."),
-			"the command has %d bytes; %d are allowed", len(text), kernel.MaxText)
+	if len(text) > model.MaxText {
+		return nil, model.Refuse(model.Advise("Type a shorter command."),
+			"the command has %d bytes; %d are allowed", len(text), model.MaxText)
 	}
 	if !utf8.ValidString(text) {
-		return nil, kernel.Refuse(kernel.Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
+		return nil, model.Refuse(model.Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
 	}
 	var s splitter
 	for _, r := range withoutBold(unmarked(text)) {
@@ -143,24 +143,24 @@ func split(text string) ([]word, error) {
 			r = 'ˋ' // This looks like a backtick, but doesn't start code in a message that repeats the word.
 		}
 		if prose.Untypable(r) {
-			return nil, kernel.Refuse(kernel.Advise("Type the command on one line, without it."),
+			return nil, model.Refuse(model.Advise("Type the command on one line, without it."),
 				"%s can't be part of a command", prose.DescribeRune(r))
 		}
 		s.take(r)
 	}
 	if s.quotes != "" {
-		return nil, kernel.Refuse(kernel.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.quotes)[0])
+		return nil, model.Refuse(model.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.quotes)[0])
 	}
 	s.end()
 	if len(s.words) > MaxWords {
-		return nil, kernel.Refuse(kernel.Advise("Shorten the command."), "the command has %d words; %d are allowed", len(s.words), MaxWords)
+		return nil, model.Refuse(model.Advise("Shorten the command."), "the command has %d words; %d are allowed", len(s.words), MaxWords)
 	}
 	for i, w := range s.words {
 		if !w.quotes {
-			w.text = cmp.Or(strings.Trim(w.text, kernel.CodeMark), w.text)
+			w.text = cmp.Or(strings.Trim(w.text, model.CodeMark), w.text)
 		}
 		if !w.quoted {
-			s.words[i].text = kernel.RestoreDashes(w.text)
+			s.words[i].text = model.RestoreDashes(w.text)
 		}
 	}
 	return s.words, nil
@@ -208,7 +208,7 @@ func (s *splitter) end() {
 
 // quotesOf returns the kind of quotes that a character belongs to, or "".
 func quotesOf(r rune) string {
-	for _, kind := range []string{kernel.DoubleQuotes, kernel.SingleQuotes} {
+	for _, kind := range []string{model.DoubleQuotes, model.SingleQuotes} {
 		if strings.ContainsRune(kind, r) {
 			return kind
 		}
@@ -219,9 +219,9 @@ func quotesOf(r rune) string {
 // straightQuote returns the straight quote for a curved one.
 func straightQuote(r rune) rune {
 	switch {
-	case strings.ContainsRune(kernel.DoubleQuotes, r):
+	case strings.ContainsRune(model.DoubleQuotes, r):
 		return '"'
-	case strings.ContainsRune(kernel.SingleQuotes, r):
+	case strings.ContainsRune(model.SingleQuotes, r):
 		return '\''
 	}
 	return r
@@ -246,12 +246,12 @@ func Join(words []string) string {
 		followsFlag := i > 0 && strings.HasPrefix(words[i-1], "--") && !strings.ContainsAny(words[i-1], "= \t")
 		switch {
 		case strings.TrimSpace(w) == "":
-			out[i] = kernel.AlwaysQuote(w)
-		case !strings.ContainsAny(w, " \t"+kernel.DoubleQuotes+kernel.SingleQuotes):
+			out[i] = model.AlwaysQuote(w)
+		case !strings.ContainsAny(w, " \t"+model.DoubleQuotes+model.SingleQuotes):
 		case valued && strings.HasPrefix(w, "--") && !strings.ContainsAny(flag, " \t"):
-			out[i] = flag + "=" + kernel.Quote(value)
+			out[i] = flag + "=" + model.Quote(value)
 		case !strings.ContainsAny(w, " \t"), followsFlag:
-			out[i] = kernel.Quote(w)
+			out[i] = model.Quote(w)
 		}
 	}
 	return strings.Join(out, " ")

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -19,28 +19,28 @@ type Disruption struct {
 }
 
 // DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
-func DisruptionOf(p kernel.Plan) Disruption {
+func DisruptionOf(p model.Plan) Disruption {
 	stops := Of(p)
-	mode := kernel.Lookup(p.Operation).SetsMode
+	mode := model.Lookup(p.Operation).SetsMode
 	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",
-		Ends: p.RoleAction() == kernel.StartsRoles || mode == "off"}
+		Ends: p.RoleAction() == model.StartsRoles || mode == "off"}
 	var clauses []string
-	roles, _ := kernel.GroupByRole(p.Roles)
+	roles, _ := model.GroupByRole(p.Roles)
 	for _, role := range roles {
 		switch others := slices.Contains(rolesCovered(p), role); {
-		case p.Effect != kernel.Restart || p.RoleAction() == kernel.AddsRoles:
+		case p.Effect != model.Restart || p.RoleAction() == model.AddsRoles:
 		case others && role == "dea":
 			clauses = append(clauses, "some apps restart")
 		case !others && role != "base" && OutageByRole[role] != "":
 			clauses = append(clauses, OutageByRole[role])
 		}
 	}
-	if slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
+	if slices.ContainsFunc(p.Steps, func(s model.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
 		clauses = append(clauses, "no one can deploy or change apps")
 	}
 	d.What = strings.Join(prose.Unique(clauses), "; ")
 	switch {
-	case p.Effect == kernel.Destroy && len(roles) > 0:
+	case p.Effect == model.Destroy && len(roles) > 0:
 		d.What = "apps are down, and their data is replaced by that of a backup"
 	case slices.Contains(clauses, OutageByRole["primary"]):
 		d.What = OutageByRole["primary"]
@@ -57,7 +57,7 @@ func DisruptionOf(p kernel.Plan) Disruption {
 // OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run; "" if nothing.
 func OutageOfStatus(status kato.Status) string {
 	var clauses []string
-	for _, node := range status.Nodes(kernel.AnyRole) {
+	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
 			healthy := func(name string) bool { return status.Of(name, role).Healthy() }
 			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)

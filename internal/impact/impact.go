@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/probe"
 )
@@ -17,7 +17,7 @@ var rolesBySeverity = []string{"primary", "router", "load_balancer", "dea", "fil
 
 // AddRestart notes in the plan which of the stopping roles also run on other nodes, which Of needs. It also warns if the roles
 // will load patches of an earlier run when they start.
-func AddRestart(p *kernel.Plan, c kernel.Cluster, seen kernel.Results) {
+func AddRestart(p *model.Plan, c model.Cluster, seen model.Results) {
 	p.Findings.Add(oldcode.Warnings(c, *p, seen)...)
 	// The error is ignored: a plan that depends on the status has already reported it.
 	status, _ := probe.ReadStatus(c, seen, probe.RolesID)
@@ -27,17 +27,17 @@ func AddRestart(p *kernel.Plan, c kernel.Cluster, seen kernel.Results) {
 const factElsewhere = "roles that other nodes go on with"
 
 // rolesCovered returns the roles that AddRestart has found on other nodes too.
-func rolesCovered(p kernel.Plan) []string { return strings.Fields(p.Noted(factElsewhere)) }
+func rolesCovered(p model.Plan) []string { return strings.Fields(p.Noted(factElsewhere)) }
 
 // Of returns what the plan stops, the most severe outage first.
-func Of(p kernel.Plan) kernel.Impact {
-	i := kernel.Impact{Known: true, Last: kernel.DurationNoteOf(p), Else: otherOutage(p)}
-	stopping := p.Effect == kernel.Restart && !p.RoleAction().OnlyStarts()
+func Of(p model.Plan) model.Impact {
+	i := model.Impact{Known: true, Last: model.DurationNoteOf(p), Else: otherOutage(p)}
+	stopping := p.Effect == model.Restart && !p.RoleAction().OnlyStarts()
 	if stopping {
-		roles, nodes := kernel.GroupByRole(p.Roles)
+		roles, nodes := model.GroupByRole(p.Roles)
 		slices.SortStableFunc(roles, func(a, b string) int { return severityRank(p, a) - severityRank(p, b) })
 		for _, role := range roles {
-			i.Stops = append(i.Stops, kernel.Outage{Role: role, Nodes: nodes[role], For: OutageOfRole(role, rolesCovered(p))})
+			i.Stops = append(i.Stops, model.Outage{Role: role, Nodes: nodes[role], For: OutageOfRole(role, rolesCovered(p))})
 		}
 		i.Known = len(roles) > 0
 	}
@@ -46,9 +46,9 @@ func Of(p kernel.Plan) kernel.Impact {
 }
 
 // otherOutage describes what a plan interrupts apart from roles. alsbot can't know what a hook stops.
-func otherOutage(p kernel.Plan) string {
-	hooks := slices.ContainsFunc(p.Steps, kernel.Step.OfHook)
-	maintenance := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool {
+func otherOutage(p model.Plan) string {
+	hooks := slices.ContainsFunc(p.Steps, model.Step.OfHook)
+	maintenance := slices.ContainsFunc(p.Steps, func(s model.Step) bool {
 		turnsOn, _ := probe.SetsMaintenance(s)
 		return turnsOn
 	})
@@ -64,7 +64,7 @@ func otherOutage(p kernel.Plan) string {
 }
 
 // severityRank orders the roles that stop. A lower rank is a more severe outage.
-func severityRank(p kernel.Plan, role string) int {
+func severityRank(p model.Plan, role string) int {
 	i := slices.Index(rolesBySeverity, role)
 	switch {
 	case role == "base":
@@ -83,8 +83,8 @@ func severityRank(p kernel.Plan, role string) int {
 
 // affectedNodes returns the names of the nodes that a plan changes. The core doesn't count if kato only runs there to reach other
 // nodes.
-func affectedNodes(p kernel.Plan) []string {
-	names := kernel.NodesOf(p.Roles)
+func affectedNodes(p model.Plan) []string {
+	names := model.NodesOf(p.Roles)
 	add := func(name string) {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
@@ -100,8 +100,8 @@ func affectedNodes(p kernel.Plan) []string {
 	reached := len(names) > 0
 	for _, s := range p.Steps {
 		// A Repeatable step only reads. A step on the core counts only if roles and facts have named no node.
-		if !s.Repeatable && (!reached || s.Node != kernel.Core) {
-			add(kernel.NodeName(s.Node))
+		if !s.Repeatable && (!reached || s.Node != model.Core) {
+			add(model.NodeName(s.Node))
 		}
 	}
 	return names
@@ -121,11 +121,11 @@ func OutageOfRole(role string, elsewhere []string) string {
 
 // RolesElsewhere returns the interchangeable roles that keep running on some node while these pairs stop. DEAs that restart one
 // after the other also count, because they take over each other's apps.
-func RolesElsewhere(c kernel.Cluster, action kernel.RoleAction, pairs []kernel.RoleOnNode, s kato.Status) (roles []string) {
+func RolesElsewhere(c model.Cluster, action model.RoleAction, pairs []model.RoleOnNode, s kato.Status) (roles []string) {
 	for _, role := range interchangeable {
 		stopping := 0
-		goesOn := slices.ContainsFunc(kernel.NodesWithRole(c, s, role), func(node string) bool {
-			if slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: node}) {
+		goesOn := slices.ContainsFunc(model.NodesWithRole(c, s, role), func(node string) bool {
+			if slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node}) {
 				stopping++
 				return false
 			}

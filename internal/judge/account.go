@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -15,7 +15,7 @@ import (
 
 // stepFailure describes the first step that failed, with advice, and returns the names of the other steps that failed. The result
 // "bad" is false if every step that ran has succeeded.
-func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others []string, bad bool) {
+func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []string, bad bool) {
 	for _, step := range p.Steps {
 		result, ran := rs.Find(step.ResultKey(), step.Node)
 		cause, failed := failure.Why(result, failure.CleanExit)
@@ -29,17 +29,17 @@ func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others
 			bad = true
 		// The step has no exit status, for example after a timeout. If it hung at a prompt, the text about the prompt says more.
 		case result.Trouble != "" && !strings.Contains(cause.Text, "at a prompt"):
-			first = kernel.Finding{Text: "The run stopped at “" + step.Name + "”: " + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
+			first = model.Finding{Text: "The run stopped at “" + step.Name + "”: " + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
 			bad = true
 		default:
-			subject := result.Step + " on " + kernel.NodeName(result.Node)
+			subject := result.Step + " on " + model.NodeName(result.Node)
 			if rest, has := strings.CutPrefix(cause.Text, subject); has && katoCommandOf(step) != "" {
 				cause.Text = katoCommandOf(step) + rest
 				if strings.HasPrefix(rest, ": ") {
 					cause.Text = katoCommandOf(step) + " printed" + rest[1:]
 				}
 			}
-			first = kernel.Finding{Text: prose.Capitalized(cause.Text), Fix: cause.Fix}
+			first = model.Finding{Text: prose.Capitalized(cause.Text), Fix: cause.Fix}
 			bad = true
 		}
 	}
@@ -47,7 +47,7 @@ func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others
 }
 
 // katoCommandOf returns the command of kato that a step runs, such as "kato patch install"; "" if it runs something else.
-func katoCommandOf(s kernel.Step) string {
+func katoCommandOf(s model.Step) string {
 	if len(s.Argv) < 2 || s.IsScript() || s.Argv[0] != "kato" && !strings.HasSuffix(s.Argv[0], "/kato") {
 		return ""
 	}
@@ -59,7 +59,7 @@ func katoCommandOf(s kernel.Step) string {
 }
 
 // katoClaimedSuccess reports whether kato ran, and each of its steps ended with status 0 and without a word of failure.
-func katoClaimedSuccess(p kernel.Plan, rs kernel.Results) (claimed bool) {
+func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 	for _, s := range p.Steps {
 		if katoCommandOf(s) == "" {
 			continue
@@ -73,11 +73,11 @@ func katoClaimedSuccess(p kernel.Plan, rs kernel.Results) (claimed bool) {
 	return claimed
 }
 
-var probeFailedRoleLog = kernel.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
+var probeFailedRoleLog = model.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
 
 // LogProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
 // gets the result.
-func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
+func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
 	on, fell := firstRoleDown(v.Found.Misses)
 	if !fell {
 		return nil
@@ -87,24 +87,24 @@ func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
 	if on.Role == "base" || on.Role == "primary" {
 		name = "supervisord"
 	}
-	tail := kernel.Script(probe.LogTailScript, "alsbot-logs", name, "200")
-	return []kernel.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
+	tail := model.Script(probe.LogTailScript, "alsbot-logs", name, "200")
+	return []model.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }
 
 // firstRoleDown returns the first role that should run, and is known not to.
-func firstRoleDown(misses []state.Miss) (kernel.RoleOnNode, bool) {
+func firstRoleDown(misses []state.Miss) (model.RoleOnNode, bool) {
 	for _, m := range misses {
-		if m.Want.Subject.Kind == kernel.SubjectRole && m.Want.Value == "running" &&
+		if m.Want.Subject.Kind == model.SubjectRole && m.Want.Value == "running" &&
 			!slices.Contains([]string{"", Unreachable, RoleAbsent}, m.Found.Value) {
-			return kernel.RoleOnNode{Role: m.Want.Subject.Name, Node: m.Want.Subject.Node}, true
+			return model.RoleOnNode{Role: m.Want.Subject.Name, Node: m.Want.Subject.Node}, true
 		}
 	}
-	return kernel.RoleOnNode{}, false
+	return model.RoleOnNode{}, false
 }
 
 // lastLogError quotes the last error that LogProbes has found; "" if there is none.
-func lastLogError(rs kernel.Results, misses []state.Miss) string {
-	r, _ := rs.Of(probeFailedRoleLog, kernel.AnyNode)
+func lastLogError(rs model.Results, misses []state.Miss) string {
+	r, _ := rs.Of(probeFailedRoleLog, model.AnyNode)
 	if on, fell := firstRoleDown(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
 		return "Last error in " + on.Role + "'s log: " + kato.LastError(r.Output)
 	}

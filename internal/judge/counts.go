@@ -9,17 +9,17 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
 
 // SetReadTimes stamps the counts with the time at which their probes began. The end time would be misleading, because a node can
 // delay its answer.
-func SetReadTimes(d *kernel.Data, rs kernel.Results) {
-	began := func(at *time.Time, steps ...kernel.StepID) {
+func SetReadTimes(d *model.Data, rs model.Results) {
+	began := func(at *time.Time, steps ...model.StepID) {
 		for _, id := range steps {
-			if r, ok := rs.Of(id, kernel.AnyNode); ok {
+			if r, ok := rs.Of(id, model.AnyNode); ok {
 				*at = r.Began
 			}
 		}
@@ -36,23 +36,23 @@ func SetReadTimes(d *kernel.Data, rs kernel.Results) {
 const maxPatchNames = 100
 
 // CountPatches counts the patches of a list that are not installed.
-func CountPatches(list kato.PatchList) *kernel.PatchCount {
-	n := &kernel.PatchCount{Doubt: list.Mismatch(), Severities: map[string]int{"required": 0, "recommended": 0, "optional": 0,
-		kernel.UnknownSeverity: 0}}
+func CountPatches(list kato.PatchList) *model.PatchCount {
+	n := &model.PatchCount{Doubt: list.Mismatch(), Severities: map[string]int{"required": 0, "recommended": 0, "optional": 0,
+		model.UnknownSeverity: 0}}
 	for _, p := range list.Pending() {
 		s := strings.ToLower(p.Severity)
 		if s == "" || len(s) > 20 || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz") != "" {
-			s = kernel.UnknownSeverity
+			s = model.UnknownSeverity
 		}
 		n.Waiting++
-		if len(n.Names) < maxPatchNames && kernel.CheckValue("NAME", kernel.KindName, p.Name) == nil {
+		if len(n.Names) < maxPatchNames && model.CheckValue("NAME", model.KindName, p.Name) == nil {
 			n.Names = append(n.Names, p.Name)
-			if kernel.Mild(s) {
+			if model.Mild(s) {
 				n.Mild = append(n.Mild, p.Name)
 			}
 		}
 		n.Severities[s]++
-		if !kernel.Mild(s) {
+		if !model.Mild(s) {
 			n.Urgent++
 		}
 	}
@@ -60,7 +60,7 @@ func CountPatches(list kato.PatchList) *kernel.PatchCount {
 }
 
 // CountRoles counts the roles of a status that do not run.
-func CountRoles(status kato.Status) *kernel.RoleCount {
+func CountRoles(status kato.Status) *model.RoleCount {
 	bad, roles := probe.Unhealthy(status)
 	text := fmt.Sprintf("All %s on %s are running.", prose.Count(roles, "role"), prose.Count(len(status), "node"))
 	switch {
@@ -69,19 +69,19 @@ func CountRoles(status kato.Status) *kernel.RoleCount {
 	case roles == 1:
 		text = "The only role is running."
 	}
-	count := &kernel.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
+	count := &model.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
 	if len(bad) > 0 {
 		count.Running = runningRoles(status)
 	}
 	return count
 }
 
-func runningRoles(status kato.Status) *kernel.RolePairs {
-	var running kernel.RolePairs
-	for _, node := range status.Nodes(kernel.AnyRole) {
+func runningRoles(status kato.Status) *model.RolePairs {
+	var running model.RolePairs
+	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range slices.Sorted(maps.Keys(status[node])) {
 			if status.Of(node, role).Healthy() {
-				running = append(running, kernel.RoleOnNode{Role: role, Node: node})
+				running = append(running, model.RoleOnNode{Role: role, Node: node})
 			}
 		}
 	}
@@ -94,10 +94,10 @@ func describeRolesDown(status kato.Status, down, all int) string {
 	text := ""
 	rest := kato.Status{}
 	var away []string
-	for _, node := range status.Nodes(kernel.AnyRole) {
+	for _, node := range status.Nodes(model.AnyRole) {
 		roles := slices.Collect(maps.Values(status[node]))
 		if len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() }) {
-			away = append(away, kernel.NodeName(node))
+			away = append(away, model.NodeName(node))
 			continue
 		}
 		rest[node] = status[node]
@@ -115,7 +115,7 @@ func describeRolesDown(status kato.Status, down, all int) string {
 
 // Counts counts the pending patches and the stopped roles in the results of a plan's checks. A count is nil if its reading is
 // incomplete.
-func Counts(c kernel.Cluster, checks kernel.Results) (d kernel.Data) {
+func Counts(c model.Cluster, checks model.Results) (d model.Data) {
 	if list, err := probe.ReadPatches(c, checks, probe.PatchesID); err == nil {
 		all, _ := AllPatches(c, checks, ReadingBefore) // Without that list, only the missing patches are known.
 		d.Patches = CountPatches(list)

@@ -9,7 +9,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -29,7 +29,7 @@ const (
 )
 
 // Reading names the probes of one reading of the cluster.
-type Reading struct{ roles, mode, version, patches, patchNodes, allPatches kernel.StepID }
+type Reading struct{ roles, mode, version, patches, patchNodes, allPatches model.StepID }
 
 // ReadingBefore is the reading that a plan's checks make. ReadingAfter is the one that verifies the run.
 var (
@@ -40,13 +40,13 @@ var (
 
 // ReadState returns the facts of a reading. Each want that the reading has probed gets a fact: either a value, or the reason why
 // the value is unknown.
-func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Want) state.State {
+func ReadState(c model.Cluster, rs model.Results, in Reading, wants []state.Want) state.State {
 	s := state.State{}
-	if _, asked := rs.Of(in.roles, kernel.AnyNode); asked {
+	if _, asked := rs.Of(in.roles, model.AnyNode); asked {
 		readRoles(c, s, rs, in.roles, wants)
 	}
-	for id, kind := range map[kernel.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
-		if _, asked := rs.Of(id, kernel.AnyNode); asked {
+	for id, kind := range map[model.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
+		if _, asked := rs.Of(id, model.AnyNode); asked {
 			on, err := probe.ReadStep(rs, id, kato.ReadBool)
 			s[state.Subject{Kind: kind}] = FactOf(prose.OnOff(on), err)
 		}
@@ -58,14 +58,14 @@ func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Wa
 		}
 	}
 	for _, node := range nodes {
-		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), kernel.AnyNode); asked {
+		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), model.AnyNode); asked {
 			s[state.Subject{Kind: SubjectVersion, Node: node}] = versionFact(rs, probe.NodeVersionID(in.version, node))
 		}
 	}
-	if _, asked := rs.Of(probe.UpgradeAfterID, kernel.AnyNode); asked {
+	if _, asked := rs.Of(probe.UpgradeAfterID, model.AnyNode); asked {
 		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, wants))}
 	}
-	if _, asked := rs.Of(in.patches, kernel.AnyNode); asked {
+	if _, asked := rs.Of(in.patches, model.AnyNode); asked {
 		readPatches(c, s, rs, in, wants)
 	}
 	readNodes(c, s, rs, in, wants)
@@ -74,7 +74,7 @@ func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Wa
 }
 
 // readNodes adds the roles of each node to the state. Before a change, they come from the survey of the cluster.
-func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, wants []state.Want) {
+func readNodes(c model.Cluster, s state.State, rs model.Results, in Reading, wants []state.Want) {
 	nodes := c.Nodes
 	var err error
 	if in != ReadingBefore {
@@ -106,10 +106,10 @@ func RolesValue(roles []string) string {
 }
 
 // readRoles adds the condition of each role to the state, and the nodes that are in kato's status but not in its list of nodes.
-func readRoles(c kernel.Cluster, s state.State, rs kernel.Results, id kernel.StepID, wants []state.Want) {
+func readRoles(c model.Cluster, s state.State, rs model.Results, id model.StepID, wants []state.Want) {
 	status, err := probe.ReadStatus(c, rs, id)
 	for _, w := range wants {
-		if on := w.Subject; on.Kind == kernel.SubjectRole {
+		if on := w.Subject; on.Kind == model.SubjectRole {
 			s[on] = roleFact(status.Of(on.Node, on.Name), err)
 		}
 	}
@@ -118,7 +118,7 @@ func readRoles(c kernel.Cluster, s state.State, rs kernel.Results, id kernel.Ste
 	}
 	for node, roles := range status {
 		for role, is := range roles {
-			s[kernel.RoleOnNode{Role: role, Node: node}.Subject()] = roleFact(is, nil)
+			s[model.RoleOnNode{Role: role, Node: node}.Subject()] = roleFact(is, nil)
 		}
 	}
 	s[state.Subject{Kind: SubjectUnlisted}] = state.Fact{Value: prose.ListOrNone(probe.UnlistedNodes(c.Nodes, status))}
@@ -127,7 +127,7 @@ func readRoles(c kernel.Cluster, s state.State, rs kernel.Results, id kernel.Ste
 // FactOf returns a fact with the value, or with the error as the reason why the value is unknown.
 func FactOf(value string, err error) state.Fact {
 	if err != nil {
-		return state.Fact{Unread: kernel.FindingOf(kernel.Stop, err).Text}
+		return state.Fact{Unread: model.FindingOf(model.Stop, err).Text}
 	}
 	return state.Fact{Value: value}
 }
@@ -153,9 +153,9 @@ func roleFact(is kato.Condition, err error) state.Fact {
 }
 
 // versionFact returns a node's version with the name of its numbering, so that only like is compared.
-func versionFact(rs kernel.Results, id kernel.StepID) state.Fact {
+func versionFact(rs model.Results, id model.StepID) state.Fact {
 	version, err := probe.ReadStep(rs, id, kato.ReadVersion)
-	if r, _ := rs.Of(id, kernel.AnyNode); r.Trouble == "" && failure.MissingKato(r) {
+	if r, _ := rs.Of(id, model.AnyNode); r.Trouble == "" && failure.MissingKato(r) {
 		return state.Fact{Value: katoGone}
 	}
 	f := FactOf(WithNumbering(version), err)
@@ -168,7 +168,7 @@ const katoGone = "none, kato is gone"
 
 // WithNumbering returns a version, with ALS before it if it is one of ALS's own. All others are Stackato's.
 func WithNumbering(version string) string {
-	if kernel.IsALSVersion(version) {
+	if model.IsALSVersion(version) {
 		return "ALS " + version
 	}
 	return version
@@ -195,7 +195,7 @@ func differing(versions []string) string {
 
 // unfinishedUpgrades returns the nodes that are wanted to have a version and that kato's report on the progress
 // calls unfinished. A word that alsbot doesn't know counts only in a report that calls another node complete.
-func unfinishedUpgrades(c kernel.Cluster, rs kernel.Results, wants []state.Want) (left []string) {
+func unfinishedUpgrades(c model.Cluster, rs model.Results, wants []state.Want) (left []string) {
 	progress, _ := probe.ReadPart(rs, probe.UpgradeAfterID, kato.ReadUpgrade)
 	knownLayout := slices.ContainsFunc(progress, kato.Progress.Complete)
 	for _, n := range progress {

@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // PatchInventory says which patches a cluster has. waiting is kato's list of the missing patches. all is the list that has the
 // installed patches too, and may be empty.
-func PatchInventory(waiting, all kato.PatchList) *kernel.Inventory {
-	seen := &kernel.Inventory{Whole: waiting.Mismatch() == ""}
+func PatchInventory(waiting, all kato.PatchList) *model.Inventory {
+	seen := &model.Inventory{Whole: waiting.Mismatch() == ""}
 	done := map[string]bool{}
 	for _, p := range slices.Concat(waiting.Patches, all.Patches) {
 		_, waits := waiting.Find(p.Name)
@@ -19,7 +19,7 @@ func PatchInventory(waiting, all kato.PatchList) *kernel.Inventory {
 		if located, ok := all.Find(p.Name); ok && located.Nodes && !p.Nodes && (located.Pending() || !waits) {
 			p = located
 		}
-		switch one := (kernel.Software{Name: p.Name}); {
+		switch one := (model.Software{Name: p.Name}); {
 		case done[p.Name]:
 		case p.Nodes && len(p.InstalledOn) > 0 && p.Pending():
 			seen.Partly = append(seen.Partly, one)

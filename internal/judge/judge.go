@@ -12,7 +12,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/failure"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -25,16 +25,16 @@ type Wording struct {
 	Besides []state.Change  // Besides lists side effects that comparing the two readings doesn't show.
 	Idle    bool            // Idle is true if kato said that there was nothing to do.
 
-	Done   string        // Done says what has worked, without a full stop. It is the summary of a success.
-	More   string        // More follows Done in the summary.
-	Report string        // Report is shown below the summary of a success.
-	Next   kernel.Advice // Next is the advice after a success.
+	Done   string       // Done says what has worked, without a full stop. It is the summary of a success.
+	More   string       // More follows Done in the summary.
+	Report string       // Report is shown below the summary of a success.
+	Next   model.Advice // Next is the advice after a success.
 
-	Halted  string        // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
-	Touched string        // Touched says what a failed run has and hasn't changed.
-	Again   kernel.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
-	Cause   string        // Cause explains a failure, if the operation knows more than the failed step shows.
-	Told    bool          // Told is true if these texts already describe the failed step.
+	Halted  string       // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
+	Touched string       // Touched says what a failed run has and hasn't changed.
+	Again   model.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
+	Cause   string       // Cause explains a failure, if the operation knows more than the failed step shows.
+	Told    bool         // Told is true if these texts already describe the failed step.
 
 	Remarks  []string          // Remarks are added whatever the outcome is.
 	Concern  bool              // Concern is true if something needs attention even after a success.
@@ -44,7 +44,7 @@ type Wording struct {
 
 // SetWants stores the wants and the present state in the plan. If all wants are already met, the plan has nothing to do, and the
 // text "already" says why.
-func SetWants(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, already string, wants ...state.Want) {
+func SetWants(p *model.Plan, c model.Cluster, rs model.Results, already string, wants ...state.Want) {
 	p.Wants = wants
 	found := p.Before
 	p.Before = ReadState(c, rs, ReadingBefore, wants)
@@ -55,7 +55,7 @@ func SetWants(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, already strin
 }
 
 // RoleWants returns a want for each role on a node. The value is "running" or "stopped".
-func RoleWants(pairs []kernel.RoleOnNode, value string) (wants []state.Want) {
+func RoleWants(pairs []model.RoleOnNode, value string) (wants []state.Want) {
 	for _, on := range pairs {
 		wants = append(wants, state.Want{Subject: on.Subject(), Value: value})
 	}
@@ -65,9 +65,9 @@ func RoleWants(pairs []kernel.RoleOnNode, value string) (wants []state.Want) {
 // ByWants returns the Judge of an operation whose plan has wants. The Judge compares a new reading of the cluster with them. The
 // function describe gets that reading, and must not change it.
 func ByWants(
-	describe func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) Wording,
-) func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict {
-	return func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	describe func(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) Wording,
+) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
+	return func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 		// Only a plan that an earlier release stored has no wants.
 		if p.Wants == nil {
 			p = withEarlierWants(r, c, p)
@@ -86,13 +86,13 @@ func ByWants(
 		found.Besides = append(found.Besides, wording.Besides...)
 		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
 		v := verdictOf(c, p, rs, now, found, wording)
-		if v.Outcome == kernel.Succeeded && !v.Idle && !v.Concern {
+		if v.Outcome == model.Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(undoAdvice(r, c, p))
 		}
 		// Restore is set if only a backup can undo the plan, and a rehearsal was timed. The backup that the run has just imported is no
 		// way back.
 		if last := c.History.Backup; p.Restore > 0 && last != nil && last.Run != r.Arg(0) && !v.Idle {
-			v.Next = v.Next.And(kernel.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p)))
+			v.Next = v.Next.And(model.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p)))
 		}
 		return v.WithSummary()
 	}
@@ -112,7 +112,7 @@ func noteGone(before, now state.State) {
 		return
 	}
 	for subject, was := range before {
-		if _, has := now[subject]; subject.Kind == kernel.SubjectRole && was.Value != "" && !has {
+		if _, has := now[subject]; subject.Kind == model.SubjectRole && was.Value != "" && !has {
 			now[subject] = state.Fact{Value: "missing from kato's status"}
 		}
 	}
@@ -130,10 +130,10 @@ func allowSameVersion(wants []state.Want) []state.Want {
 }
 
 // verdictOf returns the verdict on what was found, with its account.
-func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State, found state.Verdict, wording Wording) kernel.Verdict {
-	v := kernel.Verdict{
+func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State, found state.Verdict, wording Wording) model.Verdict {
+	v := model.Verdict{
 		Found:    found,
-		Outcome:  kernel.Outcome(found.Outcome()),
+		Outcome:  model.Outcome(found.Outcome()),
 		Concern:  wording.Concern,
 		Archives: wording.Archives,
 		News:     wording.News,
@@ -141,19 +141,19 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 	switch {
 	// The operation says that its change didn't begin or continue, whatever the reading shows.
 	case wording.Halted != "":
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 	case found.Moving():
-		v.Outcome = kernel.Waiting
+		v.Outcome = model.Waiting
 		v.Unseen = found.Outcome() == state.Unconfirmed
 	}
 	failedStep, failedToo, anyFailed := stepFailure(p, rs)
 	// Whole means that people needn't see the output. Told means that the operation's own texts describe the failed step.
-	v.Whole = !anyFailed && (!wording.Told || v.Outcome == kernel.Succeeded)
+	v.Whole = !anyFailed && (!wording.Told || v.Outcome == model.Succeeded)
 	if wording.Told {
-		failedStep = kernel.Finding{}
+		failedStep = model.Finding{}
 		failedToo = nil
 	}
-	if v.Outcome == kernel.Succeeded {
+	if v.Outcome == model.Succeeded {
 		v.Idle = wording.Idle && len(p.Before.Changes(now, nil)) == 0
 		v.Account.Result = prose.Capitalized(wording.Done) + "." + wording.More
 		if v.Idle {
@@ -169,7 +169,7 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 		if failedStep.Fix.Empty() {
 			v.Next = causeFirst(v.Next, c, p, rs, found.Misses)
 		}
-		if len(v.Account.Wrong) > kernel.MaxProblems {
+		if len(v.Account.Wrong) > model.MaxProblems {
 			v.Report = missTable(found.Misses)
 		}
 	}
@@ -178,24 +178,24 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 	if len(wording.Archives) > 0 {
 		v.Data.Files = wording.Archives[0].Files
 	}
-	if versions := versionsOf(now, p.Wants); len(versions) == 1 && versions[0] != katoGone && v.Outcome != kernel.Waiting {
+	if versions := versionsOf(now, p.Wants); len(versions) == 1 && versions[0] != katoGone && v.Outcome != model.Waiting {
 		v.Data.Version = strings.TrimPrefix(versions[0], "ALS ")
 	}
 	return v
 }
 
 // failureAccount returns the account of a run that hasn't brought about all that was wanted.
-func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, wording Wording, failedStep kernel.Finding) kernel.Account {
+func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording Wording, failedStep model.Finding) model.Account {
 	misses := found.Misses
 	// A change that was halted explains its own misses. Only roles that are known to be in a wrong state are worth naming.
 	if wording.Halted != "" {
 		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool {
-			return m.Want.Subject.Kind != kernel.SubjectRole || m.Found.Value == ""
+			return m.Want.Subject.Kind != model.SubjectRole || m.Found.Value == ""
 		})
 	}
 	groups := groupMisses(misses)
 	wrong, untouched, unread := describeMisses(groups, p)
-	account := kernel.Account{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
+	account := model.Account{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
 	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(failedStep.Text, m) }) {
 		account.Cause = ""
 	}
@@ -230,17 +230,17 @@ func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, wordi
 
 // repeats reports whether the reason why a run stopped between two steps is only that a role is in the state of a miss.
 func repeats(reason string, m state.Miss) bool {
-	return m.Want.Subject.Kind == kernel.SubjectRole && m.Found.Value != "" &&
+	return m.Want.Subject.Kind == model.SubjectRole && m.Found.Value != "" &&
 		strings.Contains(strings.ToLower(reason), strings.ToLower(m.Want.Subject.String()+" is "+m.Found.Value))
 }
 
 // noteSideEffects remarks on what a run has changed without being asked to, and on further steps that failed.
-func noteSideEffects(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now state.State, failedToo []string) {
+func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.State, failedToo []string) {
 	if len(failedToo) > 0 {
-		v.AddRemark("These steps failed too: "+prose.List(failedToo), kernel.Advice{})
+		v.AddRemark("These steps failed too: "+prose.List(failedToo), model.Advice{})
 	}
 	if started := startedAlong(p, now); len(started) > 0 {
-		v.Account.Remarks = append(v.Account.Remarks, "Started along, though stopped before: "+kernel.RoleWords(started))
+		v.Account.Remarks = append(v.Account.Remarks, "Started along, though stopped before: "+model.RoleWords(started))
 	}
 	// An unreachable node that is reported as a miss is not reported again as a side effect.
 	besides := slices.DeleteFunc(slices.Clone(v.Found.Besides), func(change state.Change) bool {
@@ -248,9 +248,9 @@ func noteSideEffects(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now sta
 			return g.silent() && slices.Contains(g.nodes, change.Subject.Node)
 		})
 	})
-	next := kernel.Advice{}
-	if slices.ContainsFunc(besides, func(c state.Change) bool { return c.Subject.Kind == kernel.SubjectRole }) {
-		next = kernel.Offer("To see all roles, type %s.", c.Command("status"))
+	next := model.Advice{}
+	if slices.ContainsFunc(besides, func(c state.Change) bool { return c.Subject.Kind == model.SubjectRole }) {
+		next = model.Offer("To see all roles, type %s.", c.Command("status"))
 	}
 	if len(besides) > 0 {
 		v.AddRemark(state.Verdict{Besides: besides}.Beyond(), next)
@@ -258,12 +258,12 @@ func noteSideEffects(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now sta
 }
 
 // startedAlong returns the roles that were stopped before the run and run now. Somebody may have stopped them on purpose.
-func startedAlong(p kernel.Plan, now state.State) (started []kernel.RoleOnNode) {
+func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
 	for _, w := range p.Wants {
 		on := w.Subject
 		cameUp := p.Before[on].Value == "stopped" && now[on].Value == "running"
-		if on.Kind == kernel.SubjectRole && cameUp && !p.RoleAction().OnlyStarts() {
-			started = append(started, kernel.RoleOnNode{Role: on.Name, Node: on.Node})
+		if on.Kind == model.SubjectRole && cameUp && !p.RoleAction().OnlyStarts() {
+			started = append(started, model.RoleOnNode{Role: on.Name, Node: on.Node})
 		}
 	}
 	return started
@@ -272,14 +272,14 @@ func startedAlong(p kernel.Plan, now state.State) (started []kernel.RoleOnNode) 
 // onlyRoles reports whether there are misses, and all of them are about roles or their restart.
 func onlyRoles(misses []state.Miss) bool {
 	other := func(m state.Miss) bool {
-		return m.Want.Subject.Kind != kernel.SubjectRole && m.Want.Subject.Kind != subjectRestart
+		return m.Want.Subject.Kind != model.SubjectRole && m.Want.Subject.Kind != subjectRestart
 	}
 	return len(misses) > 0 && !slices.ContainsFunc(misses, other)
 }
 
 // rolesRunningNote says that the roles run, if that was wanted and is true. People want to know this first after a failure.
 func rolesRunningNote(wants []state.Want, misses []state.Miss) string {
-	role := func(w state.Want) bool { return w.Subject.Kind == kernel.SubjectRole }
+	role := func(w state.Want) bool { return w.Subject.Kind == model.SubjectRole }
 	if slices.ContainsFunc(misses, func(m state.Miss) bool { return role(m.Want) }) ||
 		!slices.ContainsFunc(wants, func(w state.Want) bool { return role(w) && w.Value == "running" }) {
 		return ""
@@ -288,8 +288,8 @@ func rolesRunningNote(wants []state.Want, misses []state.Miss) string {
 }
 
 // StepFailed reports whether a step that changes something has failed.
-func StepFailed(p kernel.Plan, rs kernel.Results) bool {
-	return slices.ContainsFunc(p.Steps, func(s kernel.Step) bool {
+func StepFailed(p model.Plan, rs model.Results) bool {
+	return slices.ContainsFunc(p.Steps, func(s model.Step) bool {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
 		bad := failure.Occurred(r, failure.CleanExit)
 		// Clean-up steps (Always) and reads (Repeatable) are not the change itself.
@@ -308,12 +308,12 @@ func missTable(misses []state.Miss) string {
 
 // withEarlierWants completes the plan of a run that was started by a release which stored no wants. They follow from the
 // facts that its approvers saw. kato's history proves a restart or an import, as it did in that release.
-func withEarlierWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Plan {
+func withEarlierWants(r model.Request, c model.Cluster, p model.Plan) model.Plan {
 	p.Before = state.State{}
 	p.Note(probe.SubjectHistory, p.Earlier.History)
 	p.Note(probe.SubjectClock, p.Earlier.Clock)
 	p.Note(SubjectWithout, p.Earlier.Without)
-	if derive := kernel.Lookup(r.Operation).EarlierWants; derive != nil {
+	if derive := model.Lookup(r.Operation).EarlierWants; derive != nil {
 		p.Wants = derive(r, c, p)
 	}
 	switch {

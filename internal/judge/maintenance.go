@@ -5,7 +5,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
@@ -16,7 +16,7 @@ func ModeWant(value string) state.Want {
 
 // WithMaintenance surrounds a plan's steps with turning maintenance mode on and off. If the mode was on already, it stays
 // on. A step in between reads the mode, as a record that it was on. ok is false if the checks couldn't read the mode.
-func WithMaintenance(c kernel.Cluster, p *kernel.Plan, rs kernel.Results) (ok bool) {
+func WithMaintenance(c model.Cluster, p *model.Plan, rs model.Results) (ok bool) {
 	was, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
 	if err != nil {
 		p.Findings = append(p.Findings, probe.ModeUnread(err))
@@ -25,22 +25,22 @@ func WithMaintenance(c kernel.Cluster, p *kernel.Plan, rs kernel.Results) (ok bo
 	}
 	p.Verify = append(p.Verify, probe.Maintenance(c, probe.MaintenanceAfterID))
 	if was {
-		p.Facts = append(p.Facts, kernel.Fact{Key: "maintenance", Name: "maintenance mode", Value: "on already; it stays on"})
+		p.Facts = append(p.Facts, model.Fact{Key: "maintenance", Name: "maintenance mode", Value: "on already; it stays on"})
 		return true
 	}
-	p.Facts = append(p.Facts, kernel.Fact{Key: "maintenance", Name: "maintenance mode", Value: "off; on meanwhile, then off again"})
+	p.Facts = append(p.Facts, model.Fact{Key: "maintenance", Name: "maintenance mode", Value: "off; on meanwhile, then off again"})
 	meanwhile := probe.Maintenance(c, probe.MaintenanceDuringID)
 	off := probe.SetMaintenance(c, false)
 	meanwhile.Tolerate = true
 	off.Always = true
-	p.Steps = append(append([]kernel.Step{probe.SetMaintenance(c, true), meanwhile}, p.Steps...), off)
+	p.Steps = append(append([]model.Step{probe.SetMaintenance(c, true), meanwhile}, p.Steps...), off)
 	return true
 }
 
 // ModeWants returns the wants of WithMaintenance: the mode is on during the run and off afterwards. It returns none if the mode
 // was already on.
-func ModeWants(p kernel.Plan) []state.Want {
-	if !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == probe.MaintenanceSwitchID(false).Key }) {
+func ModeWants(p model.Plan) []state.Want {
+	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.MaintenanceSwitchID(false).Key }) {
 		return nil
 	}
 	meanwhile := state.Want{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", Doubt: true}

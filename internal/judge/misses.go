@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -39,7 +39,7 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 		// A fact without a value couldn't be read.
 		case g.Found.Value == "":
 			return 3
-		case g.Want.Subject.Kind == kernel.SubjectRole && g.Want.Value == "running" && g.Found.Value != RoleAbsent, g.Found.Value == katoGone:
+		case g.Want.Subject.Kind == model.SubjectRole && g.Want.Value == "running" && g.Found.Value != RoleAbsent, g.Found.Value == katoGone:
 			return 1
 		}
 		return 2
@@ -56,13 +56,13 @@ func (g missGroup) takes(m state.Miss) bool {
 		return false
 	}
 	only := func(all []string, one string) bool { return len(all) == 1 && all[0] == one }
-	named := about.Kind == kernel.SubjectRole || about.Kind == kernel.SubjectPatch
+	named := about.Kind == model.SubjectRole || about.Kind == model.SubjectPatch
 	return only(g.names, about.Name) || named && (only(g.nodes, about.Node) || g.Found.Value == "" || g.silent())
 }
 
 // silent reports whether the group is about roles on nodes that don't answer.
 func (g missGroup) silent() bool {
-	return g.Want.Subject.Kind == kernel.SubjectRole && (g.Found.Value == Unreachable || g.Found.Unread == NodeSilent)
+	return g.Want.Subject.Kind == model.SubjectRole && (g.Found.Value == Unreachable || g.Found.Unread == NodeSilent)
 }
 
 // on returns " on NODES", or "" for what is about the whole cluster.
@@ -74,16 +74,16 @@ func (g missGroup) on() string {
 }
 
 // sentence says what is wrong.
-func (g missGroup) sentence(p kernel.Plan) string {
+func (g missGroup) sentence(p model.Plan) string {
 	switch kind, found := g.Want.Subject.Kind, g.Found.Value; {
 	case g.silent():
 		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " unreachable"
 	// A fact without a value couldn't be read.
 	case found == "":
 		return g.unknown(p)
-	case kind == kernel.SubjectRole:
+	case kind == model.SubjectRole:
 		return g.ofRoles(p)
-	case kind == kernel.SubjectPatch:
+	case kind == model.SubjectPatch:
 		return g.ofPatches(p)
 	case kind == subjectRestart:
 		return g.ofRestart(p)
@@ -131,11 +131,11 @@ func wantedVersion(w state.Want) string {
 }
 
 // unknown describes a fact that couldn't be read.
-func (g missGroup) unknown(p kernel.Plan) string {
+func (g missGroup) unknown(p model.Plan) string {
 	switch kind := g.Want.Subject.Kind; {
-	case kind == kernel.SubjectRole:
+	case kind == model.SubjectRole:
 		return "The state of " + prose.UpToThree(g.names) + " is unknown"
-	case kind == kernel.SubjectPatch:
+	case kind == model.SubjectPatch:
 		return "It is unknown whether " + prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names)) + " installed" + g.on()
 	case kind == subjectRestart:
 		return "It is unknown whether " + prose.UpToThree(g.rolesOf(p)) + " restarted" + g.on()
@@ -150,7 +150,7 @@ func (g missGroup) unknown(p kernel.Plan) string {
 }
 
 // ofRoles returns the sentence for roles that aren't in the wanted state.
-func (g missGroup) ofRoles(p kernel.Plan) string {
+func (g missGroup) ofRoles(p model.Plan) string {
 	roles := prose.UpToThree(g.names)
 	switch found := g.Found.Value; {
 	case g.Want.Value == "stopped":
@@ -159,7 +159,7 @@ func (g missGroup) ofRoles(p kernel.Plan) string {
 		return roles + " " + prose.IsOrAre(len(g.names)) + " still " + found + g.on()
 	case p.RoleAction().OnlyStarts():
 		return roles + " didn't start" + g.on() + " (" + found + ")"
-	case p.RoleAction() == kernel.RemovesRoles:
+	case p.RoleAction() == model.RemovesRoles:
 		return roles + " " + prose.IsOrAre(len(g.names)) + " " + found + g.on()
 	default:
 		return roles + " didn't come back" + g.on() + " (" + found + ")"
@@ -167,10 +167,10 @@ func (g missGroup) ofRoles(p kernel.Plan) string {
 }
 
 // ofPatches returns the sentence for patches that weren't installed, removed or forgotten.
-func (g missGroup) ofPatches(p kernel.Plan) string {
+func (g missGroup) ofPatches(p model.Plan) string {
 	patches := prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names))
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
-	case kernel.Lookup(p.Operation).PatchAction == kernel.ForgetsPatches:
+	case model.Lookup(p.Operation).PatchAction == model.ForgetsPatches:
 		return patches + " still on record as installed" + g.on()
 	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes have lost it.
 	case g.Want.Value == PatchMissing && g.Found.Value != PatchInstalled:
@@ -183,8 +183,8 @@ func (g missGroup) ofPatches(p kernel.Plan) string {
 }
 
 // rolesOf returns the roles that a plan restarts on the group's nodes.
-func (g missGroup) rolesOf(p kernel.Plan) []string {
-	roles, _ := kernel.GroupByRole(slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+func (g missGroup) rolesOf(p model.Plan) []string {
+	roles, _ := model.GroupByRole(slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		// A group about the whole cluster has the one node "", and keeps all roles.
 		return g.nodes[0] != "" && !slices.Contains(g.nodes, on.Node)
 	}))
@@ -192,7 +192,7 @@ func (g missGroup) rolesOf(p kernel.Plan) []string {
 }
 
 // ofRestart returns the sentence for a restart that failed or didn't happen.
-func (g missGroup) ofRestart(p kernel.Plan) string {
+func (g missGroup) ofRestart(p model.Plan) string {
 	if which, named := strings.CutPrefix(g.Found.Value, probe.NotRestarted+" for "); named {
 		return which + " didn't restart: " + probe.NotRestarted
 	}
@@ -206,7 +206,7 @@ func (g missGroup) ofRestart(p kernel.Plan) string {
 }
 
 // ofRoleList returns the sentence for a node that lacks a wanted role, or has an unwanted one.
-func (g missGroup) ofRoleList(p kernel.Plan) string {
+func (g missGroup) ofRoleList(p model.Plan) string {
 	has, wanted := strings.Split(g.Found.Value, ", "), strings.Split(g.Want.Value, ", ")
 	without := func(all, some []string) []string {
 		return slices.DeleteFunc(slices.Clone(all), func(role string) bool { return slices.Contains(some, role) })
@@ -214,7 +214,7 @@ func (g missGroup) ofRoleList(p kernel.Plan) string {
 	if lacking := without(wanted, has); len(lacking) > 0 {
 		return prose.UpToThree(g.nodes) + " doesn't have the role " + prose.UpToThree(lacking)
 	}
-	if p.RoleAction() == kernel.RemovesRoles {
+	if p.RoleAction() == model.RemovesRoles {
 		return prose.UpToThree(g.nodes) + " still has the role " + prose.UpToThree(without(has, wanted))
 	}
 	return prose.UpToThree(g.nodes) + " has the role " + prose.UpToThree(without(has, wanted))
@@ -222,7 +222,7 @@ func (g missGroup) ofRoleList(p kernel.Plan) string {
 
 // describeMisses returns a sentence for each group that no other group explains, the nodes on which a restart never began, and the
 // reason why the first unknown fact couldn't be read.
-func describeMisses(groups []missGroup, p kernel.Plan) (wrong, untouched []string, cause string) {
+func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string, cause string) {
 	// down collects the nodes whose roles a sentence has already reported.
 	var down []string
 	for _, g := range groups {
@@ -234,7 +234,7 @@ func describeMisses(groups []missGroup, p kernel.Plan) (wrong, untouched []strin
 			continue
 		case explained && (kind == subjectRestart || kind == SubjectVersion || kind == SubjectVersions || kind == SubjectUpgrading):
 			continue
-		case kind == kernel.SubjectRole && (g.silent() || g.Found.Value != ""):
+		case kind == model.SubjectRole && (g.silent() || g.Found.Value != ""):
 			down = append(down, g.nodes...)
 		case kind == SubjectVersion:
 			down = append(down, "") // A wrong version explains the misses about the whole cluster, whose node is "".
@@ -256,5 +256,5 @@ func (g missGroup) isRoleList() bool { return g.Want.Subject.Kind == SubjectRole
 func (g missGroup) followsRoleList() bool {
 	notAdded := g.Found.Value == RoleAbsent
 	notRemoved := g.Want.Value == "stopped" && g.Found.Value == "running"
-	return g.Want.Subject.Kind == kernel.SubjectRole && (notAdded || notRemoved)
+	return g.Want.Subject.Kind == model.SubjectRole && (notAdded || notRemoved)
 }

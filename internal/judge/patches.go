@@ -6,21 +6,21 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
 
 // AppliesTo reports whether a patch is for a role of the node. It returns true
 // if that is not known.
-func AppliesTo(c kernel.Cluster, p kato.Patch, node string) bool {
+func AppliesTo(c model.Cluster, p kato.Patch, node string) bool {
 	n, ok := c.Node(node)
 	return !ok || len(n.Roles) == 0 || len(p.Roles) == 0 ||
 		slices.ContainsFunc(p.Roles, func(role string) bool { return slices.Contains(n.Roles, role) })
 }
 
 // onlyFor reports whether a patch is for no other node than this one.
-func onlyFor(c kernel.Cluster, p kato.Patch, node string) bool {
+func onlyFor(c model.Cluster, p kato.Patch, node string) bool {
 	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != node && AppliesTo(c, p, n.IP) })
 }
 
@@ -37,15 +37,15 @@ const (
 
 // PatchOn returns the subject of a patch on a node, or on the whole cluster if node is "".
 func PatchOn(name, node string) state.Subject {
-	return state.Subject{Kind: kernel.SubjectPatch, Name: name, Node: node}
+	return state.Subject{Kind: model.SubjectPatch, Name: name, Node: node}
 }
 
 // readPatches notes where each patch is that kato lists or a want names.
-func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, wants []state.Want) {
+func readPatches(c model.Cluster, s state.State, rs model.Results, in Reading, wants []state.Want) {
 	waiting, err := probe.ReadPatches(c, rs, in.patches)
 	all, unread := AllPatches(c, rs, in)
 	for _, w := range wants {
-		if on := w.Subject; on.Kind == kernel.SubjectPatch {
+		if on := w.Subject; on.Kind == model.SubjectPatch {
 			s[on] = patchFact(c, on, waiting, all, err)
 		}
 	}
@@ -68,8 +68,8 @@ func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in Reading,
 }
 
 // AllPatches reads the list that has the installed patches too, from the first source that can be read.
-func AllPatches(c kernel.Cluster, rs kernel.Results, in Reading) (all kato.PatchList, err error) {
-	for _, id := range []kernel.StepID{in.patchNodes, in.allPatches, probe.PatchText.ID(in.patchNodes)} {
+func AllPatches(c model.Cluster, rs model.Results, in Reading) (all kato.PatchList, err error) {
+	for _, id := range []model.StepID{in.patchNodes, in.allPatches, probe.PatchText.ID(in.patchNodes)} {
 		if all, err = probe.ReadPatches(c, rs, id); err == nil {
 			break
 		}
@@ -79,7 +79,7 @@ func AllPatches(c kernel.Cluster, rs kernel.Results, in Reading) (all kato.Patch
 
 // patchFact says whether a patch is installed on a node or, if the subject has no node, on all nodes that need it. Old versions of
 // kato list pending patches only for the whole cluster, so the list of all patches is preferred if it names nodes.
-func patchFact(c kernel.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
+func patchFact(c model.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
 	patch, waits := waiting.Find(on.Name)
 	// Patch.Nodes is true if an entry names nodes. The entry of the full list isn't used if it calls a waiting patch installed
 	// everywhere.

@@ -6,24 +6,24 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
 // NoteRestarts remarks on the roles that kato's output names as stopped or restarted, although the plan didn't show them.
-func NoteRestarts(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+func NoteRestarts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	// A plan of an earlier format may not say which roles it restarts, so there is nothing to compare.
-	if p.Effect != kernel.Restart || p.Format != kernel.PlanFormat && p.Roles == nil {
+	if p.Effect != model.Restart || p.Format != model.PlanFormat && p.Roles == nil {
 		return
 	}
-	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on kernel.RoleOnNode) bool {
+	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on model.RoleOnNode) bool {
 		// When kato stops all roles, it also names those that didn't run.
 		was, known := p.Before[on.Subject()]
 		return p.Before != nil && (!known || was.Value == "stopped")
 	})
 	if len(roles) > 0 {
-		v.AddRemark("kato's output says that it stopped or restarted roles that were to keep running: "+kernel.RoleWords(roles),
-			kernel.Offer("To check the roles, type %s.", c.Command("status")))
+		v.AddRemark("kato's output says that it stopped or restarted roles that were to keep running: "+model.RoleWords(roles),
+			model.Offer("To check the roles, type %s.", c.Command("status")))
 	}
 }
 
@@ -40,7 +40,7 @@ func RestartOf(node string) state.Subject { return state.Subject{Kind: subjectRe
 
 // CommandFact returns the outcome of a step that runs a kato command. The command counts as done only if kato's records confirm it
 // and bad, which says that its output reports a failure, is false.
-func CommandFact(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string, bad bool) state.Fact {
+func CommandFact(c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, step int, command string, bad bool) state.Fact {
 	s := steps[step]
 	r, ran := rs.Find(s.ResultKey(), s.Node)
 	switch said := probe.RecordedOf(c, p, rs, steps, step, command); {
@@ -62,7 +62,7 @@ func CommandFact(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []ker
 type StopState struct{ Running, Moving []string }
 
 // StopStateOf returns which of these roles haven't stopped, according to a status.
-func StopStateOf(status kato.Status, pairs []kernel.RoleOnNode) (st StopState) {
+func StopStateOf(status kato.Status, pairs []model.RoleOnNode) (st StopState) {
 	for _, w := range pairs {
 		now := status.Of(w.Node, w.Role)
 		words := fmt.Sprintf("%s is %s", w, now)

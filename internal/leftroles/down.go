@@ -5,14 +5,14 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
 // RecordRun records which roles an ended run has left down, and closes the items of the roles that it has seen running. A role counts
 // as down unless it was seen running. verdict is nil if nothing could be read after the run.
-func RecordRun(tx store.Tx, c kernel.Cluster, run string, ended time.Time, p kernel.Plan, verdict *kernel.Verdict) error {
+func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p model.Plan, verdict *model.Verdict) error {
 	wanted, down := rolesAfter(p, verdict)
 	if len(wanted) == 0 {
 		return nil
@@ -20,7 +20,7 @@ func RecordRun(tx store.Tx, c kernel.Cluster, run string, ended time.Time, p ker
 	command := strings.Join(append([]string{p.Operation}, p.PatchNames()...), " ")
 	return replace(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
 		// A role that is still down keeps the item of the run that brought it down.
-		items = without(items, func(_ machine.Item, on kernel.RoleOnNode) bool {
+		items = without(items, func(_ machine.Item, on model.RoleOnNode) bool {
 			return slices.Contains(wanted, on) && !slices.Contains(down, on)
 		})
 		for _, node := range nodesOf(down) {
@@ -40,9 +40,9 @@ func RecordRun(tx store.Tx, c kernel.Cluster, run string, ended time.Time, p ker
 
 // rolesAfter returns the roles that a plan wants running, and those of them that weren't seen running afterwards. It leaves out a
 // role that somebody had stopped before the run, unless the run has changed its state.
-func rolesAfter(p kernel.Plan, verdict *kernel.Verdict) (wanted, down []kernel.RoleOnNode) {
+func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.RoleOnNode) {
 	for _, want := range p.Wants {
-		if want.Subject.Kind != kernel.SubjectRole || want.Value != "running" {
+		if want.Subject.Kind != model.SubjectRole || want.Value != "running" {
 			continue
 		}
 		missed := verdict == nil
@@ -58,7 +58,7 @@ func rolesAfter(p kernel.Plan, verdict *kernel.Verdict) (wanted, down []kernel.R
 		if missed && p.Before[want.Subject].Value == "stopped" && (found == "stopped" || found == "") {
 			continue
 		}
-		on := kernel.RoleOnNode{Role: want.Subject.Name, Node: want.Subject.Node}
+		on := model.RoleOnNode{Role: want.Subject.Name, Node: want.Subject.Node}
 		wanted = append(wanted, on)
 		if missed {
 			down = append(down, on)
@@ -69,12 +69,12 @@ func rolesAfter(p kernel.Plan, verdict *kernel.Verdict) (wanted, down []kernel.R
 
 // RecordRunning closes the items of the roles that run according to a reading. If no role is down, that includes roles that have left
 // the cluster. count may be nil.
-func RecordRunning(tx store.Tx, c kernel.Cluster, count *kernel.RoleCount) error {
+func RecordRunning(tx store.Tx, c model.Cluster, count *model.RoleCount) error {
 	if count == nil || c.IsHosts() {
 		return nil
 	}
 	return replace(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
-		return without(items, func(item machine.Item, on kernel.RoleOnNode) bool {
+		return without(items, func(item machine.Item, on model.RoleOnNode) bool {
 			runs := count.Down == 0 || count.Running != nil && slices.Contains(*count.Running, on)
 			return runs && !count.At.Before(item.Since)
 		})
@@ -82,10 +82,10 @@ func RecordRunning(tx store.Tx, c kernel.Cluster, count *kernel.RoleCount) error
 }
 
 // without returns items without the roles for which gone is true. It drops an item that has no role left.
-func without(items []machine.Item, gone func(machine.Item, kernel.RoleOnNode) bool) (left []machine.Item) {
+func without(items []machine.Item, gone func(machine.Item, model.RoleOnNode) bool) (left []machine.Item) {
 	for _, item := range items {
 		item.Subjects = slices.DeleteFunc(slices.Clone(item.Subjects), func(role string) bool {
-			return gone(item, kernel.RoleOnNode{Role: role, Node: item.ALS.Node})
+			return gone(item, model.RoleOnNode{Role: role, Node: item.ALS.Node})
 		})
 		if len(item.Subjects) > 0 {
 			left = append(left, item)

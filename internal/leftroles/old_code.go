@@ -4,30 +4,30 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
 // OldCode returns the roles that may run old code according to the records of a cluster's machines, with one entry for each run.
-func OldCode(records map[string]machine.Record) []kernel.OldCode {
+func OldCode(records map[string]machine.Record) []model.OldCode {
 	return byRun(itemsOf(records, machine.OldCode))
 }
 
 // UpdateOldCode changes which roles of a cluster may run old code. change gets what OldCode returns.
-func UpdateOldCode(tx store.Tx, cluster string, change func([]kernel.OldCode) []kernel.OldCode) error {
+func UpdateOldCode(tx store.Tx, cluster string, change func([]model.OldCode) []model.OldCode) error {
 	return replace(tx, cluster, machine.OldCode, func(items []machine.Item) []machine.Item {
 		return byNode(change(byRun(items)))
 	})
 }
 
 // byRun joins the items that one run has left.
-func byRun(items []machine.Item) (list []kernel.OldCode) {
+func byRun(items []machine.Item) (list []model.OldCode) {
 	for _, item := range items {
-		i := slices.IndexFunc(list, func(old kernel.OldCode) bool { return old.Run == item.Run })
+		i := slices.IndexFunc(list, func(old model.OldCode) bool { return old.Run == item.Run })
 		if i < 0 {
 			i = len(list)
-			list = append(list, kernel.OldCode{Run: item.Run, Since: item.Since, Core: item.ALS.Core, What: item.Command,
+			list = append(list, model.OldCode{Run: item.Run, Since: item.Since, Core: item.ALS.Core, What: item.Command,
 				Owed: item.Owed, Unsure: item.ALS.Unsure})
 		}
 		old := &list[i]
@@ -37,13 +37,13 @@ func byRun(items []machine.Item) (list []kernel.OldCode) {
 		*old = old.WithProcesses(node, item.ALS.Processes)
 	}
 	for _, old := range list { // Plans have their roles in this order too.
-		slices.SortStableFunc(old.Roles, func(a, b kernel.RoleOnNode) int { return strings.Compare(a.Role, b.Role) })
+		slices.SortStableFunc(old.Roles, func(a, b model.RoleOnNode) int { return strings.Compare(a.Role, b.Role) })
 	}
 	return list
 }
 
 // byNode is the reverse of byRun.
-func byNode(list []kernel.OldCode) (items []machine.Item) {
+func byNode(list []model.OldCode) (items []machine.Item) {
 	for _, old := range list {
 		for _, node := range nodesOf(slices.Concat(old.Roles, old.Away)) {
 			details := machine.ALS{Node: node, Core: old.Core, Away: rolesOn(old.Away, node), Processes: old.Processes[node],

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -67,7 +67,7 @@ func replace(tx store.Tx, cluster string, kind machine.Kind, change func([]machi
 }
 
 // rolesOn returns the names of the roles that are on a node.
-func rolesOn(pairs []kernel.RoleOnNode, node string) (roles []string) {
+func rolesOn(pairs []model.RoleOnNode, node string) (roles []string) {
 	for _, on := range pairs {
 		if on.Node == node {
 			roles = append(roles, on.Role)
@@ -77,7 +77,7 @@ func rolesOn(pairs []kernel.RoleOnNode, node string) (roles []string) {
 }
 
 // nodesOf returns the nodes that some roles are on.
-func nodesOf(pairs []kernel.RoleOnNode) (nodes []string) {
+func nodesOf(pairs []model.RoleOnNode) (nodes []string) {
 	for _, on := range pairs {
 		nodes = append(nodes, on.Node)
 	}
@@ -86,9 +86,9 @@ func nodesOf(pairs []kernel.RoleOnNode) (nodes []string) {
 }
 
 // pairsOf returns roles of one node as pairs.
-func pairsOf(roles []string, node string) (pairs kernel.RolePairs) {
+func pairsOf(roles []string, node string) (pairs model.RolePairs) {
 	for _, role := range roles {
-		pairs = append(pairs, kernel.RoleOnNode{Role: role, Node: node})
+		pairs = append(pairs, model.RoleOnNode{Role: role, Node: node})
 	}
 	return pairs
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
@@ -62,21 +62,21 @@ func (k katoCommand) is(words ...string) bool {
 // from before a patch.
 type oldCode struct {
 	core  string // core is the address of the core in kato's history.
-	roles []kernel.RoleOnNode
+	roles []model.RoleOnNode
 }
 
 // follow takes the next entry of the history into account.
 func (o *oldCode) follow(a kato.Action) {
 	command := readCommand(a)
 	// A command on a node other than the core can only affect that node.
-	mayAffect := func(p kernel.RoleOnNode) bool { return a.Node == "" || a.Node == o.core || a.Node == p.Node }
+	mayAffect := func(p model.RoleOnNode) bool { return a.Node == "" || a.Node == o.core || a.Node == p.Node }
 	switch {
 	case !strings.EqualFold(a.Status, "succeeded"):
 	case command.is("restart", "stop"), len(command.words) > 2 && command.is("role") && command.words[1] == "remove":
-		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return mayAffect(p) && command.includesRole(p) })
+		o.roles = slices.DeleteFunc(o.roles, func(p model.RoleOnNode) bool { return mayAffect(p) && command.includesRole(p) })
 	// An import or an upgrade restarts all roles.
 	case len(command.words) > 1 && (command.words[1] == "import" || command.words[1] == "upgrade" && !onlyPrepares.MatchString(a.Command)):
-		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return mayAffect(p) && command.touches(p.Node) })
+		o.roles = slices.DeleteFunc(o.roles, func(p model.RoleOnNode) bool { return mayAffect(p) && command.touches(p.Node) })
 	}
 }
 
@@ -84,6 +84,6 @@ func (o *oldCode) follow(a kato.Action) {
 func (k katoCommand) touches(node string) bool { return k.node == "" || k.node == node }
 
 // includesRole reports whether a restart or a stop includes a role on a node.
-func (k katoCommand) includesRole(p kernel.RoleOnNode) bool {
+func (k katoCommand) includesRole(p model.RoleOnNode) bool {
 	return k.touches(p.Node) && (len(k.words) == 1 || slices.Contains(probe.ExpandGroups(k.words[1:]), p.Role))
 }

@@ -9,30 +9,30 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
 
 // Describe says, as a clause, which roles may still run the old code, and which run caused that.
-func Describe(o kernel.OldCode) string {
+func Describe(o model.OldCode) string {
 	code := "old"
 	// After a revert, the code that still runs is the patched one.
-	if operation, _ := commandOf(o); operation.PatchAction == kernel.RevertsPatches {
+	if operation, _ := commandOf(o); operation.PatchAction == model.RevertsPatches {
 		code = "patched"
 	}
 	if o.Unsure {
-		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", kernel.RoleWords(o.Roles), code,
+		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", model.RoleWords(o.Roles), code,
 			o.Run)
 	}
-	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", kernel.RoleWords(o.Roles), code,
+	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", model.RoleWords(o.Roles), code,
 		o.Run)
 }
 
 // Summary joins the descriptions of all records, and returns the ID of the last run among them. Both are "" if no role runs old
 // code.
-func Summary(all []kernel.OldCode) (text, run string) {
+func Summary(all []model.OldCode) (text, run string) {
 	var old []string
 	for _, o := range all {
 		if len(o.Roles) > 0 {
@@ -44,13 +44,13 @@ func Summary(all []kernel.OldCode) (text, run string) {
 }
 
 // waitsOnlyFor reports whether the record is about no other patches than these.
-func waitsOnlyFor(o kernel.OldCode, patches []string) bool {
+func waitsOnlyFor(o model.OldCode, patches []string) bool {
 	_, names := commandOf(o)
 	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(patches, name) })
 }
 
 // Without returns the record without the roles for which gone returns true.
-func Without(o kernel.OldCode, gone func(kernel.RoleOnNode) bool) kernel.OldCode {
+func Without(o model.OldCode, gone func(model.RoleOnNode) bool) model.OldCode {
 	o.Roles = slices.DeleteFunc(slices.Clone(o.Roles), gone)
 	o.Away = slices.DeleteFunc(slices.Clone(o.Away), gone)
 	return o
@@ -58,7 +58,7 @@ func Without(o kernel.OldCode, gone func(kernel.RoleOnNode) bool) kernel.OldCode
 
 // Remaining returns the records without the roles that somebody has restarted since, according to their processes or kato's
 // history, and without those that a lost run turns out not to have patched. Roles that kato's status doesn't show move to Away.
-func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (left []kernel.OldCode) {
+func Remaining(c model.Cluster, known []model.OldCode, rs model.Results) (left []model.OldCode) {
 	history, err := probe.ReadStep(rs, probe.HistoryID, kato.ReadHistory)
 	// The run itself may be the command `history`, whose step has another key.
 	if err != nil {
@@ -72,8 +72,8 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 			continue
 		}
 		// The results may be older than a record that the cluster didn't have when they were requested.
-		if slices.ContainsFunc(c.History.OldCode, func(had kernel.OldCode) bool { return had.Run == o.Run }) {
-			o = Without(o, func(on kernel.RoleOnNode) bool {
+		if slices.ContainsFunc(c.History.OldCode, func(had model.OldCode) bool { return had.Run == o.Run }) {
+			o = Without(o, func(on model.RoleOnNode) bool {
 				return hasNewProcesses(c, o, rs, on) || wasNotReached(o, patches, on.Node)
 			})
 		}
@@ -87,7 +87,7 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 		if len(old.roles) == 0 {
 			continue
 		}
-		away := func(on kernel.RoleOnNode) bool {
+		away := func(on model.RoleOnNode) bool {
 			if unread != nil {
 				return slices.Contains(o.Away, on)
 			}
@@ -95,7 +95,7 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 		}
 		now := o
 		now.Roles = slices.DeleteFunc(slices.Clone(old.roles), away)
-		now.Away = slices.DeleteFunc(slices.Clone(old.roles), func(on kernel.RoleOnNode) bool { return !away(on) })
+		now.Away = slices.DeleteFunc(slices.Clone(old.roles), func(on model.RoleOnNode) bool { return !away(on) })
 		left = append(left, now)
 	}
 	return left
@@ -105,10 +105,10 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 const FindingKey = "interrupted"
 
 // WithProbe adds those of Probes to a plan's checks that the checks lack.
-func WithProbe(c kernel.Cluster, checks []kernel.Step) []kernel.Step {
+func WithProbe(c model.Cluster, checks []model.Step) []model.Step {
 	for _, step := range Probes(c) {
-		sameNode := func(s kernel.Step) bool { return s.Node == step.Node || s.Key == probe.HistoryID.Key } // One history is enough.
-		if !slices.ContainsFunc(checks, func(s kernel.Step) bool { return s.Key == step.Key && sameNode(s) }) {
+		sameNode := func(s model.Step) bool { return s.Node == step.Node || s.Key == probe.HistoryID.Key } // One history is enough.
+		if !slices.ContainsFunc(checks, func(s model.Step) bool { return s.Key == step.Key && sameNode(s) }) {
 			checks = append(checks, step)
 		}
 	}
@@ -117,20 +117,20 @@ func WithProbe(c kernel.Cluster, checks []kernel.Step) []kernel.Step {
 
 // Warnings warns if a plan restarts roles that will then load patches of an earlier run, because approving the plan also activates
 // those patches. It doesn't warn of the patches that the plan itself is about.
-func Warnings(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (out kernel.Findings) {
-	if p.Effect != kernel.Restart && p.Effect != kernel.Destroy {
+func Warnings(c model.Cluster, p model.Plan, rs model.Results) (out model.Findings) {
+	if p.Effect != model.Restart && p.Effect != model.Destroy {
 		return nil
 	}
 	for _, o := range Remaining(c, c.History.OldCode, rs) {
-		o = Without(o, func(on kernel.RoleOnNode) bool { return !slices.Contains(p.Roles, on) })
+		o = Without(o, func(on model.RoleOnNode) bool { return !slices.Contains(p.Roles, on) })
 		if len(o.Roles) == 0 || waitsOnlyFor(o, p.PatchNames()) {
 			continue
 		}
 		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",
-			kernel.RoleWords(o.Roles), o.Run, cmp.Or(printed.QuotedName(o.What, 200), "kato patch"))
-		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "loads-code", Subjects: []string{o.Run, kernel.AllRoleWords(o.Roles)},
+			model.RoleWords(o.Roles), o.Run, cmp.Or(printed.QuotedName(o.What, 200), "kato patch"))
+		out = append(out, model.Finding{Level: model.Warn, Key: "loads-code", Subjects: []string{o.Run, model.AllRoleWords(o.Roles)},
 			Text: text,
-			Fix:  kernel.Advise("To see what was changed, type %s.", kernel.Typed("run "+o.Run))})
+			Fix:  model.Advise("To see what was changed, type %s.", model.Typed("run "+o.Run))})
 	}
 	return out
 }

@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
 // Probes returns the probes that show whether roles with old code have restarted: kato's history, and the processes of their nodes.
-func Probes(c kernel.Cluster) []kernel.Step {
+func Probes(c model.Cluster) []model.Step {
 	if len(c.History.OldCode) == 0 {
 		return nil
 	}
@@ -25,15 +25,15 @@ func Probes(c kernel.Cluster) []kernel.Step {
 }
 
 // stepNode returns the name under which steps reach a node of a record. Without a survey, only the record knows the core's address.
-func stepNode(c kernel.Cluster, o kernel.OldCode, node string) string {
+func stepNode(c model.Cluster, o model.OldCode, node string) string {
 	if node == o.Core {
-		return kernel.Core
+		return model.Core
 	}
 	return c.StepNode(node)
 }
 
 // hasNewProcesses reports whether a reading shows that a role has none of the processes left that ran the old code.
-func hasNewProcesses(c kernel.Cluster, o kernel.OldCode, rs kernel.Results, on kernel.RoleOnNode) bool {
+func hasNewProcesses(c model.Cluster, o model.OldCode, rs model.Results, on model.RoleOnNode) bool {
 	now, known := probe.SupervisedNow(c, rs, stepNode(c, o, on.Node))
 	now = OwnProcesses(now, on.Role)
 	before := OwnProcesses(o.Processes[on.Node], on.Role)
@@ -50,7 +50,7 @@ func OwnProcesses(processes []string, role string) []string {
 }
 
 // wasNotReached reports whether kato's list shows that a run whose result nobody has seen didn't change a node.
-func wasNotReached(o kernel.OldCode, list kato.PatchList, node string) bool {
+func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
 	operation, names := commandOf(o)
 	if !o.Unsure || len(names) == 0 {
 		return false
@@ -59,9 +59,9 @@ func wasNotReached(o kernel.OldCode, list kato.PatchList, node string) bool {
 		patch, listed := list.Find(name)
 		var changed bool
 		switch operation.PatchAction {
-		case kernel.InstallsPatches:
+		case model.InstallsPatches:
 			changed = slices.Contains(patch.InstalledOn, node)
-		case kernel.RevertsPatches:
+		case model.RevertsPatches:
 			changed = slices.Contains(patch.MissingOn, node)
 		default: // The list is the same before and after a reinstall.
 			changed = true
@@ -74,10 +74,10 @@ func wasNotReached(o kernel.OldCode, list kato.PatchList, node string) bool {
 }
 
 // commandOf returns the operation of a record and the names of its patches. What has the two words of the operation, and then the names.
-func commandOf(o kernel.OldCode) (operation kernel.Operation, patches []string) {
+func commandOf(o model.OldCode) (operation model.Operation, patches []string) {
 	words := strings.Fields(o.What)
 	if len(words) < 2 {
 		return operation, nil
 	}
-	return kernel.Lookup(words[0] + " " + words[1]), words[2:]
+	return model.Lookup(words[0] + " " + words[1]), words[2:]
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
@@ -35,8 +35,8 @@ type Statement struct {
 	// Text is a clause that names the nodes. It has no age in it, so it stays true on a page that is open for hours.
 	Text string
 	// Do is the command to type next, and Advice is a sentence that offers it.
-	Do     kernel.Typed
-	Advice kernel.Advice
+	Do     model.Typed
+	Advice model.Advice
 	// AtWork is true for work in progress.
 	AtWork bool
 	// Problem is true if the item affects the cluster's health. Work in progress and the operating system of ALS nodes don't.
@@ -141,11 +141,11 @@ func (l List) word(items []machine.Shown) Statement {
 	names = prose.Unique(names)
 	subjects = prose.Unique(subjects)
 	nodes := prose.UpToThree(names)
-	next := func(purpose string, command kernel.Typed) {
+	next := func(purpose string, command model.Typed) {
 		s.Do = command
-		s.Advice = kernel.Offer(purpose+", type %s.", command)
+		s.Advice = model.Offer(purpose+", type %s.", command)
 	}
-	onCluster := kernel.Cluster{Name: l.Cluster}.Command
+	onCluster := model.Cluster{Name: l.Cluster}.Command
 
 	switch {
 	case first.AtWork:
@@ -153,19 +153,19 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Text = fmt.Sprintf("%s is at work on %s", runWords(first), nodes)
 		if drained := (List{Items: items}).Where(isDrained).Nodes(); len(drained) > 0 {
 			s.Label = "drained, in progress"
-			s.beginsWithName = drained[0] != kernel.Core
+			s.beginsWithName = drained[0] != model.Core
 			s.Text = fmt.Sprintf("%s %s drained while %s is at work", prose.UpToThree(nodeNames(drained)), prose.IsOrAre(len(drained)),
 				runWords(first))
 		}
-		next("To follow it", kernel.Typed("run "+first.Run))
+		next("To follow it", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.Drained:
 		s.Label = "drained"
-		s.beginsWithName = first.Node != kernel.Core
+		s.beginsWithName = first.Node != model.Core
 		s.Text = fmt.Sprintf("%s %s still drained", nodes, prose.IsOrAre(len(names)))
 		// A retry also finishes the change that has drained the node, so it comes first until somebody has acknowledged that run.
 		if first.ByHand || l.awaitsRetry(first) {
-			next("When "+names[0]+" is healthy", kernel.Typed("retry "+first.Run))
+			next("When "+names[0]+" is healthy", model.Typed("retry "+first.Run))
 		} else {
 			next("To put "+names[0]+" back in service", onCluster("undrain", first.Node))
 		}
@@ -177,9 +177,9 @@ func (l List) word(items []machine.Shown) Statement {
 		case first.Acknowledged:
 			next("When "+names[0]+" is repaired", onCluster("status"))
 		case first.ALS != nil, first.RunState == "lost":
-			next("To see what it did", kernel.Typed("run "+first.Run))
+			next("To see what it did", model.Typed("run "+first.Run))
 		default:
-			next("To finish it", kernel.Typed("retry "+first.Run))
+			next("To finish it", model.Typed("retry "+first.Run))
 		}
 
 	case first.Kind == machine.NeedsReboot:
@@ -207,7 +207,7 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Label = "old code in " + prose.UpToThree(subjects)
 		s.beginsWithName = true
 		s.Text = oldcode.Describe(oldRoles(items))
-		next("To see what was patched", kernel.Typed("run "+first.Run))
+		next("To see what was patched", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.OldCode:
 		services := cmp.Or(printed.Printable(prose.UpToThree(subjects), 2*maxCommand), "services")
@@ -266,17 +266,17 @@ func HowItEnded(state string) string {
 // nameOf returns the name of an item's node for a sentence.
 func nameOf(item machine.Shown) string {
 	if item.ALS != nil {
-		return kernel.NodeName(item.ALS.Node)
+		return model.NodeName(item.ALS.Node)
 	}
-	return kernel.NodeName(item.Node)
+	return model.NodeName(item.Node)
 }
 
 // oldRoles joins the items of ALS roles that one run has patched and not restarted.
-func oldRoles(items []machine.Shown) kernel.OldCode {
-	old := kernel.OldCode{Run: items[0].Run, What: items[0].Command, Unsure: items[0].ALS.Unsure}
+func oldRoles(items []machine.Shown) model.OldCode {
+	old := model.OldCode{Run: items[0].Run, What: items[0].Command, Unsure: items[0].ALS.Unsure}
 	for _, item := range items {
 		for _, role := range item.Subjects {
-			old.Roles = append(old.Roles, kernel.RoleOnNode{Role: role, Node: item.ALS.Node})
+			old.Roles = append(old.Roles, model.RoleOnNode{Role: role, Node: item.ALS.Node})
 		}
 	}
 	return old
@@ -302,7 +302,7 @@ func runWords(item machine.Shown) string {
 
 func nodeNames(nodes []string) (names []string) {
 	for _, node := range nodes {
-		names = append(names, kernel.NodeName(node))
+		names = append(names, model.NodeName(node))
 	}
 	return names
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -21,29 +21,29 @@ type Check struct {
 	Key  string // Key identifies the check's findings, and never changes.
 	Why  string // Why is a clause that says what would happen without the precondition.
 	// Fix is what to do if the check fails. In its text, NODE stands for the node and @CLUSTER for the cluster.
-	Fix kernel.Advice
+	Fix model.Advice
 
 	// probes returns the read-only steps whose results read needs. It is nil if the survey of the cluster is enough.
-	probes func(c kernel.Cluster, node string) []kernel.Step
+	probes func(c model.Cluster, node string) []model.Step
 	// read returns an empty Finding if the precondition is met. A finding without a Key gets the check's Key, Why and Fix.
-	read func(c kernel.Cluster, node string, rs kernel.Results) kernel.Finding
+	read func(c model.Cluster, node string, rs model.Results) model.Finding
 }
 
 // unseenKey begins the key of a finding which says that a precondition couldn't be checked.
 const unseenKey = "unseen"
 
 // problem says that a precondition isn't met. The check's Why and Fix complete it.
-func problem(level kernel.Level, text string) kernel.Finding {
-	return kernel.Finding{Level: level, Text: text}
+func problem(level model.Level, text string) model.Finding {
+	return model.Finding{Level: level, Text: text}
 }
 
 // unseen says that a precondition couldn't be checked.
-func unseen(level kernel.Level, text string, fix kernel.Advice) kernel.Finding {
-	return kernel.Finding{Level: level, Text: text, Fix: fix, Key: unseenKey}
+func unseen(level model.Level, text string, fix model.Advice) model.Finding {
+	return model.Finding{Level: level, Text: text, Fix: fix, Key: unseenKey}
 }
 
 // withSubjects sets the subjects of a finding. Without it, the subject is the node of the Need.
-func withSubjects(f kernel.Finding, subjects []string) kernel.Finding {
+func withSubjects(f model.Finding, subjects []string) model.Finding {
 	f.Subjects = subjects
 	return f
 }
@@ -58,26 +58,26 @@ type Need struct {
 
 // CommandNeed returns the precondition that a read-only step ends as its Expect says. If it doesn't, the finding has this level,
 // and its text begins with why. fix replaces the advice of the Expect. why and fix may be empty.
-func CommandNeed(s kernel.Step, level kernel.Level, why, fix string) Need {
+func CommandNeed(s model.Step, level model.Level, why, fix string) Need {
 	return Need{Node: s.Node, Check: Check{
 		Name: s.Name, Key: s.Key,
-		probes: func(kernel.Cluster, string) []kernel.Step { return []kernel.Step{s} },
-		read: func(_ kernel.Cluster, _ string, rs kernel.Results) kernel.Finding {
+		probes: func(model.Cluster, string) []model.Step { return []model.Step{s} },
+		read: func(_ model.Cluster, _ string, rs model.Results) model.Finding {
 			r, _ := rs.Find(s.Key, s.Node)
 			f, failed := failure.Why(r, failure.ExpectationOf(s))
 			if !failed {
-				return kernel.Finding{}
+				return model.Finding{}
 			}
-			return kernel.Finding{
-				Level: level, Key: s.Key, Subjects: []string{kernel.NodeName(s.Node), f.Reason},
-				Text: strings.TrimPrefix(why+": ", ": ") + f.Text, Fix: kernel.Advice{Text: prose.Sentence(fix)}.Or(f.Fix),
+			return model.Finding{
+				Level: level, Key: s.Key, Subjects: []string{model.NodeName(s.Node), f.Reason},
+				Text: strings.TrimPrefix(why+": ", ": ") + f.Text, Fix: model.Advice{Text: prose.Sentence(fix)}.Or(f.Fix),
 			}
 		},
 	}}
 }
 
 // Probes returns the read-only steps whose results Finding needs.
-func (n Need) Probes(c kernel.Cluster) []kernel.Step {
+func (n Need) Probes(c model.Cluster) []model.Step {
 	if n.probes == nil {
 		return nil
 	}
@@ -86,11 +86,11 @@ func (n Need) Probes(c kernel.Cluster) []kernel.Step {
 
 // Finding returns what is wrong by the results of Probes, why it matters and
 // how to fix it. It returns false if the precondition is met.
-func (n Need) Finding(c kernel.Cluster, rs kernel.Results) (kernel.Finding, bool) {
+func (n Need) Finding(c model.Cluster, rs model.Results) (model.Finding, bool) {
 	f := n.read(c, n.Node, rs)
 	switch {
 	case f.Text == "":
-		return kernel.Finding{}, false
+		return model.Finding{}, false
 	// The precondition couldn't be checked, so the check's Why and Fix don't apply.
 	case f.Key == unseenKey:
 		f.Key += "-" + n.Key
@@ -98,28 +98,28 @@ func (n Need) Finding(c kernel.Cluster, rs kernel.Results) (kernel.Finding, bool
 	case f.Key == "":
 		f.Key = n.Key
 		f.Text += ": " + n.Why
-		f.Fix = f.Fix.Or(n.Fix.Filled(strings.NewReplacer("NODE", kernel.NodeName(n.Node), "@CLUSTER", "@"+c.Name)))
+		f.Fix = f.Fix.Or(n.Fix.Filled(strings.NewReplacer("NODE", model.NodeName(n.Node), "@CLUSTER", "@"+c.Name)))
 	}
 	if len(f.Subjects) == 0 {
 		f.Subjects = []string{n.Node}
 	}
 	if n.Warn {
-		f.Level = kernel.Warn
+		f.Level = model.Warn
 	}
 	return f, true
 }
 
 // Probes returns the probes of all needs, each once.
-func Probes(c kernel.Cluster, needs []Need) []kernel.Step {
-	var out []kernel.Step
+func Probes(c model.Cluster, needs []Need) []model.Step {
+	var out []model.Step
 	for _, n := range needs {
 		out = append(out, n.Probes(c)...)
 	}
-	return kernel.UniqueSteps(out)
+	return model.UniqueSteps(out)
 }
 
 // Evaluate returns a finding for each need that isn't met, and the names of the checks that are met on all of their nodes.
-func Evaluate(c kernel.Cluster, needs []Need, rs kernel.Results) (findings []kernel.Finding, met []string) {
+func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model.Finding, met []string) {
 	var unmet []string
 	for _, n := range needs {
 		if f, found := n.Finding(c, rs); found {
@@ -135,12 +135,12 @@ func Evaluate(c kernel.Cluster, needs []Need, rs kernel.Results) (findings []ker
 
 // Apply adds a finding to the plan for each need that is not met, and one note that names those that are. In the note, the
 // word "there" at the end of a check's name becomes the list of nodes.
-func Apply(p *kernel.Plan, c kernel.Cluster, needs []Need, rs kernel.Results) {
+func Apply(p *model.Plan, c model.Cluster, needs []Need, rs model.Results) {
 	findings, met := Evaluate(c, needs, rs)
 	p.Findings = append(p.Findings, findings...)
 	var nodes []string
 	for _, n := range needs {
-		if node := kernel.NodeName(n.Node); strings.HasSuffix(n.Name, " there") && !slices.Contains(nodes, node) {
+		if node := model.NodeName(n.Node); strings.HasSuffix(n.Name, " there") && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
 	}

@@ -3,7 +3,7 @@ package precheck
 import (
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // SystemDir reports whether a directory is part of the node's operating system, and returns the system directory that contains it.
@@ -19,11 +19,11 @@ func SystemDir(dir string) (string, bool) {
 }
 
 // ChooseBackupDir is the advice for a directory that can't hold backups.
-var ChooseBackupDir = kernel.Advise("Choose a directory for backups, e.g. /mnt/nas.")
+var ChooseBackupDir = model.Advise("Choose a directory for backups, e.g. /mnt/nas.")
 
 // RefuseSystemDir refuses dir as the target of an archive, because it is in the system directory s.
 func RefuseSystemDir(dir, s string) error {
-	return kernel.Refuse(ChooseBackupDir, "%s is part of the node's operating system (%s), so archives can't go there", dir, s)
+	return model.Refuse(ChooseBackupDir, "%s is part of the node's operating system (%s), so archives can't go there", dir, s)
 }
 
 // DataDirs returns the directories where the data is, unless it was relocated

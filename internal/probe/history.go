@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -25,9 +25,9 @@ import (
 
 // The IDs of the probes of kato's history and of a node's clock.
 var (
-	HistoryID         = kernel.StepID{Key: "history", Label: "read kato's history"}
-	probeHistoryAfter = kernel.StepID{Key: "history-after", Label: "read kato's history again"}
-	probeClock        = kernel.StepID{Key: "clock", Label: "read the node's clock"}
+	HistoryID         = model.StepID{Key: "history", Label: "read kato's history"}
+	probeHistoryAfter = model.StepID{Key: "history-after", Label: "read kato's history again"}
+	probeClock        = model.StepID{Key: "clock", Label: "read the node's clock"}
 )
 
 // These say for people what counts as evidence.
@@ -37,7 +37,7 @@ const (
 )
 
 // History returns a probe of the history.
-func History(c kernel.Cluster, id kernel.StepID) kernel.Step {
+func History(c model.Cluster, id model.StepID) model.Step {
 	return Kato(c, id, "history", "--json").Tolerated()
 }
 
@@ -45,43 +45,43 @@ func History(c kernel.Cluster, id kernel.StepID) kernel.Step {
 // history is newer than a step on this node. They run last: what somebody does
 // between them and the step looks like the step's own work. The clock follows the history, so the history may also be read a little
 // earlier, unless UndatedHistory objects.
-func HistoryBefore(c kernel.Cluster, node string) []kernel.Step {
+func HistoryBefore(c model.Cluster, node string) []model.Step {
 	clock := Clock(node)
 	// Last makes a probe wait for the ordinary checks, and VeryLast also for the other Last probes.
 	clock.Last = true
 	clock.VeryLast = true
 	history := History(c, HistoryID)
 	history.Last = true
-	return []kernel.Step{clock, history, logProbe(node)}
+	return []model.Step{clock, history, logProbe(node)}
 }
 
 // UndatedHistory returns the probe of the history among some checks, if the results don't show that the clock will tell earlier
 // entries from those of the run. Then only the position in the list does, and the history has to be read after the other checks.
-func UndatedHistory(checks []kernel.Step, rs kernel.Results) (history kernel.Step, undated bool) {
-	i := slices.IndexFunc(checks, func(s kernel.Step) bool { return s.Key == HistoryID.Key })
+func UndatedHistory(checks []model.Step, rs model.Results) (history model.Step, undated bool) {
+	i := slices.IndexFunc(checks, func(s model.Step) bool { return s.Key == HistoryID.Key })
 	// HistoryBefore reads the clock too. Checks without the clock read the history for another purpose.
-	_, isEvidence := rs.Of(probeClock, kernel.AnyNode)
+	_, isEvidence := rs.Of(probeClock, model.AnyNode)
 	all, err := ReadStep(rs, HistoryID, kato.ReadHistory)
 	if i < 0 || !isEvidence || err != nil { // A history that can't be read proves nothing later.
 		return history, false
 	}
 	noTime := func(a kato.Action) bool { return a.When == "" }
-	return checks[i], ReadClock(rs, kernel.AnyNode).IsZero() || len(all) == 0 || slices.ContainsFunc(all, noTime)
+	return checks[i], ReadClock(rs, model.AnyNode).IsZero() || len(all) == 0 || slices.ContainsFunc(all, noTime)
 }
 
 // HistoryAfter returns the probes that read what kato has recorded about a command since HistoryBefore ran.
-func HistoryAfter(c kernel.Cluster, rs kernel.Results, command string) []kernel.Step {
-	return append([]kernel.Step{History(c, probeHistoryAfter)}, logAfter(rs, command)...)
+func HistoryAfter(c model.Cluster, rs model.Results, command string) []model.Step {
+	return append([]model.Step{History(c, probeHistoryAfter)}, logAfter(rs, command)...)
 }
 
 // Clock returns the probe that ReadClock reads.
-func Clock(node string) kernel.Step {
+func Clock(node string) model.Step {
 	return probeClock.Probe(node, []string{"date", "-u", "+%Y-%m-%dT%H:%M:%S.%NZ"}).Tolerated()
 }
 
 // ReadClock returns what a node's clock showed, or any node's if node is ""; the zero time
 // if it could not be read.
-func ReadClock(rs kernel.Results, node string) time.Time {
+func ReadClock(rs model.Results, node string) time.Time {
 	r, ok := rs.Of(probeClock, node)
 	if !ok || !r.OK() || r.Cut {
 		return time.Time{}
@@ -102,32 +102,32 @@ const (
 )
 
 // NoteHistory notes what HistoryBefore found about a command.
-func NoteHistory(p *kernel.Plan, rs kernel.Results, command string) {
+func NoteHistory(p *model.Plan, rs model.Results, command string) {
 	p.Note(SubjectHistory, baseline(rs, HistoryID, command))
 	// There is no baseline if the history couldn't be parsed. A digest of its text can still show later that nothing was added.
 	if p.Noted(SubjectHistory) == "" {
 		p.Note(subjectHistoryText, historyDigest(rs, HistoryID))
 	}
-	if at := ReadClock(rs, kernel.AnyNode); !at.IsZero() {
+	if at := ReadClock(rs, model.AnyNode); !at.IsZero() {
 		p.Note(SubjectClock, at.Format(time.RFC3339Nano))
 	}
 }
 
 // historyDigest identifies the text of a history, whatever its layout is. It returns "" if kato printed nothing, an error or its usage.
-func historyDigest(rs kernel.Results, id kernel.StepID) string {
-	r, ran := rs.Of(id, kernel.AnyNode)
+func historyDigest(rs model.Results, id model.StepID) string {
+	r, ran := rs.Of(id, model.AnyNode)
 	text := strings.TrimSpace(strings.Join(printed.Lines(r.Output), "\n"))
 	if !ran || text == "" || failure.Occurred(r, failure.CompleteOutput) || historyRefusal.MatchString(text) {
 		return ""
 	}
-	return kernel.DigestOf(text)[:16]
+	return model.DigestOf(text)[:16]
 }
 
 // historyRefusal matches the answer of a kato that lacks the command `history` or its flag. Old versions end with status 0 even then.
 var historyRefusal = regexp.MustCompile(`(?i)usage:|not a kato command`)
 
 // historyUnchanged reports whether a history of an unknown layout has the same text as before the run, and so has no new entry.
-func historyUnchanged(p kernel.Plan, rs kernel.Results) bool {
+func historyUnchanged(p model.Plan, rs model.Results) bool {
 	before := p.Noted(subjectHistoryText)
 	return before != "" && before == historyDigest(rs, probeHistoryAfter)
 }
@@ -146,7 +146,7 @@ const (
 
 // readHistory returns the entries of a command. known is false if the history
 // cannot be read.
-func readHistory(rs kernel.Results, id kernel.StepID, command string) (entries []kato.Action, known bool) {
+func readHistory(rs model.Results, id model.StepID, command string) (entries []kato.Action, known bool) {
 	all, err := ReadStep(rs, id, kato.ReadHistory)
 	for _, a := range all {
 		if strings.Contains(" "+a.Command+" ", " "+command+" ") {
@@ -177,7 +177,7 @@ func NewestFirst(entries []kato.Action) bool {
 
 // baseline describes the entries of a command, for newEntries to compare with. It returns "" if the history could not be
 // read.
-func baseline(rs kernel.Results, id kernel.StepID, command string) string {
+func baseline(rs model.Results, id model.StepID, command string) string {
 	entries, known := readHistory(rs, id, command)
 	if !known {
 		return ""
@@ -191,12 +191,12 @@ func fingerprint(entries []kato.Action) string {
 	if len(entries) > 0 {
 		last = entries[len(entries)-1]
 	}
-	return fmt.Sprintf("%d:%.16s %s", len(entries), kernel.DigestOf(entries), last.Mark())
+	return fmt.Sprintf("%d:%.16s %s", len(entries), model.DigestOf(entries), last.Mark())
 }
 
 // newEntries returns the entries of a command that are newer than the plan's
 // baseline. known is false if that cannot be told.
-func newEntries(p kernel.Plan, rs kernel.Results, command string) (fresh []kato.Action, known bool) {
+func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Action, known bool) {
 	// The baseline has the form "COUNT:DIGEST NEWEST", as fingerprint writes it.
 	before := p.Noted(SubjectHistory)
 	now, known := readHistory(rs, probeHistoryAfter, command)
@@ -252,14 +252,14 @@ func markEarlierUnclear(entries []kato.Action, clock string) (out []kato.Action,
 
 // entryOf reports whether an entry of kato's history can belong to a step. The nodes must match if both are known. The entry must
 // have all words of the step or, if command isn't "", exactly the words of command.
-func entryOf(a kato.Action, c kernel.Cluster, s kernel.Step, command string) bool {
+func entryOf(a kato.Action, c model.Cluster, s model.Step, command string) bool {
 	core := c.CoreIP()
 	node := c.CanonicalName(a.Node)
 	stepNode := s.Node
-	if stepNode == kernel.Core {
+	if stepNode == model.Core {
 		stepNode = core // It stays Core if the core's address is unknown.
 	}
-	if node != "" && stepNode != kernel.Core && node != stepNode {
+	if node != "" && stepNode != model.Core && node != stepNode {
 		return false
 	}
 	words := strings.Fields(a.Command)
@@ -267,7 +267,7 @@ func entryOf(a kato.Action, c kernel.Cluster, s kernel.Step, command string) boo
 }
 
 // namesStep reports whether an entry has all words of a step, and not only the command's.
-func namesStep(a kato.Action, s kernel.Step) bool {
+func namesStep(a kato.Action, s model.Step) bool {
 	words := strings.Fields(a.Command)
 	return len(words) > 1 && len(s.Argv) > 1 && slices.Equal(words[1:], s.Command()[1:])
 }
@@ -282,7 +282,7 @@ func recordsArguments(all []kato.Action, command string) bool {
 
 // RecordedOf returns what kato has recorded of one of the steps that run a command. A failure in its log or its history counts.
 // A success in the log counts unless the history contradicts it, because kato can log success for a command that did nothing.
-func RecordedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
+func RecordedOf(c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, step int, command string) evidence {
 	logged := loggedOf(c, rs, steps, step, command)
 	listed := listedOf(c, p, rs, steps, step, command)
 	switch {
@@ -297,7 +297,7 @@ func RecordedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kern
 }
 
 // listedOf returns what kato's history says of one of the steps that run a command.
-func listedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
+func listedOf(c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, step int, command string) evidence {
 	fresh, known := newEntries(p, rs, command)
 	if !known {
 		return evidenceNone
@@ -307,7 +307,7 @@ func listedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel
 }
 
 // matchEntries finds the entry of each step among new ones, in order. Each entry counts once.
-func matchEntries(c kernel.Cluster, fresh []kato.Action, steps []kernel.Step, command string, withArguments bool) []kato.Action {
+func matchEntries(c model.Cluster, fresh []kato.Action, steps []model.Step, command string, withArguments bool) []kato.Action {
 	found := make([]kato.Action, len(steps))
 	counted := make([]bool, len(fresh))
 	// If kato records arguments, the bare command is somebody else's. With "", entryOf accepts only a step's full command line.

@@ -3,7 +3,7 @@ package probe
 import (
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestUndatedHistory(t *testing.T) {
@@ -12,7 +12,7 @@ func TestUndatedHistory(t *testing.T) {
 		dated   = `[{"time":"2026-11-23T03:00:00Z","command":"kato start","status":"succeeded"}]`
 		untimed = `[{"command":"kato start","status":"succeeded"}]`
 	)
-	checks := HistoryBefore(kernel.Cluster{}, kernel.Core)
+	checks := HistoryBefore(model.Cluster{}, model.Core)
 	for _, tt := range []struct {
 		name, clock, history string
 		undated              bool
@@ -23,7 +23,7 @@ func TestUndatedHistory(t *testing.T) {
 		{"no entry that shows whether there are times", now, "[]", true},
 		{"a history that can't be read", now, "oops", false},
 	} {
-		rs := kernel.Results{{Key: probeClock.Key, Output: []byte(tt.clock)}, {Key: HistoryID.Key, Output: []byte(tt.history + "\n")}}
+		rs := model.Results{{Key: probeClock.Key, Output: []byte(tt.clock)}, {Key: HistoryID.Key, Output: []byte(tt.history + "\n")}}
 		if _, undated := UndatedHistory(checks, rs); undated != tt.undated {
 			t.Errorf("%s: undated is %v", tt.name, undated)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 )
 
@@ -20,15 +20,15 @@ import (
 var katoLogScript string
 
 var (
-	probeLog      = kernel.StepID{Key: "log", Label: "find the end of kato's log"}
-	probeLogAfter = kernel.StepID{Key: "log-after", Label: "read what kato has logged"}
+	probeLog      = model.StepID{Key: "log", Label: "find the end of kato's log"}
+	probeLogAfter = model.StepID{Key: "log-after", Label: "read what kato has logged"}
 
 	logMark = regexp.MustCompile(`^\d{1,20}:\d{1,18}$`)
 )
 
 // logProbe returns the probe of the end of the log on the node where kato will run.
-func logProbe(node string) kernel.Step {
-	probe := probeLog.Probe(node, kernel.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
+func logProbe(node string) model.Step {
+	probe := probeLog.Probe(node, model.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
 	// The probe runs after all other checks, so that its mark is as close to the run as it can be.
 	probe.Last = true
 	probe.VeryLast = true
@@ -36,18 +36,18 @@ func logProbe(node string) kernel.Step {
 }
 
 // logAfter returns the probe of what kato has logged about a command since logProbe ran, or none if that failed.
-func logAfter(rs kernel.Results, command string) []kernel.Step {
-	r, _ := rs.Of(probeLog, kernel.AnyNode)
-	mark := kernel.KeyValues(r.Output)["mark"]
+func logAfter(rs model.Results, command string) []model.Step {
+	r, _ := rs.Of(probeLog, model.AnyNode)
+	mark := model.KeyValues(r.Output)["mark"]
 	if !r.OK() || !logMark.MatchString(mark) {
 		return nil
 	}
-	return []kernel.Step{probeLogAfter.Probe(r.Node, kernel.Script(katoLogScript, "alsbot-kato-log", mark, command)).Tolerated()}
+	return []model.Step{probeLogAfter.Probe(r.Node, model.Script(katoLogScript, "alsbot-kato-log", mark, command)).Tolerated()}
 }
 
 // loggedOf returns what kato's log says of one of the steps that run a command.
-func loggedOf(c kernel.Cluster, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
-	r, _ := rs.Of(probeLogAfter, kernel.AnyNode)
+func loggedOf(c model.Cluster, rs model.Results, steps []model.Step, step int, command string) evidence {
+	r, _ := rs.Of(probeLogAfter, model.AnyNode)
 	if !r.OK() || r.Cut {
 		return evidenceNone
 	}
@@ -58,7 +58,7 @@ func loggedOf(c kernel.Cluster, rs kernel.Results, steps []kernel.Step, step int
 	}
 	for i := range fresh {
 		fresh[i].Node = r.Node
-		if r.Node == kernel.Core {
+		if r.Node == model.Core {
 			fresh[i].Node = c.CoreIP()
 		}
 	}

@@ -6,18 +6,18 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // The IDs of the probes that list the nodes, before and after a change.
 var (
-	NodesID      = kernel.StepID{Key: "nodes", Label: "list the nodes"}
-	NodesAfterID = kernel.StepID{Key: "nodes-after", Label: "list the nodes again"}
+	NodesID      = model.StepID{Key: "nodes", Label: "list the nodes"}
+	NodesAfterID = model.StepID{Key: "nodes-after", Label: "list the nodes again"}
 )
 
 // Nodes returns the probe of the list of nodes.
-func Nodes(c kernel.Cluster) kernel.Step {
+func Nodes(c model.Cluster) model.Step {
 	return Kato(c, NodesID, "node", "list").Tolerated()
 }
 
@@ -28,24 +28,24 @@ func UnlistedNodes(nodes []kato.Node, status kato.Status) []string {
 		return nil
 	}
 	var out []string
-	for _, node := range status.Nodes(kernel.AnyRole) {
+	for _, node := range status.Nodes(model.AnyRole) {
 		if !slices.ContainsFunc(nodes, func(n kato.Node) bool { return n.Name() == node }) {
-			out = append(out, kernel.NodeName(node))
+			out = append(out, model.NodeName(node))
 		}
 	}
 	return out
 }
 
 // twoCores warns of a list of nodes in which more than one has the role of the core.
-func twoCores(nodes []kato.Node) []kernel.Finding {
-	cores := kernel.Cluster{Nodes: kernel.Cluster{Nodes: nodes}.NodesWith("primary")}.NodeNames()
+func twoCores(nodes []kato.Node) []model.Finding {
+	cores := model.Cluster{Nodes: model.Cluster{Nodes: nodes}.NodesWith("primary")}.NodeNames()
 	if len(cores) < 2 {
 		return nil
 	}
-	return []kernel.Finding{{Level: kernel.Warn, Key: "two-cores", Subjects: cores,
+	return []model.Finding{{Level: model.Warn, Key: "two-cores", Subjects: cores,
 		Text: "kato lists " + prose.List(cores) + " with the role primary, but a cluster has one core",
-		Fix: kernel.Advise("If they are one machine, give both the same address in %s of the cluster in alsbot's config. "+
-			"If one is gone, run %s on the core.", kernel.Typed("addresses"), kernel.Typed("kato node remove --skip-detach IP"))}}
+		Fix: model.Advise("If they are one machine, give both the same address in %s of the cluster in alsbot's config. "+
+			"If one is gone, run %s on the core.", model.Typed("addresses"), model.Typed("kato node remove --skip-detach IP"))}}
 }
 
 // FindingUnreachable is the key of the finding that MergeUnreachable makes. Its subjects are the nodes.
@@ -53,10 +53,10 @@ const FindingUnreachable = "unreachable"
 
 // MergeUnreachable replaces the findings about unreachable nodes by one, if one of them stops the plan. Each check that
 // needs such a node would otherwise report it in its own words.
-func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
+func MergeUnreachable(p *model.Plan, c model.Cluster, checks model.Results) {
 	status, _ := ReadStatus(c, checks, RolesID)
-	nodes := slices.DeleteFunc(status.Nodes(kernel.AnyRole), func(node string) bool { return !status.Silent(node) })
-	nodes = prose.Unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == kernel.Core })...))
+	nodes := slices.DeleteFunc(status.Nodes(model.AnyRole), func(node string) bool { return !status.Silent(node) })
+	nodes = prose.Unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == model.Core })...))
 	if len(nodes) == 0 {
 		return
 	}
@@ -65,36 +65,36 @@ func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
 		quoted = append(quoted, regexp.QuoteMeta(node))
 	}
 	anyNode := regexp.MustCompile(`\b(` + strings.Join(quoted, "|") + `)\b`)
-	about := func(f kernel.Finding) bool { return anyNode.MatchString(f.Text) }
-	if !slices.ContainsFunc(p.Findings, func(f kernel.Finding) bool { return f.Level == kernel.Stop && about(f) }) {
+	about := func(f model.Finding) bool { return anyNode.MatchString(f.Text) }
+	if !slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Level == model.Stop && about(f) }) {
 		return
 	}
-	once := kernel.Finding{Level: kernel.Stop, Key: FindingUnreachable, Subjects: nodes,
+	once := model.Finding{Level: model.Stop, Key: FindingUnreachable, Subjects: nodes,
 		Text: prose.UpToThree(nodes) + " " + prose.IsOrAre(len(nodes)) + " unreachable. Nothing changed",
-		Fix: kernel.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
-			kernel.Typed("kato node remove --skip-detach "+nodes[0]))}
+		Fix: model.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
+			model.Typed("kato node remove --skip-detach "+nodes[0]))}
 	if c.IsHosts() {
-		once.Fix = kernel.Advise("Check that the host is up and that sshd is running there. " +
+		once.Fix = model.Advise("Check that the host is up and that sshd is running there. " +
 			"If it is permanently gone, remove it from the config.")
 	}
-	p.Findings = append(kernel.Findings{once}, slices.DeleteFunc(p.Findings, about)...)
+	p.Findings = append(model.Findings{once}, slices.DeleteFunc(p.Findings, about)...)
 }
 
 // The IDs of the probes of the old cluster from which an import reads.
 var (
-	OldNodesID = kernel.StepID{Key: "old-nodes", Label: "list the old cluster's nodes"}
-	OldRolesID = kernel.StepID{Key: "old-roles", Label: "list the old cluster's roles"}
+	OldNodesID = model.StepID{Key: "old-nodes", Label: "list the old cluster's nodes"}
+	OldRolesID = model.StepID{Key: "old-roles", Label: "list the old cluster's roles"}
 )
 
 // KatoOnOldCore returns a probe that runs kato on the old core, by SSH from a node. The words contain nothing that a person
 // typed.
-func KatoOnOldCore(id kernel.StepID, host, node, words string) kernel.Step {
+func KatoOnOldCore(id model.StepID, host, node, words string) model.Step {
 	return OnOldCore(id, host, node, `exec bash -lc 'PATH="$HOME/bin:$PATH"; kato `+words+`'`)
 }
 
 // OnOldCore returns a probe that runs words in the old core's shell. The words
 // contain nothing that a person typed.
-func OnOldCore(id kernel.StepID, host, node, words string) kernel.Step {
+func OnOldCore(id model.StepID, host, node, words string) model.Step {
 	return id.Probe(node, []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--",
 		host, words}).Tolerated()
 }

@@ -2,12 +2,12 @@ package probe
 
 import (
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // ReadPatches reads a list of patches. It gives each node its canonical name, because kato may list the core as 127.0.0.1.
-func ReadPatches(c kernel.Cluster, rs kernel.Results, id kernel.StepID) (kato.PatchList, error) {
+func ReadPatches(c model.Cluster, rs model.Results, id model.StepID) (kato.PatchList, error) {
 	list, err := IfComplete(PatchesIn(rs, id))
 	for i, p := range list.Patches {
 		for _, nodes := range []*[]string{&p.InstalledOn, &p.MissingOn} {
@@ -27,10 +27,10 @@ const FlagOnlyThis = "only-this-node"
 
 // The IDs of the probes that list patches, before and after a change.
 var (
-	PatchesID         = kernel.StepID{Key: "patches", Label: "list the patches"}
-	AllPatchesID      = kernel.StepID{Key: "patches-all", Label: "list all patches"}
-	AllPatchesAfterID = kernel.StepID{Key: "patches-all-after", Label: "list all patches again"}
-	PatchNodesID      = kernel.StepID{Key: "patches-by-node", Label: "see on which nodes the patches are"}
-	PatchNodesAfterID = kernel.StepID{Key: "patches-by-node-after", Label: "see again on which nodes the patches are"}
-	PatchesAfterID    = kernel.StepID{Key: "patches-after", Label: "list the patches again"}
+	PatchesID         = model.StepID{Key: "patches", Label: "list the patches"}
+	AllPatchesID      = model.StepID{Key: "patches-all", Label: "list all patches"}
+	AllPatchesAfterID = model.StepID{Key: "patches-all-after", Label: "list all patches again"}
+	PatchNodesID      = model.StepID{Key: "patches-by-node", Label: "see on which nodes the patches are"}
+	PatchNodesAfterID = model.StepID{Key: "patches-by-node-after", Label: "see again on which nodes the patches are"}
+	PatchesAfterID    = model.StepID{Key: "patches-after", Label: "list the patches again"}
 )

@@ -9,24 +9,24 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
 
 // Kato returns a kato command that only reads, on the core.
-func Kato(c kernel.Cluster, id kernel.StepID, args ...string) kernel.Step {
-	return id.Probe(kernel.Core, c.KatoArgv(args...))
+func Kato(c model.Cluster, id model.StepID, args ...string) model.Step {
+	return id.Probe(model.Core, c.KatoArgv(args...))
 }
 
 // ReadStep parses the whole result of a step, or returns an error. A failure of the step takes precedence over an error of read.
-func ReadStep[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T, error)) (T, error) {
+func ReadStep[T any](rs model.Results, step model.StepID, read func([]byte) (T, error)) (T, error) {
 	return IfComplete(ReadPart(rs, step, read))
 }
 
 // ReadPart is like ReadStep. With an error it also returns the part that could be parsed, which is only for display.
-func ReadPart[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T, error)) (T, error) {
-	r, ok := rs.Of(step, kernel.AnyNode)
+func ReadPart[T any](rs model.Results, step model.StepID, read func([]byte) (T, error)) (T, error) {
+	r, ok := rs.Of(step, model.AnyNode)
 	if !ok {
 		var none T
 		return none, fmt.Errorf("%s: no answer", step.Label)
@@ -35,14 +35,14 @@ func ReadPart[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T
 }
 
 // ReadAnswer is like ReadPart for a result that the caller has found already. Errors call the step by label.
-func ReadAnswer[T any](r kernel.Result, label string, read func([]byte) (T, error)) (T, error) {
+func ReadAnswer[T any](r model.Result, label string, read func([]byte) (T, error)) (T, error) {
 	v, err := read(r.Output)
 	if r.Trouble != "" || failure.MissingKato(r) {
 		f, _ := failure.Why(r, failure.CleanExit)
-		return v, &kernel.Refusal{Text: f.Text, Next: f.Fix}
+		return v, &model.Refusal{Text: f.Text, Next: f.Fix}
 	}
 	if p, asks := kato.Prompt(r.Output); asks && (err != nil || r.Exit != 0) {
-		return v, &kernel.Refusal{Text: label + " hung at a prompt: " + p, Next: failure.PromptFix(p)}
+		return v, &model.Refusal{Text: label + " hung at a prompt: " + p, Next: failure.PromptFix(p)}
 	}
 	var why []string
 	if err != nil {
@@ -58,15 +58,15 @@ func ReadAnswer[T any](r kernel.Result, label string, read func([]byte) (T, erro
 		return v, nil
 	}
 	if err == nil && len(why) == 1 && r.Exit != 0 {
-		why[0] = fmt.Sprintf("%s on %s ended with status %d", label, kernel.NodeName(r.Node), r.Exit)
+		why[0] = fmt.Sprintf("%s on %s ended with status %d", label, model.NodeName(r.Node), r.Exit)
 	}
 	return v, errors.New(strings.Join(why, "; "))
 }
 
 // PartialVerdict returns the verdict on an incomplete read: first what is missing, then what was read. read describes the part
 // that was read, and v has the report on it.
-func PartialVerdict(err error, read string, v kernel.Verdict) kernel.Verdict {
-	part := UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+func PartialVerdict(err error, read string, v model.Verdict) model.Verdict {
+	part := UnreadVerdict(model.FindingOf(model.Stop, err))
 	if strings.TrimSpace(v.Report) != "" && len(v.Table) != 1 { // A table with only its header is no result.
 		part.Report = "Incomplete: " + part.Summary + "\n\n" + v.Report
 		part.Summary += " Partial result: " + read + "."
@@ -86,6 +86,6 @@ func ShownLines(out []byte) int {
 }
 
 // UnreadVerdict returns the verdict on a read whose result is missing or can't be used.
-func UnreadVerdict(f kernel.Finding) kernel.Verdict {
-	return kernel.Verdict{Outcome: kernel.Failed, Summary: prose.Sentence(f.Text), Next: f.Fix.Or(kernel.ReadOutput)}
+func UnreadVerdict(f model.Finding) model.Verdict {
+	return model.Verdict{Outcome: model.Failed, Summary: prose.Sentence(f.Text), Next: f.Fix.Or(model.ReadOutput)}
 }

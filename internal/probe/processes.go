@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -21,8 +21,8 @@ import (
 var processesScript string
 
 var (
-	probeSupervised      = kernel.StepID{Key: "supervised", Label: "list the roles' processes"}
-	probeSupervisedAfter = kernel.StepID{Key: "supervised-after", Label: "list the roles' processes again"}
+	probeSupervised      = model.StepID{Key: "supervised", Label: "list the roles' processes"}
+	probeSupervisedAfter = model.StepID{Key: "supervised-after", Label: "list the roles' processes again"}
 )
 
 const (
@@ -37,13 +37,13 @@ const (
 )
 
 // supervisedProbe returns the probe that lists the processes which supervisord runs on a node.
-func supervisedProbe(c kernel.Cluster, id kernel.StepID, node string) kernel.Step {
-	return id.Probe(c.StepNode(node), kernel.Script(processesScript, "alsbot-processes")).Tolerated().WithLimit(SupervisedLimit)
+func supervisedProbe(c model.Cluster, id model.StepID, node string) model.Step {
+	return id.Probe(c.StepNode(node), model.Script(processesScript, "alsbot-processes")).Tolerated().WithLimit(SupervisedLimit)
 }
 
 // Supervised returns the probes of the processes before a restart of some roles (none: any) on a node ("": any).
 // They run last, so that somebody else's restart is unlikely to fall between them and the run.
-func Supervised(c kernel.Cluster, roles []string, node string) []kernel.Step {
+func Supervised(c model.Cluster, roles []string, node string) []model.Step {
 	var nodes []string
 	for _, n := range c.Nodes {
 		has := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(n.Roles, role) })
@@ -55,7 +55,7 @@ func Supervised(c kernel.Cluster, roles []string, node string) []kernel.Step {
 }
 
 // SupervisedOn is Supervised for a list of nodes.
-func SupervisedOn(c kernel.Cluster, nodes []string) (probes []kernel.Step) {
+func SupervisedOn(c model.Cluster, nodes []string) (probes []model.Step) {
 	if len(nodes) > supervisedNodes {
 		return nil
 	}
@@ -69,17 +69,17 @@ func SupervisedOn(c kernel.Cluster, nodes []string) (probes []kernel.Step) {
 }
 
 // SupervisedNow returns the processes that a probe of Supervised has found on a node, as NAME=PID. known is false if it saw nothing.
-func SupervisedNow(c kernel.Cluster, rs kernel.Results, node string) (processes []string, known bool) {
+func SupervisedNow(c model.Cluster, rs model.Results, node string) (processes []string, known bool) {
 	return readSupervised(c, rs, probeSupervised, node)
 }
 
 // NotedProcesses returns the processes that NoteProcesses has noted for a node.
-func NotedProcesses(p kernel.Plan, node string) []string {
+func NotedProcesses(p model.Plan, node string) []string {
 	return strings.Fields(p.Before[state.Subject{Kind: factProcesses, Node: node}].Value)
 }
 
 // readSupervised returns the processes that supervisord runs on a node, as NAME=PID. known is false if that can't be seen.
-func readSupervised(c kernel.Cluster, rs kernel.Results, id kernel.StepID, node string) (processes []string, known bool) {
+func readSupervised(c model.Cluster, rs model.Results, id model.StepID, node string) (processes []string, known bool) {
 	r, _ := rs.Of(id, c.StepNode(node))
 	for _, line := range printed.Lines(r.Output) {
 		if process, is := strings.CutPrefix(line, "process "); is && len(process) < 100 && len(processes) < 200 {
@@ -87,22 +87,22 @@ func readSupervised(c kernel.Cluster, rs kernel.Results, id kernel.StepID, node 
 		}
 	}
 	slices.Sort(processes)
-	return processes, r.OK() && !r.Cut && kernel.KeyValues(r.Output)["supervisord"] == "yes"
+	return processes, r.OK() && !r.Cut && model.KeyValues(r.Output)["supervisord"] == "yes"
 }
 
 // NoteProcesses notes the processes of the nodes whose roles a plan restarts, and has them listed again afterwards.
-func NoteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+func NoteProcesses(p *model.Plan, c model.Cluster, rs model.Results) {
 	const keepsRunning = false
 	noteProcesses(p, c, rs, keepsRunning)
 }
 
 // NoteKeptProcesses notes the processes of the nodes whose roles a plan changes without a restart.
-func NoteKeptProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+func NoteKeptProcesses(p *model.Plan, c model.Cluster, rs model.Results) {
 	const keepsRunning = true
 	noteProcesses(p, c, rs, keepsRunning)
 }
 
-func noteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, keepsRunning bool) {
+func noteProcesses(p *model.Plan, c model.Cluster, rs model.Results, keepsRunning bool) {
 	asked := map[string]bool{}
 	for _, on := range p.Roles {
 		if asked[on.Node] {
@@ -121,18 +121,18 @@ func noteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, keepsRun
 
 // Restarts is what processes show of the restart of some roles.
 type Restarts struct {
-	Renewed []kernel.RoleOnNode // all of their processes are new
-	Partly  []kernel.RoleOnNode // some of their processes are new
-	Same    []kernel.RoleOnNode // none of their processes is new
-	Unseen  []kernel.RoleOnNode
+	Renewed []model.RoleOnNode // all of their processes are new
+	Partly  []model.RoleOnNode // some of their processes are new
+	Same    []model.RoleOnNode // none of their processes is new
+	Unseen  []model.RoleOnNode
 }
 
 // RestartsOf compares the processes of roles with those before the run. Processes that roles share don't count, since
 // kato keeps them for the other roles.
-func RestartsOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, pairs []kernel.RoleOnNode) (seen Restarts) {
+func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.RoleOnNode) (seen Restarts) {
 	for _, on := range pairs {
 		// No source says that kato restarts the role base together with a node's other roles.
-		if on.Role == "base" && slices.ContainsFunc(pairs, func(o kernel.RoleOnNode) bool { return o.Node == on.Node && o != on }) {
+		if on.Role == "base" && slices.ContainsFunc(pairs, func(o model.RoleOnNode) bool { return o.Node == on.Node && o != on }) {
 			continue
 		}
 		before := NotedProcesses(p, on.Node)

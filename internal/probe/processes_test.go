@@ -14,16 +14,16 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // The script that lists processes, against a real supervisord and a real ps.
 func TestRealSupervisordShowsARestart(t *testing.T) {
 	t.Parallel()
 	control := startSupervisord(t, "dea_ng", "fence", "router2g")
-	c := kernel.Cluster{Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary", "dea", "router"}}}}
-	dea, router := kernel.RoleOnNode{Role: "dea", Node: "10.0.0.10"}, kernel.RoleOnNode{Role: "router", Node: "10.0.0.10"}
-	list := func(id kernel.StepID) kernel.Results {
+	c := model.Cluster{Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary", "dea", "router"}}}}
+	dea, router := model.RoleOnNode{Role: "dea", Node: "10.0.0.10"}, model.RoleOnNode{Role: "router", Node: "10.0.0.10"}
+	list := func(id model.StepID) model.Results {
 		step := supervisedProbe(c, id, "10.0.0.10")
 		out, err := exec.Command(step.Argv[0], step.Argv[1:]...).CombinedOutput()
 		if err != nil || strings.Contains(string(out), "hunter2") {
@@ -31,18 +31,18 @@ func TestRealSupervisordShowsARestart(t *testing.T) {
 		}
 		r := step.Result()
 		r.Output = out
-		return kernel.Results{r}
+		return model.Results{r}
 	}
-	p := kernel.Plan{Roles: kernel.RolePairs{dea, router}, Before: state.State{}}
+	p := model.Plan{Roles: model.RolePairs{dea, router}, Before: state.State{}}
 	NoteProcesses(&p, c, list(probeSupervised))
 	for _, tt := range []struct {
 		restart string
 		want    Restarts
 	}{
-		{"", Restarts{Same: []kernel.RoleOnNode{dea, router}}},
-		{"fence", Restarts{Partly: []kernel.RoleOnNode{dea}, Same: []kernel.RoleOnNode{router}}},
-		{"dea_ng", Restarts{Renewed: []kernel.RoleOnNode{dea}, Same: []kernel.RoleOnNode{router}}},
-		{"router2g", Restarts{Renewed: []kernel.RoleOnNode{dea, router}}},
+		{"", Restarts{Same: []model.RoleOnNode{dea, router}}},
+		{"fence", Restarts{Partly: []model.RoleOnNode{dea}, Same: []model.RoleOnNode{router}}},
+		{"dea_ng", Restarts{Renewed: []model.RoleOnNode{dea}, Same: []model.RoleOnNode{router}}},
+		{"router2g", Restarts{Renewed: []model.RoleOnNode{dea, router}}},
 	} {
 		if tt.restart != "" {
 			control("restart", tt.restart)
@@ -97,7 +97,7 @@ func startSupervisord(t *testing.T, programs ...string) (control func(args ...st
 // The processes decide where they can, and kato's word where they can't.
 func TestProcessesRankAboveKatosWord(t *testing.T) {
 	t.Parallel()
-	one := []kernel.RoleOnNode{{Role: "dea", Node: "10.0.0.12"}}
+	one := []model.RoleOnNode{{Role: "dea", Node: "10.0.0.12"}}
 	for _, tt := range []struct {
 		seen       Restarts
 		said, want string
@@ -127,15 +127,15 @@ func TestOnlyNewLinesOfKatosLogCount(t *testing.T) {
 	line := func(command, status string) string {
 		return `[info] (12339) INVOKE-ADMIN-ACTION {"command": "kato ` + command + `","status": "` + status + `"}` + "\n"
 	}
-	run := func(s kernel.Step) kernel.Results {
+	run := func(s model.Step) model.Results {
 		cmd := exec.Command(s.Argv[0], s.Argv[1:]...)
 		cmd.Env = append(os.Environ(), "HOME="+home)
 		r := s.Result()
 		r.Output, _ = cmd.CombinedOutput()
 		r.Exit = cmd.ProcessState.ExitCode()
-		return kernel.Results{r}
+		return model.Results{r}
 	}
-	if after := logAfter(run(logProbe(kernel.Core)), "data import"); after != nil {
+	if after := logAfter(run(logProbe(model.Core)), "data import"); after != nil {
 		t.Fatalf("there is no directory of logs, and alsbot asks %v", after)
 	}
 	old := line("data import", "succeeded") + line("node setup firstuser -p hunter2", "succeeded")
@@ -151,12 +151,12 @@ func TestOnlyNewLinesOfKatosLogCount(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(log), 0o700), os.WriteFile(log, []byte(old), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		after := logAfter(run(logProbe(kernel.Core)), "data import")
+		after := logAfter(run(logProbe(model.Core)), "data import")
 		if err := os.WriteFile(log, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		rs := run(after[0])
-		got := loggedOf(kernel.Cluster{}, rs, []kernel.Step{kernel.StepID{Key: "import"}.Step(kernel.Core, []string{"kato", "data", "import", "x.tgz"})}, 0, "data import")
+		got := loggedOf(model.Cluster{}, rs, []model.Step{model.StepID{Key: "import"}.Step(model.Core, []string{"kato", "data", "import", "x.tgz"})}, 0, "data import")
 		decides := func(e evidence) bool { return e == EvidenceSuccess || e == EvidenceFailure }
 		if got != want && (decides(got) || decides(want)) || strings.Contains(string(rs[0].Output), "hunter2") {
 			t.Errorf("%q: %d, want %d\n%s", text, got, want, rs[0].Output)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -13,28 +13,28 @@ import (
 
 // The types of Operation.Plan and Operation.Judge.
 type (
-	planFunc  = func(kernel.Request, kernel.Cluster, kernel.Results) (kernel.Plan, error)
-	judgeFunc = func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict
+	planFunc  = func(model.Request, model.Cluster, model.Results) (model.Plan, error)
+	judgeFunc = func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict
 )
 
 // KatoID is the common part of the IDs that KatoStepID returns.
-var KatoID = kernel.StepID{Key: "kato", Label: "run kato"}
+var KatoID = model.StepID{Key: "kato", Label: "run kato"}
 
 // KatoStepID returns the ID for the step of a read that runs one kato command. word is the first word of the operation's name.
-func KatoStepID(word string) kernel.StepID { return KatoID.For(word, " "+word) }
+func KatoStepID(word string) model.StepID { return KatoID.For(word, " "+word) }
 
 // PlanKatoRead returns a Plan that runs one kato command on the core. args returns the words that follow "kato".
-func PlanKatoRead(id kernel.StepID, args func(kernel.Request) []string) planFunc {
-	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		return kernel.NewReadPlan(r, Kato(c, id, args(r)...)), nil
+func PlanKatoRead(id model.StepID, args func(model.Request) []string) planFunc {
+	return func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		return model.NewReadPlan(r, Kato(c, id, args(r)...)), nil
 	}
 }
 
 // JudgeAnswer returns a Judge that passes the result of one step to judge, for example to ShowAnswer. The run fails if the
 // step has no result.
-func JudgeAnswer(id kernel.StepID, judge func(answer kernel.Result) kernel.Verdict) judgeFunc {
-	return func(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
-		answer, ok := rs.Of(id, kernel.AnyNode)
+func JudgeAnswer(id model.StepID, judge func(answer model.Result) model.Verdict) judgeFunc {
+	return func(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+		answer, ok := rs.Of(id, model.AnyNode)
 		if !ok {
 			return NoAnswer()
 		}
@@ -43,28 +43,28 @@ func JudgeAnswer(id kernel.StepID, judge func(answer kernel.Result) kernel.Verdi
 }
 
 // NoAnswer returns the verdict on a read whose step has no result.
-func NoAnswer() kernel.Verdict {
-	return kernel.Verdict{Outcome: kernel.Failed, Summary: "No answer.", Next: kernel.Advise("Try again.")}
+func NoAnswer() model.Verdict {
+	return model.Verdict{Outcome: model.Failed, Summary: "No answer.", Next: model.Advise("Try again.")}
 }
 
 // ShowAnswer accepts any complete answer of kato that is not empty. The verdict has no report, so people see the output itself.
-func ShowAnswer(answer kernel.Result) kernel.Verdict {
+func ShowAnswer(answer model.Result) model.Verdict {
 	if f, bad := failure.Why(answer, failure.CompleteOutput); bad {
 		return UnreadVerdict(f.Finding)
 	}
 	if ShownLines(answer.Output) == 0 {
-		return UnreadVerdict(kernel.Finding{Text: "kato printed nothing"})
+		return UnreadVerdict(model.Finding{Text: "kato printed nothing"})
 	}
-	return kernel.Verdict{Outcome: kernel.Succeeded, Summary: fmt.Sprintf("kato's answer: %d lines.", ShownLines(answer.Output))}
+	return model.Verdict{Outcome: model.Succeeded, Summary: fmt.Sprintf("kato's answer: %d lines.", ShownLines(answer.Output))}
 }
 
 // PlanOnEveryNode returns a Plan that runs the same read-only command on every node, and continues if a node fails. The
 // operation must set Survey, or the nodes are unknown.
-func PlanOnEveryNode(id kernel.StepID, argv func(kernel.Cluster) []string) planFunc {
-	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		p := kernel.NewReadPlan(r)
+func PlanOnEveryNode(id model.StepID, argv func(model.Cluster) []string) planFunc {
+	return func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		p := model.NewReadPlan(r)
 		for _, node := range c.NodeNames() {
-			p.Steps = append(p.Steps, id.Probe(c.StepNode(node), argv(c)).Tolerated().WithLimit(kernel.ProbeLimit))
+			p.Steps = append(p.Steps, id.Probe(c.StepNode(node), argv(c)).Tolerated().WithLimit(model.ProbeLimit))
 		}
 		return p, nil
 	}
@@ -76,12 +76,12 @@ type nodeRow func(output []byte) (text string, healthy bool)
 
 // JudgeEveryNode returns a Judge that shows a table with one row for each node. The run fails if a node didn't answer.
 // unhealthy completes the summary "2 of 5 nodes …". If it is empty, the summary says only that all nodes answered.
-func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) judgeFunc {
-	return func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func JudgeEveryNode(id model.StepID, row nodeRow, unhealthy string) judgeFunc {
+	return func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		var rows [][]string
 		silent := 0
 		concerns := 0
-		fix := kernel.Advice{}
+		fix := model.Advice{}
 		for _, node := range c.NodeNames() {
 			r, _ := rs.Of(id, c.StepNode(node))
 			text, healthy := row(r.Output)
@@ -92,17 +92,17 @@ func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) judgeFunc {
 			} else if !healthy {
 				concerns++
 			}
-			rows = append(rows, []string{kernel.NodeName(node), text})
+			rows = append(rows, []string{model.NodeName(node), text})
 		}
-		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: prose.Table(rows), Concern: concerns > 0}
+		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Concern: concerns > 0}
 		v.Summary = "All " + prose.Count(len(rows), "node") + " answered."
 		if unhealthy != "" {
 			v.Summary = fmt.Sprintf("%d of %s %s.", concerns, prose.Count(len(rows), "node"), unhealthy)
 		}
 		if silent > 0 {
-			v.Outcome = kernel.Failed
+			v.Outcome = model.Failed
 			v.Summary = prose.Count(silent, "node") + " didn't answer."
-			v.Next = fix.Or(kernel.Advise("To check these nodes, type %s.", c.Command("status")))
+			v.Next = fix.Or(model.Advise("To check these nodes, type %s.", c.Command("status")))
 		}
 		return v
 	}

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -16,17 +16,17 @@ import (
 var ProcessesID = KatoStepID("processes")
 
 // ReadStatus reads a probe of the roles.
-func ReadStatus(c kernel.Cluster, rs kernel.Results, id kernel.StepID) (kato.Status, error) {
+func ReadStatus(c model.Cluster, rs model.Results, id model.StepID) (kato.Status, error) {
 	s, err := IfComplete(RolesIn(rs, id))
 	return WithCanonicalNames(c, s), err
 }
 
 // WithCanonicalNames gives the nodes of a status the names that they have in the list of nodes: the only
 // node, the core, which may call itself 127.0.0.1, and a machine with two addresses.
-func WithCanonicalNames(c kernel.Cluster, s kato.Status) kato.Status {
+func WithCanonicalNames(c model.Cluster, s kato.Status) kato.Status {
 	return s.Renamed(func(name string) string {
 		// A node named Core is only a placeholder for a list of nodes that couldn't be read.
-		if len(s) == 1 && len(c.Nodes) == 1 && c.Nodes[0].IP != kernel.Core {
+		if len(s) == 1 && len(c.Nodes) == 1 && c.Nodes[0].IP != model.Core {
 			return c.Nodes[0].IP
 		}
 		return c.CanonicalName(name)
@@ -35,14 +35,14 @@ func WithCanonicalNames(c kernel.Cluster, s kato.Status) kato.Status {
 
 // The IDs of the probes that list roles, before and after a change.
 var (
-	RolesID      = kernel.StepID{Key: "roles", Label: "list the roles"}
-	RolesAfterID = kernel.StepID{Key: "roles-after", Label: "list the roles again"}
+	RolesID      = model.StepID{Key: "roles", Label: "list the roles"}
+	RolesAfterID = model.StepID{Key: "roles-after", Label: "list the roles again"}
 )
 
 // Roles returns the probe of the roles before a change. It tolerates a
 // failure: if kato hangs because a node is down, people must still be able to
 // fix the node.
-func Roles(c kernel.Cluster) kernel.Step {
+func Roles(c model.Cluster) model.Step {
 	return Kato(c, RolesID, "status").Tolerated()
 }
 
@@ -70,7 +70,7 @@ const RolePatience = 2 * time.Minute
 
 // NotRunning lists the roles that should run and do not. A role that is FATAL
 // or STOPPED is down; a role that is starting may still come up.
-func NotRunning(s kato.Status, want []kernel.RoleOnNode) (down, moving []string) {
+func NotRunning(s kato.Status, want []model.RoleOnNode) (down, moving []string) {
 	for _, w := range want {
 		c := s.Of(w.Node, w.Role)
 		switch {
@@ -85,12 +85,12 @@ func NotRunning(s kato.Status, want []kernel.RoleOnNode) (down, moving []string)
 }
 
 // logsAdvice names the command that shows the logs of a role.
-func logsAdvice(c kernel.Cluster, w kernel.RoleOnNode) kernel.Advice {
-	return kernel.Offer("To see why, type %s.", LogsCommand(c, w))
+func logsAdvice(c model.Cluster, w model.RoleOnNode) model.Advice {
+	return model.Offer("To see why, type %s.", LogsCommand(c, w))
 }
 
 // LogsCommand returns the command that shows the logs of a role on a node.
-func LogsCommand(c kernel.Cluster, w kernel.RoleOnNode) kernel.Typed {
+func LogsCommand(c model.Cluster, w model.RoleOnNode) model.Typed {
 	words := []string{"logs"}
 	if w.Role != "base" && w.Role != "primary" { // The processes of these two roles have other names.
 		words = append(words, w.Role)
@@ -102,11 +102,11 @@ func LogsCommand(c kernel.Cluster, w kernel.RoleOnNode) kernel.Typed {
 }
 
 // RoleProbes returns the probes that Fallen and Operation.Holds read.
-func RoleProbes(c kernel.Cluster) []kernel.Step { return []kernel.Step{Roles(c)} }
+func RoleProbes(c model.Cluster) []model.Step { return []model.Step{Roles(c)} }
 
 // Fallen names, as a clause, the roles that a plan has started or restarted and that are down again. It returns "" if all of
 // them run or are starting, or if the plan stops roles. It returns an error if the probes could not be read.
-func Fallen(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (string, error) {
+func Fallen(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
 	if p.RoleAction().OnlyStops() {
 		return "", nil
 	}
@@ -123,10 +123,10 @@ func Fallen(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (string, error) 
 
 // RestartedRoles returns the roles that kato's output says it stopped or restarted, beyond those that
 // were shown.
-func RestartedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, shown []kernel.RoleOnNode) (roles []kernel.RoleOnNode) {
+func RestartedRoles(c model.Cluster, p model.Plan, rs model.Results, shown []model.RoleOnNode) (roles []model.RoleOnNode) {
 	for _, s := range p.Steps {
 		own := s.Node
-		if own == kernel.Core {
+		if own == model.Core {
 			own = c.CoreIP()
 		}
 		asked := own
@@ -135,7 +135,7 @@ func RestartedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, shown []
 		}
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		for _, t := range kato.ReadTurned(r.Output) {
-			on := kernel.RoleOnNode{Role: t.Role, Node: own}
+			on := model.RoleOnNode{Role: t.Role, Node: own}
 			if t.Node != "" {
 				on.Node = c.CanonicalName(t.Node)
 			} else if n, _ := c.Node(asked); asked != own && slices.Contains(n.Roles, on.Role) {
@@ -150,19 +150,19 @@ func RestartedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, shown []
 }
 
 // StatusAdvice says what to do about the roles that do not run.
-func StatusAdvice(c kernel.Cluster, status kato.Status) (advice kernel.Advice) {
+func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 	var moving, resting bool
-	var fallen []kernel.RoleOnNode
+	var fallen []model.RoleOnNode
 	var silent []string
-	for _, node := range status.Nodes(kernel.AnyRole) {
+	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
 			st := status.Of(node, role)
 			if st == "FATAL" {
-				fallen = append(fallen, kernel.RoleOnNode{Node: node, Role: role})
+				fallen = append(fallen, model.RoleOnNode{Node: node, Role: role})
 			}
 			switch {
-			case st.Silent() && !slices.Contains(silent, kernel.NodeName(node)):
-				silent = append(silent, kernel.NodeName(node))
+			case st.Silent() && !slices.Contains(silent, model.NodeName(node)):
+				silent = append(silent, model.NodeName(node))
 			case st.Silent(), st.Healthy():
 			case st.Moving():
 				moving = true
@@ -172,16 +172,16 @@ func StatusAdvice(c kernel.Cluster, status kato.Status) (advice kernel.Advice) {
 		}
 	}
 	if len(silent) > 0 {
-		advice = kernel.Advise("Check the connection to %s: the state of the roles there is unknown.", prose.List(silent))
+		advice = model.Advise("Check the connection to %s: the state of the roles there is unknown.", prose.List(silent))
 	}
 	if moving {
-		advice = advice.And(kernel.Advise("Roles that are STARTING may need a minute."))
+		advice = advice.And(model.Advise("Roles that are STARTING may need a minute."))
 	}
 	if len(fallen) > 0 {
 		advice = advice.And(logsAdvice(c, fallen[0]))
 	}
 	if resting {
-		advice = advice.And(kernel.Advise("To start FATAL or STOPPED roles, type %s.", c.Command("start", "ROLE", "--node", "IP")))
+		advice = advice.And(model.Advise("To start FATAL or STOPPED roles, type %s.", c.Command("start", "ROLE", "--node", "IP")))
 	}
 	return advice
 }
@@ -189,11 +189,11 @@ func StatusAdvice(c kernel.Cluster, status kato.Status) (advice kernel.Advice) {
 // Unhealthy lists in words the roles, or processes, that do not run, and
 // returns how many there are in all.
 func Unhealthy(status kato.Status) (bad []string, all int) {
-	for _, node := range status.Nodes(kernel.AnyRole) {
+	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
 			all++
 			if st := status.Of(node, role); !st.Healthy() {
-				bad = append(bad, fmt.Sprintf("%s on %s is %s", role, kernel.NodeName(node), st))
+				bad = append(bad, fmt.Sprintf("%s on %s is %s", role, model.NodeName(node), st))
 			}
 		}
 	}
@@ -202,7 +202,7 @@ func Unhealthy(status kato.Status) (bad []string, all int) {
 
 // OnlyMoving reports whether all roles that do not run are starting or stopping.
 func OnlyMoving(status kato.Status) bool {
-	for _, node := range status.Nodes(kernel.AnyRole) {
+	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
 			if st := status.Of(node, role); !st.Healthy() && !st.Moving() {
 				return false
@@ -213,13 +213,13 @@ func OnlyMoving(status kato.Status) bool {
 }
 
 // OtherRoles returns the roles of a state that aren't among these.
-func OtherRoles(now state.State, pairs []kernel.RoleOnNode) (others []kernel.RoleOnNode) {
+func OtherRoles(now state.State, pairs []model.RoleOnNode) (others []model.RoleOnNode) {
 	for subject := range now {
-		if on := (kernel.RoleOnNode{Role: subject.Name, Node: subject.Node}); subject.Kind == kernel.SubjectRole && !slices.Contains(pairs, on) {
+		if on := (model.RoleOnNode{Role: subject.Name, Node: subject.Node}); subject.Kind == model.SubjectRole && !slices.Contains(pairs, on) {
 			others = append(others, on)
 		}
 	}
-	slices.SortFunc(others, func(a, b kernel.RoleOnNode) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(others, func(a, b model.RoleOnNode) int { return strings.Compare(a.String(), b.String()) })
 	return others
 }
 
@@ -227,5 +227,5 @@ func OtherRoles(now state.State, pairs []kernel.RoleOnNode) (others []kernel.Rol
 // of nodes.
 func StatusIsComplete(nodes []kato.Node, s kato.Status) bool {
 	absent, missing := s.Lacks(nodes)
-	return len(nodes) > 0 && nodes[0].IP != kernel.Core && len(absent)+len(missing) == 0
+	return len(nodes) > 0 && nodes[0].IP != model.Core && len(absent)+len(missing) == 0
 }

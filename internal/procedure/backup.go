@@ -7,7 +7,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -15,7 +15,7 @@ import (
 // steps, the parameter stands for a path on the node that has the file with its recorded SHA-256: the original if it
 // is still there, and otherwise a private copy that alsbot brings first and removes afterwards.
 
-var probeFile = kernel.StepID{Key: "file", Label: "read the backup's file"}
+var probeFile = model.StepID{Key: "file", Label: "read the backup's file"}
 
 // neededFile is the backup that a procedure's request names, and the node whose steps read it.
 type neededFile struct {
@@ -24,8 +24,8 @@ type neededFile struct {
 }
 
 // neededFile returns the backup that a request names; nil if the procedure takes none.
-func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, values kernel.Placeholders) (*neededFile, error) {
-	i := slices.IndexFunc(p.Params, kernel.Param.TakesBackup)
+func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Placeholders) (*neededFile, error) {
+	i := slices.IndexFunc(p.Params, model.Param.TakesBackup)
 	if i < 0 {
 		return nil, nil
 	}
@@ -34,7 +34,7 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, values kernel.
 		return nil, err
 	}
 	placeholder := "{" + p.Params[i].Name + "}"
-	tasks := slices.DeleteFunc(slices.Clone(p.Steps), func(t kernel.Task) bool { return !taskUses(t, placeholder) })
+	tasks := slices.DeleteFunc(slices.Clone(p.Steps), func(t model.Task) bool { return !taskUses(t, placeholder) })
 	readers, err := tasksOn(c, "step", tasks, values)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, values kernel.
 	}
 	nodes = prose.Unique(nodes)
 	if len(nodes) != 1 {
-		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, let `on` of these steps name one node."),
+		return nil, model.Refuse(model.Advise("In alsbot's config, let `on` of these steps name one node."),
 			"the steps that use %s would run on %s, but a backup is restored on one", placeholder, prose.Count(len(nodes), "node"))
 	}
 	f := &neededFile{archives.PrivateDelivery(c, nodes[0], archives.LocalName(a)), placeholder}
@@ -55,18 +55,18 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, values kernel.
 
 // probes returns the steps that read the original file and check the free space for a copy. The original is tried on any node,
 // because it may be on a shared disk.
-func (f *neededFile) probes() []kernel.Step {
+func (f *neededFile) probes() []model.Step {
 	if f == nil {
 		return nil
 	}
-	return []kernel.Step{f.Probe(),
-		probeFile.Probe(f.Node, kernel.Script(archives.FileScript, "alsbot-file", f.Archive.Path)).Tolerated().WithLimit(kernel.ReadLimit)}
+	return []model.Step{f.Probe(),
+		probeFile.Probe(f.Node, model.Script(archives.FileScript, "alsbot-file", f.Archive.Path)).Tolerated().WithLimit(model.ReadLimit)}
 }
 
 // provide adds the backup's facts and findings to a plan. It returns the placeholders with the file's path, and the
 // steps that go before and after the procedure's own.
-func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, values kernel.Placeholders,
-	rs kernel.Results) (filled kernel.Placeholders, before, after []kernel.Step) {
+func (f *neededFile) provide(out *model.Plan, c model.Cluster, values model.Placeholders,
+	rs model.Results) (filled model.Placeholders, before, after []model.Step) {
 	if f == nil {
 		return values, nil, nil
 	}
@@ -76,13 +76,13 @@ func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, values kernel.P
 	out.Findings.Add(archives.Doubts(a)...)
 	out.Notes = append(out.Notes, archives.AgeNote(c, a))
 	read, _ := rs.Of(probeFile, f.Node)
-	state, _ := archives.ReadOutcome(a, "", kernel.KeyValues(read.Output))
+	state, _ := archives.ReadOutcome(a, "", model.KeyValues(read.Output))
 	if read.OK() && state == backups.Sound {
 		unchanged := archives.UnchangedStep(f.Node, a.Path, a.SHA256)
-		unchanged.Expect = &kernel.Expect{Else: "the backup's file on {HERE} is no longer the one that was approved",
+		unchanged.Expect = &model.Expect{Else: "the backup's file on {HERE} is no longer the one that was approved",
 			Fix: "Find out what wrote to it"}
 		filled[f.placeholder] = []string{a.Path}
-		return filled, []kernel.Step{unchanged}, nil
+		return filled, []model.Step{unchanged}, nil
 	}
 	// A copy is needed. The reading says something about the original only if this is the node that made it.
 	if c.StepNode(a.Node) != f.Node {
@@ -101,12 +101,12 @@ func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, values kernel.P
 	filled[f.placeholder] = []string{f.Target()}
 	steps := f.Steps(mount, f.LoadStep())
 	last := len(steps) - 1
-	return filled, steps[:last], []kernel.Step{steps[last].Tolerated()}
+	return filled, steps[:last], []model.Step{steps[last].Tolerated()}
 }
 
 // withDelivery adds to a procedure's verdict how its backup came to the node, if a copy was brought there.
-func withDelivery(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	i := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Load != nil })
+func withDelivery(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Load != nil })
 	if i < 0 {
 		return v
 	}
@@ -116,10 +116,10 @@ func withDelivery(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	v.Archives = brought.Archives
 	v.News = brought.News
 	v.Concern = v.Concern || brought.Concern
-	if brought.Outcome != kernel.Succeeded {
-		v.Outcome = kernel.Failed
+	if brought.Outcome != model.Succeeded {
+		v.Outcome = model.Failed
 		v.Next = brought.Next
-		v.Account = kernel.Account{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
+		v.Account = model.Account{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
 		return v.WithSummary()
 	}
 	v.Account.Remarks = append(v.Account.Remarks, "alsbot used a copy of backup "+a.Run, brought.Summary)

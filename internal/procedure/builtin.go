@@ -3,7 +3,7 @@ package procedure
 import (
 	"slices"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/printed"
 )
@@ -13,17 +13,17 @@ import (
 // monitoring agents. The Procedure needs the Effect and the Params of the operation, and the operation must set Survey.
 
 // Checks returns the Checks that run the procedure's checks.
-func Checks(p Procedure) func(kernel.Request, kernel.Cluster) ([]kernel.Step, error) { return p.probes }
+func Checks(p Procedure) func(model.Request, model.Cluster) ([]model.Step, error) { return p.probes }
 
 // Plan returns the Plan that has the procedure's steps and verifications, and a finding for each check that failed.
-func Plan(p Procedure) func(kernel.Request, kernel.Cluster, kernel.Results) (kernel.Plan, error) {
+func Plan(p Procedure) func(model.Request, model.Cluster, model.Results) (model.Plan, error) {
 	return p.plan
 }
 
 // Judge returns the Judge that compares each result with what its task expects. Every verification must print at
 // least one key=value line, or the outcome is unconfirmed.
-func Judge(p Procedure) func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict {
-	return func(r kernel.Request, c kernel.Cluster, plan kernel.Plan, rs kernel.Results) kernel.Verdict {
+func Judge(p Procedure) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
+	return func(r model.Request, c model.Cluster, plan model.Plan, rs model.Results) model.Verdict {
 		plan.Verify = slices.Clone(plan.Verify)
 		values, _ := p.placeholders(r, c, nil)
 		// A plan that an earlier release has stored has no expectations. Take them from the procedure.
@@ -40,11 +40,11 @@ func Judge(p Procedure) func(kernel.Request, kernel.Cluster, kernel.Plan, kernel
 
 // markUnreadable sets Trouble in the results of verifications that have no key=value line, which all of alsbot's scripts print.
 // Such a result leaves the effect unknown. It doesn't show that the effect is missing.
-func markUnreadable(verify []kernel.Step, rs kernel.Results) kernel.Results {
+func markUnreadable(verify []model.Step, rs model.Results) model.Results {
 	rs = slices.Clone(rs)
 	for i, r := range rs {
-		verifies := slices.ContainsFunc(verify, func(s kernel.Step) bool { return s.ResultKey() == r.Key && s.Node == r.Node })
-		if verifies && r.Trouble == "" && len(kernel.KeyValues(r.Output)) == 0 {
+		verifies := slices.ContainsFunc(verify, func(s model.Step) bool { return s.ResultKey() == r.Key && s.Node == r.Node })
+		if verifies && r.Trouble == "" && len(model.KeyValues(r.Output)) == 0 {
 			rs[i].Trouble = "its answer couldn't be read" + printed.LastLine(r.Output)
 		}
 	}
@@ -52,15 +52,15 @@ func markUnreadable(verify []kernel.Step, rs kernel.Results) kernel.Results {
 }
 
 // SudoTask checks that a step which needs root can have it.
-func SudoTask(on string) kernel.Task {
-	return kernel.Task{
-		Name: "sudo asks for no password", Key: "sudo", On: on, Run: []string{"sudo", "-n", "true"}, Level: kernel.Stop,
-		Expect: kernel.Expect{Else: "sudo on {HERE} asks for a password first", Fix: precheck.SudoAsksNothing.Fix.Text},
+func SudoTask(on string) model.Task {
+	return model.Task{
+		Name: "sudo asks for no password", Key: "sudo", On: on, Run: []string{"sudo", "-n", "true"}, Level: model.Stop,
+		Expect: model.Expect{Else: "sudo on {HERE} asks for a password first", Fix: precheck.SudoAsksNothing.Fix.Text},
 	}
 }
 
 // RemoveTask removes what a script has left if it was killed in the middle.
-func RemoveTask(key, on string, files ...string) kernel.Task {
-	return kernel.Task{Name: "see that no half of a file is left", Key: key, On: on, Always: true, Tolerate: true,
+func RemoveTask(key, on string, files ...string) model.Task {
+	return model.Task{Name: "see that no half of a file is left", Key: key, On: on, Always: true, Tolerate: true,
 		Run: append([]string{"sudo", "-n", "rm", "-f"}, files...)}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -15,17 +15,17 @@ import (
 // them.
 
 // HooksSurvey reports whether hooks need the cluster's list of nodes.
-func HooksSurvey(hooks []kernel.Hook) bool {
-	return slices.ContainsFunc(hooks, func(h kernel.Hook) bool { return needsSurvey(h.Before, h.After) })
+func HooksSurvey(hooks []model.Hook) bool {
+	return slices.ContainsFunc(hooks, func(h model.Hook) bool { return needsSurvey(h.Before, h.After) })
 }
 
 // WithHooks returns the plan with the steps of hooks around its own. A plan without steps gets no hooks.
-func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Plan, error) {
+func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, error) {
 	if len(p.Steps) == 0 {
 		return p, nil
 	}
-	values := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
-	var before, after []kernel.Step
+	values := model.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
+	var before, after []model.Step
 	for _, h := range hooks {
 		first, err := hookSteps(c, "before", h.Before, h, values)
 		if err != nil {
@@ -49,7 +49,7 @@ func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Pla
 
 // hookFailureFacts lists which hooks fail the run and which only warn. As facts they are covered by the approval, so a later
 // change of the config can't weaken a hook unnoticed.
-func hookFailureFacts(hooks []kernel.Step) []kernel.Fact {
+func hookFailureFacts(hooks []model.Step) []model.Fact {
 	var stop, warn []string
 	for _, s := range hooks {
 		// alsbot has added this step to read a hook's file, so it is no hook of its own.
@@ -62,8 +62,8 @@ func hookFailureFacts(hooks []kernel.Step) []kernel.Fact {
 			stop = append(stop, s.Name)
 		}
 	}
-	var facts []kernel.Fact
-	for _, f := range []kernel.Fact{{Key: "hooks-stop", Name: "fail the run", Value: strings.Join(prose.Unique(stop), ", ")},
+	var facts []model.Fact
+	for _, f := range []model.Fact{{Key: "hooks-stop", Name: "fail the run", Value: strings.Join(prose.Unique(stop), ", ")},
 		{Key: "hooks-warn", Name: "only warn", Value: strings.Join(prose.Unique(warn), ", ")}} {
 		if f.Value != "" {
 			facts = append(facts, f)
@@ -73,14 +73,14 @@ func hookFailureFacts(hooks []kernel.Step) []kernel.Fact {
 }
 
 // PlanWithoutHooks returns the plan as the operation made it, for the operation's Judge.
-func PlanWithoutHooks(p kernel.Plan) kernel.Plan {
-	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool { return kernel.IsHookKey(s.Key) })
+func PlanWithoutHooks(p model.Plan) model.Plan {
+	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s model.Step) bool { return model.IsHookKey(s.Key) })
 	return p
 }
 
 // ResultsWithoutHooks returns the results of the operation's own steps, for the operation's Judge.
-func ResultsWithoutHooks(rs kernel.Results) kernel.Results {
-	ofHook := func(r kernel.Result) bool { return kernel.IsHookKey(r.Key) }
+func ResultsWithoutHooks(rs model.Results) model.Results {
+	ofHook := func(r model.Result) bool { return model.IsHookKey(r.Key) }
 	if !slices.ContainsFunc(rs, ofHook) { // The results of a large roll take megabytes.
 		return slices.Clip(rs)
 	}
@@ -88,8 +88,8 @@ func ResultsWithoutHooks(rs kernel.Results) kernel.Results {
 }
 
 // hookSteps returns the steps of a hook's tasks. when is "before" or "after". Their failure is tolerated unless the hook stops the run.
-func hookSteps(c kernel.Cluster, when string, tasks []kernel.Task, h kernel.Hook, values kernel.Placeholders) ([]kernel.Step, error) {
-	steps, err := tasksOn(c, kernel.HookPrefix+when, tasks, values)
+func hookSteps(c model.Cluster, when string, tasks []model.Task, h model.Hook, values model.Placeholders) ([]model.Step, error) {
+	steps, err := tasksOn(c, model.HookPrefix+when, tasks, values)
 	for i := range steps {
 		steps[i].Name = "hook " + steps[i].Name
 		steps[i].Tolerate = steps[i].Tolerate || !h.Stops
@@ -98,9 +98,9 @@ func hookSteps(c kernel.Cluster, when string, tasks []kernel.Task, h kernel.Hook
 }
 
 // NoteHooks adds to a verdict's account what has become of the hooks. The operation's own judge knows nothing of them.
-func NoteHooks(v *kernel.Verdict, p kernel.Plan, rs kernel.Results) {
+func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 	for _, s := range p.Steps {
-		if !kernel.IsHookKey(s.Key) {
+		if !model.IsHookKey(s.Key) {
 			continue
 		}
 		r, ran := rs.Find(s.Key, s.Node)
@@ -111,18 +111,18 @@ func NoteHooks(v *kernel.Verdict, p kernel.Plan, rs kernel.Results) {
 		told := strings.TrimPrefix(f.Text, "hook ")
 		switch {
 		// Always marks a hook after the operation. It fails only a run that has succeeded so far.
-		case s.Tolerate, s.Always && v.Outcome != kernel.Succeeded:
-			v.AddRemark("A hook failed: "+told, kernel.Advice{})
+		case s.Tolerate, s.Always && v.Outcome != model.Succeeded:
+			v.AddRemark("A hook failed: "+told, model.Advice{})
 		case s.Always:
-			v.Outcome = kernel.Failed
-			v.Next = kernel.ReadOutput
+			v.Outcome = model.Failed
+			v.Next = model.ReadOutput
 			v.Account.Wrong = []string{"A hook failed: " + told}
 			v.Account.Touched = []string{v.Account.Result}
 		default:
-			v.Outcome = kernel.Failed
-			v.Next = kernel.ReadOutput
+			v.Outcome = model.Failed
+			v.Next = model.ReadOutput
 			v.Report = ""
-			v.Account = kernel.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
+			v.Account = model.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
 		}
 	}
 }

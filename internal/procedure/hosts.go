@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -12,20 +12,20 @@ import (
 
 // adaptToHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
 // A roll also gets --node and --skip.
-func (p Procedure) adaptToHosts(op *kernel.Operation) {
+func (p Procedure) adaptToHosts(op *model.Operation) {
 	if p.Roll {
-		kernel.ChoosesHosts(op)
+		model.ChoosesHosts(op)
 	}
 	words := []string{p.Name}
 	for i, param := range op.Params {
-		chooses := func(t kernel.Task) bool { return t.On == "{"+param.Name+"}" }
+		chooses := func(t model.Task) bool { return t.On == "{"+param.Name+"}" }
 		switch {
-		case param.Kind == kernel.KindRole:
-			param.Kind = kernel.KindHostRole
-		case param.Kind == kernel.KindIP && slices.ContainsFunc(slices.Concat(p.Checks, p.Steps, p.Verify), chooses):
-			param.Kind = kernel.KindHost
+		case param.Kind == model.KindRole:
+			param.Kind = model.KindHostRole
+		case param.Kind == model.KindIP && slices.ContainsFunc(slices.Concat(p.Checks, p.Steps, p.Verify), chooses):
+			param.Kind = model.KindHost
 		}
-		if param.Help == kernel.DescribeKind(op.Params[i].Kind).Text {
+		if param.Help == model.DescribeKind(op.Params[i].Kind).Text {
 			param.Help = helpOnHosts(param)
 		}
 		op.Params[i] = param
@@ -35,26 +35,26 @@ func (p Procedure) adaptToHosts(op *kernel.Operation) {
 }
 
 // helpOnHosts returns the help for a parameter that has none in the config.
-func helpOnHosts(param kernel.Param) string {
+func helpOnHosts(param model.Param) string {
 	switch param.Kind {
-	case kernel.KindIP:
+	case model.KindIP:
 		return "an IP address"
-	case kernel.KindArchive:
+	case model.KindArchive:
 		return "an absolute path that ends in .tgz"
 	default:
-		return kernel.DescribeKind(param.Kind).Text
+		return model.DescribeKind(param.Kind).Text
 	}
 }
 
 // hostsOf returns the plain hosts that a task's On stands for. A task that names no host has the value Core there. alsbot runs it
 // only if the cluster has a single host, because neither "the first" nor "all" would be a safe guess.
-func hostsOf(c kernel.Cluster, on string) ([]string, error) {
+func hostsOf(c model.Cluster, on string) ([]string, error) {
 	role, byRole := strings.CutPrefix(on, "role:")
 	switch {
-	case on == "all", on == kernel.Core && len(c.Nodes) == 1:
+	case on == "all", on == model.Core && len(c.Nodes) == 1:
 		return c.NodeNames(), nil
-	case on == kernel.Core:
-		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, set its `on` to all, role:NAME or a host's name."),
+	case on == model.Core:
+		return nil, model.Refuse(model.Advise("In alsbot's config, set its `on` to all, role:NAME or a host's name."),
 			"a step doesn't say on which hosts of @%s it runs", c.Name)
 	case !byRole:
 		return []string{on}, c.RequireNode(on)
@@ -67,7 +67,7 @@ func hostsOf(c kernel.Cluster, on string) ([]string, error) {
 		}
 	}
 	if hosts == nil {
-		return nil, kernel.Refuse(kernel.Advise("Its roles: %s.", prose.ListOrNone(prose.Unique(roles))),
+		return nil, model.Refuse(model.Advise("Its roles: %s.", prose.ListOrNone(prose.Unique(roles))),
 			"no host of @%s has the role %s", c.Name, role)
 	}
 	return hosts, nil

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als/state"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -15,21 +15,21 @@ const asExpected = "as expected"
 
 // judgeProcedure judges by what the plan expects, so a run that is under way is
 // judged by the definition that was approved.
-func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	var (
 		rows      = [][]string{{"COMMAND", "NODE", "RESULT"}}
 		now       = state.State{}
 		tolerated []string
-		fix       kernel.Advice // This is the first advice that a failed step or verification has.
+		fix       model.Advice // This is the first advice that a failed step or verification has.
 	)
 	byNode := rs.ByNode()
 	// record adds steps to the table and to the state. It returns a text for each failure that isn't tolerated.
-	record := func(steps []kernel.Step, good string) (bad []string) {
+	record := func(steps []model.Step, good string) (bad []string) {
 		for _, s := range steps {
 			result, ran := byNode[s.Node].Find(s.ResultKey(), s.Node)
 			f, _ := failure.Why(result, failure.ExpectationOf(s))
 			why := f.Reason
-			rows = append(rows, []string{s.Name, kernel.NodeName(s.Node), cmp.Or(why, good)})
+			rows = append(rows, []string{s.Name, model.NodeName(s.Node), cmp.Or(why, good)})
 			now[wantOf(s).Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
 			if !ran || result.Trouble != "" {
 				now[wantOf(s).Subject] = state.Fact{Unread: why}
@@ -52,32 +52,32 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 	for _, s := range p.Verify {
 		wants = append(wants, wantOf(s))
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Table: rows, Report: prose.Table(rows),
+	v := model.Verdict{Outcome: model.Succeeded, Table: rows, Report: prose.Table(rows),
 		Found: state.Judge(nil, now, wants, len(failed) > 0)}
 	switch {
 	case len(failed) > 0:
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 		v.Summary = prose.Sentence(failed[0])
-		v.Next = kernel.ReadOutput
+		v.Next = model.ReadOutput
 		if !stepFix.Empty() {
-			v.Next = stepFix.And(kernel.Advise("When that is fixed, type %s.", kernel.Typed(kernel.Command(r.Plain()))))
+			v.Next = stepFix.And(model.Advise("When that is fixed, type %s.", model.Typed(model.Command(r.Plain()))))
 		}
 	case len(unmet) > 0:
-		v.Outcome = kernel.Outcome(v.Found.Outcome())
+		v.Outcome = model.Outcome(v.Found.Outcome())
 		v.Summary = "Every step ended, but " + unmet[0] + "."
-		v.Next = fix.Or(kernel.ReadOutput)
+		v.Next = fix.Or(model.ReadOutput)
 		// While the patience lasts, Waiting has the verification repeated. Unseen makes a wait that runs out end as unconfirmed.
 		if p.Patience > 0 {
-			v.Unseen = v.Outcome == kernel.Unconfirmed
-			v.Outcome = kernel.Waiting
+			v.Unseen = v.Outcome == model.Unconfirmed
+			v.Outcome = model.Waiting
 		}
-	case p.Effect == kernel.Read:
+	case p.Effect == model.Read:
 		v.Summary = fmt.Sprintf("%s ended as expected.", prose.Count(len(p.Steps), "command"))
 		// A read shows its output instead of the table.
 		v.Report, v.Table = "", nil
 	case len(p.Verify) == 0:
-		v.Outcome = kernel.Unconfirmed
-		v.Next = kernel.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
+		v.Outcome = model.Unconfirmed
+		v.Next = model.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
 		status := " with status 0"
 		if len(tolerated) > 0 {
 			status = ""
@@ -87,24 +87,24 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		v.Summary = fmt.Sprintf("Done and verified: %s.", prose.ListOrNone(prose.Unique(stepNames(p.Verify))))
 		// Then is a command that people should type after the verification has succeeded.
 		if e := p.Verify[0].Expect; e != nil && e.Then != "" {
-			v.Next = kernel.Offer("Then type %s again.", c.Command(e.Then))
+			v.Next = model.Offer("Then type %s again.", c.Command(e.Then))
 		}
 	}
 	v = v.WithAccount()
 	for _, text := range tolerated {
-		v.AddRemark(text, kernel.Advice{})
+		v.AddRemark(text, model.Advice{})
 	}
 	return v.WithSummary()
 }
 
 // failureCounts reports whether the failure of a step counts against the procedure. A read counts even if the run went on after it.
-func failureCounts(s kernel.Step) bool {
+func failureCounts(s model.Step) bool {
 	// A step with patience is repeatable too, because it runs until it ends as expected, but it may change things.
 	isRead := s.Repeatable && s.Patience == 0
 	return isRead || !s.Tolerate || s.Expect != nil && s.Expect.Counts
 }
 
-func stepNames(steps []kernel.Step) []string {
+func stepNames(steps []model.Step) []string {
 	var names []string
 	for _, s := range steps {
 		names = append(names, s.Name)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
@@ -24,13 +24,13 @@ import (
 type Procedure struct {
 	Name     string
 	Summary  string
-	Effect   kernel.Effect
+	Effect   model.Effect
 	Clusters []string // Only these clusters have the procedure. An empty list means all.
 	Who      []string // Only these Slack IDs may request the procedure. An empty list means everyone.
-	Params   []kernel.Param
-	Checks   []kernel.Task // Checks run before the approval, and only read.
-	Steps    []kernel.Task
-	Verify   []kernel.Task // Verifications run after the steps, and only read.
+	Params   []model.Param
+	Checks   []model.Task // Checks run before the approval, and only read.
+	Steps    []model.Task
+	Verify   []model.Task // Verifications run after the steps, and only read.
 	// Parallel runs each step of a read on all its nodes at once. If false, it is left out of the JSON, and so of the Definition.
 	Parallel bool `json:",omitempty"`
 	// Roll runs all steps on one node before the next node begins. If false, it is left out of the Definition.
@@ -39,30 +39,30 @@ type Procedure struct {
 	// The config can't set the remaining fields. They are for alsbot's own procedures.
 
 	// Facts are shown to approvers. Their values may have placeholders.
-	Facts []kernel.Fact `json:",omitempty"`
+	Facts []model.Fact `json:",omitempty"`
 	// Once is true if there is nothing to do when all verifications are met before the run.
 	Once bool `json:",omitempty"`
 	// Words returns the values of further placeholders, such as {NODE}. It is called before the checks with nil, and after
 	// them with their results. An error refuses the request.
-	Words func(kernel.Request, kernel.Cluster, kernel.Results) (kernel.Placeholders, error) `json:"-"`
+	Words func(model.Request, model.Cluster, model.Results) (model.Placeholders, error) `json:"-"`
 }
 
 // Operation returns the procedure as an operation of the catalogue.
-func (p Procedure) Operation() kernel.Operation {
-	op := kernel.Operation{
-		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: kernel.FamilyProcedures, Effect: kernel.FixedEffect(p.Effect),
-		Kinds: kernel.OnBoth, AdaptToHosts: p.adaptToHosts,
+func (p Procedure) Operation() model.Operation {
+	op := model.Operation{
+		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: model.FamilyProcedures, Effect: model.FixedEffect(p.Effect),
+		Kinds: model.OnBoth, AdaptToHosts: p.adaptToHosts,
 		Survey:  p.Roll || needsSurvey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
-		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 			if len(p.Clusters) > 0 && !slices.Contains(p.Clusters, c.Name) {
-				return nil, kernel.Refuse(kernel.Advise("To see the commands that it has, type %s.", kernel.Typed("help")),
+				return nil, model.Refuse(model.Advise("To see the commands that it has, type %s.", model.Typed("help")),
 					"@%s has no command `%s`", c.Name, p.Name)
 			}
 			return p.probes(r, c)
 		},
-		Plan: p.plan, Definition: kernel.DigestOf(p)[:12], Leaves: func(kernel.Request) bool { return p.checksParams() },
-		Archives: slices.ContainsFunc(p.Params, kernel.Param.TakesBackup),
+		Plan: p.plan, Definition: model.DigestOf(p)[:12], Leaves: func(model.Request) bool { return p.checksParams() },
+		Archives: slices.ContainsFunc(p.Params, model.Param.TakesBackup),
 		Judge:    judgeConfigured,
 	}
 	words := []string{p.Name}
@@ -72,7 +72,7 @@ func (p Procedure) Operation() kernel.Operation {
 		if param.Help == "" && len(param.OneOf) > 0 {
 			op.Params[i].Help = "one of " + prose.JoinAll(param.OneOf)
 		} else if param.Help == "" {
-			op.Params[i].Help = kernel.DescribeKind(param.Kind).Text
+			op.Params[i].Help = model.DescribeKind(param.Kind).Text
 		}
 		if param.TakesBackup() {
 			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"
@@ -82,7 +82,7 @@ func (p Procedure) Operation() kernel.Operation {
 	if len(p.Clusters) > 0 { // The clusters aren't named, because not everyone may know of them.
 		op.Detail += " Not every cluster has it."
 	}
-	if p.Effect != kernel.Read && len(p.Verify) > 0 {
+	if p.Effect != model.Read && len(p.Verify) > 0 {
 		op.Proof = "these commands end as the config expects: " + taskNames(p.Verify) + "."
 	}
 	return op
@@ -90,17 +90,17 @@ func (p Procedure) Operation() kernel.Operation {
 
 // checksParams reports whether a check runs with what the requester has typed.
 func (p Procedure) checksParams() bool {
-	return slices.ContainsFunc(p.Checks, func(t kernel.Task) bool {
-		return slices.ContainsFunc(p.Params, func(param kernel.Param) bool { return taskUses(t, "{"+param.Name+"}") })
+	return slices.ContainsFunc(p.Checks, func(t model.Task) bool {
+		return slices.ContainsFunc(p.Params, func(param model.Param) bool { return taskUses(t, "{"+param.Name+"}") })
 	})
 }
 
 // taskUses reports whether a task's command contains a placeholder.
-func taskUses(t kernel.Task, placeholder string) bool {
+func taskUses(t model.Task, placeholder string) bool {
 	return strings.Contains(strings.Join(t.Run, " "), placeholder)
 }
 
-func taskNames(tasks []kernel.Task) string {
+func taskNames(tasks []model.Task) string {
 	var names []string
 	for _, t := range tasks {
 		names = append(names, t.Name)
@@ -109,12 +109,12 @@ func taskNames(tasks []kernel.Task) string {
 }
 
 // needsSurvey reports whether a task needs the cluster's list of nodes.
-func needsSurvey(lists ...[]kernel.Task) bool {
-	return slices.ContainsFunc(slices.Concat(lists...), func(t kernel.Task) bool { return t.On != kernel.Core })
+func needsSurvey(lists ...[]model.Task) bool {
+	return slices.ContainsFunc(slices.Concat(lists...), func(t model.Task) bool { return t.On != model.Core })
 }
 
 // probes returns the read-only steps whose results the plan needs, each once.
-func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error) {
 	values, err := p.placeholders(r, c, nil)
 	if err != nil {
 		return nil, err
@@ -140,11 +140,11 @@ func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, er
 }
 
 // needs turns tasks into preconditions, one for each node of each task.
-func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, values kernel.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
+func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
 	var needs []precheck.Need
 	isConcerned := p.concerned(c, values, choice)
 	for _, t := range tasks {
-		steps, err := p.steps("check", []kernel.Task{t}, c, values)
+		steps, err := p.steps("check", []model.Task{t}, c, values)
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +159,7 @@ func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, values kernel.Pl
 
 // alreadyDone returns the names of the verifications if the procedure has Once set and all of them are met before it runs.
 // Otherwise it returns "".
-func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Results) string {
+func (p Procedure) alreadyDone(r model.Request, c model.Cluster, rs model.Results) string {
 	if !p.Once {
 		return ""
 	}
@@ -173,8 +173,8 @@ func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Res
 }
 
 // plan returns the plan of a request: the findings of the checks, and the steps, with the delivery of a backup around them.
-func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	out := kernel.NewPlan(r, p.Effect)
+func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	out := model.NewPlan(r, p.Effect)
 	out.Nothing = p.alreadyDone(r, c, rs)
 	if out.Nothing != "" {
 		return out, nil
@@ -184,7 +184,7 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 		return out, err
 	}
 	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
-		out.Facts = []kernel.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
+		out.Facts = []model.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
 	}
 	for _, f := range p.Facts {
 		f.Value = strings.Join(values.Expand(f.Value), ", ")
@@ -217,7 +217,7 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 		}
 	}
 	if !p.Roll && len(c.Covered) > 0 { // A sequence changes each machine once.
-		out.Steps = slices.DeleteFunc(out.Steps, func(s kernel.Step) bool { return c.Covers(s.Node) })
+		out.Steps = slices.DeleteFunc(out.Steps, func(s model.Step) bool { return c.Covers(s.Node) })
 		out.Facts = append(out.Facts, c.CoveredFact())
 		if len(out.Steps) == 0 {
 			out.Nothing = c.AllCovered()
@@ -229,7 +229,7 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 }
 
 // withSteps returns a plan with the procedure's steps and verifications.
-func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Placeholders, choice roll.Choice) (_ kernel.Plan, err error) {
+func (p Procedure) withSteps(out model.Plan, c model.Cluster, values model.Placeholders, choice roll.Choice) (_ model.Plan, err error) {
 	if out.Steps, err = p.steps("step", p.Steps, c, values); err != nil {
 		return out, err
 	}
@@ -237,14 +237,14 @@ func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Pl
 		return out, err
 	}
 	isConcerned := p.concerned(c, values, choice)
-	out.Verify = slices.DeleteFunc(out.Verify, func(s kernel.Step) bool { return !isConcerned(s.Node) })
+	out.Verify = slices.DeleteFunc(out.Verify, func(s model.Step) bool { return !isConcerned(s.Node) })
 	for _, t := range p.Verify {
 		out.Patience = max(out.Patience, t.Patience)
 	}
 	for _, s := range out.Verify {
 		out.Wants = append(out.Wants, wantOf(s))
 	}
-	if p.Effect != kernel.Read {
+	if p.Effect != model.Read {
 		out.Notes = append(out.Notes, out.DurationNote(c)...)
 		return out, nil
 	}
@@ -257,7 +257,7 @@ func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Pl
 }
 
 // check adds a finding to the plan for each check that has failed, and one note that names the others.
-func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, values kernel.Placeholders, rs kernel.Results, choice roll.Choice) error {
+func (p Procedure) check(out *model.Plan, c model.Cluster, values model.Placeholders, rs model.Results, choice roll.Choice) error {
 	needs, err := p.needs(p.Checks, c, values, choice)
 	findings, met := precheck.Evaluate(c, needs, rs)
 	out.Findings = append(out.Findings, findings...)
@@ -268,6 +268,6 @@ func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, values kernel.Place
 }
 
 // wantOf returns the wanted state of a procedure's verification: its command ends as expected.
-func wantOf(s kernel.Step) state.Want {
-	return state.Want{Subject: state.Subject{Kind: s.Name, Node: kernel.NodeName(s.Node)}, Value: asExpected}
+func wantOf(s model.Step) state.Want {
+	return state.Want{Subject: state.Subject{Kind: s.Name, Node: model.NodeName(s.Node)}, Value: asExpected}
 }

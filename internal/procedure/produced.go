@@ -9,7 +9,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -21,16 +21,16 @@ const fileKey = ":file"
 
 // readingStep returns the step that reads what a task's step has made.
 // The argument "new" makes the script fail if the file is missing, empty or unreadable.
-func readingStep(t kernel.Task, s kernel.Step, file string) kernel.Step {
-	return kernel.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node,
-		Argv:       kernel.Script(archives.FileScript, "alsbot-file", file, "new"),
-		Repeatable: true, Tolerate: true, Always: t.Always, Limit: kernel.ReadLimit, Produces: file}
+func readingStep(t model.Task, s model.Step, file string) model.Step {
+	return model.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node,
+		Argv:       model.Script(archives.FileScript, "alsbot-file", file, "new"),
+		Repeatable: true, Tolerate: true, Always: t.Always, Limit: model.ReadLimit, Produces: file}
 }
 
 // ProducedFiles returns the files that a run's commands have made. It skips the file of a failed command, which may be partial or
 // old. The doubts report files that are too large, failed their verification, or are suspiciously small. A small file can mean
 // that the first command of a pipe failed, which a shell doesn't report.
-func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []backups.Archive, doubts []string) {
+func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backups.Archive, doubts []string) {
 	for i, s := range p.Steps {
 		// Produces marks the step that reads a file. The step before it has made that file.
 		if s.Produces == "" || i == 0 {
@@ -39,9 +39,9 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 		maker := p.Steps[i-1]
 		made, _ := rs.Find(maker.Key, maker.Node)
 		read, ok := rs.Find(s.Key, s.Node)
-		seen := kernel.KeyValues(read.Output)
+		seen := model.KeyValues(read.Output)
 		bytes := prose.ParseBytes(seen["size"])
-		complete := ok && read.OK() && !read.Cut && bytes > 0 && kernel.SHA256Pattern.MatchString(seen["sha256"])
+		complete := ok && read.OK() && !read.Cut && bytes > 0 && model.SHA256Pattern.MatchString(seen["sha256"])
 		if !complete || failure.Occurred(made, failure.ExpectationOf(maker)) {
 			continue
 		}
@@ -77,8 +77,8 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 }
 
 // failsVerification reports whether a verification that names a file didn't end as expected.
-func failsVerification(file string, p kernel.Plan, rs kernel.Results) bool {
-	return slices.ContainsFunc(p.Verify, func(s kernel.Step) bool {
+func failsVerification(file string, p model.Plan, rs model.Results) bool {
+	return slices.ContainsFunc(p.Verify, func(s model.Step) bool {
 		res, _ := rs.Find(s.ResultKey(), s.Node)
 		return strings.Contains(strings.Join(s.Argv, " "), file) && failure.Occurred(res, failure.ExpectationOf(s))
 	})

@@ -4,13 +4,13 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 )
 
 // choose returns the nodes that a request for a rolling procedure is about. Before the checks have run, rs is nil.
 // Any other procedure has the zero Choice, which excludes no node.
-func (p Procedure) choose(r kernel.Request, c kernel.Cluster, rs kernel.Results) (roll.Choice, error) {
+func (p Procedure) choose(r model.Request, c model.Cluster, rs model.Results) (roll.Choice, error) {
 	if !p.Roll {
 		return roll.Choice{}, nil
 	}
@@ -27,7 +27,7 @@ func (p Procedure) choose(r kernel.Request, c kernel.Cluster, rs kernel.Results)
 
 // concerned returns a test for the nodes on which a procedure's checks and verifications run. Those of a roll leave out the hosts
 // that it must do without, and the hosts that would have had a turn if the request had chosen them.
-func (p Procedure) concerned(c kernel.Cluster, values kernel.Placeholders, choice roll.Choice) func(node string) bool {
+func (p Procedure) concerned(c model.Cluster, values model.Placeholders, choice roll.Choice) func(node string) bool {
 	if !p.Roll || !c.IsHosts() {
 		return func(string) bool { return true }
 	}
@@ -43,8 +43,8 @@ func (p Procedure) concerned(c kernel.Cluster, values kernel.Placeholders, choic
 }
 
 // rolled returns a plan whose steps run node by node. Each node gets the steps whose `on` names it, in the procedure's order.
-func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results, choice roll.Choice) kernel.Plan {
-	stepsOn := map[string][]kernel.Step{}
+func rolled(out model.Plan, c model.Cluster, rs model.Results, choice roll.Choice) model.Plan {
+	stepsOn := map[string][]model.Step{}
 	for _, s := range out.Steps {
 		stepsOn[s.Node] = append(stepsOn[s.Node], s)
 	}
@@ -59,7 +59,7 @@ func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results, choice roll.Ch
 	out.Steps = nil
 	roll.Plan(&out, c, rs, work)
 	if pace := roll.Pace(out); pace != "" {
-		out.Brief.Extent = pace + " " + kernel.DurationNoteOf(out)
+		out.Brief.Extent = pace + " " + model.DurationNoteOf(out)
 	}
 	if len(out.Steps) == 0 {
 		out.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, out, nil), " "))
@@ -69,26 +69,26 @@ func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results, choice roll.Ch
 }
 
 // judgeConfigured judges a procedure of the config, which may be a roll or reboot nodes.
-func judgeConfigured(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	byNode := rs.ByNode()
-	ran := func(s kernel.Step) bool {
+	ran := func(s model.Step) bool {
 		_, found := byNode[s.Node].Find(s.Key, s.Node)
 		return found
 	}
 	// The table leaves out a roll's own waits, and the steps of turns that didn't run. Conclude reports on those.
 	commands := p
-	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool {
+	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s model.Step) bool {
 		return s.Turn.Node != "" && (s.Turn.Waits() || !ran(s))
 	})
 	leftOut := roll.LeftOut(p, rs)
-	commands.Verify = slices.DeleteFunc(slices.Clone(p.Verify), func(s kernel.Step) bool { return slices.Contains(leftOut, s.Node) })
+	commands.Verify = slices.DeleteFunc(slices.Clone(p.Verify), func(s model.Step) bool { return slices.Contains(leftOut, s.Node) })
 	v := withDelivery(judgeProcedure(r, c, commands, rs), c, p, rs)
-	first := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Turn.Node != "" })
+	first := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Turn.Node != "" })
 	switch {
-	case first < 0 && !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Reboots }):
+	case first < 0 && !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Reboots }):
 		return v
-	case first > 0 && !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Turn.Node != "" && ran(s) }) &&
-		v.Outcome == kernel.Failed: // The backup couldn't be brought, so the roll never began.
+	case first > 0 && !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Turn.Node != "" && ran(s) }) &&
+		v.Outcome == model.Failed: // The backup couldn't be brought, so the roll never began.
 		return v
 	}
 	return roll.Conclude(v, c, p, rs)

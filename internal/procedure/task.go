@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 )
 
 // FillExpect returns the expectation with the placeholders of one of alsbot's own procedures filled in.
-func FillExpect(e kernel.Expect, values kernel.Placeholders) *kernel.Expect {
-	literal := kernel.Placeholders{}
+func FillExpect(e model.Expect, values model.Placeholders) *model.Expect {
+	literal := model.Placeholders{}
 	for name, all := range values {
 		literal[name] = []string{regexp.QuoteMeta(strings.Join(all, " "))}
 	}
@@ -27,8 +27,8 @@ func FillExpect(e kernel.Expect, values kernel.Placeholders) *kernel.Expect {
 }
 
 // placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil.
-func (p Procedure) placeholders(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
-	values := kernel.Placeholders{}
+func (p Procedure) placeholders(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
+	values := model.Placeholders{}
 	for i, param := range p.Params {
 		values["{"+param.Name+"}"] = []string{r.Arg(i)}
 	}
@@ -43,22 +43,22 @@ func (p Procedure) placeholders(r kernel.Request, c kernel.Cluster, rs kernel.Re
 }
 
 // steps returns the steps of tasks, node by node. part begins their keys.
-func (p Procedure) steps(part string, tasks []kernel.Task, c kernel.Cluster, values kernel.Placeholders) ([]kernel.Step, error) {
+func (p Procedure) steps(part string, tasks []model.Task, c model.Cluster, values model.Placeholders) ([]model.Step, error) {
 	steps, err := tasksOn(c, part, tasks, values)
 	for i := range steps {
 		if part != "step" { // Checks and verifications only read. Their failure must not stop the run: the plan or the verdict reports it.
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
 		// Only some people may request this read, so the text of a failure must not quote its output.
-		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == kernel.Read {
-			steps[i].Expect = &kernel.Expect{Exit: e.Exit, Match: e.Match, Private: true}
+		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == model.Read {
+			steps[i].Expect = &model.Expect{Exit: e.Exit, Match: e.Match, Private: true}
 		}
 	}
 	return steps, err
 }
 
 // taskKey returns the key of a task's steps. A task that is both a check and a verification gets a different key for each use.
-func taskKey(t kernel.Task, part string) string {
+func taskKey(t model.Task, part string) string {
 	if t.Key != "" && part == "verify" {
 		return t.Key + "-after"
 	}
@@ -66,8 +66,8 @@ func taskKey(t kernel.Task, part string) string {
 }
 
 // tasksOn returns one step for each task and node, with the placeholders filled in.
-func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, values kernel.Placeholders) ([]kernel.Step, error) {
-	var out []kernel.Step
+func tasksOn(c model.Cluster, part string, tasks []model.Task, values model.Placeholders) ([]model.Step, error) {
+	var out []model.Step
 	for _, t := range tasks {
 		var nodes []string
 		for _, on := range values.Expand(t.On) {
@@ -82,7 +82,7 @@ func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, values kernel.P
 			argv = append(argv, values.Expand(word)...)
 		}
 		for _, node := range nodes {
-			s := kernel.StepID{Key: taskKey(t, part), Label: t.Name}.Step(node, argv)
+			s := model.StepID{Key: taskKey(t, part), Label: t.Name}.Step(node, argv)
 			s.Expect = &t.Expect
 			s.Limit = t.Limit
 			s.Always = t.Always
@@ -104,14 +104,14 @@ func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, values kernel.P
 
 // taskNodes returns the nodes that core, all, role:NAME or an IP stands for, as
 // steps name them.
-func taskNodes(c kernel.Cluster, on string) ([]string, error) {
+func taskNodes(c model.Cluster, on string) ([]string, error) {
 	if c.IsHosts() {
 		return hostsOf(c, on)
 	}
 	var nodes []string
 	role, byRole := strings.CutPrefix(on, "role:")
-	if on == kernel.Core {
-		return []string{kernel.Core}, nil
+	if on == model.Core {
+		return []string{model.Core}, nil
 	}
 	// With no node named, this only refuses a cluster whose list of nodes is unknown.
 	if err := c.RequireListedNode(""); err != nil {
@@ -133,7 +133,7 @@ func taskNodes(c kernel.Cluster, on string) ([]string, error) {
 		nodes = []string{c.StepNode(on)}
 	}
 	if len(nodes) == 0 {
-		return nil, kernel.Refuse(kernel.Advise("To see the roles of each node, type %s.", c.Command("nodes")),
+		return nil, model.Refuse(model.Advise("To see the roles of each node, type %s.", c.Command("nodes")),
 			"no node of @%s has the role %s", c.Name, role)
 	}
 	return nodes, nil

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // This file says which nodes a request is about, and which of them a roll leaves out.
@@ -26,62 +26,62 @@ type Choice struct {
 }
 
 // Choose returns the nodes that --node and --skip choose. It refuses an unknown host or role, and a choice that leaves nothing.
-func Choose(r kernel.Request, c kernel.Cluster) (Choice, error) {
+func Choose(r model.Request, c model.Cluster) (Choice, error) {
 	choice := Choice{Nodes: c.NodeNames(), command: withoutHosts(r)}
 	if !c.IsHosts() {
-		if !r.Has(kernel.FlagNode) {
+		if !r.Has(model.FlagNode) {
 			return choice, nil
 		}
-		choice.Nodes = []string{c.CanonicalName(r.Flag(kernel.FlagNode))}
+		choice.Nodes = []string{c.CanonicalName(r.Flag(model.FlagNode))}
 		return choice, c.RequireListedNode(choice.Nodes[0])
 	}
 	var err error
-	if r.Has(kernel.FlagNode) {
-		if choice.Nodes, err = hostsOf(c, r.Flag(kernel.FlagNode)); err != nil {
+	if r.Has(model.FlagNode) {
+		if choice.Nodes, err = hostsOf(c, r.Flag(model.FlagNode)); err != nil {
 			return Choice{}, err
 		}
-		choice.named = only(choice.Nodes, strings.Split(r.Flag(kernel.FlagNode), ","))
+		choice.named = only(choice.Nodes, strings.Split(r.Flag(model.FlagNode), ","))
 	}
-	if r.Has(kernel.FlagSkip) {
-		if choice.skipped, err = hostsOf(c, r.Flag(kernel.FlagSkip)); err != nil {
+	if r.Has(model.FlagSkip) {
+		if choice.skipped, err = hostsOf(c, r.Flag(model.FlagSkip)); err != nil {
 			return Choice{}, err
 		}
 		choice.LeftOut = only(choice.Nodes, choice.skipped)
 		choice.Nodes = without(choice.Nodes, choice.skipped)
 	}
 	if len(choice.Nodes) == 0 && len(choice.skipped) > 0 {
-		return Choice{}, kernel.Refuse(kernel.Advise("Skip fewer hosts.").NeedingOtherWords(), "--skip leaves no host of this request")
+		return Choice{}, model.Refuse(model.Advise("Skip fewer hosts.").NeedingOtherWords(), "--skip leaves no host of this request")
 	}
 	return choice, nil
 }
 
 // ChooseForWork is Choose for a request that changes its nodes. It also refuses more hosts than a roll can take. And it refuses if
 // the list of nodes is unknown, because the core alone would then be taken for the whole cluster.
-func ChooseForWork(r kernel.Request, c kernel.Cluster) (Choice, error) {
+func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
 	if !c.HasNodeList() {
-		return Choice{}, kernel.Refuse(kernel.Advise("Type %s to see why.", c.Command("nodes")),
+		return Choice{}, model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
 			"alsbot couldn't read which nodes @%s has", c.Name)
 	}
 	choice, err := Choose(r, c)
 	if len(choice.Nodes) > machine.MaxHosts {
-		fix := kernel.Advise("Choose fewer with --node role:NAME, or divide @%s into several clusters in the config.", c.Name)
-		return Choice{}, kernel.Refuse(fix.NeedingOtherWords(), "this is for %d hosts, and a roll takes up to %d", len(choice.Nodes),
+		fix := model.Advise("Choose fewer with --node role:NAME, or divide @%s into several clusters in the config.", c.Name)
+		return Choice{}, model.Refuse(fix.NeedingOtherWords(), "this is for %d hosts, and a roll takes up to %d", len(choice.Nodes),
 			machine.MaxHosts)
 	}
 	return choice, err
 }
 
 // hostsOf returns the hosts that a list of names and roles stands for.
-func hostsOf(c kernel.Cluster, list string) ([]string, error) {
+func hostsOf(c model.Cluster, list string) ([]string, error) {
 	all := c.NodeNames()
 	exists := setOf(all)
 	var hosts []string
 	for word := range strings.SplitSeq(list, ",") {
-		role, isRole := strings.CutPrefix(word, kernel.RolePrefix)
+		role, isRole := strings.CutPrefix(word, model.RolePrefix)
 		switch {
 		case isRole && len(c.NodesWith(role)) == 0:
-			fix := kernel.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c)))
-			return nil, kernel.Refuse(fix, "no host of @%s has the role %s", c.Name, role)
+			fix := model.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c)))
+			return nil, model.Refuse(fix, "no host of @%s has the role %s", c.Name, role)
 		case isRole:
 			for _, n := range c.NodesWith(role) {
 				hosts = append(hosts, n.Name())
@@ -89,7 +89,7 @@ func hostsOf(c kernel.Cluster, list string) ([]string, error) {
 		case exists[word]:
 			hosts = append(hosts, word)
 		case slices.Contains(rolesOf(c), word):
-			return nil, kernel.Refuse(kernel.Advise("For the hosts with that role, write %s.", kernel.RolePrefix+word),
+			return nil, model.Refuse(model.Advise("For the hosts with that role, write %s.", model.RolePrefix+word),
 				"the cluster has no node %s", word)
 		default:
 			return nil, c.RequireNode(word)
@@ -98,7 +98,7 @@ func hostsOf(c kernel.Cluster, list string) ([]string, error) {
 	return only(all, hosts), nil
 }
 
-func rolesOf(c kernel.Cluster) (roles []string) {
+func rolesOf(c model.Cluster) (roles []string) {
 	for _, n := range c.Nodes {
 		roles = append(roles, n.Roles...)
 	}
@@ -106,18 +106,18 @@ func rolesOf(c kernel.Cluster) (roles []string) {
 }
 
 // withoutHosts returns a request as a command, without its hosts, its cluster, its time and its reason.
-func withoutHosts(r kernel.Request) string {
-	bare := kernel.Request{Operation: r.Operation, Args: r.Args, Flags: r.Plain().Flags}
-	delete(bare.Flags, kernel.FlagNode)
-	delete(bare.Flags, kernel.FlagSkip)
-	return kernel.Command(bare)
+func withoutHosts(r model.Request) string {
+	bare := model.Request{Operation: r.Operation, Args: r.Args, Flags: r.Plain().Flags}
+	delete(bare.Flags, model.FlagNode)
+	delete(bare.Flags, model.FlagSkip)
+	return model.Command(bare)
 }
 
 // Reachable returns the choice without the plain hosts that don't answer, if the budget has room for them and for one turn.
 // Otherwise they stay, and stop the plan. rs has the results of Checks.
 //
 // A host that the run's first plan has left out stays out, because approvers haven't seen any work for it.
-func (choice Choice) Reachable(c kernel.Cluster, rs kernel.Results) Choice {
+func (choice Choice) Reachable(c model.Cluster, rs model.Results) Choice {
 	if !c.IsHosts() {
 		return choice
 	}
@@ -142,12 +142,12 @@ func (choice Choice) Excludes(node string) bool {
 }
 
 // noteLeftOut tells approvers which hosts a plan leaves out, and why.
-func noteLeftOut(p *kernel.Plan, c kernel.Cluster) {
+func noteLeftOut(p *model.Plan, c model.Cluster) {
 	if len(p.Roll.LeftOut) == 0 {
 		return
 	}
-	p.Facts = append(p.Facts, kernel.Fact{Key: "roll-left-out", Name: "left out", Value: strings.Join(p.Roll.LeftOut, ", ")})
-	f := kernel.Finding{Level: kernel.Warn, Key: findingLeftOut, Subjects: p.Roll.LeftOut, Text: leftOutText(*p.Roll, p.Roll.LeftOut)}
+	p.Facts = append(p.Facts, model.Fact{Key: "roll-left-out", Name: "left out", Value: strings.Join(p.Roll.LeftOut, ", ")})
+	f := model.Finding{Level: model.Warn, Key: findingLeftOut, Subjects: p.Roll.LeftOut, Text: leftOutText(*p.Roll, p.Roll.LeftOut)}
 	if len(p.Steps) == 0 { // No verdict will follow.
 		f.Fix = catchUp(c, *p.Roll, p.Roll.LeftOut)
 	}
@@ -177,16 +177,16 @@ func leftOutText(r turn.Roll, hosts []string) string {
 const maxTypedHosts = 300
 
 // catchUp offers the command for the hosts that a roll has left out.
-func catchUp(c kernel.Cluster, r turn.Roll, hosts []string) kernel.Advice {
+func catchUp(c model.Cluster, r turn.Roll, hosts []string) model.Advice {
 	list := strings.Join(hosts, ",")
 	if len(list) > maxTypedHosts {
-		return kernel.Advise("To see the hosts, type %s.", c.Command("status"))
+		return model.Advise("To see the hosts, type %s.", c.Command("status"))
 	}
-	return kernel.Offer("To catch up, type %s.", c.Command(r.Command, "--"+kernel.FlagNode, list))
+	return model.Offer("To catch up, type %s.", c.Command(r.Command, "--"+model.FlagNode, list))
 }
 
 // LeftOut returns the hosts that a roll has left out, in its plan or when their turn had come.
-func LeftOut(p kernel.Plan, rs kernel.Results) []string {
+func LeftOut(p model.Plan, rs model.Results) []string {
 	if p.Roll == nil {
 		return nil
 	}
@@ -200,7 +200,7 @@ func LeftOut(p kernel.Plan, rs kernel.Results) []string {
 }
 
 // OfferSkip lets a finding whose subjects are unreachable hosts offer the same request without them.
-func OfferSkip(f *kernel.Finding, r kernel.Request, c kernel.Cluster) {
+func OfferSkip(f *model.Finding, r model.Request, c model.Cluster) {
 	choice, err := Choose(r, c)
 	dead := without(only(c.NodeNames(), f.Subjects), choice.skipped)
 	needed := len(only(delegates(c), f.Subjects)) > 0
@@ -215,15 +215,15 @@ func OfferSkip(f *kernel.Finding, r kernel.Request, c kernel.Cluster) {
 	if r.Flags == nil {
 		r.Flags = map[string][]string{}
 	}
-	r.Flags[kernel.FlagSkip] = []string{strings.Join(slices.Concat(r.Flags[kernel.FlagSkip], dead), ",")}
+	r.Flags[model.FlagSkip] = []string{strings.Join(slices.Concat(r.Flags[model.FlagSkip], dead), ",")}
 	if len(done) > 0 {
-		r.Flags[kernel.FlagNode] = []string{strings.Join(without(choice.Nodes, done), ",")}
+		r.Flags[model.FlagNode] = []string{strings.Join(without(choice.Nodes, done), ",")}
 	}
-	if len(r.Flag(kernel.FlagSkip))+len(r.Flag(kernel.FlagNode)) > maxTypedHosts {
+	if len(r.Flag(model.FlagSkip))+len(r.Flag(model.FlagNode)) > maxTypedHosts {
 		return
 	}
-	f.Fix = kernel.Offer("To go on without "+nodeList(dead)+", type %s.", kernel.Typed(kernel.Command(r))).
-		And(kernel.Advise("Otherwise check that sshd is running there, and type %s.", kernel.Typed("retry "+c.Run)))
+	f.Fix = model.Offer("To go on without "+nodeList(dead)+", type %s.", model.Typed(model.Command(r))).
+		And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
 }
 
 // only returns those of some nodes that a list has too.

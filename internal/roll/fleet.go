@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // This file makes the Fleet of a plan, and tries the roll out on it before anybody is asked.
 
 // FleetOf returns the state of a guarded roll before its first turn. All nodes count as healthy until See says otherwise.
-func FleetOf(c kernel.Cluster, p kernel.Plan) Fleet {
+func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	roles := map[string][]string{}
 	if c.IsHosts() { // On ALS, all other nodes have to be healthy, so roles decide nothing.
 		for _, n := range c.Nodes {
@@ -68,7 +68,7 @@ func (f Fleet) Obstacle(d Decision, checked map[string]Health) string {
 		return fmt.Sprintf("%s is the last working host with the role %s", f.Hosts[d.Host].Name, d.Role)
 	}
 	cause := f.Hosts[d.Cause]
-	text := kernel.NodeName(cause.Name) + " is still drained"
+	text := model.NodeName(cause.Name) + " is still drained"
 	if cause.Unwell {
 		text = checked[cause.Name].clause(cause.Name)
 	}
@@ -79,7 +79,7 @@ func (f Fleet) Obstacle(d Decision, checked map[string]Health) string {
 }
 
 // tryOut adds the findings of a roll whose turns all succeed. It stops a plan that couldn't get through with the nodes as they are.
-func tryOut(p *kernel.Plan, c kernel.Cluster, checked map[string]Health) {
+func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	f := FleetOf(c, *p)
 	f.See(checked)
 	for _, h := range f.Hosts {
@@ -97,8 +97,8 @@ func tryOut(p *kernel.Plan, c kernel.Cluster, checked map[string]Health) {
 			f.Hosts[d.Host].Finish()
 		case LastOfARole:
 			host := f.Hosts[d.Host].Name
-			p.Findings.Add(kernel.Finding{Level: kernel.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Obstacle(d, checked),
-				Fix: kernel.Advise("Repair the other hosts of that role first, or add %s to --skip. To take it out anyway, type %s.",
+			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Obstacle(d, checked),
+				Fix: model.Advise("Repair the other hosts of that role first, or add %s to --skip. To take it out anyway, type %s.",
 					host, c.Command(p.Roll.Command, "--node", host))})
 			return
 		default:
@@ -111,16 +111,16 @@ func tryOut(p *kernel.Plan, c kernel.Cluster, checked map[string]Health) {
 }
 
 // unwellFinding returns the finding that stops a plan because of a node that is out of service.
-func unwellFinding(c kernel.Cluster, node, text string, fix kernel.Advice) kernel.Finding {
+func unwellFinding(c model.Cluster, node, text string, fix model.Advice) model.Finding {
 	if run := stoppedAt(c, node); run != "" {
 		text += ". Run " + run + " stopped there"
 	}
-	fix = fix.Or(kernel.Advise("Repair %s first.", kernel.NodeName(node))).And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))
-	return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: text, Fix: fix}
+	fix = fix.Or(model.Advise("Repair %s first.", model.NodeName(node))).And(model.Advise("Then type %s.", model.Typed("retry "+c.Run)))
+	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: text, Fix: fix}
 }
 
 // roleWarnings warns of each role of which a turn would leave fewer than half of the hosts in service.
-func roleWarnings(f Fleet) (found []kernel.Finding) {
+func roleWarnings(f Fleet) (found []model.Finding) {
 	f.Hosts = slices.Clone(f.Hosts)
 	for i := range f.Hosts {
 		if h := &f.Hosts[i]; h.Stage == Waiting && h.Drained { // It is back before any other host leaves service.
@@ -140,11 +140,11 @@ func roleWarnings(f Fleet) (found []kernel.Finding) {
 			}
 			warned[name] = true
 			if role.out == role.hosts-1 {
-				found = append(found, kernel.Finding{Level: kernel.Warn, Key: "roll-last", Subjects: []string{h.Name},
+				found = append(found, model.Finding{Level: model.Warn, Key: "roll-last", Subjects: []string{h.Name},
 					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", h.Name, name)})
 				continue
 			}
-			found = append(found, kernel.Finding{Level: kernel.Warn, Key: "roll-minority", Subjects: []string{name},
+			found = append(found, model.Finding{Level: model.Warn, Key: "roll-minority", Subjects: []string{name},
 				Text: fmt.Sprintf("During a turn, %d of the %d hosts with the role %s are out of service", role.out+1, role.hosts, name)})
 		}
 	}
@@ -152,7 +152,7 @@ func roleWarnings(f Fleet) (found []kernel.Finding) {
 }
 
 // unwellWarnings warns of the nodes that answer and fail their checks, and that don't stop the roll.
-func unwellWarnings(f Fleet) (found []kernel.Finding) {
+func unwellWarnings(f Fleet) (found []model.Finding) {
 	var names []string
 	for _, h := range f.Hosts {
 		if h.Unwell && !h.Silent && !h.Skipped {
@@ -162,7 +162,7 @@ func unwellWarnings(f Fleet) (found []kernel.Finding) {
 	if len(names) == 0 {
 		return nil
 	}
-	return []kernel.Finding{{Level: kernel.Warn, Key: "roll-unwell-before", Subjects: names, Volatile: true,
+	return []model.Finding{{Level: model.Warn, Key: "roll-unwell-before", Subjects: names, Volatile: true,
 		Text: nodeList(names) + " " + prose.IsOrAre(len(names)) + " already unhealthy"}}
 }
 

@@ -9,16 +9,16 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // This file finds the restarts and reboots that would fail, for a plan and again for each guarded step.
 
 // ForesightProbes returns the probes that Foresee needs.
-func ForesightProbes(c kernel.Cluster, hosts []string) (probes []kernel.Step) {
+func ForesightProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 	if !Compares(c) {
 		return nil
 	}
@@ -32,7 +32,7 @@ func ForesightProbes(c kernel.Cluster, hosts []string) (probes []kernel.Step) {
 type Foresight map[string]baseline.Check
 
 // Foresee reads the results of ForesightProbes.
-func Foresee(c kernel.Cluster, rs kernel.Results) Foresight {
+func Foresee(c model.Cluster, rs model.Results) Foresight {
 	f := Foresight{}
 	for _, r := range rs {
 		if r.Key == probeLook.Key {
@@ -45,7 +45,7 @@ func Foresee(c kernel.Cluster, rs kernel.Results) Foresight {
 
 // HazardsMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
 // restarts, and has their hazards too.
-func HazardsMet(rs kernel.Results) Foresight {
+func HazardsMet(rs model.Results) Foresight {
 	met := Foresight{}
 	for _, r := range rs {
 		if r.Key != stepBaseline.Key && len(met[r.Node].Hazards) == 0 && len(r.Services.Hazards) > 0 {
@@ -62,7 +62,7 @@ func (f Foresight) ForbidsReboot(host string) bool {
 
 // Findings returns a warning for each hazard of some hosts, with its cure. Hosts with the same hazard share one.
 // consequence says what alsbot does about a hazard. If it returns "", the hazard doesn't matter on that host.
-func (f Foresight) Findings(hosts []string, consequence func(host string, h baseline.Hazard) string) (found []kernel.Finding) {
+func (f Foresight) Findings(hosts []string, consequence func(host string, h baseline.Hazard) string) (found []model.Finding) {
 	type sameness struct{ key, consequence string }
 	var order []sameness
 	first := map[sameness]baseline.Hazard{}
@@ -84,7 +84,7 @@ func (f Foresight) Findings(hosts []string, consequence func(host string, h base
 	}
 	for _, same := range order {
 		h := first[same]
-		found = append(found, kernel.Finding{Level: kernel.Warn, Key: same.key, Subjects: on[same], Volatile: true,
+		found = append(found, model.Finding{Level: model.Warn, Key: same.key, Subjects: on[same], Volatile: true,
 			Text: hazardClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: cureOfHazard(h)})
 	}
 	return found
@@ -120,19 +120,19 @@ func hazardClause(h baseline.Hazard, hosts string) string {
 }
 
 // cureOfHazard always offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
-func cureOfHazard(h baseline.Hazard) kernel.Advice {
+func cureOfHazard(h baseline.Hazard) model.Advice {
 	name := baseline.Short(h.Name)
-	cures := map[baseline.HazardKind]kernel.Advice{
-		baseline.BadConfig:  kernel.Advise("Repair the config"),
-		baseline.NotEnabled: kernel.Advise("Run %s there", kernel.Typed("systemctl enable "+name)),
-		baseline.HandMount:  kernel.Advise("Add it to /etc/fstab"),
-		baseline.Passphrase: kernel.Advise("Give it a key in /etc/crypttab"),
+	cures := map[baseline.HazardKind]model.Advice{
+		baseline.BadConfig:  model.Advise("Repair the config"),
+		baseline.NotEnabled: model.Advise("Run %s there", model.Typed("systemctl enable "+name)),
+		baseline.HandMount:  model.Advise("Add it to /etc/fstab"),
+		baseline.Passphrase: model.Advise("Give it a key in /etc/crypttab"),
 	}
-	return kernel.Advise("%s, or add %s to roll.ignore.", cures[h.Kind], name)
+	return model.Advise("%s, or add %s to roll.ignore.", cures[h.Kind], name)
 }
 
 // InTheWay returns those of a host's hazards that a guarded step would run into.
-func InTheWay(r turn.Roll, s kernel.Step, hazards []baseline.Hazard) (found []baseline.Hazard) {
+func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []baseline.Hazard) {
 	for _, h := range hazards {
 		isTouched := func(arg string) bool {
 			name, _, _ := strings.Cut(arg, "=")
@@ -149,7 +149,7 @@ func InTheWay(r turn.Roll, s kernel.Step, hazards []baseline.Hazard) (found []ba
 }
 
 // StopIfInTheWay stops a plan that has a step at which its turn would stop.
-func (f Foresight) StopIfInTheWay(p *kernel.Plan) {
+func (f Foresight) StopIfInTheWay(p *model.Plan) {
 	for _, s := range p.Steps {
 		if found := InTheWay(*p.Roll, s, f[s.Node].Hazards); s.Guard == turn.StopsTurn && len(found) > 0 {
 			p.Findings.Stop(hazardClause(found[0], s.Node)+". It wouldn't start again", cureOfHazard(found[0]))
@@ -159,7 +159,7 @@ func (f Foresight) StopIfInTheWay(p *kernel.Plan) {
 }
 
 // CheckLine says in one line what alsbot checks after each turn of a plan. It returns "" on ALS, whose requests speak of roles.
-func (f Foresight) CheckLine(c kernel.Cluster, p kernel.Plan) string {
+func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
 	if !c.IsHosts() {
 		return ""
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -24,8 +24,8 @@ const (
 const FindingUnwell = "roll-unwell"
 
 // Checks returns the probes that show whether the nodes are healthy. A node is healthy if alsbot reaches it and it passes the
-// config's roll.healthy. On ALS its roles must run too. Pass the operation's checks and these through kernel.UniqueSteps.
-func Checks(c kernel.Cluster) []kernel.Step {
+// config's roll.healthy. On ALS its roles must run too. Pass the operation's checks and these through model.UniqueSteps.
+func Checks(c model.Cluster) []model.Step {
 	return append(healthProbes(c), heldProbes(c, c.NodeNames()...)...)
 }
 
@@ -33,7 +33,7 @@ func Checks(c kernel.Cluster) []kernel.Step {
 const checkPrefix = "roll-check"
 
 // healthProbes returns those of Checks that a roll repeats before and after its turns.
-func healthProbes(c kernel.Cluster) (probes []kernel.Step) {
+func healthProbes(c model.Cluster) (probes []model.Step) {
 	if !c.IsHosts() {
 		probes = append(probes, probe.Roles(c))
 	}
@@ -43,18 +43,18 @@ func healthProbes(c kernel.Cluster) (probes []kernel.Step) {
 			s.Repeatable = true
 			s.Tolerate = true
 			// A check fails as soon as it doesn't meet its Expect, and has no patience of its own.
-			s.Conduct = kernel.Conduct{Enforced: true}
+			s.Conduct = model.Conduct{Enforced: true}
 			probes = append(probes, s)
 		}
 	}
 	for _, host := range delegates(c) {
 		probes = append(probes, BootProbe(host))
 	}
-	return kernel.UniqueSteps(probes)
+	return model.UniqueSteps(probes)
 }
 
 // healthPatience returns how long a node may take to become healthy.
-func healthPatience(c kernel.Cluster) time.Duration {
+func healthPatience(c model.Cluster) time.Duration {
 	longest := longestPatience(c)
 	if !c.IsHosts() { // Roles need their time, however short the config's patience is.
 		return max(longest, defaultPatience)
@@ -62,7 +62,7 @@ func healthPatience(c kernel.Cluster) time.Duration {
 	return cmp.Or(longest, defaultPatience)
 }
 
-func longestPatience(c kernel.Cluster) (longest time.Duration) {
+func longestPatience(c model.Cluster) (longest time.Duration) {
 	for _, t := range c.Roll.Healthy {
 		longest = max(longest, t.Patience)
 	}
@@ -72,7 +72,7 @@ func longestPatience(c kernel.Cluster) (longest time.Duration) {
 // Health is what the checks have found of one node. The zero value is a healthy node.
 type Health struct {
 	Why    string // Why says, as a clause, what is wrong. A state that can't be read is wrong too.
-	Fix    kernel.Advice
+	Fix    model.Advice
 	Silent bool // alsbot couldn't run a command on the node.
 }
 
@@ -81,19 +81,19 @@ func (h Health) clause(node string) string {
 	if h.Why == "" {
 		return ""
 	}
-	return kernel.NodeName(node) + " isn't healthy: " + h.Why
+	return model.NodeName(node) + " isn't healthy: " + h.Why
 }
 
 // Checklist has the probes of Checks by node.
 type Checklist struct {
-	cluster kernel.Cluster
-	roles   []kernel.Step            // On ALS, one probe reads the roles of all nodes.
-	ofNode  map[string][]kernel.Step // The key is the node as steps name it.
+	cluster model.Cluster
+	roles   []model.Step            // On ALS, one probe reads the roles of all nodes.
+	ofNode  map[string][]model.Step // The key is the node as steps name it.
 }
 
 // ChecklistOf sorts the probes of Checks, such as those in Plan.Health.
-func ChecklistOf(c kernel.Cluster, checks []kernel.Step) Checklist {
-	list := Checklist{cluster: c, ofNode: map[string][]kernel.Step{}}
+func ChecklistOf(c model.Cluster, checks []model.Step) Checklist {
+	list := Checklist{cluster: c, ofNode: map[string][]model.Step{}}
 	for _, check := range checks {
 		if check.Key == probe.RolesID.Key {
 			list.roles = append(list.roles, check)
@@ -105,7 +105,7 @@ func ChecklistOf(c kernel.Cluster, checks []kernel.Step) Checklist {
 }
 
 // Probes returns the probes that show whether some nodes are healthy.
-func (list Checklist) Probes(nodes ...string) (probes []kernel.Step) {
+func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
 	for _, node := range nodes {
 		probes = append(probes, list.ofNode[list.cluster.StepNode(node)]...)
 	}
@@ -116,11 +116,11 @@ func (list Checklist) Probes(nodes ...string) (probes []kernel.Step) {
 }
 
 // Read returns the health of some nodes, from the results of their Probes.
-func (list Checklist) Read(rs kernel.Results, nodes ...string) map[string]Health {
+func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health {
 	c := list.cluster
-	about := map[string]kernel.Results{}
+	about := map[string]model.Results{}
 	for _, r := range rs {
-		subject := subjectOf(kernel.Step{Key: r.Key, Node: r.Node})
+		subject := subjectOf(model.Step{Key: r.Key, Node: r.Node})
 		about[subject] = append(about[subject], r)
 	}
 	checked := make(map[string]Health, len(nodes))
@@ -135,12 +135,12 @@ func (list Checklist) Read(rs kernel.Results, nodes ...string) map[string]Health
 }
 
 // Unhealthy says, as a clause, why the results of a node's Probes don't show a healthy node. It returns "" if they do.
-func (list Checklist) Unhealthy(rs kernel.Results, node string) string {
+func (list Checklist) Unhealthy(rs model.Results, node string) string {
 	return list.Read(rs, node)[node].clause(node)
 }
 
 // failedCheck says why the first of a node's checks has failed, and what to do.
-func failedCheck(checks []kernel.Step, rs kernel.Results) Health {
+func failedCheck(checks []model.Step, rs model.Results) Health {
 	for _, s := range checks {
 		r, _ := rs.Find(s.Key, s.Node)
 		switch f, failed := failure.Why(r, failure.ExpectationOf(s)); {
@@ -156,13 +156,13 @@ func failedCheck(checks []kernel.Step, rs kernel.Results) Health {
 }
 
 // rolesDown lists the roles of an ALS node that don't run, or says that they can't be read. It returns "" if all run.
-func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
+func rolesDown(c model.Cluster, node string, rs model.Results) string {
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
 		return "its roles can't be read (" + printed.Printable(err.Error(), 150) + ")"
 	}
 	var down []string
-	for _, on := range kernel.AllRoles(c, status) {
+	for _, on := range model.AllRoles(c, status) {
 		if state := status.Of(on.Node, on.Role); on.Node == node && !state.Healthy() {
 			down = append(down, fmt.Sprintf("%s is %s", on.Role, state))
 		}
@@ -171,7 +171,7 @@ func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
 }
 
 // FailedHosts returns the plain hosts that have failed one of Checks. rs may lack those results, or have them for some hosts only.
-func FailedHosts(c kernel.Cluster, rs kernel.Results) []string {
+func FailedHosts(c model.Cluster, rs model.Results) []string {
 	var checked []string
 	for _, r := range rs {
 		if r.Key == probeBoot.Key {

@@ -3,29 +3,29 @@ package roll
 import (
 	"slices"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // This file reads in the records of the machines what earlier rolls have left, and plans what follows from that.
 
 // leftItems returns the open items that ended runs have left on a node. A run that is still at work will probably close its own, and
 // a request that waits behind it is planned again.
-func leftItems(c kernel.Cluster, node string) []machine.Item {
+func leftItems(c model.Cluster, node string) []machine.Item {
 	return slices.DeleteFunc(slices.Clone(c.History.Machines[c.StepNode(node)].Items), func(item machine.Item) bool {
 		return item.ALS != nil || slices.Contains(c.History.Rolls.AtWork, item.Run)
 	})
 }
 
 // drainedItem returns the item of a node that was left drained.
-func drainedItem(c kernel.Cluster, node string) (item machine.Item, drained bool) {
+func drainedItem(c model.Cluster, node string) (item machine.Item, drained bool) {
 	return machine.Record{Items: leftItems(c, node)}.Find(machine.Drained)
 }
 
 // Drained returns the nodes that were left drained, in the order of a roll.
-func Drained(c kernel.Cluster) (nodes []string) {
+func Drained(c model.Cluster) (nodes []string) {
 	for _, node := range Order(c) {
 		if _, drained := drainedItem(c, node); drained {
 			nodes = append(nodes, node)
@@ -35,14 +35,14 @@ func Drained(c kernel.Cluster) (nodes []string) {
 }
 
 // Owed returns what earlier runs of the requested command have promised a node, and haven't done.
-func Owed(c kernel.Cluster, node string) machine.Record {
+func Owed(c model.Cluster, node string) machine.Record {
 	return machine.Record{Items: slices.DeleteFunc(leftItems(c, node), func(item machine.Item) bool {
 		return !item.Owed || item.Command != c.History.Rolls.Command
 	})}
 }
 
 // stoppedAt returns the run of the requested command that has stopped in a node's turn, or "".
-func stoppedAt(c kernel.Cluster, node string) (run string) {
+func stoppedAt(c model.Cluster, node string) (run string) {
 	for _, item := range Owed(c, node).Items {
 		if item.Kind == machine.Drained || item.Kind == machine.Unfinished {
 			return item.Run
@@ -58,7 +58,7 @@ func stoppedAt(c kernel.Cluster, node string) (run string) {
 // withLeftNodes gives a turn to each node that is drained, that isn't back at its baseline, or at which the same command has
 // stopped, unless the request must do without it. The turns without steps come first, and then those of the other such nodes, so
 // that no node leaves service before they are back.
-func withLeftNodes(p *kernel.Plan, c kernel.Cluster, choice Choice, turns []Turn) []Turn {
+func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) []Turn {
 	var idle, busy []Turn
 	for _, node := range Order(c) {
 		item, drained := drainedItem(c, node)
@@ -84,7 +84,7 @@ func withLeftNodes(p *kernel.Plan, c kernel.Cluster, choice Choice, turns []Turn
 			turns = slices.Delete(turns, i, i+1)
 		}
 		if drained {
-			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-drained", Subjects: []string{node}, Volatile: true,
+			p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-drained", Subjects: []string{node}, Volatile: true,
 				Text: stillDrained(node, item) + ". This run first puts it back in service"})
 		}
 	}
@@ -93,28 +93,28 @@ func withLeftNodes(p *kernel.Plan, c kernel.Cluster, choice Choice, turns []Turn
 
 // keepDrained adds the finding about a node that another command has drained. It stops a plan that has work, if the budget has no
 // room beside that node.
-func keepDrained(p *kernel.Plan, c kernel.Cluster, node string, item machine.Item, hasWork bool) {
-	f := kernel.Finding{Level: kernel.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
+func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item, hasWork bool) {
+	f := model.Finding{Level: model.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
 		Text: stillDrained(node, item) + ". A schedule doesn't put it back in service",
-		Fix:  kernel.Advise("Check %s, then type %s.", kernel.NodeName(node), c.Command("undrain", node))}
+		Fix:  model.Advise("Check %s, then type %s.", model.NodeName(node), c.Command("undrain", node))}
 	if hasWork && c.Roll.MaxUnavailable <= 1 {
-		f.Level = kernel.Stop
+		f.Level = model.Stop
 		f.Text += ", and takes no other node out"
 	}
 	p.Findings.Add(f)
 }
 
 func stillDrained(node string, item machine.Item) string {
-	text := kernel.NodeName(node) + " is still drained"
+	text := model.NodeName(node) + " is still drained"
 	if item.Run != "" {
-		text += " after " + kernel.Code(item.Command) + " in run " + item.Run
+		text += " after " + model.Code(item.Command) + " in run " + item.Run
 	}
 	return text
 }
 
 // RefuseIfOwed stops the plan of a retry that would succeed although the run that it continues has left a node drained or unfinished.
 // A roll works those off, so this concerns a procedure that is no longer one.
-func RefuseIfOwed(p *kernel.Plan, c kernel.Cluster) {
+func RefuseIfOwed(p *model.Plan, c model.Cluster) {
 	if _, stopped := p.Stopped(); stopped || p.Roll != nil {
 		return
 	}
@@ -128,6 +128,6 @@ func RefuseIfOwed(p *kernel.Plan, c kernel.Cluster) {
 	}
 	if len(nodes) > 0 {
 		p.Findings.Stop(nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained or unfinished, and this command is no longer a roll",
-			kernel.Advise("To see what is left, type %s.", c.Command("status")))
+			model.Advise("To see what is left, type %s.", c.Command("status")))
 	}
 }

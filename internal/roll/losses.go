@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // This file says what has become of the hosts' services, and what to do about it.
@@ -78,19 +78,19 @@ func lostSentence(host string, check baseline.Check) string {
 }
 
 // cureOfLoss returns the next step for the first loss of the first victim.
-func cureOfLoss(c kernel.Cluster, victims []victim) kernel.Advice {
+func cureOfLoss(c model.Cluster, victims []victim) model.Advice {
 	host := victims[0].host
 	first := victims[0].lost[0]
 	switch first.Kind {
 	case baseline.Unreadable, baseline.Starting:
-		return kernel.Advise("Check %s.", host)
+		return model.Advise("Check %s.", host)
 	case baseline.Unmounted:
-		return kernel.Advise("Mount %s on %s, and check its line in /etc/fstab.", first.Name, host)
+		return model.Advise("Mount %s on %s, and check its line in /etc/fstab.", first.Name, host)
 	case baseline.ConfigFails:
-		return kernel.Advise("Repair the config on %s. Do not restart %s before that.", host, baseline.Short(first.Name))
+		return model.Advise("Repair the config on %s. Do not restart %s before that.", host, baseline.Short(first.Name))
 	default:
 		if first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name) { // Docker listens for its containers.
-			return kernel.Advise("Start what has served port %d on %s, or add the port to roll.ignore.", first.Port, host)
+			return model.Advise("Start what has served port %d on %s, or add the port to roll.ignore.", first.Port, host)
 		}
 		var hosts []string
 		for _, other := range victims {
@@ -104,18 +104,18 @@ func cureOfLoss(c kernel.Cluster, victims []victim) kernel.Advice {
 
 // OfferRestart returns the next step for a unit that is down on some hosts. The command has the unit's suffix, so that its button
 // can't lead to a procedure such as `restart nginx`.
-func OfferRestart(c kernel.Cluster, unit string, hosts ...string) kernel.Advice {
+func OfferRestart(c model.Cluster, unit string, hosts ...string) model.Advice {
 	name := baseline.Short(unit)
 	list := strings.Join(hosts, ",")
-	canBeTyped := name != unit && kernel.CheckForm("UNIT", kernel.KindUnit, unit) == nil && len(list) <= maxTypedHosts
+	canBeTyped := name != unit && model.CheckForm("UNIT", model.KindUnit, unit) == nil && len(list) <= maxTypedHosts
 	if !canBeTyped || NeverRestarted(c, hosts[0]).HasUnit(unit) {
-		return kernel.Advise("Repair %s on %s, and start it.", name, nodeList(hosts))
+		return model.Advise("Repair %s on %s, and start it.", name, nodeList(hosts))
 	}
-	return kernel.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+kernel.FlagNode, list))
+	return model.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+model.FlagNode, list))
 }
 
 // explainByServices gives a failed verdict its cause and its cure, if a comparison or a guard has stopped the roll.
-func explainByServices(v *kernel.Verdict, c kernel.Cluster, all []stop) {
+func explainByServices(v *model.Verdict, c model.Cluster, all []stop) {
 	first := all[0]
 	switch check := first.result.Services; {
 	case len(check.Lost) > 0:
@@ -139,7 +139,7 @@ const journalLines = 3
 
 // QuoteJournal makes the end of a service's journal the report of a failure. lines may have other output too. The service's own
 // entries are preferred to those of systemd, which only say that it has ended.
-func QuoteJournal(v *kernel.Verdict, lines []string) {
+func QuoteJournal(v *model.Verdict, lines []string) {
 	var all, own []string
 	for _, line := range lines {
 		m := journalLine.FindStringSubmatch(line)
@@ -161,7 +161,7 @@ func QuoteJournal(v *kernel.Verdict, lines []string) {
 }
 
 // remarkOnServices adds to a verdict what alsbot has started, left out, or couldn't compare.
-func remarkOnServices(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	var started, startedOn []string
 	var reported []baseline.Loss
 	reportedOn := map[baseline.Loss][]string{}
@@ -185,9 +185,9 @@ func remarkOnServices(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs ker
 		v.Account.Touched = append(v.Account.Touched, "Started "+prose.Series(started)+", which had stopped on "+nodeList(startedOn))
 	}
 	for _, loss := range reported {
-		v.AddRemark(reportedClause(loss, nodeList(reportedOn[loss])), kernel.Advice{})
+		v.AddRemark(reportedClause(loss, nodeList(reportedOn[loss])), model.Advice{})
 	}
-	if v.Outcome == kernel.Succeeded { // A failure has a more urgent result.
+	if v.Outcome == model.Succeeded { // A failure has a more urgent result.
 		remarkOnHazards(v, c, p, rs, seen)
 		v.Account.Remarks = append(v.Account.Remarks, seen.gapClauses(c.NodeNames())...)
 	}
@@ -206,7 +206,7 @@ func reportedClause(loss baseline.Loss, hosts string) string {
 }
 
 // remarkOnHazards says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.
-func remarkOnHazards(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results, hadTurn Foresight) {
+func remarkOnHazards(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Foresight) {
 	withheld := map[string]bool{}
 	for _, r := range rs {
 		withheld[r.Node] = withheld[r.Node] || r.Reboot.State == turn.Withheld
@@ -226,7 +226,7 @@ func remarkOnHazards(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kern
 			found = append(found, f)
 		}
 	}
-	for _, f := range found[:min(len(found), kernel.MaxProblems)] {
+	for _, f := range found[:min(len(found), model.MaxProblems)] {
 		v.AddRemark(f.Text, f.Fix)
 	}
 }

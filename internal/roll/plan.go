@@ -15,22 +15,22 @@ import (
 	"strings"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // Turn is what an operation wants done for one node.
 type Turn struct {
 	Node string // Node is the name that Order has returned for the node.
 	// Steps usually run on Cluster.StepNode(Node). Set Finishes in a step that a cancel or a time limit must wait for.
-	Steps []kernel.Step
+	Steps []model.Step
 	// Reboot reboots the node after the steps. With Needed, it does so only if that read-only command then prints the line
 	// reboot=yes on the node. Any other answer, and a failure, is no reason to reboot.
 	Reboot bool
 	Needed []string
 	// After has the steps that follow the reboot, whether or not the node got one. They need Steps before them.
-	After []kernel.Step
+	After []model.Step
 }
 
 // Work is what an operation wants of a roll.
@@ -51,14 +51,14 @@ type Work struct {
 const FactOrder = "roll-order"
 
 var (
-	stepOthers  = kernel.StepID{Key: "roll-others", Label: "check that the other nodes are healthy"}
-	stepHealthy = kernel.StepID{Key: "roll-healthy", Label: "wait until the node is healthy"}
-	stepPause   = kernel.StepID{Key: "roll-pause", Label: "pause"}
+	stepOthers  = model.StepID{Key: "roll-others", Label: "check that the other nodes are healthy"}
+	stepHealthy = model.StepID{Key: "roll-healthy", Label: "wait until the node is healthy"}
+	stepPause   = model.StepID{Key: "roll-pause", Label: "pause"}
 )
 
 // Order returns all nodes in the order of a roll. Plain hosts have the order of the config. On ALS the DEAs come first, then the
 // controllers, the routers and the rest, and the core is last.
-func Order(c kernel.Cluster) []string {
+func Order(c model.Cluster) []string {
 	nodes := c.NodeNames()
 	if c.IsHosts() {
 		return nodes
@@ -66,7 +66,7 @@ func Order(c kernel.Cluster) []string {
 	first := []string{"dea", "controller", "router"}
 	rank := func(ip string) int {
 		n, _ := c.Node(ip)
-		if c.StepNode(ip) == kernel.Core {
+		if c.StepNode(ip) == model.Core {
 			return len(first) + 1
 		}
 		if i := slices.IndexFunc(first, func(role string) bool { return slices.Contains(n.Roles, role) }); i >= 0 {
@@ -81,7 +81,7 @@ func Order(c kernel.Cluster) []string {
 // Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops it if it couldn't get through. rs must have the
 // results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
 // nothing to do, and the caller says so.
-func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
+func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	if w.Repeats && len(c.Covered) > 0 { // A sequence changes each machine once.
 		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
 		p.Facts = append(p.Facts, c.CoveredFact())
@@ -97,7 +97,7 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 	turns = withLeftNodes(p, c, w.Choice, withDelegatesLast(p, c, turns))
 	var order []string
 	for i, t := range turns {
-		order = append(order, kernel.NodeName(t.Node))
+		order = append(order, model.NodeName(t.Node))
 		p.Steps = append(p.Steps, turnSteps(c, *p.Roll, t, i == len(turns)-1)...)
 	}
 	noteLeftOut(p, c)
@@ -123,8 +123,8 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 const factBudget = "roll-budget"
 
 // noteOrder gives a plan its budget, and the facts that say in which order and how many at once.
-func noteOrder(p *kernel.Plan, c kernel.Cluster, order []string) {
-	budget := kernel.Fact{Key: factBudget, Name: "out of service at once"}
+func noteOrder(p *model.Plan, c model.Cluster, order []string) {
+	budget := model.Fact{Key: factBudget, Name: "out of service at once"}
 	if c.IsHosts() && c.Roll.MaxUnavailable > 1 {
 		p.Roll.Budget = c.Roll.MaxUnavailable
 		budget.Value = "up to " + strconv.Itoa(p.Roll.Budget)
@@ -133,14 +133,14 @@ func noteOrder(p *kernel.Plan, c kernel.Cluster, order []string) {
 		budget.Value = c.Planned.FactByKey(factBudget).Value
 	}
 	if budget.Value == "" {
-		p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
+		p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
 		return
 	}
-	p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "in this order", Value: strings.Join(order, ", ")}, budget)
+	p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "in this order", Value: strings.Join(order, ", ")}, budget)
 }
 
 // Pace says in a sentence how many hosts of a plan go at once. It returns "" if they go one after the other.
-func Pace(p kernel.Plan) string {
+func Pace(p model.Plan) string {
 	hosts := len(p.FactByKey(FactOrder).Items())
 	if p.Roll.AtOnce() == 1 || hosts <= 2 {
 		return ""
@@ -149,21 +149,21 @@ func Pace(p kernel.Plan) string {
 }
 
 // Extent gives the order of a plan's nodes and the duration, for its Brief.
-func Extent(p kernel.Plan) string {
+func Extent(p model.Plan) string {
 	order := p.FactByKey(FactOrder).Items()
 	if len(order) == 1 {
-		return "Only on " + order[0] + ". " + kernel.DurationNoteOf(p)
+		return "Only on " + order[0] + ". " + model.DurationNoteOf(p)
 	}
 	if Pace(p) != "" { // The risk has the pace.
-		return kernel.DurationNoteOf(p)
+		return model.DurationNoteOf(p)
 	}
-	return "One after the other: " + prose.UpToThree(order) + ". " + kernel.DurationNoteOf(p)
+	return "One after the other: " + prose.UpToThree(order) + ". " + model.DurationNoteOf(p)
 }
 
 // turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.
-func turnSteps(c kernel.Cluster, r turn.Roll, t Turn, last bool) (steps []kernel.Step) {
+func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.Step) {
 	on := c.StepNode(t.Node)
-	add := func(phase turn.Phase, some ...kernel.Step) {
+	add := func(phase turn.Phase, some ...model.Step) {
 		for _, s := range some {
 			s.Turn = turn.Part{Node: t.Node, Phase: phase}
 			if !r.Compares {
@@ -191,7 +191,7 @@ func turnSteps(c kernel.Cluster, r turn.Roll, t Turn, last bool) (steps []kernel
 		add(turn.Compare, compareStep(c, on, r.Compares && len(t.Steps) > 0))
 	}
 	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
-	if c.IsHosts() && !slices.ContainsFunc(healthTasks(c, t.Node), func(check kernel.Task) bool { return isFor(c, check, t.Node) }) {
+	if c.IsHosts() && !slices.ContainsFunc(healthTasks(c, t.Node), func(check model.Task) bool { return isFor(c, check, t.Node) }) {
 		healthy.Name = "check that the host answers"
 	}
 	healthy.Patience = healthPatience(c)
@@ -207,7 +207,7 @@ func turnSteps(c kernel.Cluster, r turn.Roll, t Turn, last bool) (steps []kernel
 
 // Bare places a step in a node's turn, in a roll that has no other steps: no health checks, no drain and no pause. `restart` is
 // such a roll, because people use it to repair a cluster. The operation's Holds decides whether the next node may follow.
-func Bare(node string, s kernel.Step) kernel.Step {
+func Bare(node string, s model.Step) model.Step {
 	s.Turn = turn.Part{Node: node, Phase: turn.Work}
 	return s
 }
@@ -218,7 +218,7 @@ func nodeList(nodes []string) string { return prose.Series(nodeNames(nodes)) }
 func nodeNames(nodes []string) []string {
 	names := make([]string, len(nodes))
 	for i, node := range nodes {
-		names[i] = kernel.NodeName(node)
+		names[i] = model.NodeName(node)
 	}
 	return names
 }

@@ -6,21 +6,21 @@ import (
 	"strings"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // Progress says what a roll has done to each of its nodes, in their order. It needs no output in the results. It returns nil for a
 // plan that is no roll.
-func Progress(p kernel.Plan, rs kernel.Results) (all []turn.Progress) {
+func Progress(p model.Plan, rs model.Results) (all []turn.Progress) {
 	var earlier []turn.Progress
 	if p.Roll != nil {
 		earlier = p.Roll.Earlier
 	}
 	var order []string
-	steps := map[string][]kernel.Step{}
+	steps := map[string][]model.Step{}
 	for _, ofTurn := range turnsOf(p) {
 		node := ofTurn[0].Turn.Node
 		if steps[node] == nil {
@@ -48,7 +48,7 @@ func Progress(p kernel.Plan, rs kernel.Results) (all []turn.Progress) {
 }
 
 // turnsOf returns the steps of each turn, in the order of the plan.
-func turnsOf(p kernel.Plan) (turns [][]kernel.Step) {
+func turnsOf(p model.Plan) (turns [][]model.Step) {
 	for first := 0; first < len(p.Steps); {
 		node := p.Steps[first].Turn.Node
 		end := first + 1
@@ -64,12 +64,12 @@ func turnsOf(p kernel.Plan) (turns [][]kernel.Step) {
 }
 
 // resultsByTurn returns the results of each node's turn, wherever its steps have run.
-func resultsByTurn(p kernel.Plan, rs kernel.Results) map[string]kernel.Results {
+func resultsByTurn(p model.Plan, rs model.Results) map[string]model.Results {
 	last := make(map[[2]string]int, len(rs))
 	for i := range rs {
 		last[[2]string{rs[i].Key, rs[i].Node}] = i
 	}
-	byTurn := map[string]kernel.Results{}
+	byTurn := map[string]model.Results{}
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		if at, ran := last[[2]string{s.ResultKey(), s.Node}]; ran && s.Turn.Node != "" {
@@ -80,7 +80,7 @@ func resultsByTurn(p kernel.Plan, rs kernel.Results) map[string]kernel.Results {
 }
 
 // advanced returns a node's progress after the steps of its turn.
-func advanced(at turn.Progress, steps []kernel.Step, rs kernel.Results) turn.Progress {
+func advanced(at turn.Progress, steps []model.Step, rs model.Results) turn.Progress {
 	complete, worked := true, true
 	for _, s := range steps {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
@@ -120,15 +120,15 @@ func advanced(at turn.Progress, steps []kernel.Step, rs kernel.Results) turn.Pro
 }
 
 // undrained reports whether s is an undrain step of a turn in which all of those have passed. They may run after a failure too.
-func undrained(s kernel.Step, steps []kernel.Step, rs kernel.Results) bool {
-	return s.Turn.Phase == turn.Undrain && !slices.ContainsFunc(steps, func(other kernel.Step) bool {
+func undrained(s model.Step, steps []model.Step, rs model.Results) bool {
+	return s.Turn.Phase == turn.Undrain && !slices.ContainsFunc(steps, func(other model.Step) bool {
 		r, ran := rs.Find(other.ResultKey(), other.Node)
 		return other.Turn.Phase == turn.Undrain && !passed(other, r, ran)
 	})
 }
 
 // passed reports whether a roll goes on after a step.
-func passed(s kernel.Step, r kernel.Result, ran bool) bool {
+func passed(s model.Step, r model.Result, ran bool) bool {
 	if !ran || r.NotBegun {
 		return false
 	}
@@ -137,7 +137,7 @@ func passed(s kernel.Step, r kernel.Result, ran bool) bool {
 }
 
 // GoodExit returns the exit status with which a step succeeds.
-func GoodExit(s kernel.Step) int {
+func GoodExit(s model.Step) int {
 	// Unless a step is Enforced, only the verdict looks at its Expect.
 	if s.Enforced && s.Expect != nil {
 		return s.Expect.Exit
@@ -146,14 +146,14 @@ func GoodExit(s kernel.Step) int {
 }
 
 // Unmet says, as a clause, why a result doesn't meet the Expect of its step. It returns "" if it does.
-func Unmet(s kernel.Step, r kernel.Result) string {
+func Unmet(s model.Step, r model.Result) string {
 	f, _ := failure.Why(r, failure.ExpectationOf(s))
 	return f.Reason
 }
 
 // StoppedAt returns the step at which a roll has stopped: the first that has failed, or else the first that didn't run. stopped is
 // false if the roll went through.
-func StoppedAt(p kernel.Plan, rs kernel.Results) (s kernel.Step, stopped bool) {
+func StoppedAt(p model.Plan, rs model.Results) (s model.Step, stopped bool) {
 	all := stops(p, rs)
 	if len(all) == 0 {
 		return s, false
@@ -163,14 +163,14 @@ func StoppedAt(p kernel.Plan, rs kernel.Results) (s kernel.Step, stopped bool) {
 
 // stop is the step at which a turn has ended early.
 type stop struct {
-	step   kernel.Step
-	result kernel.Result
+	step   model.Step
+	result model.Result
 	ran    bool
 }
 
 // stops returns where each incomplete turn has ended. Failures within a turn come first, then the check that has kept a turn from
 // beginning, and then the steps that didn't run. A turn that was left out is no stop.
-func stops(p kernel.Plan, rs kernel.Results) []stop {
+func stops(p model.Plan, rs model.Results) []stop {
 	var failed, refused, notRun []stop
 	results := resultsByTurn(p, rs)
 	for _, steps := range turnsOf(p) {
@@ -204,10 +204,10 @@ func NodesIn(state turn.State, all []turn.Progress) (nodes []string) {
 }
 
 // Done returns the nodes whose turn is complete.
-func Done(p kernel.Plan, rs kernel.Results) []string { return NodesIn(turn.Done, Progress(p, rs)) }
+func Done(p model.Plan, rs model.Results) []string { return NodesIn(turn.Done, Progress(p, rs)) }
 
 // Rebooted returns the nodes that have proved a reboot with a new boot ID.
-func Rebooted(p kernel.Plan, rs kernel.Results) (nodes []string) {
+func Rebooted(p model.Plan, rs model.Results) (nodes []string) {
 	for _, at := range Progress(p, rs) {
 		if at.Reboot.State == turn.Rebooted {
 			nodes = append(nodes, at.Node)
@@ -217,7 +217,7 @@ func Rebooted(p kernel.Plan, rs kernel.Results) (nodes []string) {
 }
 
 // RebootedNow is like Rebooted, without the reboots of the run that a retry continues.
-func RebootedNow(p kernel.Plan, rs kernel.Results) []string {
+func RebootedNow(p model.Plan, rs model.Results) []string {
 	// The earlier run's progress is kept in Roll.
 	p.Roll = nil
 	return Rebooted(p, rs)
@@ -226,7 +226,7 @@ func RebootedNow(p kernel.Plan, rs kernel.Results) []string {
 // Conclude adds the roll to an operation's verdict. If the roll went through, it only reports the spared nodes that need a reboot.
 // Otherwise the verdict fails, and says why, in what state the failed node was left, and which nodes are done or untouched.
 // If one of the operation's own steps has failed, the verdict's own Account.Wrong and Next are kept, where it has them.
-func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	if all := stops(p, rs); len(all) > 0 {
 		s := all[0].step
 		r := all[0].result
@@ -239,7 +239,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 			explainByServices(&v, c, all)
 		}
 		if s.Key == stepReboot.Key && r.Exit == inhibited {
-			v.Next = kernel.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
+			v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
 		}
 		if compared, _ := rs.Of(stepCompare, s.Node); s.Reboots && len(compared.Services.Lost) > 0 {
 			v.Account.Wrong = append(v.Account.Wrong, lostSentence(s.Node, compared.Services))
@@ -247,22 +247,22 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		if others := otherFailures(all); len(others) > 0 {
 			v.Account.Wrong = append(v.Account.Wrong, "The turn has failed on "+nodeList(others)+" too")
 		}
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 		// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
 		v.Unseen = false
 		v.Idle = false
 		v.Account.Touched = whatWasTouched(Progress(p, rs), p.Roll == nil || p.Roll.Unit == "")
 		v.Next = v.Next.Specific()
 		if v.Next.Empty() && s.Turn.Phase == turn.Healthy {
-			v.Next = kernel.Advise("Repair %s.", kernel.NodeName(s.Turn.Node))
+			v.Next = model.Advise("Repair %s.", model.NodeName(s.Turn.Node))
 		}
-		v.Next = v.Next.And(kernel.Advise("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))
+		v.Next = v.Next.And(model.Advise("To go on from there, type %s.", model.Typed("retry "+c.Run)))
 	}
 	v = v.WithAccount()
-	if back := backInService(p, rs); v.Outcome == kernel.Succeeded && len(back) > 0 {
+	if back := backInService(p, rs); v.Outcome == model.Succeeded && len(back) > 0 {
 		v.Account.Touched = append(v.Account.Touched, nodeList(back)+" "+prose.IsOrAre(len(back))+" back in service")
 	}
-	if v.Outcome == kernel.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
+	if v.Outcome == model.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
 		v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
 	}
 	remarkOnServices(&v, c, p, rs)
@@ -270,7 +270,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		v.AddRemark(leftOutText(*p.Roll, hosts), catchUp(c, *p.Roll, hosts))
 	}
 	for _, sentence := range NeedingReboot(c, p, rs) {
-		v.AddRemark(sentence, kernel.Advice{})
+		v.AddRemark(sentence, model.Advice{})
 	}
 	if c.IsLarge() && p.Roll != nil {
 		v.Sheet = sheet(p, rs) + "\n" + v.Report
@@ -290,7 +290,7 @@ func otherFailures(all []stop) (nodes []string) {
 }
 
 // sheet returns a table of what a roll has done to each of its hosts.
-func sheet(p kernel.Plan, rs kernel.Results) string {
+func sheet(p model.Plan, rs model.Results) string {
 	why := map[string]string{}
 	for _, at := range stops(p, rs) {
 		if at.ran {
@@ -316,13 +316,13 @@ func sheet(p kernel.Plan, rs kernel.Results) string {
 const maxCell = 300
 
 // backInService returns the nodes that an earlier roll has left drained, and whose turn is complete now.
-func backInService(p kernel.Plan, rs kernel.Results) []string {
+func backInService(p model.Plan, rs model.Results) []string {
 	return slices.DeleteFunc(Done(p, rs), func(node string) bool { return p.Roll == nil || !slices.Contains(p.Roll.Drained, node) })
 }
 
 // whyStopped says why a step has stopped the roll. It begins with a node's name where it can, which must keep its spelling.
-func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
-	node := kernel.NodeName(s.Turn.Node)
+func whyStopped(s model.Step, r model.Result, ran bool) string {
+	node := model.NodeName(s.Turn.Node)
 	switch {
 	case !ran:
 		return "The roll stopped before it was complete"

@@ -5,17 +5,17 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 )
 
 // RebootPatience is how long a node may take to return, unless its step says otherwise.
 const RebootPatience = 15 * time.Minute
 
 var (
-	stepReboot  = kernel.StepID{Key: "roll-reboot", Label: "reboot"}
-	probeNeeded = kernel.StepID{Key: "roll-needed", Label: "ask whether a reboot is needed"}
-	probeBoot   = kernel.StepID{Key: "roll-boot", Label: "read the boot ID"}
+	stepReboot  = model.StepID{Key: "roll-reboot", Label: "reboot"}
+	probeNeeded = model.StepID{Key: "roll-needed", Label: "ask whether a reboot is needed"}
+	probeBoot   = model.StepID{Key: "roll-boot", Label: "read the boot ID"}
 )
 
 //go:embed node/reboot.sh
@@ -31,34 +31,34 @@ const (
 )
 
 // BootProbe returns the probe whose output turn.BootID reads. It also shows that alsbot has contact with the node.
-func BootProbe(node string) kernel.Step {
-	return probeBoot.Probe(node, kernel.Script(readBootID, "alsbot-boot-id")).Tolerated()
+func BootProbe(node string) model.Step {
+	return probeBoot.Probe(node, model.Script(readBootID, "alsbot-boot-id")).Tolerated()
 }
 
 // RebootOrder returns the command of a step that reboots, in a form that a node obeys only while it has a certain boot ID.
-func RebootOrder(s kernel.Step, bootID string) []string {
-	return kernel.Script(onlyInThisBoot, "alsbot-reboot-once", append([]string{bootID}, s.Command()...)...)
+func RebootOrder(s model.Step, bootID string) []string {
+	return model.Script(onlyInThisBoot, "alsbot-reboot-once", append([]string{bootID}, s.Command()...)...)
 }
 
 // RebootWanted reports whether a step has to reboot its node, given the results of the steps before it.
-func RebootWanted(s kernel.Step, rs kernel.Results) bool {
+func RebootWanted(s model.Step, rs model.Results) bool {
 	unconditional := s.If == ""
 	return unconditional || saysNeeded(rs, s.If, s.Node)
 }
 
 // saysNeeded reports whether the step with a key has printed that its node needs a reboot.
-func saysNeeded(rs kernel.Results, key, node string) bool {
+func saysNeeded(rs model.Results, key, node string) bool {
 	r, ran := rs.Find(key, node)
-	return ran && r.OK() && kernel.KeyValues(r.Output)["reboot"] == string(kernel.RebootNeeded)
+	return ran && r.OK() && model.KeyValues(r.Output)["reboot"] == string(model.RebootNeeded)
 }
 
-func bootID(c kernel.Cluster, rs kernel.Results, node string) string {
+func bootID(c model.Cluster, rs model.Results, node string) string {
 	r, _ := rs.Of(probeBoot, c.StepNode(node))
 	return turn.BootID(r.Output)
 }
 
 // Spared says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot. rs has the results of Checks.
-func Spared(c kernel.Cluster, rs kernel.Results, node string) string {
+func Spared(c model.Cluster, rs model.Results, node string) string {
 	if MayReboot(c, node, bootID(c, rs, node)) {
 		return ""
 	}
@@ -66,19 +66,19 @@ func Spared(c kernel.Cluster, rs kernel.Results, node string) string {
 }
 
 // MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
-func MayReboot(c kernel.Cluster, node, id string) bool {
+func MayReboot(c model.Cluster, node, id string) bool {
 	// A node with the boot ID of the alsbot host is that host. An unknown ID is no reason to spare a node.
 	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID)
 }
 
 // neverReboots reports whether os.never_reboot lists a node, on ALS under any of its addresses.
-func neverReboots(c kernel.Cluster, node string) bool {
+func neverReboots(c model.Cluster, node string) bool {
 	return slices.ContainsFunc(c.OS.NeverReboot, func(name string) bool {
 		return name == node || !c.IsHosts() && c.StepNode(c.CanonicalName(name)) == c.StepNode(node)
 	})
 }
 
-func whySpared(c kernel.Cluster, node string) string {
+func whySpared(c model.Cluster, node string) string {
 	if neverReboots(c, node) {
 		return "os.never_reboot lists it"
 	}
@@ -86,14 +86,14 @@ func whySpared(c kernel.Cluster, node string) string {
 }
 
 // IsRebootQuestion reports whether a result is the answer to Turn.Needed.
-func IsRebootQuestion(r kernel.Result) bool { return r.Key == probeNeeded.Key }
+func IsRebootQuestion(r model.Result) bool { return r.Key == probeNeeded.Key }
 
 // ownSteps returns the steps of a turn with its reboot. A node that is spared gets no step that reboots.
-func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []kernel.Step {
+func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.Step {
 	on := c.StepNode(t.Node)
 	steps := slices.Clone(t.Steps)
 	if t.Reboot {
-		reboot := stepReboot.Step(on, kernel.Script(shutDown, "alsbot-reboot", c.Roll.Ignore...))
+		reboot := stepReboot.Step(on, model.Script(shutDown, "alsbot-reboot", c.Roll.Ignore...))
 		reboot.Guard = turn.SkipsReboot
 		reboot.Reboots = true
 		reboot.Patience = RebootPatience
@@ -104,13 +104,13 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 		steps = append(steps, reboot)
 	}
 	steps = append(steps, t.After...)
-	reboots := func(s kernel.Step) bool { return s.Reboots }
+	reboots := func(s model.Step) bool { return s.Reboots }
 	why := Spared(c, rs, t.Node)
 	if why == "" || !slices.ContainsFunc(steps, reboots) {
 		return steps
 	}
-	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-spared", Subjects: []string{t.Node},
-		Text: kernel.NodeName(t.Node) + " won't be rebooted, because " + why})
+	p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-spared", Subjects: []string{t.Node},
+		Text: model.NodeName(t.Node) + " won't be rebooted, because " + why})
 	// No probe will ask this node whether it needs a reboot, so the plan itself records that it does.
 	if t.Needed == nil || len(t.Steps) == 0 {
 		p.Roll.Spared = append(p.Roll.Spared, t.Node)
@@ -123,7 +123,7 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 
 // NeedingReboot returns sentences about the nodes that need a reboot and that alsbot has spared. Without results, it knows only
 // the nodes that were to reboot in any case. Use it so where Plan has added no step.
-func NeedingReboot(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (sentences []string) {
+func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences []string) {
 	planned := map[string]bool{}
 	for i := range p.Steps {
 		planned[p.Steps[i].Node] = planned[p.Steps[i].Node] || p.Steps[i].Reboots
@@ -132,18 +132,18 @@ func NeedingReboot(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (sentence
 	var nodes []string
 	for _, node := range Order(c) {
 		on := c.StepNode(node)
-		noticed := slices.ContainsFunc(byNode[on], func(r kernel.Result) bool { return r.Reboot.State == turn.Spared })
+		noticed := slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.Spared })
 		sparedByPlan := p.Roll != nil && slices.Contains(p.Roll.Spared, node)
 		needsUnplanned := !planned[on] && saysNeeded(byNode[on], probeNeeded.Key, on)
 		if noticed || needsUnplanned || sparedByPlan {
 			nodes = append(nodes, node)
 		}
 	}
-	if len(nodes) > kernel.MaxProblems {
+	if len(nodes) > model.MaxProblems {
 		return []string{nodeList(nodes) + " need a reboot by hand, because alsbot must not reboot them."}
 	}
 	for _, node := range nodes {
-		sentences = append(sentences, kernel.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
+		sentences = append(sentences, model.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
 	}
 	return sentences
 }

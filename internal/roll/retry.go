@@ -3,16 +3,16 @@ package roll
 import (
 	"slices"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 )
 
 // This file continues work that leaves no trace on the machines, from the progress of the run that a retry names.
 
 // remaining returns the turns without the work that the run before a retry has done, and notes that run's progress in the plan.
-func remaining(p *kernel.Plan, c kernel.Cluster, byNode map[string]kernel.Results, w Work) (turns []Turn) {
+func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, w Work) (turns []Turn) {
 	earlier := c.History.Rolls
 	if !w.Repeats {
 		return slices.Clone(w.Turns)
@@ -45,7 +45,7 @@ func remaining(p *kernel.Plan, c kernel.Cluster, byNode map[string]kernel.Result
 		}
 	}
 	if len(done) > 0 {
-		p.Facts = append(p.Facts, kernel.Fact{Key: "roll-done", Name: "already done", Value: prose.UpToThree(nodeNames(done))})
+		p.Facts = append(p.Facts, model.Fact{Key: "roll-done", Name: "already done", Value: prose.UpToThree(nodeNames(done))})
 	}
 	return turns
 }
@@ -56,7 +56,7 @@ func afterReboot(t Turn, key string) Turn {
 	if key == stepReboot.Key {
 		return Turn{Node: t.Node}
 	}
-	reboot := slices.IndexFunc(t.Steps, func(s kernel.Step) bool { return s.Key == key })
+	reboot := slices.IndexFunc(t.Steps, func(s model.Step) bool { return s.Key == key })
 	t.Steps = t.Steps[reboot+1:]
 	return t
 }

@@ -1,28 +1,28 @@
 package roll
 
 import (
-	"alsbot/internal/kernel"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 )
 
 // This file puts one drained node back in service, without any work on it.
 
 // ChecksOf returns those of Checks that show whether one node is healthy.
-func ChecksOf(c kernel.Cluster, node string) []kernel.Step {
+func ChecksOf(c model.Cluster, node string) []model.Step {
 	return append(ChecklistOf(c, healthProbes(c)).Probes(node), heldProbes(c, node)...)
 }
 
 // Unwell returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
-func Unwell(c kernel.Cluster, node string, rs kernel.Results) (f kernel.Finding, unwell bool) {
+func Unwell(c model.Cluster, node string, rs model.Results) (f model.Finding, unwell bool) {
 	h := ChecklistOf(c, healthProbes(c)).Read(rs, node)[node]
 	if f, lacks := stillLacking(c, rs, node); lacks && h.Why == "" {
 		return f, true
 	}
-	return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
+	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
 }
 
 // PlanReturn adds the end of a node's turn to a plan: the health check and the undrain steps. The other nodes don't matter.
-func PlanReturn(p *kernel.Plan, c kernel.Cluster, node string) {
+func PlanReturn(p *model.Plan, c model.Cluster, node string) {
 	const lastTurn = true
 	p.Roll = &turn.Roll{Drained: []string{node}}
 	p.Health = ChecklistOf(c, healthProbes(c)).Probes(node)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -17,15 +17,15 @@ const forNode = "@"
 
 // taskStep returns a task of the config's roll as a step for one node. ok is false if the task isn't for that node. Unless its
 // For says so, a task isn't for the host that runs it for the others: a load balancer isn't taken out of its own pool.
-func taskStep(c kernel.Cluster, id kernel.StepID, t kernel.Task, node string) (s kernel.Step, ok bool) {
+func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s model.Step, ok bool) {
 	on := c.StepNode(node)
 	if !isFor(c, t, node) {
 		return s, false
 	}
 	if t.On != "" && t.On != on {
-		id = kernel.StepID{Key: id.Key + forNode + on, Label: id.Label + " (" + kernel.NodeName(node) + ")"}
+		id = model.StepID{Key: id.Key + forNode + on, Label: id.Label + " (" + model.NodeName(node) + ")"}
 	}
-	values := kernel.Placeholders{
+	values := model.Placeholders{
 		"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}, "{NODE}": {node}, "{ADDRESS}": {cmp.Or(c.Roll.Addresses[node], node)},
 		"${NODE}": {"${NODE}"}, "${ADDRESS}": {"${ADDRESS}"}, // These are variables of a script, and stay.
 	}
@@ -39,12 +39,12 @@ func taskStep(c kernel.Cluster, id kernel.StepID, t kernel.Task, node string) (s
 }
 
 // isFor reports whether a task belongs to the turn of a node.
-func isFor(c kernel.Cluster, t kernel.Task, node string) bool {
+func isFor(c model.Cluster, t model.Task, node string) bool {
 	if len(t.For) == 0 {
 		return t.On != c.StepNode(node)
 	}
 	return slices.ContainsFunc(t.For, func(word string) bool {
-		role, isRole := strings.CutPrefix(word, kernel.RolePrefix)
+		role, isRole := strings.CutPrefix(word, model.RolePrefix)
 		if !isRole {
 			return word == node || (!c.IsHosts() && c.CanonicalName(word) == node)
 		}
@@ -57,12 +57,12 @@ func isFor(c kernel.Cluster, t kernel.Task, node string) bool {
 var nodePlaceholder = regexp.MustCompile(`(^|[^$])\{(NODE|ADDRESS)}`)
 
 // checksItsOwnHost reports whether a health check runs on one host, and is the same whichever node it is run for.
-func checksItsOwnHost(t kernel.Task) bool {
+func checksItsOwnHost(t model.Task) bool {
 	return t.On != "" && len(t.For) == 0 && !slices.ContainsFunc(t.Run, nodePlaceholder.MatchString)
 }
 
 // healthTasks returns the config's health checks as they are for one node. A check of its own host counts for that host too.
-func healthTasks(c kernel.Cluster, node string) []kernel.Task {
+func healthTasks(c model.Cluster, node string) []model.Task {
 	tasks := slices.Clone(c.Roll.Healthy)
 	for i, t := range tasks {
 		if t.On == c.StepNode(node) && checksItsOwnHost(t) {
@@ -74,7 +74,7 @@ func healthTasks(c kernel.Cluster, node string) []kernel.Task {
 
 // OwnCheck returns a health check as a step for one host. ok is false unless its failure would be that host's own. A roll also
 // waits for the checks of other hosts, but those hosts get the blame.
-func OwnCheck(c kernel.Cluster, id kernel.StepID, t kernel.Task, host string) (s kernel.Step, ok bool) {
+func OwnCheck(c model.Cluster, id model.StepID, t model.Task, host string) (s model.Step, ok bool) {
 	isOfThisCluster := !strings.Contains(t.On, "@")
 	if isOfThisCluster && checksItsOwnHost(t) {
 		t.For = []string{t.On}
@@ -83,19 +83,19 @@ func OwnCheck(c kernel.Cluster, id kernel.StepID, t kernel.Task, host string) (s
 }
 
 // stopIfForNobody stops a plan if a task is for a node or a role that the cluster lacks. The config can't know those of ALS.
-func stopIfForNobody(p *kernel.Plan, c kernel.Cluster) {
+func stopIfForNobody(p *model.Plan, c model.Cluster) {
 	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
 		for _, word := range t.For {
-			if !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return isFor(c, kernel.Task{For: []string{word}}, node) }) {
+			if !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return isFor(c, model.Task{For: []string{word}}, node) }) {
 				p.Findings.Stop("The roll's step “"+t.Name+"” is for "+word+", and @"+c.Name+" has no such node",
-					kernel.Advise("Correct its `for` in the config. To see the nodes, type %s.", c.Command("nodes")))
+					model.Advise("Correct its `for` in the config. To see the nodes, type %s.", c.Command("nodes")))
 			}
 		}
 	}
 }
 
 // subjectOf returns the node that a health check is about, as steps name it.
-func subjectOf(check kernel.Step) string {
+func subjectOf(check model.Step) string {
 	if _, node, delegated := strings.Cut(check.Key, forNode); delegated {
 		return node
 	}
@@ -103,9 +103,9 @@ func subjectOf(check kernel.Step) string {
 }
 
 // taskSteps returns the steps of the config's tasks for one node.
-func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string) (steps []kernel.Step) {
+func taskSteps(c model.Cluster, prefix string, tasks []model.Task, node string) (steps []model.Step) {
 	for _, t := range tasks {
-		s, ok := taskStep(c, kernel.StepID{Key: prefix + ":" + t.Name, Label: t.Name}, t, node)
+		s, ok := taskStep(c, model.StepID{Key: prefix + ":" + t.Name, Label: t.Name}, t, node)
 		if !ok {
 			continue
 		}
@@ -121,7 +121,7 @@ func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string
 
 // WithConduct returns a step with what the config's `reboots`, `expect` and `patience` say about it. A step with patience runs
 // again until it ends as expected, unless it reboots.
-func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
+func WithConduct(s model.Step, t model.Task) model.Step {
 	if t.Reboots {
 		// The new boot ID is what counts.
 		s.Reboots = true
@@ -137,7 +137,7 @@ func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
 }
 
 // delegates returns the hosts that run tasks for the turns of other nodes, as steps name them.
-func delegates(c kernel.Cluster) (hosts []string) {
+func delegates(c model.Cluster) (hosts []string) {
 	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
 		isForAnother := func(node string) bool { return c.StepNode(node) != t.On && isFor(c, t, node) }
 		if t.On != "" && (len(t.For) == 0 || slices.ContainsFunc(c.NodeNames(), isForAnother)) {
@@ -148,7 +148,7 @@ func delegates(c kernel.Cluster) (hosts []string) {
 }
 
 // withDelegatesLast moves the turns of delegates to the end, and tells approvers of that.
-func withDelegatesLast(p *kernel.Plan, c kernel.Cluster, turns []Turn) []Turn {
+func withDelegatesLast(p *model.Plan, c model.Cluster, turns []Turn) []Turn {
 	hosts := delegates(c)
 	var others, last []Turn
 	for _, t := range turns {
@@ -159,33 +159,33 @@ func withDelegatesLast(p *kernel.Plan, c kernel.Cluster, turns []Turn) []Turn {
 		last = append(last, t)
 		p.Roll.Alone = append(p.Roll.Alone, t.Node)
 		how := "It goes last, and alone"
-		skips := func(task kernel.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
+		skips := func(task model.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
 		if slices.ContainsFunc(slices.Concat(c.Roll.Drain, healthTasks(c, t.Node), c.Roll.Undrain), skips) {
 			how = "It goes last, alone, and without those steps"
 		}
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-delegate", Subjects: []string{t.Node},
-			Text: kernel.NodeName(t.Node) + " runs steps for the other hosts. " + how})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-delegate", Subjects: []string{t.Node},
+			Text: model.NodeName(t.Node) + " runs steps for the other hosts. " + how})
 	}
 	return append(others, last...)
 }
 
 // stopIfDelegateIsDown stops a plan whose turns need a host that doesn't answer.
-func stopIfDelegateIsDown(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+func stopIfDelegateIsDown(p *model.Plan, c model.Cluster, rs model.Results) {
 	for _, host := range delegates(c) {
-		if h := failedCheck([]kernel.Step{BootProbe(host)}, rs); h.Why != "" {
-			p.Findings.Add(unwellFinding(c, host, kernel.NodeName(host)+" runs steps of the roll, and doesn't answer: "+h.Why, h.Fix))
+		if h := failedCheck([]model.Step{BootProbe(host)}, rs); h.Why != "" {
+			p.Findings.Add(unwellFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+h.Why, h.Fix))
 		}
 	}
 }
 
 // stopIfDelegateIsUnwell stops a plan whose first turn would wait in vain for a check of another host.
-func stopIfDelegateIsUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, first string) {
+func stopIfDelegateIsUnwell(p *model.Plan, c model.Cluster, rs model.Results, first string) {
 	for _, t := range c.Roll.Healthy {
 		if _, listed := c.Node(t.On); !listed || t.On == first || !checksItsOwnHost(t) {
 			continue
 		}
 		t.For = []string{t.On}
-		if h := failedCheck(taskSteps(c, checkPrefix, []kernel.Task{t}, t.On), rs); h.Why != "" {
+		if h := failedCheck(taskSteps(c, checkPrefix, []model.Task{t}, t.On), rs); h.Why != "" {
 			p.Findings.Add(unwellFinding(c, t.On, h.clause(t.On), h.Fix))
 		}
 	}

@@ -3,7 +3,7 @@ package roll
 import (
 	"slices"
 
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 )
 
 // Touched says what a roll has done to its nodes, for a run that ends without a verdict. The last command of such a run may have

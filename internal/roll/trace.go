@@ -1,8 +1,8 @@
 package roll
 
 import (
-	"alsbot/internal/kernel"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 )
 
 // Trace is what the steps of one turn have done to its machine so far.
@@ -21,7 +21,7 @@ type Trace struct {
 }
 
 // TraceOf returns what the steps of one turn have done. It needs no output in the results.
-func TraceOf(steps []kernel.Step, rs kernel.Results) (t Trace) {
+func TraceOf(steps []model.Step, rs model.Results) (t Trace) {
 	hasUndrain := false
 	for _, s := range steps {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
@@ -48,7 +48,7 @@ func TraceOf(steps []kernel.Step, rs kernel.Results) (t Trace) {
 	return t
 }
 
-func (t *Trace) addReboot(s kernel.Step, reboot turn.Reboot) {
+func (t *Trace) addReboot(s model.Step, reboot turn.Reboot) {
 	switch reboot.State {
 	case turn.Rebooted:
 		t.Rebooted = true
@@ -65,7 +65,7 @@ func (t *Trace) addReboot(s kernel.Step, reboot turn.Reboot) {
 }
 
 // changes reports whether a step of the work, once it has begun, may have changed its machine.
-func changes(s kernel.Step, r kernel.Result) bool {
+func changes(s model.Step, r model.Result) bool {
 	if s.Reboots {
 		// A procedure's command may do more than reboot, so it counts even if it has failed.
 		refusedOwn := r.Reboot.State == turn.Refused && s.Key != stepReboot.Key

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/runs"
 )
@@ -37,14 +37,14 @@ type Row struct {
 	Cluster string // with its @
 	State   State
 	Text    string
-	verdict kernel.Verdict
+	verdict model.Verdict
 }
 
 // Covers reports whether a run is a read or a dry run on a group, whose members have answers of their own.
 func Covers(r runs.Run) bool {
 	// Such a run has one step for each member. A step on alsbot's own host marks the daily report, which has no such rows.
-	return r.OnGroup() && (r.Effect == kernel.Read || r.Request.Dry) && len(r.Members) > 0 && len(r.Steps) == len(r.Members) &&
-		r.Steps[0].Step.Node != kernel.Here
+	return r.OnGroup() && (r.Effect == model.Read || r.Request.Dry) && len(r.Members) > 0 && len(r.Steps) == len(r.Members) &&
+		r.Steps[0].Step.Node != model.Here
 }
 
 // Rows returns a row for each cluster of a run, the worst first. Rows that are equally bad keep the group's order.
@@ -69,9 +69,9 @@ func Rows(r runs.Run) []Row {
 	return rows
 }
 
-func stateOf(v kernel.Verdict) State {
+func stateOf(v model.Verdict) State {
 	switch {
-	case v.Outcome != kernel.Succeeded:
+	case v.Outcome != model.Succeeded:
 		return Failed
 	case v.Concern:
 		return Unwell
@@ -96,7 +96,7 @@ func (row Row) weight() int {
 	case d.Patches != nil:
 		return d.Patches.Urgent
 	case d.CVE != nil:
-		return d.CVE.Counts[kernel.FixWaiting] + d.CVE.Counts[kernel.FixInstalled]
+		return d.CVE.Counts[model.FixWaiting] + d.CVE.Counts[model.FixInstalled]
 	}
 	return 0
 }
@@ -157,7 +157,7 @@ func Summary(r runs.Run) string {
 
 // fixesOf sums up the answers to a question about a CVE. It returns "" for any other read.
 func fixesOf(r runs.Run) string {
-	all := kernel.CVEReading{Counts: map[kernel.FixState]int{}}
+	all := model.CVEReading{Counts: map[model.FixState]int{}}
 	for _, m := range r.Members {
 		if m.Verdict == nil || m.Verdict.Data.CVE == nil {
 			continue
@@ -167,7 +167,7 @@ func fixesOf(r runs.Run) string {
 			all.Counts[state] += count
 		}
 	}
-	sentences := all.Sentences(func(state kernel.FixState) string { return prose.Count(all.Counts[state], "node") })
+	sentences := all.Sentences(func(state model.FixState) string { return prose.Count(all.Counts[state], "node") })
 	if len(sentences) == 0 {
 		return ""
 	}
@@ -198,9 +198,9 @@ func Table(rows []Row) [][]string {
 }
 
 // Verdict judges a run whose clusters have all answered. It fails if one of them has failed, and has a concern if one has.
-func Verdict(r runs.Run) kernel.Verdict {
+func Verdict(r runs.Run) model.Verdict {
 	rows := Rows(r)
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: Summary(r), Concern: rows[0].State != Fine, Table: Table(rows)}
+	v := model.Verdict{Outcome: model.Succeeded, Summary: Summary(r), Concern: rows[0].State != Fine, Table: Table(rows)}
 	v.Report = prose.Table(v.Table)
 	if patches := PatchesOf(r); len(patches.Names) > 0 {
 		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
@@ -209,14 +209,14 @@ func Verdict(r runs.Run) kernel.Verdict {
 	v.Whole = r.Request.Dry || als.OperationOf(r.Request).Archives ||
 		!slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
 	if rows[0].State == Failed {
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 	}
 	v.Next = nextStep(r, rows)
 	return v.Truncated()
 }
 
 // nextStep returns the advice of the worst row that has any. After a failure it always includes `retry`.
-func nextStep(r runs.Run, rows []Row) (next kernel.Advice) {
+func nextStep(r runs.Run, rows []Row) (next model.Advice) {
 	for _, row := range rows {
 		if own := row.verdict.Next.Specific(); !own.Empty() && row.State == rows[0].State {
 			next = own.Ended()
@@ -229,7 +229,7 @@ func nextStep(r runs.Run, rows []Row) (next kernel.Advice) {
 	}
 	retry := "retry " + r.ID
 	if rows[0].State == Failed && !slices.Contains(next.Commands, retry) {
-		return next.And(kernel.Advise("To ask all clusters again, type %s.", kernel.Typed(retry)))
+		return next.And(model.Advise("To ask all clusters again, type %s.", model.Typed(retry)))
 	}
 	return next
 }

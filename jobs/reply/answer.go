@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/report"
 	"alsbot/runs"
@@ -54,9 +54,9 @@ type Answer struct {
 	// Small is a line of small print.
 	Small string `json:",omitempty"`
 	// Form is the command as far as it was given, if only an argument is missing.
-	Form *kernel.Request `json:",omitempty"`
+	Form *model.Request `json:",omitempty"`
 	// Changes is the request for a list of changes, which the command line then fetches, because it may be too long for an answer.
-	Changes *kernel.Request `json:",omitempty"`
+	Changes *model.Request `json:",omitempty"`
 	// Public is true when the channel should see the answer, not only the person who asked.
 	Public bool
 }
@@ -81,7 +81,7 @@ func OneLine(text string) string {
 
 // Refused turns a refusal or an unknown run ID into an answer. Any other error is alsbot's own, and is returned as it is.
 func Refused(err error) (Answer, error) {
-	var ref *kernel.Refusal
+	var ref *model.Refusal
 	var unknown *runs.NotFoundError
 	switch {
 	case errors.As(err, &ref):

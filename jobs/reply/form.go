@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -16,31 +16,31 @@ const Daily = "daily"
 
 // Form has what a person can fill in instead of typing a command.
 type Form struct {
-	Request    kernel.Request   // the command, as far as it is filled in
-	Operations kernel.Catalogue // the operations that the person may request on at least one cluster
-	Clusters   []string         // the clusters that the person may see
-	Groups     []Choice         // the groups that can take the operation; Request.Cluster may name one of them
-	Several    bool             // more than one cluster is configured, so a command has to name one
-	NeedReason bool             // a request that needs approval must give a reason
+	Request    model.Request   // the command, as far as it is filled in
+	Operations model.Catalogue // the operations that the person may request on at least one cluster
+	Clusters   []string        // the clusters that the person may see
+	Groups     []Choice        // the groups that can take the operation; Request.Cluster may name one of them
+	Several    bool            // more than one cluster is configured, so a command has to name one
+	NeedReason bool            // a request that needs approval must give a reason
 	Names
 }
 
 // Names has the values that the store knows for the arguments of commands.
 type Names struct {
-	Nodes []Choice                  `json:"nodes,omitempty"`
-	Roles []Choice                  `json:"roles,omitempty"`
-	Named map[kernel.Named][]Choice `json:"named,omitempty"`
+	Nodes []Choice                 `json:"nodes,omitempty"`
+	Roles []Choice                 `json:"roles,omitempty"`
+	Named map[model.Named][]Choice `json:"named,omitempty"`
 }
 
 // The names of plain hosts and their roles are kept in Names.Named.
 const (
-	namesHost     = kernel.Named(kernel.KindHost)
-	namesHostRole = kernel.Named(kernel.KindHostRole)
+	namesHost     = model.Named(model.KindHost)
+	namesHostRole = model.Named(model.KindHostRole)
 )
 
 // AddHost offers a plain host and its roles. Named must not be nil.
 func (k Names) AddHost(name string, roles []string) {
-	add := func(what kernel.Named, value string) {
+	add := func(what model.Named, value string) {
 		if choice := (Choice{value, value}); !slices.Contains(k.Named[what], choice) && len(k.Named[what]) < MaxChoices {
 			k.Named[what] = append(k.Named[what], choice)
 		}
@@ -58,7 +58,7 @@ type Choice struct {
 }
 
 // ChoicesOf returns the known values of an argument.
-func (f Form) ChoicesOf(p kernel.Param) []Choice {
+func (f Form) ChoicesOf(p model.Param) []Choice {
 	var all []Choice
 	for _, v := range p.OneOf {
 		all = append(all, Choice{v, v})
@@ -70,22 +70,22 @@ func (f Form) ChoicesOf(p kernel.Param) []Choice {
 }
 
 // Choices returns the known values of an argument or a flag. If there are none, the person types the value.
-func (k Names) Choices(kind kernel.Kind, names kernel.Named) []Choice {
-	if kind == kernel.KindIP {
+func (k Names) Choices(kind model.Kind, names model.Named) []Choice {
+	if kind == model.KindIP {
 		return k.Nodes
 	}
-	if kind == kernel.KindRole {
+	if kind == model.KindRole {
 		return k.Roles
 	}
-	if kind == kernel.KindHosts {
+	if kind == model.KindHosts {
 		var roles []Choice
 		for _, role := range k.Named[namesHostRole] {
-			roles = append(roles, Choice{kernel.RolePrefix + role.Value, kernel.RolePrefix + role.Value})
+			roles = append(roles, Choice{model.RolePrefix + role.Value, model.RolePrefix + role.Value})
 		}
 		return append(roles, k.Named[namesHost]...)
 	}
-	if kind == kernel.KindHost || kind == kernel.KindHostRole {
-		return k.Named[kernel.Named(kind)]
+	if kind == model.KindHost || kind == model.KindHostRole {
+		return k.Named[model.Named(kind)]
 	}
 	return k.Named[names]
 }
@@ -99,10 +99,10 @@ type Preview struct {
 }
 
 // CoversAll reports whether an operation concerns all clusters when its command names none.
-func CoversAll(op kernel.Operation) bool { return op.Name == Daily }
+func CoversAll(op model.Operation) bool { return op.Name == Daily }
 
 // ForAllClusters reports whether a request concerns all clusters.
-func ForAllClusters(req kernel.Request) bool {
+func ForAllClusters(req model.Request) bool {
 	return req.Operation == Daily && req.Cluster == "" && req.Group == ""
 }
 
@@ -111,5 +111,5 @@ func NeedsName(r runs.Run) bool {
 	if op, ok := als.Operations.Find(r.Request.Operation); ok {
 		return op.NeedsName(r.Request)
 	}
-	return r.Effect == kernel.Destroy // The operation is a procedure from the config.
+	return r.Effect == model.Destroy // The operation is a procedure from the config.
 }

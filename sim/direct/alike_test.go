@@ -13,7 +13,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
@@ -127,7 +127,7 @@ type caller struct {
 }
 
 func record(t *testing.T, r executor.Runner, cluster config.Cluster, fault func(name, value string) error, calls func(*caller)) string {
-	core, err := jobs.Target(cluster, nil, kernel.Core)
+	core, err := jobs.Target(cluster, nil, model.Core)
 	must(t, err)
 	c := &caller{Runner: r, t: t, core: core, fault: func(name, value string) { must(t, fault(name, value)) }}
 	calls(c)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
@@ -62,7 +62,7 @@ func TestACommandOutlivesAlsbotAndAnOutage(t *testing.T) {
 func TestRememberedOutputFollowsTheCluster(t *testing.T) {
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
-		core, err := jobs.Target(h.Config.Clusters[0], nil, kernel.Core)
+		core, err := jobs.Target(h.Config.Clusters[0], nil, model.Core)
 		must(t, err)
 		processes := func() string {
 			var out strings.Builder

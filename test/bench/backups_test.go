@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -96,7 +96,7 @@ func (n *realNode) adopt(b *testing.B, h *house, run string) {
 	st := h.store()
 	must(b, st.Update(b.Context(), func(tx store.Tx) error {
 		return runs.UpdateBackups(tx, "prod", func(a runs.Backup) (runs.Backup, bool) {
-			a.Path, a.Node, a.Size, a.SHA256, a.Files = n.archive, kernel.Core, n.size, n.sum, "1"
+			a.Path, a.Node, a.Size, a.SHA256, a.Files = n.archive, model.Core, n.size, n.sum, "1"
 			return a, a.Run == run
 		})
 	}))

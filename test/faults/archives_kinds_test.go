@@ -18,7 +18,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // falseArchives tests archives that can be read to their end and are still not
@@ -134,7 +134,7 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 	if err := os.WriteFile(x.target, last, 0o600); err != nil {
 		return err
 	}
-	var v kernel.Verdict
+	var v model.Verdict
 	switch {
 	case k.verdict == "stopped":
 		return k.stopped(x)
@@ -142,7 +142,7 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 		steps := x.plan.Steps
 		args := steps[0].Argv
 		args[len(args)-1] = "point=" + x.dir + "\nsource=nas:/backup\ntype=nfs"
-		v = x.op.Judge(x.req, x.cluster, x.plan, kernel.Results{x.step(steps[0])})
+		v = x.op.Judge(x.req, x.cluster, x.plan, model.Results{x.step(steps[0])})
 	default:
 		bad, err := k.left(last, next, random)
 		if err != nil {
@@ -150,7 +150,7 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 		}
 		v = x.judgeAfter(bad, k.said, k.exit)
 	}
-	if v.Outcome == kernel.Succeeded || v.Archives[0].Verdict != k.verdict || !strings.Contains(v.Summary, k.why) {
+	if v.Outcome == model.Succeeded || v.Archives[0].Verdict != k.verdict || !strings.Contains(v.Summary, k.why) {
 		return fmt.Errorf("%s: %s %+v: %s", k.name, v.Outcome, v.Archives, v.Summary)
 	}
 	if now, err := os.ReadFile(x.target); err != nil || !bytes.Equal(now, last) {
@@ -168,7 +168,7 @@ func (k falseKind) stopped(x *exporting) error {
 	if err != nil {
 		return err
 	}
-	var seen kernel.Results
+	var seen model.Results
 	for _, s := range checks {
 		seen = append(seen, x.step(s))
 	}
@@ -195,7 +195,7 @@ func claimedSizes(_ *testing.T, r *report) {
 
 func claimed(size, free int64, limited bool) error {
 	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/helion-export-prod-20261101T030000Z.tgz", Node: "10.0.0.11", Size: size, SHA256: "00", Verdict: "verified"}
-	c := kernel.Cluster{Name: "prod", Kato: "kato", CopyTo: []kernel.Host{{Dir: "/var/backups", Free: free}}, History: kernel.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
+	c := model.Cluster{Name: "prod", Kato: "kato", CopyTo: []model.Host{{Dir: "/var/backups", Free: free}}, History: model.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
 		Nodes: []kato.Node{{IP: "10.0.0.11", Roles: []string{"base", "primary", "filesystem"}}}}
 	if limited {
 		c.MaxSize = 4 << 40
@@ -215,7 +215,7 @@ func claimed(size, free int64, limited bool) error {
 			return err
 		}
 		s := checks[0]
-		plan, err := op.Plan(req, c, kernel.Results{{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(answer)}})
+		plan, err := op.Plan(req, c, model.Results{{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(answer)}})
 		if _, stops := plan.Stopped(); err != nil || !stops || len(plan.Steps) > 0 {
 			return fmt.Errorf("%s of %d bytes, with %d free: %w, %+v", text, size, free, err, plan.Findings)
 		}

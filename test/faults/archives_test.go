@@ -20,7 +20,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // archives tests exports that end in damaged and hostile archives. The
@@ -73,16 +73,16 @@ func archives(t *testing.T, r *report) {
 // exporting is a planned export whose steps run here instead of on a node.
 type exporting struct {
 	dir                   string
-	req                   kernel.Request
-	op                    *kernel.Operation
-	cluster               kernel.Cluster
-	plan                  kernel.Plan
+	req                   model.Request
+	op                    *model.Operation
+	cluster               model.Cluster
+	plan                  model.Plan
 	temp, target, suspect string
 }
 
 func newExport(t *testing.T) *exporting {
 	t.Helper()
-	x := &exporting{dir: tempDir(t), cluster: kernel.Cluster{Name: "prod", Kato: "kato", Generation: kernel.ALS13, Run: "k3v9t2", Asked: time.Now(),
+	x := &exporting{dir: tempDir(t), cluster: model.Cluster{Name: "prod", Kato: "kato", Generation: model.ALS13, Run: "k3v9t2", Asked: time.Now(),
 		Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary", "filesystem"}}}}}
 	var err error
 	x.target = filepath.Join(x.dir, "backup.tgz")
@@ -95,7 +95,7 @@ func newExport(t *testing.T) *exporting {
 	x.op = &op
 	checks, err := op.Checks(x.req, x.cluster)
 	must(t, err)
-	var seen kernel.Results
+	var seen model.Results
 	for _, s := range checks {
 		seen = append(seen, x.step(s))
 	}
@@ -112,15 +112,15 @@ func newExport(t *testing.T) *exporting {
 
 // step runs a script of alsbot with at most 100 MiB for each of its processes.
 // It hides this machine's own processes, among them the kato of other rows.
-func (x *exporting) step(s kernel.Step) kernel.Result {
+func (x *exporting) step(s model.Step) model.Result {
 	if s.Argv[0] == "ps" {
-		return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte("1 /sbin/init\n")}
+		return model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte("1 /sbin/init\n")}
 	}
 	limited := append([]string{"-c", `ulimit -v 102400; exec "$@"`, "limited"}, s.Command()...)
 	cmd := exec.Command("sh", limited...)
 	cmd.Dir = x.dir
 	out, err := cmd.CombinedOutput()
-	r := kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out, Exit: cmd.ProcessState.ExitCode()}
+	r := model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out, Exit: cmd.ProcessState.ExitCode()}
 	var ended *exec.ExitError
 	if err != nil && !errors.As(err, &ended) {
 		r.Trouble = err.Error()
@@ -130,15 +130,15 @@ func (x *exporting) step(s kernel.Step) kernel.Result {
 
 // judge runs the export with a kato that leaves this archive, and returns the
 // verdict.
-func (x *exporting) judge(archive []byte) kernel.Verdict { return x.judgeAfter(archive, "", 0) }
+func (x *exporting) judge(archive []byte) model.Verdict { return x.judgeAfter(archive, "", 0) }
 
 // judgeAfter is like judge for a kato that prints something and ends with a
 // status.
-func (x *exporting) judgeAfter(archive []byte, said string, exit int) kernel.Verdict {
-	var results kernel.Results
+func (x *exporting) judgeAfter(archive []byte, said string, exit int) model.Verdict {
+	var results model.Results
 	bad := false
 	for _, s := range x.plan.Steps {
-		var res kernel.Result
+		var res model.Result
 		switch {
 		case bad && !s.Always:
 			continue
@@ -185,7 +185,7 @@ func (x *exporting) left(want ...string) error {
 // whole after all: a flipped bit may belong to the time in gzip's header.
 func (x *exporting) damaged(archive, content []byte) error {
 	v := x.judge(archive)
-	if v.Outcome != kernel.Succeeded {
+	if v.Outcome != model.Succeeded {
 		return x.left()
 	}
 	if got, err := unpacked(archive); err != nil || !bytes.Equal(got, content) {
@@ -204,7 +204,7 @@ func unpacked(archive []byte) ([]byte, error) {
 
 func (x *exporting) verified(archive []byte, files int) error {
 	v := x.judge(archive)
-	if v.Outcome != kernel.Succeeded || v.Data.Files != fmt.Sprint(files) {
+	if v.Outcome != model.Succeeded || v.Data.Files != fmt.Sprint(files) {
 		return fmt.Errorf("a sound archive of %d files is %s %v: %s", files, v.Outcome, v.Data, v.Summary)
 	}
 	return x.left(x.target)
@@ -281,7 +281,7 @@ func (x *exporting) bomb(t *testing.T, gib int) error {
 	archive := append(head.Bytes(), bytes.Repeat(zeros.Bytes(), gib*16)...)
 	archive = append(archive, zeros.Bytes()...) // the end of the tar is zeros too
 	v := x.judge(archive)
-	if v.Outcome == kernel.Succeeded || v.Archives[0].Verdict != "suspect" || !strings.Contains(v.Summary, "200 times") {
+	if v.Outcome == model.Succeeded || v.Archives[0].Verdict != "suspect" || !strings.Contains(v.Summary, "200 times") {
 		return fmt.Errorf("a bomb is %s: %s", v.Outcome, v.Summary)
 	}
 	return x.left(x.suspect)

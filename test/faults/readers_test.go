@@ -9,7 +9,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // sick is an output of kato that has bad news in every line that says anything,
@@ -39,7 +39,7 @@ func sickOutputs() []sick {
 func readers(t *testing.T, r *report) {
 	all := sickOutputs()
 	for _, s := range all {
-		if v, err := s.judge(s.text); err != nil || v.Outcome != kernel.Succeeded || goodNews(s, v) != "" {
+		if v, err := s.judge(s.text); err != nil || v.Outcome != model.Succeeded || goodNews(s, v) != "" {
 			t.Fatalf("%s, %s, is read as %+v, %v", s.command, s.name, v, err)
 		}
 	}
@@ -55,7 +55,7 @@ func readers(t *testing.T, r *report) {
 		if what := goodNews(s, v); err == nil && what != "" {
 			err = fmt.Errorf("%s, %s: %q is read as %s: %q", s.command, s.name, text, what, v.Summary)
 		}
-		if err == nil && v.Outcome == kernel.Failed {
+		if err == nil && v.Outcome == model.Failed {
 			failed++
 		}
 		r.trial(err)
@@ -64,19 +64,19 @@ func readers(t *testing.T, r *report) {
 }
 
 // judge returns the verdict on an output. The list of nodes is as it should be.
-func (s sick) judge(text string) (kernel.Verdict, error) {
+func (s sick) judge(text string) (model.Verdict, error) {
 	req, err := grammar.Parse(s.command, als.Operations)
 	if err != nil {
-		return kernel.Verdict{}, err
+		return model.Verdict{}, err
 	}
 	op, _ := als.Operations.Find(req.Operation)
-	c := kernel.Cluster{Name: "c0", Kato: "kato", Generation: kernel.ALS11, Nodes: []kato.Node{
+	c := model.Cluster{Name: "c0", Kato: "kato", Generation: model.ALS11, Nodes: []kato.Node{
 		{IP: "10.0.0.10", Roles: []string{"base", "controller", "primary", "router"}}, {IP: "10.0.0.11", Roles: []string{"base", "filesystem", "mysql"}}, {IP: "10.0.0.12", Roles: []string{"base", "dea"}}}}
 	plan, err := op.Plan(req, c, nil)
 	if err != nil {
-		return kernel.Verdict{}, err
+		return model.Verdict{}, err
 	}
-	var rs kernel.Results
+	var rs model.Results
 	for i, step := range plan.Steps {
 		res := step.Result()
 		if res.Output = []byte(text); i > 0 {
@@ -88,13 +88,13 @@ func (s sick) judge(text string) (kernel.Verdict, error) {
 }
 
 // goodNews says what is good in a verdict that must not be; "" if nothing is.
-func goodNews(s sick, v kernel.Verdict) string {
+func goodNews(s sick, v model.Verdict) string {
 	some := strings.HasPrefix(v.Summary, "0 of ") && !strings.HasPrefix(v.Summary, "0 of 0 ") // "0 of 9 roles run" is bad news
 	empty := strings.HasPrefix(v.Summary, "No ") || strings.HasPrefix(v.Summary, "0 ") && !some || strings.HasPrefix(v.Summary, "All 0 ")
 	switch {
-	case v.Outcome == kernel.Unconfirmed || v.Outcome == kernel.Waiting:
+	case v.Outcome == model.Unconfirmed || v.Outcome == model.Waiting:
 		return "a read that is " + string(v.Outcome)
-	case v.Outcome == kernel.Failed:
+	case v.Outcome == model.Failed:
 		return ""
 	case empty:
 		return "none"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 	"alsbot/store/etcdtest"
 	"alsbot/test/hostbed"

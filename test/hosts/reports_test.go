@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/test/hostbed"
 )
@@ -107,7 +107,7 @@ func TestAProbeThatCannotTellCausesNoReboot(t *testing.T) {
 	n.Write("/usr/sbin/needrestart", "#!/bin/sh\nexit 1\n")
 	n.Run("rm /boot/vmlinuz-*")
 	s.Publish(hostbed.Security, app("2"))
-	if hosts, _ := s.status(); hosts[0].Reboot != kernel.RebootUnknown {
+	if hosts, _ := s.status(); hosts[0].Reboot != model.RebootUnknown {
 		t.Errorf("the reading is %+v", hosts[0])
 	}
 	s.patch("os patch")

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/test/hostbed"
 	"alsbot/test/hostbot"
@@ -118,7 +118,7 @@ func (s site) refused(command string, patterns ...string) {
 }
 
 // status runs `os status`, and returns its reading of each host and its message.
-func (s site) status() ([]kernel.OSNode, string) {
+func (s site) status() ([]model.OSNode, string) {
 	s.t.Helper()
 	r := s.End(s.Ask("os status"))
 	text := s.result(r)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
@@ -118,9 +118,9 @@ schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch st
 			t.Errorf("the schedule has run %q", got)
 		}
 		form, err := b.Engine().Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Ann},
-			kernel.Request{Operation: "patch status", Cluster: "web"}, "")
+			model.Request{Operation: "patch status", Cluster: "web"}, "")
 		_, offered := form.Operations.Find("export cluster")
-		if err != nil || offered || form.Request.Operation != "os status" || len(form.Choices(kernel.KindHost, "")) != 3 {
+		if err != nil || offered || form.Request.Operation != "os status" || len(form.Choices(model.KindHost, "")) != 3 {
 			t.Errorf("the form is for %q, offers exports: %t, has the names %v: %v", form.Request.Operation, offered, form.Names, err)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
@@ -279,7 +279,7 @@ func TestAHiddenClusterIsNeverNamed(t *testing.T) {
 		if regexp.MustCompile(`@prod|anywhere else`).MatchString(text) {
 			t.Errorf("the request tells of another cluster:\n%s", text)
 		}
-		like := kernel.Request{Operation: "patch install", Flags: map[string][]string{kernel.FlagLike: {m.approve(open, runs.Succeeded).ID}}}
+		like := model.Request{Operation: "patch install", Flags: map[string][]string{model.FlagLike: {m.approve(open, runs.Succeeded).ID}}}
 		f, err := m.Engine().Form(m.t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Ann}, like, scene.Prod)
 		if err == nil || strings.Contains(err.Error(), "prod") {
 			t.Errorf("Ann may choose from %q (%v)", f.Clusters, err)

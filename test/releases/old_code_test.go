@@ -8,9 +8,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store"
@@ -45,10 +45,10 @@ func TestOldCodeMovesToItsMachines(t *testing.T) {
 
 			st, err := store.OpenBolt(file, store.Ballast(0), store.Migrations(runs.Migrations()...))
 			s.check(err)
-			var list []kernel.OldCode
+			var list []model.OldCode
 			var machines map[string]machine.Record
 			s.check(errors.Join(st.Update(t.Context(), func(tx store.Tx) (err error) {
-				s.check(machinestore.Register(tx, map[machine.Name]machine.ID{{Cluster: "prod", Node: kernel.Core}: "the core"}))
+				s.check(machinestore.Register(tx, map[machine.Name]machine.ID{{Cluster: "prod", Node: model.Core}: "the core"}))
 				machines, err = machinestore.Of(tx, "prod")
 				s.check(err)
 				list, err = runs.OldCode(tx, "prod")
@@ -57,15 +57,15 @@ func TestOldCodeMovesToItsMachines(t *testing.T) {
 
 			var got string
 			for _, old := range list {
-				got += old.Run + " " + old.Since.Format(time.DateOnly) + " " + old.What + ": " + kernel.AllRoleWords(old.Roles) +
-					" / " + kernel.AllRoleWords(old.Away) + "\n"
+				got += old.Run + " " + old.Since.Format(time.DateOnly) + " " + old.What + ": " + model.AllRoleWords(old.Roles) +
+					" / " + model.AllRoleWords(old.Away) + "\n"
 			}
 			want := "first 2026-12-02 patch install one: dea on 10.0.0.12; router on 10.0.0.10 / dea on 10.0.0.13\n" +
 				"second 2026-12-03 : router on 10.0.0.12 / \n"
 			if got != want {
 				t.Errorf("old code is\n%s\nwant\n%s", got, want)
 			}
-			if !machines[kernel.Core].Has(machine.OldCode) || len(machines["10.0.0.12"].Items) != 2 {
+			if !machines[model.Core].Has(machine.OldCode) || len(machines["10.0.0.12"].Items) != 2 {
 				t.Errorf("the records are %+v", machines)
 			}
 			if left := stored(t, file)["runs.interrupted"]; len(left) > 0 {

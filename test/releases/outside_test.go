@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 )
 
@@ -36,7 +36,7 @@ func TestOutsideStays(t *testing.T) {
 			s.start()
 			now := s.outside()
 			// A command may have flags that it takes only on plain hosts.
-			for _, catalogue := range []kernel.Catalogue{jobs.Operations, jobs.Operations.For(kernel.HostsCluster)} {
+			for _, catalogue := range []model.Catalogue{jobs.Operations, jobs.Operations.For(model.HostsCluster)} {
 				for _, op := range catalogue {
 					help, err := grammar.Help(catalogue, op.Name)
 					s.check(err)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/runs"
 	"alsbot/sim/node"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"

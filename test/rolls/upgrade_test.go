@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -76,8 +76,8 @@ func TestAStoppedRollOfSchema3IsContinued(t *testing.T) {
 		again := f.start("retry " + retry.ID)
 		plan := *f.load(again).Plan
 		// The text of the scripts has changed since that release, so only the steps and their nodes are compared.
-		sameStep := func(a, b kernel.Step) bool { return a.Key == b.Key && a.Node == b.Node && a.Turn == b.Turn }
-		isNewer := func(s kernel.Step) bool { return s.Turn.Phase == turn.Baseline || s.Turn.Phase == turn.Compare }
+		sameStep := func(a, b model.Step) bool { return a.Key == b.Key && a.Node == b.Node && a.Turn == b.Turn }
+		isNewer := func(s model.Step) bool { return s.Turn.Phase == turn.Baseline || s.Turn.Phase == turn.Compare }
 		if !slices.EqualFunc(slices.DeleteFunc(slices.Clone(plan.Steps), isNewer), retry.Plan.Steps, sameStep) {
 			t.Errorf("the plan has other steps:\n%s\nwas:\n%s", plan.Whole(), retry.Plan.Whole())
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/scene"
@@ -107,7 +107,7 @@ func (w *week) checkFix(c cluster) {
 	for _, m := range c.machines {
 		truth := fixState(w.wire.stateAt(m, asked))
 		answers := run.Verdict.Data.CVE.Nodes
-		said := slices.Contains(answers[truth], c.nameOf(m)) || slices.Contains(answers[kernel.FixUnknown], c.nameOf(m))
+		said := slices.Contains(answers[truth], c.nameOf(m)) || slices.Contains(answers[model.FixUnknown], c.nameOf(m))
 		if !said && truth == fixState(w.wire.stateAt(m, time.Now())) {
 			w.wrong("the state of the fix on %s is %q. The answer: %s", m, truth, run.Verdict.Summary)
 		}
@@ -115,16 +115,16 @@ func (w *week) checkFix(c cluster) {
 }
 
 // fixState says how far the update of openssl has come on a machine.
-func fixState(s state) kernel.FixState {
+func fixState(s state) model.FixState {
 	if slices.Contains(s.updates(), "openssl") {
-		return kernel.FixWaiting
+		return model.FixWaiting
 	}
 	for _, libraries := range s.oldCode {
 		if slices.Contains(libraries, "openssl") {
-			return kernel.FixInstalled
+			return model.FixInstalled
 		}
 	}
-	return kernel.FixRuns
+	return model.FixRuns
 }
 
 // checkListOfChanges holds that the list for auditors has every run that has changed a machine of a cluster, under whichever name.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -50,7 +50,7 @@ func (f *fleet) addChange(c *change) {
 
 // meetRuns adds to the record the changes that alsbot has requested by itself. The store only says what they are.
 func (f *fleet) meetRuns() {
-	found := slices.DeleteFunc(f.RunsSince(f.met), func(r runs.Run) bool { return f.requests[r.ID] != nil || r.Effect == kernel.Read })
+	found := slices.DeleteFunc(f.RunsSince(f.met), func(r runs.Run) bool { return f.requests[r.ID] != nil || r.Effect == model.Read })
 	slices.SortStableFunc(found, func(a, b runs.Run) int { return a.Asked.Compare(b.Asked) })
 	for _, run := range found {
 		c := &change{request: &request{id: run.ID, asked: run.Asked, command: run.Request.Operation}, target: run.Request.Cluster}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -37,7 +37,7 @@ func (w *week) meetRuns() {
 		return
 	}
 	for _, run := range slices.Backward(w.RunsSince(w.met)) {
-		if w.requests[run.ID] != nil || run.Effect == kernel.Read {
+		if w.requests[run.ID] != nil || run.Effect == model.Read {
 			continue
 		}
 		if run.By == runs.System && w.requests[run.After] != nil {

@@ -13,7 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/jobs"
 )
@@ -31,7 +31,7 @@ type Reader struct {
 
 // Result is what a cluster's core reports about the cluster.
 type Result struct {
-	Cluster  kernel.Cluster
+	Cluster  model.Cluster
 	Warnings []error
 	Answered bool // The core was reached, even if its answers were unusable.
 }
@@ -39,23 +39,23 @@ type Result struct {
 // Survey asks the core for its version, generation and nodes. An error says why alsbot can't plan anything on the cluster, and how
 // to fix that.
 func (r Reader) Survey(ctx context.Context) (Result, error) {
-	seen := Result{Cluster: kernel.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
+	seen := Result{Cluster: model.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
 	c := &seen.Cluster
 	c.Host, _, _ = net.SplitHostPort(r.Cluster.Core)
-	results, err := r.Probe(ctx, kernel.Cluster{}, probe.SurveySteps(r.Cluster.Kato))
+	results, err := r.Probe(ctx, model.Cluster{}, probe.SurveySteps(r.Cluster.Kato))
 	if err != nil {
 		return seen, err
 	}
 	seen.Answered = true
 	if r.Cluster.Generation != "auto" {
-		c.Generation = kernel.Generation(r.Cluster.Generation)
+		c.Generation = model.Generation(r.Cluster.Generation)
 	}
-	var findings, more []kernel.Finding
+	var findings, more []model.Finding
 	c.Generation, c.Version, c.Nodes, findings = probe.ReadSurvey(results, c.Generation)
 	c.Nodes, more = jobs.Machines(r.Cluster, c.Nodes)
 	for _, f := range append(findings, more...) {
 		err := fmt.Errorf("%s. %s", f.Text, f.Fix)
-		if f.Level == kernel.Stop {
+		if f.Level == model.Stop {
 			return seen, err
 		}
 		seen.Warnings = append(seen.Warnings, err)
@@ -64,20 +64,20 @@ func (r Reader) Survey(ctx context.Context) (Result, error) {
 }
 
 // Answers runs every kato command whose output alsbot parses. An answer that is missing or isn't understood has a Problem.
-func (r Reader) Answers(ctx context.Context, cluster kernel.Cluster) []kernel.Answer {
+func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Answer {
 	results, _ := r.Probe(ctx, cluster, cluster.AnswerProbes()) // Each result has its own error.
 	return cluster.Answers(results)
 }
 
 // Probe runs steps in parallel, and then the second sources of the answers that can't be parsed. The result of a step that
 // didn't finish has the reason, and the first such reason is also returned as the error.
-func (r Reader) Probe(ctx context.Context, cluster kernel.Cluster, steps []kernel.Step) (kernel.Results, error) {
+func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.Step) (model.Results, error) {
 	if len(steps) == 0 {
 		return nil, nil
 	}
-	results := make(kernel.Results, len(steps))
+	results := make(model.Results, len(steps))
 	errs := make([]error, len(steps))
-	fanout.Each(steps, func(s kernel.Step) string { return cluster.StepNode(s.Node) }, func(i int, s kernel.Step) {
+	fanout.Each(steps, func(s model.Step) string { return cluster.StepNode(s.Node) }, func(i int, s model.Step) {
 		result := s.Result()
 		result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s)
 		if errs[i] != nil {
@@ -90,7 +90,7 @@ func (r Reader) Probe(ctx context.Context, cluster kernel.Cluster, steps []kerne
 }
 
 // Read runs one step on its node, and returns the output and the exit status.
-func (r Reader) Read(ctx context.Context, nodes []kato.Node, s kernel.Step) ([]byte, int, error) {
+func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]byte, int, error) {
 	t, err := jobs.Target(r.Cluster, nodes, s.Node)
 	if err != nil {
 		return nil, 0, err

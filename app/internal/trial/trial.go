@@ -16,7 +16,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 	"alsbot/jobs"
 )
@@ -78,7 +78,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 		params := slices.Clone(p.Params)
 		for k := range params {
 			if params[k].Files != "" { // Only a param of kind backup has a pattern of files.
-				params[k].Kind = string(kernel.KindName)
+				params[k].Kind = string(model.KindName)
 				params[k].Files = ""
 			}
 		}
@@ -88,7 +88,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 }
 
 // run returns the outcome of the command and its summary.
-func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string, err error) {
+func (t trial) run(cfg *config.Config, all model.Catalogue) (ended, says string, err error) {
 	req, err := grammar.ParseForAnyKind(t.Command, all)
 	if err != nil {
 		return "", "", err
@@ -107,17 +107,17 @@ func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string
 		return "", "", err
 	}
 	// A trial tests the procedure, so it treats the nodes of a roll as healthy.
-	plan.Findings = slices.DeleteFunc(plan.Findings, func(f kernel.Finding) bool { return f.Key == roll.FindingUnwell })
+	plan.Findings = slices.DeleteFunc(plan.Findings, func(f model.Finding) bool { return f.Key == roll.FindingUnwell })
 	if f, stopped := plan.Stopped(); stopped {
 		return "stopped", f.Text, nil
 	}
-	var results kernel.Results
+	var results model.Results
 	broken := false
 	for _, s := range plan.Steps {
 		if broken && !s.Always { // After a failure, only clean-up steps run.
 			continue
 		}
-		r := t.answers([]kernel.Step{s})
+		r := t.answers([]model.Step{s})
 		if s.Enforced { // Such a step fails at once if its answer isn't the expected one.
 			r[0].Trouble = roll.Unmet(s, r[0])
 		}
@@ -128,19 +128,19 @@ func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string
 		results = append(results, r...)
 	}
 	v := op.Conclude(req, c, plan, append(results, t.answers(plan.Verify)...))
-	if v.Outcome == kernel.Waiting { // Waiting is pointless, because the answers never change.
-		v.Outcome = kernel.Failed
+	if v.Outcome == model.Waiting { // Waiting is pointless, because the answers never change.
+		v.Outcome = model.Failed
 	}
 	return string(v.Outcome), v.Summary, nil
 }
 
-func (t trial) cluster(cfg *config.Config, name string) kernel.Cluster {
-	c := kernel.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
+func (t trial) cluster(cfg *config.Config, name string) model.Cluster {
+	c := model.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
 	if name == "" {
 		c.Name = cfg.Clusters[0].Name
 	}
 	if cl, _ := cfg.Cluster(c.Name); cl.IsHosts() {
-		c.Kind = kernel.HostsCluster
+		c.Kind = model.HostsCluster
 		for _, h := range cl.Hosts {
 			c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
 		}
@@ -156,8 +156,8 @@ func (t trial) cluster(cfg *config.Config, name string) kernel.Cluster {
 	return c
 }
 
-func (t trial) answers(steps []kernel.Step) kernel.Results {
-	var all kernel.Results
+func (t trial) answers(steps []model.Step) model.Results {
+	var all model.Results
 	for _, s := range steps {
 		r := s.Result()
 		a := t.Answers[s.Name]

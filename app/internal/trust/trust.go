@@ -15,7 +15,7 @@ import (
 	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -172,7 +172,7 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	if cl.IsHosts() {
 		return configuredHosts(cl)
 	}
-	core, err := jobs.Target(cl, nil, kernel.Core)
+	core, err := jobs.Target(cl, nil, model.Core)
 	if err != nil {
 		return nil, err
 	}

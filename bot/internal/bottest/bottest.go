@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -26,8 +26,8 @@ var Asked = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 // NewRun returns a run of patch install on prod that ann requested in channel.
 func NewRun(id string, state runs.State, channel string) runs.Run {
 	return runs.Run{
-		ID: id, Text: "patch install @prod", State: state, Effect: kernel.Restart, Asked: Asked,
-		Request: kernel.Request{Operation: "patch install", Cluster: "prod"},
+		ID: id, Text: "patch install @prod", State: state, Effect: model.Restart, Asked: Asked,
+		Request: model.Request{Operation: "patch install", Cluster: "prod"},
 		By:      runs.Principal{Source: runs.FromSlack, ID: ann},
 		Origin:  runs.Origin{Channel: channel},
 		Digest:  "0123456789abcdef0123456789abcdef",
@@ -37,7 +37,7 @@ func NewRun(id string, state runs.State, channel string) runs.Run {
 // RunWithOffers returns a run that has ended and offers these commands.
 func RunWithOffers(commands ...string) runs.Run {
 	r := NewRun("r1", runs.Succeeded, prod)
-	r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "no role was restarted", Next: kernel.Advice{Text: "restart", Offers: commands}}
+	r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "no role was restarted", Next: model.Advice{Text: "restart", Offers: commands}}
 	r.Next = r.Verdict.Next
 	return r
 }
@@ -55,9 +55,9 @@ const LongName = "a-patch-with-a-name-as-long-as-the-vendor-makes-them-when-a-fi
 
 // BigPlan returns a plan of 75 patches with long names, 100 nodes and 40
 // findings, of which the last one stops the plan.
-func BigPlan(t *testing.T) *kernel.Plan {
+func BigPlan(t *testing.T) *model.Plan {
 	t.Helper()
-	p := &kernel.Plan{Operation: "patch install", Effect: kernel.Restart, Format: 1}
+	p := &model.Plan{Operation: "patch install", Effect: model.Restart, Format: 1}
 	var patches, nodes, pairs []string
 	for i := range 75 {
 		patches = append(patches, fmt.Sprintf("%s%d", LongName, i))
@@ -67,15 +67,15 @@ func BigPlan(t *testing.T) *kernel.Plan {
 		ip := fmt.Sprintf("10.20.30.%d", i)
 		nodes = append(nodes, ip)
 		pairs = append(pairs, "dea@"+ip)
-		p.Steps = append(p.Steps, kernel.Step{Key: "patch:" + ip, Name: "run kato patch on " + ip, Node: kernel.Core,
+		p.Steps = append(p.Steps, model.Step{Key: "patch:" + ip, Name: "run kato patch on " + ip, Node: model.Core,
 			Argv: []string{"kato", "patch", "install", "--node", ip}})
 	}
 	for i := range 39 {
-		p.Findings = append(p.Findings, kernel.Finding{Level: kernel.Warn, Text: fmt.Sprintf("warning %d: %s", i, strings.Repeat("w", 600)),
-			Fix: kernel.Advise("%s", strings.Repeat("m", 200))})
+		p.Findings = append(p.Findings, model.Finding{Level: model.Warn, Text: fmt.Sprintf("warning %d: %s", i, strings.Repeat("w", 600)),
+			Fix: model.Advise("%s", strings.Repeat("m", 200))})
 	}
-	p.Findings = append(p.Findings, kernel.Finding{Level: kernel.Stop, Text: "THE GRAVE ONE"})
-	p.Facts = []kernel.Fact{
+	p.Findings = append(p.Findings, model.Finding{Level: model.Stop, Text: "THE GRAVE ONE"})
+	p.Facts = []model.Fact{
 		{Key: "patches", Name: "patches", Value: strings.Join(patches, ", ")},
 		{Key: "nodes", Name: "nodes", Value: strings.Join(nodes, ", ")},
 		{Key: "restarting-roles", Name: "roles that restart", Value: "dea on " + strings.Join(nodes, ", ")},
@@ -102,17 +102,17 @@ func BigRequest(t *testing.T) (runs.Run, runs.Approval) {
 }
 
 // NewPlan returns a small plan that installs a patch and restarts a role.
-func NewPlan() *kernel.Plan {
-	return &kernel.Plan{
-		Operation: "patch install", Effect: kernel.Restart,
-		Steps: []kernel.Step{
+func NewPlan() *model.Plan {
+	return &model.Plan{
+		Operation: "patch install", Effect: model.Restart,
+		Steps: []model.Step{
 			{Name: "install patches", Node: "10.0.0.10", Argv: []string{"kato", "patch", "install", "it's-one"}},
 			{Name: "restart roles", Node: "10.0.0.11", Argv: []string{"kato", "restart", "router"}},
 		},
-		Verify:   []kernel.Step{{Name: "list patches", Node: "core"}},
+		Verify:   []model.Step{{Name: "list patches", Node: "core"}},
 		Wants:    []state.Want{{Subject: state.Subject{Kind: "role", Name: "router", Node: "10.0.0.11"}, Value: "running"}},
-		Facts:    []kernel.Fact{{Name: "patches", Value: "it's-one"}, {Name: "roles that restart", Value: "router"}},
+		Facts:    []model.Fact{{Name: "patches", Value: "it's-one"}, {Name: "roles that restart", Value: "router"}},
 		Notes:    []string{"took 4m last time"},
-		Findings: []kernel.Finding{{Level: kernel.Warn, Text: "the last verified backup is 40 hours old", Fix: kernel.Advise("export cluster @prod")}},
+		Findings: []model.Finding{{Level: model.Warn, Text: "the last verified backup is 40 hours old", Fix: model.Advise("export cluster @prod")}},
 	}
 }

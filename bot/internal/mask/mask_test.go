@@ -12,7 +12,7 @@ import (
 	"alsbot/bot/internal/mask"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 )
 
@@ -222,7 +222,7 @@ func TestWhatIsApprovedIsNotMasked(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if typed := kernel.Command(req); clean(typed) != typed {
+		if typed := model.Command(req); clean(typed) != typed {
 			t.Errorf("%s is shown as %s", typed, clean(typed))
 		}
 	}

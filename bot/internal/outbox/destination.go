@@ -8,7 +8,7 @@ import (
 
 	"alsbot/bot/internal/slackapi"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -71,7 +71,7 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 // because the other operators and the approvers must see how it ends.
 func isChangeByDirectMessage(r runs.Run) bool {
 	// In Slack, the ID of a direct conversation begins with D.
-	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != kernel.Read && !r.Request.Dry
+	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != model.Read && !r.Request.Dry
 }
 
 // onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and

@@ -9,7 +9,7 @@ import (
 	"alsbot/bot/internal/grace"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -158,7 +158,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if isChangeByDirectMessage(r) {
 		fallback = r.Origin.Channel
 	}
-	readByPerson := (r.Effect == kernel.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule
+	readByPerson := (r.Effect == model.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule
 	if fallback == "" || fallback == channel || readByPerson {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -59,7 +59,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 	card.within(votesRoom, func() { addVotes(card, a, open) })
 	card.within(closingRoom, func() { addClosing(card, a, words) })
-	volatile := func(f kernel.Finding) bool { return f.Volatile }
+	volatile := func(f model.Finding) bool { return f.Volatile }
 	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, volatile) {
 		// The run's plan was checked again after the approval, so its warnings may be newer than those that the approvers saw.
 		card.within(closingRoom, func() { card.line(card.text(warnedAfter)) })
@@ -105,7 +105,7 @@ func impactText(r runs.Run) string {
 // addApprovedPlan adds everything that an approval of the run covers, and reports whether all of it fits. Whether it fits depends
 // only on the run.
 func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
-	plan := kernel.Plan{}
+	plan := model.Plan{}
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
@@ -136,7 +136,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 }
 
 // addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
-func addRiskAndExtent(card *card, plan kernel.Plan) {
+func addRiskAndExtent(card *card, plan model.Plan) {
 	extent := extentLines(card, plan)
 	lines := [][]span{{card.bold(impact.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}}
 	for _, change := range extent[1:] {

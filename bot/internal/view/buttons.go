@@ -11,7 +11,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -43,7 +43,7 @@ func suggestsChange(r runs.Run) bool {
 	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
 		req, err := grammar.ParseForAnyKind(command, als.Operations)
 		op, known := als.Operations.Find(req.Operation)
-		return err == nil && known && op.Effect(req) != kernel.Read
+		return err == nil && known && op.Effect(req) != model.Read
 	})
 }
 
@@ -132,7 +132,7 @@ func button(action, value, label string, primary bool) *slack.ButtonBlockElement
 func cancelButton(r runs.Run) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Cancel, action.ButtonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
 	b.AccessibilityLabel = phrase.Shorten(cancelFor+r.ID, maxButton)
-	if r.Effect != kernel.Read && !r.Request.Dry {
+	if r.Effect != model.Read && !r.Request.Dry {
 		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
 			plainText(cancelWithSequence(r), 300),
 			plainText(cancelYes, 30), plainText(cancelNo, 30))

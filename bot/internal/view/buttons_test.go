@@ -8,7 +8,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -48,8 +48,8 @@ func TestAReplacedRunHasNoRetry(t *testing.T) {
 	t.Parallel()
 	for next, want := range map[string]bool{"run r2": false, "status @prod": true} {
 		r := bottest.NewRun("r1", runs.Void, prod)
-		r.Plan = &kernel.Plan{}
-		r.Next = kernel.Advice{Text: "type", Offers: []string{next}}
+		r.Plan = &model.Plan{}
+		r.Next = model.Advice{Text: "type", Offers: []string{next}}
 		_, blocks, _ := parts(render.Run(view.RunStatus{Run: r}))
 		text, err := json.Marshal(blocks)
 		if err != nil || strings.Contains(string(text), `"retry"`) != want {
@@ -61,9 +61,9 @@ func TestAReplacedRunHasNoRetry(t *testing.T) {
 // A destructive run that has probably worked has no Retry button.
 func TestAnImportThatMayHaveWorkedHasNoRetry(t *testing.T) {
 	t.Parallel()
-	for effect, want := range map[kernel.Effect]bool{kernel.Destroy: false, kernel.Restart: true} {
+	for effect, want := range map[model.Effect]bool{model.Destroy: false, model.Restart: true} {
 		r := bottest.NewRun("r1", runs.Unconfirmed, prod)
-		r.Plan, r.Effect = &kernel.Plan{}, effect
+		r.Plan, r.Effect = &model.Plan{}, effect
 		_, blocks, _ := parts(render.Run(view.RunStatus{Run: r}))
 		if text, err := json.Marshal(blocks); err != nil || strings.Contains(string(text), `"retry"`) != want {
 			t.Errorf("%s: %v %s", effect, err, text)
@@ -76,7 +76,7 @@ func TestARestoredRequestMayHaveRun(t *testing.T) {
 	t.Parallel()
 	for restored, want := range map[bool]bool{true: false, false: true} {
 		r := bottest.NewRun("r1", runs.Expired, prod)
-		r.Plan, r.MayHaveRun = &kernel.Plan{}, restored
+		r.Plan, r.MayHaveRun = &model.Plan{}, restored
 		_, blocks, _ := parts(render.Run(view.RunStatus{Run: r}))
 		text, err := json.Marshal(blocks)
 		if err != nil || strings.Contains(string(text), "nothing ran") != want || strings.Contains(string(text), `"retry"`) != want {

@@ -7,7 +7,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 )
 
 // chart appends a chart. It leaves out a chart that breaks a limit, because Slack would refuse the whole message.
-func (c *card) chart(ch kernel.Chart) {
+func (c *card) chart(ch model.Chart) {
 	points := make([]slack.DataVisualizationDataPoint, len(ch.Values))
 	for i, v := range ch.Values {
 		points[i] = slack.NewDataVisualizationDataPoint(ch.Labels[i], v)

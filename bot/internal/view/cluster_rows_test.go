@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -20,7 +20,7 @@ import (
 func healthyClusters(n int) (all []report.Cluster) {
 	now := time.Now()
 	read := &report.Reading{At: now, Summary: "All 15 roles on 4 nodes are running.",
-		Data: kernel.Data{Patches: &kernel.PatchCount{}, Maintenance: "off"}}
+		Data: model.Data{Patches: &model.PatchCount{}, Maintenance: "off"}}
 	for i := range n {
 		all = append(all, report.Cluster{Name: fmt.Sprintf("prod-europe-%03d", i), Contact: report.Contact{At: now},
 			Backup: &runs.Backup{At: now.Add(-5 * time.Hour)}, Roles: read, Patches: read, Mode: read})

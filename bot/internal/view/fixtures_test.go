@@ -7,7 +7,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -45,14 +45,14 @@ func run(state runs.State, change func(*runs.Run)) runs.Run {
 }
 
 func forLater(r *runs.Run) {
-	r.At, r.Cluster.Zone, r.Request.Flags = at(22*60), "Europe/Berlin", map[string][]string{kernel.FlagAt: {"Tue 2026-11-24 02:00 CET"}}
+	r.At, r.Cluster.Zone, r.Request.Flags = at(22*60), "Europe/Berlin", map[string][]string{model.FlagAt: {"Tue 2026-11-24 02:00 CET"}}
 }
 
 func startBehindAStop(r *runs.Run) {
-	r.Request = kernel.Request{Operation: "start", Args: []string{"mysql"}, Cluster: "prod"}
-	r.Plan = &kernel.Plan{Operation: "start", Effect: kernel.Restart, Nothing: "these roles run already: mysql on 10.0.0.13"}
+	r.Request = model.Request{Operation: "start", Args: []string{"mysql"}, Cluster: "prod"}
+	r.Plan = &model.Plan{Operation: "start", Effect: model.Restart, Nothing: "these roles run already: mysql on 10.0.0.13"}
 	forLater(r)
-	r.Text = kernel.Command(r.Request)
+	r.Text = model.Command(r.Request)
 }
 
 func answer(a reply.Answer) view.Message { return render.Answer(a, view.MaxMessage) }

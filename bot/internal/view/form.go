@@ -11,7 +11,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 )
 
@@ -55,7 +55,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	}
 	effect := op.Effect(f.Request)
 	// These commands run at once, without showing a plan.
-	if effect == kernel.Read || op.Builtin {
+	if effect == model.Read || op.Builtin {
 		v.Submit = plainText(wordRunNow, 24)
 	}
 	if op.Builtin {
@@ -64,8 +64,8 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	card := rd.newCard()
 	about := phrase.Sentence(op.Summary)
 	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
-	if !op.Builtin || effect == kernel.Read {
-		about += formEffect + effectText(effect, op.Kinds == kernel.OnHosts) + "."
+	if !op.Builtin || effect == model.Read {
+		about += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
 	}
 	card.line(card.text(about))
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
@@ -79,7 +79,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
 	// Every change may be given a reason. An operation that is Reasoned demands one.
-	if op.Reasoned || !op.Builtin && effect != kernel.Read {
+	if op.Reasoned || !op.Builtin && effect != model.Read {
 		text := textInput(f.Request.Reason)
 		text.MaxLength = grammar.MaxReason
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason && !op.Reasoned, text))
@@ -181,14 +181,14 @@ func textInput(first string) *slack.PlainTextInputBlockElement {
 
 // argBlocks returns the inputs for an argument. That is a list if alsbot knows the possible values, and a text field if it
 // doesn't. If a list can't have every possible value, there are both.
-func (rd Renderer) argBlocks(f reply.Form, op kernel.Operation, i int, p kernel.Param) []slack.Block {
+func (rd Renderer) argBlocks(f reply.Form, op model.Operation, i int, p model.Param) []slack.Block {
 	given := f.Request.Arg(i)
 	label := capitalizedName(p.Name)
 	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
 	choices := f.ChoicesOf(p)
 	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
 	switch {
-	case len(choices) == 0 || given != "" && !known && p.Kind != kernel.KindSource:
+	case len(choices) == 0 || given != "" && !known && p.Kind != model.KindSource:
 		if p.Many {
 			given = strings.Join(f.Request.Args[min(i, len(f.Request.Args)):], " ")
 		}
@@ -204,7 +204,7 @@ func (rd Renderer) argBlocks(f reply.Form, op kernel.Operation, i int, p kernel.
 		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
 	}
 	// The source of an import may also be a path or an old core's host name, which no list has.
-	both := p.Kind == kernel.KindSource
+	both := p.Kind == model.KindSource
 	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
 	if p.Names != "" {
 		label = cmp.Or(listLabels[p.Names], label)
@@ -229,7 +229,7 @@ func capitalizedName(s string) string {
 
 // flagBlocks returns the inputs of an operation's flags: one list for each group,
 // check boxes for the others without a value, and one input for each with a value.
-func (rd Renderer) flagBlocks(f reply.Form, op kernel.Operation) []slack.Block {
+func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 	var blocks []slack.Block
 	var groups []string
 	boxes := map[string][]*slack.OptionBlockObject{}
@@ -239,7 +239,7 @@ func (rd Renderer) flagBlocks(f reply.Form, op kernel.Operation) []slack.Block {
 		if takesValue {
 			id := partFlag + " " + flag.Name + " " + op.Name
 			var e slack.BlockElement = textInput(f.Request.Flag(flag.Name))
-			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 && flag.Kind == kernel.KindHosts {
+			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 && flag.Kind == model.KindHosts {
 				e = rd.hostsSelect(choices, f.Request.Flag(flag.Name))
 			} else if len(choices) > 0 {
 				e = rd.choiceSelect(choices, f.Request.Flag(flag.Name))

@@ -10,14 +10,14 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 )
 
 // FormRequest returns the request that the inputs of a form stand for. It checks nothing: the caller parses the request's text
 // like a typed command.
-func FormRequest(values action.Inputs, catalogue kernel.Catalogue) kernel.Request {
-	req := kernel.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
+func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request {
+	req := model.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
 	op, ok := catalogue.Find(req.Operation)
 	if !ok {
 		return req
@@ -92,7 +92,7 @@ func choicesIn(f reply.Form, block string) []reply.Choice {
 			return f.ChoicesOf(op.Params[i])
 		}
 	case partFlag:
-		if i := slices.IndexFunc(op.Flags, func(fl kernel.Flag) bool { return fl.Name == which }); i >= 0 {
+		if i := slices.IndexFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == which }); i >= 0 {
 			return f.Choices(op.Flags[i].Kind, "")
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -16,7 +16,7 @@ import (
 func TestAFormPromisesNothingOfAnotherCommand(t *testing.T) {
 	t.Parallel()
 	for _, operation := range []string{"schedule run", "retry"} {
-		raw, err := json.Marshal(form(reply.Form{Operations: jobs.Operations, Request: kernel.Request{Operation: operation}}))
+		raw, err := json.Marshal(form(reply.Form{Operations: jobs.Operations, Request: model.Request{Operation: operation}}))
 		if err != nil || strings.Contains(string(raw), "restarts no roles") || !strings.Contains(string(raw), "command") {
 			t.Errorf("%s: %v, %s", operation, err, raw[max(0, len(raw)-600):])
 		}
@@ -27,8 +27,8 @@ func TestAFormPromisesNothingOfAnotherCommand(t *testing.T) {
 func TestARequestWithHooksPromisesNothing(t *testing.T) {
 	t.Parallel()
 	r := bottest.NewRun("r1", runs.Awaiting, prod)
-	r.Effect = kernel.Change
-	r.Plan = &kernel.Plan{Operation: "export cluster", Effect: kernel.Change, Steps: []kernel.Step{{Key: "hook-x", Name: "restart our router", Node: kernel.Core, Argv: []string{"kato", "restart", "router"}}}}
+	r.Effect = model.Change
+	r.Plan = &model.Plan{Operation: "export cluster", Effect: model.Change, Steps: []model.Step{{Key: "hook-x", Name: "restart our router", Node: model.Core, Argv: []string{"kato", "restart", "router"}}}}
 	_, blocks, _ := parts(render.Approval(r, runs.Approval{Run: "r1", Cluster: "prod", State: runs.ApprovalWaiting, Quorum: 1, Expires: asked}))
 	if raw, err := json.Marshal(blocks); err != nil || strings.Contains(string(raw), "restarts no roles") {
 		t.Errorf("%v, %s", err, raw[:600])

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -74,11 +74,11 @@ func FuzzMessagesAreInert(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		r := bottest.NewRun("r1", runs.Running, prod)
 		r.Text, r.Request.Reason, r.Request.Operation, r.Remark, r.Trouble, r.Changed = s, s, s, s, s, s
-		r.Next = kernel.Advice{Text: s, Commands: []string{s, s}, Offers: []string{s, s}}
-		r.Verdict = &kernel.Verdict{Summary: s, Report: s, Next: r.Next}
-		r.Plan = &kernel.Plan{
-			Steps: []kernel.Step{{Name: s, Node: s, Argv: []string{s, s}}}, Facts: []kernel.Fact{{Name: s, Value: s}}, Notes: []string{s},
-			Findings: []kernel.Finding{{Level: kernel.Stop, Text: s, Fix: kernel.Advice{Text: s}}},
+		r.Next = model.Advice{Text: s, Commands: []string{s, s}, Offers: []string{s, s}}
+		r.Verdict = &model.Verdict{Summary: s, Report: s, Next: r.Next}
+		r.Plan = &model.Plan{
+			Steps: []model.Step{{Name: s, Node: s, Argv: []string{s, s}}}, Facts: []model.Fact{{Name: s, Value: s}}, Notes: []string{s},
+			Findings: []model.Finding{{Level: model.Stop, Text: s, Fix: model.Advice{Text: s}}},
 		}
 		r.Cluster.Name, r.Request.Cluster = s, s
 		text, blocks, plain := parts(render.Run(view.RunStatus{Run: r, Tail: []byte(s)}))

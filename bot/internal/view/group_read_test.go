@@ -7,25 +7,25 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
 // patchStatusOf returns an ended `patch status` on n clusters. The last one is unreachable, and a patch waits on every third.
 func patchStatusOf(n int) runs.Run {
-	r := runs.Run{ID: "k3v9t2m4qd", Request: kernel.Request{Operation: "patch status", Group: "all"}, Effect: kernel.Read, State: runs.Failed,
+	r := runs.Run{ID: "k3v9t2m4qd", Request: model.Request{Operation: "patch status", Group: "all"}, Effect: model.Read, State: runs.Failed,
 		Steps: make([]runs.StepRecord, n)}
 	for i := range n {
 		m := runs.Member{Cluster: fmt.Sprint("eu-", i), Command: "patch status", Installed: []string{"old-fix", "tls-fix"},
-			Verdict: &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "No patches are waiting."}}
+			Verdict: &model.Verdict{Outcome: model.Succeeded, Summary: "No patches are waiting."}}
 		switch {
 		case i == n-1:
-			m.Installed, m.Verdict = nil, &kernel.Verdict{Outcome: kernel.Failed, Summary: "Unreachable."}
+			m.Installed, m.Verdict = nil, &model.Verdict{Outcome: model.Failed, Summary: "Unreachable."}
 		case i%3 == 0:
 			m.Installed = m.Installed[:1]
-			m.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "1 patch can be installed.", Concern: true}
-			m.Verdict.Data.Patches = &kernel.PatchCount{Waiting: 1, Names: []string{"tls-fix"}}
+			m.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "1 patch can be installed.", Concern: true}
+			m.Verdict.Data.Patches = &model.PatchCount{Waiting: 1, Names: []string{"tls-fix"}}
 		}
 		r.Members = append(r.Members, m)
 	}

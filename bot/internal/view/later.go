@@ -7,7 +7,7 @@ import (
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -16,7 +16,7 @@ import (
 // requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
 // header, so the time is in the cluster's zone.
 func requestHeadline(r runs.Run, room int) string {
-	question := impact.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &kernel.Plan{}))
+	question := impact.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &model.Plan{}))
 	at := ""
 	if !r.At.IsZero() {
 		at = ", " + r.Cluster.TitleTime(r.At)
@@ -43,7 +43,7 @@ func addWaitReason(card *card, v RunStatus) {
 	waits := v.WaitsFor
 	onTime := startsLater(r) && strings.HasPrefix(waits, "starts on ")
 	switch {
-	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != kernel.Change:
+	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != model.Change:
 		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r) + approvalThen))
 	case onTime && nothingToDoYet(r) != "":
 		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r)))

@@ -14,7 +14,7 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/view"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/prose"
 	"alsbot/jobs"
@@ -32,10 +32,10 @@ func TestMessagesGolden(t *testing.T) {
 	night := report.Daily{From: at(0).AddDate(0, 0, -1), To: at(0), Looks: 6, Slots: report.Slots{Came: 2, Ran: 1, Missed: 1, Misses: []string{"nightly-backup"}}, Audit: "7:abc",
 		Runs:     []report.Run{{ID: "7q4k2m9xw1", Text: "patch install @prod", By: "@ann", State: "failed", Why: "the disk is full"}},
 		Coming:   []report.Event{{At: at(60), What: "nightly-backup: export cluster"}},
-		Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Reading{Data: kernel.Data{Patches: &kernel.PatchCount{Urgent: 1}}}}, Roles: &kernel.RoleCount{Text: "All 15 roles are up."}}}}
+		Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Reading{Data: model.Data{Patches: &model.PatchCount{Urgent: 1}}}}, Roles: &model.RoleCount{Text: "All 15 roles are up."}}}}
 	daily := run(runs.Succeeded, func(r *runs.Run) {
 		v := night.Verdict()
-		r.Text, r.Effect, r.Plan, r.Request = "daily", kernel.Read, nil, kernel.Request{Operation: "daily"}
+		r.Text, r.Effect, r.Plan, r.Request = "daily", model.Read, nil, model.Request{Operation: "daily"}
 		r.Verdict, r.Started, r.Ended, r.Next = &v, at(0), at(0).Add(4*time.Second), v.Next
 	})
 	for name, m := range map[string]view.Message{
@@ -87,7 +87,7 @@ func TestViewsGolden(t *testing.T) {
 		return form(reply.Form{Request: req, Operations: jobs.Operations, Clusters: []string{"prod", "test"}, Several: true})
 	}
 	wipe := run(runs.Awaiting, func(r *runs.Run) {
-		r.Text, r.Effect, r.Request = "import cluster /mnt/nas/b.tgz @prod", kernel.Destroy, kernel.Request{Operation: "import cluster", Args: []string{"/mnt/nas/b.tgz"}, Cluster: "prod"}
+		r.Text, r.Effect, r.Request = "import cluster /mnt/nas/b.tgz @prod", model.Destroy, model.Request{Operation: "import cluster", Args: []string{"/mnt/nas/b.tgz"}, Cluster: "prod"}
 	})
 	for name, v := range map[string]any{
 		"home": homeTab(home), "form-restart": form("restart router @prod"), "form-import": form("import cluster /mnt/nas/b.tgz @prod"),
@@ -126,11 +126,11 @@ func TestRolesDownBeforeARun(t *testing.T) {
 	t.Parallel()
 	for _, seen := range []bool{false, true} {
 		r := run(runs.Succeeded, func(r *runs.Run) {
-			r.Effect = kernel.Restart
-			r.Plan.Findings = []kernel.Finding{{Level: kernel.Warn, Key: precheck.RolesDown, Text: "dea is STOPPED"}}
-			r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "the affected role is running"}
+			r.Effect = model.Restart
+			r.Plan.Findings = []model.Finding{{Level: model.Warn, Key: precheck.RolesDown, Text: "dea is STOPPED"}}
+			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "the affected role is running"}
 			if seen {
-				r.Verdict.Data.Roles = &kernel.RoleCount{}
+				r.Verdict.Data.Roles = &model.RoleCount{}
 			}
 		})
 		if _, _, plain := parts(render.Run(view.RunStatus{Run: r})); strings.Contains(plain, "STOPPED") == seen {

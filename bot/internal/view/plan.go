@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // An approval request shows a plan in three parts. First come the warnings of the checks, the worst first (addWarnings). A folded
@@ -27,10 +27,10 @@ const (
 )
 
 // addWarnings adds the warnings, which no approver may miss. It returns how much of the plan's room they take.
-func addWarnings(c *card, p kernel.Plan) (room int) {
+func addWarnings(c *card, p model.Plan) (room int) {
 	warnings := p.Warnings()
 	for i := maxAdvised; i < len(warnings); i++ {
-		warnings[i].Fix = kernel.Advice{}
+		warnings[i].Fix = model.Advice{}
 	}
 	found := findingTexts(c, warnings)
 	room = min(phrase.TotalLength(found), planRoom*findingsPercent/100)
@@ -39,7 +39,7 @@ func addWarnings(c *card, p kernel.Plan) (room int) {
 }
 
 // addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
-func addPlan(c *card, p kernel.Plan, room int) {
+func addPlan(c *card, p model.Plan, room int) {
 	var steps, wants, notes []string
 	length := 0
 	for i, s := range p.Steps {
@@ -80,7 +80,7 @@ func addPlan(c *card, p kernel.Plan, room int) {
 
 // addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
 // the card as truncated.
-func addImpact(c *card, p kernel.Plan) {
+func addImpact(c *card, p model.Plan) {
 	wasTruncated := c.truncated
 	affected := p.Impact()
 	c.within(maxImpact, func() {
@@ -101,7 +101,7 @@ func addImpact(c *card, p kernel.Plan) {
 }
 
 // findingTexts returns a line for each finding.
-func findingTexts(c *card, found []kernel.Finding) []string {
+func findingTexts(c *card, found []model.Finding) []string {
 	var out []string
 	for _, f := range found {
 		s := levelIcon(f.Level) + " " + f.Text
@@ -134,7 +134,7 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 }
 
 // stepText returns what a step runs, and where.
-func stepText(c *card, i int, s kernel.Step) string {
+func stepText(c *card, i int, s model.Step) string {
 	command := strings.ReplaceAll(c.Cleaner.Command(s.Line()), "\n", "⏎")
 	text := fmt.Sprintf("%d. %s\n   %s", i+1, c.oneLine(fmt.Sprintf("%s, on %s", s.Name, s.Node)), command)
 	if s.Always {
@@ -152,7 +152,7 @@ func (c *card) oneLine(s string) string {
 }
 
 // factRows returns the facts of a plan in two columns. A list that is too long is abbreviated.
-func factRows(c *card, facts []kernel.Fact) (rows []string) {
+func factRows(c *card, facts []model.Fact) (rows []string) {
 	width := 0
 	for _, f := range facts {
 		width = max(width, utf8.RuneCountInString(f.Name))

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/bot/internal/bottest"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -48,25 +48,25 @@ func TestBigRequestShowsWhatMatters(t *testing.T) {
 // Hostile or huge values don't make a plan break Slack's limits.
 func TestEveryPlanStaysWithinSlackLimits(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*kernel.Plan){
-		"long names": func(p *kernel.Plan) { p.Facts[0].Name = strings.Repeat("n", 5000) },
-		"many facts": func(p *kernel.Plan) {
+	for name, change := range map[string]func(*model.Plan){
+		"long names": func(p *model.Plan) { p.Facts[0].Name = strings.Repeat("n", 5000) },
+		"many facts": func(p *model.Plan) {
 			for range 9 {
 				p.Facts = append(p.Facts, p.Facts...)
 			}
 		},
-		"long step": func(p *kernel.Plan) { p.Steps[0].Argv = []string{strings.Repeat("x", 20000)} },
-		"many verify": func(p *kernel.Plan) {
+		"long step": func(p *model.Plan) { p.Steps[0].Argv = []string{strings.Repeat("x", 20000)} },
+		"many verify": func(p *model.Plan) {
 			for range 3 {
 				p.Verify = append(p.Verify, p.Steps...)
 			}
 		},
-		"many finding": func(p *kernel.Plan) {
+		"many finding": func(p *model.Plan) {
 			for range 5 {
 				p.Findings = append(p.Findings, p.Findings...)
 			}
 		},
-		"long nodes": func(p *kernel.Plan) { p.Steps[0].Node = strings.Repeat("n", 9000) },
+		"long nodes": func(p *model.Plan) { p.Steps[0].Node = strings.Repeat("n", 9000) },
 	} {
 		r, a := bottest.BigRequest(t)
 		change(r.Plan)

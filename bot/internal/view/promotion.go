@@ -9,7 +9,7 @@ import (
 	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -34,26 +34,26 @@ func addElsewhere(card *card) {
 }
 
 // foldsExtent reports whether a request for packages has to make room on a phone for the line about other clusters.
-func foldsExtent(card *card, plan kernel.Plan) bool {
+func foldsExtent(card *card, plan model.Plan) bool {
 	return card.promotion.Elsewhere != "" && plan.Brief.Extent != ""
 }
 
 // extentLines returns the words that follow a request's risk, and then the lines that list its changes. Where room is short, only
 // the duration stays of those words. A list with CVEs stays too, unless warnings need its room. Any other list shrinks to
 // the names of the packages. The plan has all versions.
-func extentLines(card *card, plan kernel.Plan) []string {
+func extentLines(card *card, plan model.Plan) []string {
 	whole := strings.Split(impact.Extent(plan), "\n")
 	if !foldsExtent(card, plan) {
 		return whole
 	}
 	if plan.Updates.NamesCVEs() && len(plan.Warnings()) == 0 {
-		return append([]string{kernel.DurationNoteOf(plan)}, whole[1:]...)
+		return append([]string{model.DurationNoteOf(plan)}, whole[1:]...)
 	}
 	var names []string
 	for _, one := range als.SoftwareOf(plan) {
 		names = append(names, one.Name)
 	}
-	lines := []string{kernel.DurationNoteOf(plan)}
+	lines := []string{model.DurationNoteOf(plan)}
 	if plan.Updates.NamesCVEs() {
 		lines[0] = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + lines[0])
 	}
@@ -64,7 +64,7 @@ func extentLines(card *card, plan kernel.Plan) []string {
 }
 
 // addFoldedExtent adds to a folded plan the sentences about the size of its changes, if the request had no room for them.
-func addFoldedExtent(card *card, plan kernel.Plan) {
+func addFoldedExtent(card *card, plan model.Plan) {
 	if foldsExtent(card, plan) {
 		sentences, _, _ := strings.Cut(impact.Extent(plan), "\n")
 		card.within(elsewhereRoom, func() { card.line(card.text(sentences)) })

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
@@ -49,7 +49,7 @@ func addRollProgress(card *card, r runs.Run) {
 		if nodes[doing] == nil && doing != done && doing != untouched && doing != leftOut {
 			atWork = append(atWork, doing)
 		}
-		nodes[doing] = append(nodes[doing], kernel.NodeName(at.Node))
+		nodes[doing] = append(nodes[doing], model.NodeName(at.Node))
 	}
 	if r.Plan.Roll != nil {
 		nodes[leftOut] = append(nodes[leftOut], r.Plan.Roll.LeftOut...)
@@ -167,8 +167,8 @@ func activityOf(r runs.Run, at turn.Progress, last *runs.StepRecord, verifying b
 }
 
 // taskName returns the name of a step without its node, which a step has in its name if it runs on another host.
-func taskName(s kernel.Step) string {
-	return strings.TrimSuffix(s.Name, " ("+kernel.NodeName(s.Turn.Node)+")")
+func taskName(s model.Step) string {
+	return strings.TrimSuffix(s.Name, " ("+model.NodeName(s.Turn.Node)+")")
 }
 
 // cancelInRoll says what a cancel does to a running step that it can't simply end. It returns "" for all other steps.

@@ -8,16 +8,16 @@ import (
 	"time"
 
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
-	"alsbot/internal/turn"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 )
 
 func TestTheProgressOfFiftyNodesHasThreeLines(t *testing.T) {
 	at, good := time.Date(2027, 1, 11, 9, 0, 0, 0, time.UTC), 0
-	r := runs.Run{ID: "k3v9t2", Text: "os reboot @web", State: runs.Running, Effect: kernel.Restart, Plan: &kernel.Plan{}}
+	r := runs.Run{ID: "k3v9t2", Text: "os reboot @web", State: runs.Running, Effect: model.Restart, Plan: &model.Plan{}}
 	for n := 1; n <= 50; n++ {
-		s := runs.StepRecord{Step: kernel.Step{Key: "reboot", Name: "reboot", Node: fmt.Sprint("web", n)}}
+		s := runs.StepRecord{Step: model.Step{Key: "reboot", Name: "reboot", Node: fmt.Sprint("web", n)}}
 		s.Step.Turn.Node, s.Step.Turn.Phase, s.Step.Reboots = s.Step.Node, turn.Work, true
 		if s.Sent = n <= 25; n < 25 {
 			s.Started, s.Ended, s.Exit = at, at, &good

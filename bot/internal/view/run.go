@@ -10,7 +10,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
@@ -161,8 +161,8 @@ func addFindings(card *card, r runs.Run, approved bool) {
 	if r.Plan == nil || r.Request.Dry && r.State != runs.Failed {
 		return
 	}
-	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f kernel.Finding) bool {
-		warned := f.Level != kernel.Stop && (approved || !r.State.Final())
+	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f model.Finding) bool {
+		warned := f.Level != model.Stop && (approved || !r.State.Final())
 		said := r.Verdict != nil && strings.Contains(r.Verdict.Summary, f.Text)
 		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
 	})
@@ -174,7 +174,7 @@ func addFindings(card *card, r runs.Run, approved bool) {
 // rolesSeenAfter reports whether the verdict describes the roles after a change that didn't fail. Findings about the roles from
 // before the change may then be out of date.
 func rolesSeenAfter(r runs.Run) bool {
-	return r.Effect != kernel.Read && r.State != runs.Failed && r.Verdict != nil && r.Verdict.Data.Roles != nil
+	return r.Effect != model.Read && r.State != runs.Failed && r.Verdict != nil && r.Verdict.Data.Roles != nil
 }
 
 // addRequestLocation says where the approval request is, and until when it is open.
@@ -230,7 +230,7 @@ func addOutcome(card *card, r runs.Run) {
 	}
 	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
 	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
-	if r.Effect != kernel.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
+	if r.Effect != model.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
 		card.folded(wordDetails, func() { card.pre(report, maxReport) })
 		return
 	}

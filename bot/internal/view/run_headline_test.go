@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
 func TestARunShowsItsReasonOnce(t *testing.T) {
 	for _, state := range []runs.State{runs.Awaiting, runs.Running, runs.Cancelled} {
-		r := run(state, func(r *runs.Run) { r.Text = kernel.Command(r.Request) })
+		r := run(state, func(r *runs.Run) { r.Text = model.Command(r.Request) })
 		if _, _, text := parts(render.Run(view.RunStatus{Run: r})); strings.Count(text, r.Request.Reason) != 1 {
 			t.Errorf("%s: %s", state, text)
 		}
@@ -20,7 +20,7 @@ func TestARunShowsItsReasonOnce(t *testing.T) {
 
 func TestAReportThatBeginsWithAnUrgentProblemHasACross(t *testing.T) {
 	r := run(runs.Succeeded, func(r *runs.Run) {
-		r.Verdict = &kernel.Verdict{Concern: true, Lines: []kernel.Line{{Text: "@prod is unreachable", Wrong: true, Urgent: true}}}
+		r.Verdict = &model.Verdict{Concern: true, Lines: []model.Line{{Text: "@prod is unreachable", Wrong: true, Urgent: true}}}
 	})
 	if _, _, text := parts(render.Run(view.RunStatus{Run: r})); !strings.HasPrefix(text, "❌ @prod is unreachable") {
 		t.Error(text)

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/bot/internal/bottest"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -21,7 +21,7 @@ func TestRunGolden(t *testing.T) {
 	for name, v := range map[string]view.RunStatus{
 		"planned": {Run: run(runs.Planned, func(r *runs.Run) { r.Plan = nil })},
 		"stopped": {Run: run(runs.Failed, func(r *runs.Run) {
-			stop := kernel.Finding{Level: kernel.Stop, Text: "the disk is full", Fix: kernel.Advise("Make room.")}
+			stop := model.Finding{Level: model.Stop, Text: "the disk is full", Fix: model.Advise("Make room.")}
 			r.Plan.Findings, r.Trouble, r.Next = append(r.Plan.Findings, stop), stop.Text, stop.Fix
 		})},
 		"awaiting": {Run: run(runs.Awaiting, nil), Request: view.RequestLocation{Channel: approve},
@@ -46,43 +46,43 @@ func TestRunGolden(t *testing.T) {
 		"succeeded": {Run: run(runs.Succeeded, func(r *runs.Run) {
 			r.Started, r.Ended = at(1), at(4)
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(0)}, {Step: r.Plan.Steps[1], Started: at(2), Exit: exit(0)}}
-			r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "1 patch installed, and router runs", Report: "it's-one  installed\nrouter    RUNNING"}
+			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "1 patch installed, and router runs", Report: "it's-one  installed\nrouter    RUNNING"}
 		})},
 		"unconfirmed": {Run: run(runs.Unconfirmed, func(r *runs.Run) {
 			r.Started, r.Ended, r.Trouble = at(1), at(4), "kato's history couldn't be read"
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(0)}}
 		})},
 		"look": {Run: run(runs.Succeeded, func(r *runs.Run) {
-			r.Effect, r.Text, r.Request.Operation, r.Request.Reason, r.Started, r.Ended = kernel.Read, "status @prod", "status", "", at(1), at(2)
-			r.Plan = &kernel.Plan{Operation: "status", Effect: kernel.Read, Steps: r.Plan.Steps[:1]}
+			r.Effect, r.Text, r.Request.Operation, r.Request.Reason, r.Started, r.Ended = model.Read, "status @prod", "status", "", at(1), at(2)
+			r.Plan = &model.Plan{Operation: "status", Effect: model.Read, Steps: r.Plan.Steps[:1]}
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(0)}}
-			r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "all 15 roles on 4 nodes run", Report: "router  RUNNING"}
+			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "all 15 roles on 4 nodes run", Report: "router  RUNNING"}
 		})},
 		"look-amiss": {Run: run(runs.Succeeded, func(r *runs.Run) {
-			r.Effect, r.Text, r.Request.Operation, r.Started, r.Ended = kernel.Read, "status @prod", "status", at(1), at(2)
-			r.Plan = &kernel.Plan{Operation: "status", Effect: kernel.Read, Steps: r.Plan.Steps[:1]}
+			r.Effect, r.Text, r.Request.Operation, r.Started, r.Ended = model.Read, "status @prod", "status", at(1), at(2)
+			r.Plan = &model.Plan{Operation: "status", Effect: model.Read, Steps: r.Plan.Steps[:1]}
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(70)}}
-			r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Concern: true, Summary: "1 of 4 nodes cannot be reached, 13 of 15 roles run", Report: "router  RUNNING"}
+			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Concern: true, Summary: "1 of 4 nodes cannot be reached, 13 of 15 roles run", Report: "router  RUNNING"}
 		})},
 		"offers": {Run: run(runs.Succeeded, func(r *runs.Run) {
-			r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "1 patch installed; no role was restarted",
-				Next: kernel.Advice{Text: "To load the patches, type `restart router @prod`.", Offers: []string{"restart router @prod"}}}
+			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "1 patch installed; no role was restarted",
+				Next: model.Advice{Text: "To load the patches, type `restart router @prod`.", Offers: []string{"restart router @prod"}}}
 			r.Next = r.Verdict.Next
 		})},
 		"failed": {Run: run(runs.Failed, func(r *runs.Run) {
 			r.Started, r.Ended = at(1), at(4)
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(3)}}
-			r.Trouble, r.Next = "kato ended with exit status 3", kernel.Advise("look at %s", kernel.Typed("output 7q4k2m9xw1"))
+			r.Trouble, r.Next = "kato ended with exit status 3", model.Advise("look at %s", model.Typed("output 7q4k2m9xw1"))
 		})},
 		"lost": {Run: run(runs.Lost, func(r *runs.Run) {
-			r.Started, r.Ended, r.Trouble, r.Next = at(1), at(4), "10.0.0.10 was rebooted", kernel.Advise("check the cluster, then type %s", kernel.Typed("acknowledge 7q4k2m9xw1"))
+			r.Started, r.Ended, r.Trouble, r.Next = at(1), at(4), "10.0.0.10 was rebooted", model.Advise("check the cluster, then type %s", model.Typed("acknowledge 7q4k2m9xw1"))
 		})},
 		"void":      {Run: run(runs.Void, func(r *runs.Run) { r.Trouble = "patches: it's-one, now none" })},
 		"renewed":   {Run: run(runs.Awaiting, func(r *runs.Run) { r.Replaces, r.Changed = "old1", "patches: it's-one, now it's-two" })},
 		"replanned": {Run: run(runs.Queued, func(r *runs.Run) { r.Changed = "patches: it's-one, now it's-two" }), WaitsFor: "next in the queue"},
 		"dry": {Run: run(runs.Succeeded, func(r *runs.Run) {
 			r.Request.Dry, r.Text = true, "plan patch install @prod"
-			r.Verdict = &kernel.Verdict{Summary: "This is what would happen. Nothing ran.", Report: r.Plan.Text()}
+			r.Verdict = &model.Verdict{Summary: "This is what would happen. Nothing ran.", Report: r.Plan.Text()}
 		})},
 		"schedule": {Run: run(runs.Failed, func(r *runs.Run) {
 			r.By, r.Trouble = runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, "no space left on /mnt/nas"
@@ -150,10 +150,10 @@ func TestHugeRunStaysWithinSlackLimits(t *testing.T) {
 	for _, huge := range []string{strings.Repeat("x", 1<<20), strings.Repeat("äöü <&>\n", 1<<16), strings.Repeat("<@", 1<<16)} {
 		r := run(runs.Running, nil)
 		r.Text, r.Request.Reason, r.Trouble, r.Next.Text, r.Changed, r.Remark = huge, huge, huge, huge, huge, huge
-		r.Verdict = &kernel.Verdict{Summary: huge, Report: huge}
+		r.Verdict = &model.Verdict{Summary: huge, Report: huge}
 		for range 200 {
-			r.Plan.Steps = append(r.Plan.Steps, kernel.Step{Name: huge[:1000], Argv: []string{huge[:1000]}})
-			r.Plan.Findings = append(r.Plan.Findings, kernel.Finding{Level: kernel.Stop, Text: huge[:1000]})
+			r.Plan.Steps = append(r.Plan.Steps, model.Step{Name: huge[:1000], Argv: []string{huge[:1000]}})
+			r.Plan.Findings = append(r.Plan.Findings, model.Finding{Level: model.Stop, Text: huge[:1000]})
 		}
 		r.Request.Dry = true
 		for _, m := range []func() (string, any, string){
@@ -206,7 +206,7 @@ func TestReasonsAreQuotedAsTheyAre(t *testing.T) {
 func TestAnApproverWasNotShownLaterWarnings(t *testing.T) {
 	t.Parallel()
 	r := run(runs.Running, func(r *runs.Run) {
-		r.Plan.Findings = []kernel.Finding{{Level: kernel.Warn, Volatile: true, Text: "kato is already running"}}
+		r.Plan.Findings = []model.Finding{{Level: model.Warn, Volatile: true, Text: "kato is already running"}}
 	})
 	for state, want := range map[runs.ApprovalState]bool{runs.ApprovalGiven: true, runs.ApprovalWaiting: false} {
 		_, _, plain := parts(render.Approval(r, runs.Approval{Run: r.ID, State: state, Quorum: 1}))

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -72,7 +72,7 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 	r.Verdict = nil
 	if i := r.Turn(); r.State.Final() && i < len(r.Members) && r.Members[i].Hidden {
 		r.Trouble = "stopped at " + hiddenCluster
-		r.Next = kernel.Advise("For the details, type %s.", kernel.Typed("run "+r.ID))
+		r.Next = model.Advise("For the details, type %s.", model.Typed("run "+r.ID))
 	}
 	return r
 }

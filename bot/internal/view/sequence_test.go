@@ -6,12 +6,12 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
 func TestASequenceOfFiftyClustersFitsOnAPhone(t *testing.T) {
-	r := runs.Run{ID: "k3v9t2m4qd", Request: kernel.Request{Operation: "patch install", Group: "all"}, Effect: kernel.Restart, State: runs.Running}
+	r := runs.Run{ID: "k3v9t2m4qd", Request: model.Request{Operation: "patch install", Group: "all"}, Effect: model.Restart, State: runs.Running}
 	for i := range 50 {
 		m := runs.Member{Cluster: fmt.Sprintf("region-%02d", i)}
 		switch {

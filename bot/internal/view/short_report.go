@@ -3,7 +3,7 @@ package view
 import (
 	"slices"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -16,7 +16,7 @@ func shortReport(card *card, r runs.Run) Message {
 		icon = urgentIcon
 	}
 	// Only the first line of the message gets the icon, so draw clears the icon after using it.
-	draw := func(lines []kernel.Line) {
+	draw := func(lines []model.Line) {
 		var all [][]span
 		for i, l := range lines {
 			line := []span{card.text(l.Text)}
@@ -31,7 +31,7 @@ func shortReport(card *card, r runs.Run) Message {
 		}
 		card.lines(all...)
 	}
-	firstGood := slices.IndexFunc(v.Lines, func(l kernel.Line) bool { return !l.Wrong })
+	firstGood := slices.IndexFunc(v.Lines, func(l model.Line) bool { return !l.Wrong })
 	if firstGood < 0 {
 		firstGood = len(v.Lines)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -75,18 +75,18 @@ var approvalLabels = map[runs.ApprovalState]struct{ icon, words string }{
 }
 
 // effectText explains an effect to a person who has to decide.
-func effectText(e kernel.Effect, onHosts bool) string {
-	if e == kernel.Restart && onHosts {
+func effectText(e model.Effect, onHosts bool) string {
+	if e == model.Restart && onHosts {
 		return "restarts services or hosts"
 	}
 	switch e {
-	case kernel.Read:
+	case model.Read:
 		return "changes nothing"
-	case kernel.Change:
+	case model.Change:
 		return "makes changes"
-	case kernel.Restart:
+	case model.Restart:
 		return "stops, starts or restarts roles"
-	case kernel.Destroy:
+	case model.Destroy:
 		return "overwrites or discards data"
 	}
 	return string(e)
@@ -106,8 +106,8 @@ func cancelText(r runs.Run) string {
 }
 
 // levelIcon returns the icon of a finding's level.
-func levelIcon(l kernel.Level) string {
-	if l == kernel.Stop {
+func levelIcon(l model.Level) string {
+	if l == model.Stop {
 		return "⛔"
 	}
 	return "⚠️"
@@ -238,8 +238,8 @@ const (
 )
 
 // listLabels has the label of each kind of list in the form.
-var listLabels = map[kernel.Named]string{
-	kernel.NamesPatch: "Patch", kernel.NamesBackup: "Backup", kernel.NamesSchedule: "Schedule", kernel.NamesRun: wordRun, kernel.NamesOpenRun: wordRun,
+var listLabels = map[model.Named]string{
+	model.NamesPatch: "Patch", model.NamesBackup: "Backup", model.NamesSchedule: "Schedule", model.NamesRun: wordRun, model.NamesOpenRun: wordRun,
 }
 
 // The texts of requests with a start time.

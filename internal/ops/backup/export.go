@@ -13,7 +13,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 )
@@ -23,9 +23,9 @@ import (
 // archive gets the target's name.
 
 var (
-	probeTargetAfter = kernel.StepID{Key: "target-after", Label: "look at the target again"}
-	stepSettle       = kernel.StepID{Key: "settle", Label: "read the archive back"}
-	stepKeep         = kernel.StepID{Key: "keep", Label: "give the archive its name"}
+	probeTargetAfter = model.StepID{Key: "target-after", Label: "look at the target again"}
+	stepSettle       = model.StepID{Key: "settle", Label: "read the archive back"}
+	stepKeep         = model.StepID{Key: "keep", Label: "give the archive its name"}
 )
 
 //go:embed node/export_keep.sh
@@ -67,38 +67,38 @@ const exportDetail = "kato writes the archive to a private directory next to FIL
 
 // ExportCluster is `export cluster`, which backs up the whole cluster.
 var ExportCluster = exportOp("export cluster", "back up the whole cluster to an archive, and verify the archive", nil).WithAlias("backup").
-	WithListing(kernel.TopicBackup, 10, "take a backup")
+	WithListing(model.TopicBackup, 10, "take a backup")
 
 // ExportNode is `export node`, which backs up one node.
 var ExportNode = exportOp("export node", "export one node to an archive, and verify the archive",
-	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node to export; default: the node with the filesystem role"}}).
-	WithListing(kernel.TopicBackup, 40, "back up one node")
+	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node to export; default: the node with the filesystem role"}}).
+	WithListing(model.TopicBackup, 40, "back up one node")
 
 // exportOp builds an export operation. An export succeeds only if the node can read the archive to its end.
-func exportOp(name, summary string, flags []kernel.Flag) kernel.Operation {
-	flags = append(flags, kernel.Flag{Name: "maintenance", Help: "turn maintenance mode on for the export, then restore its previous state"})
-	return kernel.Operation{
+func exportOp(name, summary string, flags []model.Flag) model.Operation {
+	flags = append(flags, model.Flag{Name: "maintenance", Help: "turn maintenance mode on for the export, then restore its previous state"})
+	return model.Operation{
 		Name: name, Also: "backup dump save", Shell: archives.KatoData(name), Family: archives.Family,
-		Effect: kernel.FixedEffect(kernel.Change), Survey: true, Earlier: true,
+		Effect: model.FixedEffect(model.Change), Survey: true, Earlier: true,
 		Summary: summary, Detail: exportDetail,
 		Proof:   "gzip and tar can read the whole archive, the archive isn't suspect, and FILE has the size that was read.",
 		Example: name + " /mnt/nas/helion-backup.tgz @prod",
 		Asks:    "Back up {target}",
-		Params: []kernel.Param{{Name: "FILE", Kind: kernel.KindArchive, Optional: true,
+		Params: []model.Param{{Name: "FILE", Kind: model.KindArchive, Optional: true,
 			Help: "an absolute path on the node that ends in .tgz"}},
 		Flags:  append(flags, archives.ContentFlags()...),
 		Checks: exportChecks,
 		Plan:   planExport,
 		Judge:  judge.ByWants(exportWording),
 
-		LeavesPartialChange: kernel.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
+		LeavesPartialChange: model.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
 	}
 }
 
 // exportNode returns the node on which an export runs, as kato names it.
-func exportNode(r kernel.Request, c kernel.Cluster) string {
-	if r.Has(kernel.FlagNode) {
-		return r.Flag(kernel.FlagNode)
+func exportNode(r model.Request, c model.Cluster) string {
+	if r.Has(model.FlagNode) {
+		return r.Flag(model.FlagNode)
 	}
 	if n, ok := c.NodeWith("filesystem"); ok {
 		return n.IP
@@ -106,7 +106,7 @@ func exportNode(r kernel.Request, c kernel.Cluster) string {
 	return c.CoreIP()
 }
 
-func exportChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := exportAllowed(r, c); err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func exportChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	steps := []kernel.Step{targetProbe(archives.TargetID, c.StepNode(exportNode(r, c)), dir, base, temp)}
+	steps := []model.Step{targetProbe(archives.TargetID, c.StepNode(exportNode(r, c)), dir, base, temp)}
 	if r.Has("maintenance") {
 		steps = append(steps, probe.Maintenance(c, probe.MaintenanceID))
 	}
@@ -123,14 +123,14 @@ func exportChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 
 // exportNeeds returns an export's preconditions, on its node and on the core. To export a cluster, kato connects by SSH from both to
 // the other nodes. Which of them it needs depends on the contents, so that check only warns.
-func exportNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
+func exportNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	var needs []precheck.Need
-	if !r.Has(kernel.FlagNode) {
-		needs = append(needs, precheck.Need{Check: precheck.FilesystemNode, Node: kernel.Core})
+	if !r.Has(model.FlagNode) {
+		needs = append(needs, precheck.Need{Check: precheck.FilesystemNode, Node: model.Core})
 	}
 	nodes := []string{c.StepNode(exportNode(r, c))}
-	if nodes[0] != kernel.Core {
-		nodes = append(nodes, kernel.Core)
+	if nodes[0] != model.Core {
+		nodes = append(nodes, model.Core)
 	}
 	for _, node := range nodes {
 		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node})
@@ -141,15 +141,15 @@ func exportNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
 	return needs
 }
 
-func exportAllowed(r kernel.Request, c kernel.Cluster) error {
+func exportAllowed(r model.Request, c model.Cluster) error {
 	if err := c.RequireFlags(r, archives.ContentFlags()); err != nil {
 		return err
 	}
-	return c.RequireNode(r.Flag(kernel.FlagNode))
+	return c.RequireNode(r.Flag(model.FlagNode))
 }
 
-func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Change)
+func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
 	c.History = comparableHistory(r, c)
 	if err := exportAllowed(r, c); err != nil {
 		return p, err
@@ -161,10 +161,10 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	precheck.Apply(&p, c, exportNeeds(r, c), rs)
 	probe, ok := rs.Of(archives.TargetID, "")
 	if !ok {
-		p.Findings.Stop("alsbot didn't check the target's directory", kernel.Advise("Try again."))
+		p.Findings.Stop("alsbot didn't check the target's directory", model.Advise("Try again."))
 		return p, nil
 	}
-	seen := kernel.KeyValues(probe.Output)
+	seen := model.KeyValues(probe.Output)
 	if f, bad := (archives.TargetArg{Value: cmp.Or(r.Arg(0), c.BackupDir), Word: "FILE"}).Finding(probe, seen, base); bad {
 		p.Findings.Add(f)
 		return p, nil
@@ -178,7 +178,7 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	}
 	dest := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
 	if of := foreignBackupAt(r, c, dest.node, dest.target, dest.mount); of != "" && seen["target"] == "file" {
-		p.Findings.Stop(dest.target+" is the backup of "+of, kernel.Advise("Name another FILE."))
+		p.Findings.Stop(dest.target+" is the backup of "+of, model.Advise("Name another FILE."))
 		return p, nil
 	}
 	p.Findings = append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...)
@@ -186,16 +186,16 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if _, full := p.Stopped(); full {
 		return p, nil
 	}
-	p.Facts = []kernel.Fact{
-		{Key: "node", Name: "node", Value: kernel.NodeName(exportNode(r, c))},
+	p.Facts = []model.Fact{
+		{Key: "node", Name: "node", Value: model.NodeName(exportNode(r, c))},
 		{Key: "archive", Name: "archive", Value: dest.target + dest.replaces(seen)},
 		{Key: "mount", Name: "filesystem", Value: dest.mount.String()},
 	}
 	if flags := archives.ExportFlags(r); len(flags) > 0 {
-		p.Facts = append(p.Facts, kernel.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
+		p.Facts = append(p.Facts, model.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
 	}
 	p.Steps = exportSteps(r, c, dest)
-	p.Verify = []kernel.Step{targetProbe(probeTargetAfter, dest.node, dest.dir, base, temp)}
+	p.Verify = []model.Step{targetProbe(probeTargetAfter, dest.node, dest.dir, base, temp)}
 	// If maintenance mode couldn't be read, the plan now has a finding that says so, and no steps.
 	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
@@ -226,7 +226,7 @@ type destination struct {
 }
 
 // destinationOf returns the destination of an export, from what the probe of its target has seen.
-func destinationOf(c kernel.Cluster, node, base, temp string, seen map[string]string) destination {
+func destinationOf(c model.Cluster, node, base, temp string, seen map[string]string) destination {
 	dest := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base),
 		was: cmp.Or(seen["size"], "absent"), mount: archives.ReadMount(seen)}
 	name := strings.TrimSuffix(dest.target, ".tgz")
@@ -256,27 +256,27 @@ func (dest destination) replaces(seen map[string]string) string {
 
 // exportSteps returns an export's steps. The node reads the archive even if kato fails, because a partial archive may be worth
 // keeping as suspect.
-func exportSteps(r kernel.Request, c kernel.Cluster, dest destination) []kernel.Step {
+func exportSteps(r model.Request, c model.Cluster, dest destination) []model.Step {
 	private := path.Join(dest.dir, dest.temp)
 	archive := path.Join(private, "archive.tgz")
-	prepare := kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", dest.dir, dest.temp,
+	prepare := model.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", dest.dir, dest.temp,
 		archives.MountLines(dest.mount))
-	return []kernel.Step{
-		kernel.StepPrepare.Step(dest.node, prepare).WithLimit(kernel.ProbeLimit),
-		kernel.StepExport.Step(dest.node, append(exportArgv(r, c), archive)).Tolerated(),
+	return []model.Step{
+		model.StepPrepare.Step(dest.node, prepare).WithLimit(model.ProbeLimit),
+		model.StepExport.Step(dest.node, append(exportArgv(r, c), archive)).Tolerated(),
 		{Key: stepSettle.Key, Name: stepSettle.Label, Node: dest.node,
-			Argv:    kernel.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
+			Argv:    model.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
 		// With Weigh, this step's figures are computed from the reading, and tell the script which name the archive gets.
 		{Key: stepKeep.Key, Name: stepKeep.Label, Node: dest.node,
-			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
-			Limit: kernel.ReadLimit},
-		kernel.StepClean.Step(dest.node, kernel.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(kernel.ProbeLimit),
+			Argv: model.Script(stamp+exportKeep, "alsbot-keep", archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
+			Limit: model.ReadLimit},
+		model.StepClean.Step(dest.node, model.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(model.ProbeLimit),
 	}
 }
 
 // exportArgv returns kato's command line without the file.
-func exportArgv(r kernel.Request, c kernel.Cluster) []string {
+func exportArgv(r model.Request, c model.Cluster) []string {
 	mode := "--cluster"
 	if r.Operation == "export node" || c.Micro() {
 		mode = "--only-this-node"

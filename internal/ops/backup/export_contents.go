@@ -11,7 +11,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -19,7 +19,7 @@ import (
 // This file reads what kato and the node report about a new archive, and finds the parts that it lacks.
 
 // katoWarning quotes the line of kato's output that makes a readable archive suspect. It returns "" if there is none.
-func katoWarning(r kernel.Result) string {
+func katoWarning(r model.Result) string {
 	if said := kato.ExportDoubt(r.Output, r.Exit); said != "" {
 		return fmt.Sprintf("%s (status %d)", said, r.Exit)
 	}
@@ -54,7 +54,7 @@ func readServices(seen map[string]string) []string {
 var volatileNamePart = regexp.MustCompile(`[0-9a-fA-F-]*[0-9][0-9a-fA-F-]{6,}`)
 
 // missingParts returns the parts that an archive lacks although all recent archives of the same node and kato version have them.
-func missingParts(c kernel.Cluster, a backups.Archive) (parts []string) {
+func missingParts(c model.Cluster, a backups.Archive) (parts []string) {
 	first := true
 	for _, old := range c.History.Earlier {
 		usable := old.Verdict == backups.Verified && old.Members != nil && old.Node == a.Node
@@ -73,7 +73,7 @@ func missingParts(c kernel.Cluster, a backups.Archive) (parts []string) {
 
 // partsNotIn returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
 // any more isn't missed. The node also lists the data in a key, which counts only if there is such a key.
-func partsNotIn(c kernel.Cluster, a backups.Archive, others []string) []string {
+func partsNotIn(c model.Cluster, a backups.Archive, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(others), func(m string) bool {
 		key, data := strings.CutPrefix(m, "data in ")
 		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || withoutRole(c, m)
@@ -82,18 +82,18 @@ func partsNotIn(c kernel.Cluster, a backups.Archive, others []string) []string {
 
 // withoutRole reports whether a part is the data of a service whose role no node of the cluster has. A node whose roles
 // couldn't be read may have it.
-func withoutRole(c kernel.Cluster, part string) bool {
+func withoutRole(c model.Cluster, part string) bool {
 	name, _, _ := strings.Cut(path.Base(part), ".")
 	unread := slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return len(n.Roles) == 0 })
 	return len(c.Nodes) > 0 && !unread && slices.Contains(archives.Services, name) && len(c.NodesWith(name)) == 0
 }
 
 // exportGaps warns of data that may be missing from an archive although it is verified.
-func exportGaps(r kernel.Request, c kernel.Cluster, a backups.Archive) (gaps []kernel.Finding) {
-	gap := func(fix kernel.Advice, format string, args ...any) {
-		gaps = append(gaps, kernel.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
+func exportGaps(r model.Request, c model.Cluster, a backups.Archive) (gaps []model.Finding) {
+	gap := func(fix model.Advice, format string, args ...any) {
+		gaps = append(gaps, model.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
-	inspect := kernel.Advise("Check its contents with %s.", kernel.Typed("tar -tzf"))
+	inspect := model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
 	if lacks := servicesWithoutData(r, c, a.Services); len(comparableHistory(r, c).Sizes) == 0 && len(lacks) > 0 {
 		gap(inspect, "It seems to hold no data of %s, although the cluster has such roles", prose.List(lacks))
 	}
@@ -104,14 +104,14 @@ func exportGaps(r kernel.Request, c kernel.Cluster, a backups.Archive) (gaps []k
 			prose.List(printed.QuotedNames(news)))
 	}
 	if others := otherFilesystemNodes(r, c); len(others) > 0 {
-		gap(kernel.Advise("To export them, type %s.", c.Command("export", "node", "--node", others[0])),
+		gap(model.Advise("To export them, type %s.", c.Command("export", "node", "--node", others[0])),
 			"It may lack the filesystem service's files on %s: kato reads only those of the node where it runs", prose.List(others))
 	}
 	return gaps
 }
 
 // lastVerifiedOn returns the last verified archive of a node whose parts are known.
-func lastVerifiedOn(h kernel.History, node string) (last backups.Archive) {
+func lastVerifiedOn(h model.History, node string) (last backups.Archive) {
 	i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool {
 		return a.Verdict == backups.Verified && a.Members != nil && a.Node == node
 	})
@@ -122,7 +122,7 @@ func lastVerifiedOn(h kernel.History, node string) (last backups.Archive) {
 }
 
 // lackingParts returns the parts that the last archive lacked, and those that it had if another version of kato made it.
-func lackingParts(c kernel.Cluster, a backups.Archive) []string {
+func lackingParts(c model.Cluster, a backups.Archive) []string {
 	last := lastVerifiedOn(c.History, a.Node)
 	lacks := partsNotIn(c, a, last.Lacks)
 	if c.Version != "" && last.Version != "" && last.Version != c.Version {
@@ -133,7 +133,7 @@ func lackingParts(c kernel.Cluster, a backups.Archive) []string {
 
 // servicesWithoutData returns the services that an export covers and whose data the archive doesn't have, as far as the names in it
 // tell. memcached keeps none.
-func servicesWithoutData(r kernel.Request, c kernel.Cluster, holds []string) []string {
+func servicesWithoutData(r model.Request, c model.Cluster, holds []string) []string {
 	return slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
 		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == exportNode(r, c) }
 		return holds == nil || s == "memcached" || slices.Contains(holds, s) || !archives.Covers(r, s) ||
@@ -143,7 +143,7 @@ func servicesWithoutData(r kernel.Request, c kernel.Cluster, holds []string) []s
 
 // otherFilesystemNodes returns the other nodes with the filesystem service. kato reads its files with a local shell, so those of one
 // node only.
-func otherFilesystemNodes(r kernel.Request, c kernel.Cluster) (nodes []string) {
+func otherFilesystemNodes(r model.Request, c model.Cluster) (nodes []string) {
 	for _, n := range c.NodesWith("filesystem") {
 		if r.Operation == "export cluster" && archives.Covers(r, "filesystem") && n.IP != exportNode(r, c) {
 			nodes = append(nodes, n.IP)

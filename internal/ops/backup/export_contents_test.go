@@ -5,7 +5,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -25,12 +25,12 @@ func TestMissingPartsOfAnArchive(t *testing.T) {
 	}{
 		{"no node has the role any more", "3.4.1", all, now, ""},
 		{"a node whose roles are not known", "3.4.1", unread, now, "export/mysql.sql"},
-		{"no node is known", "3.4.1", []kato.Node{{IP: kernel.Core}}, now, "export/mysql.sql"},
+		{"no node is known", "3.4.1", []kato.Node{{IP: model.Core}}, now, "export/mysql.sql"},
 		{"another version", "3.6", unread, now, ""},
 		{"the version is not known", "", unread, now, "export/mysql.sql"},
 		{"too many to compare", "3.4.1", unread, nil, ""},
 	} {
-		c := kernel.Cluster{Nodes: tt.nodes, Version: tt.version, History: kernel.History{Earlier: []backups.Archive{had, older}}}
+		c := model.Cluster{Nodes: tt.nodes, Version: tt.version, History: model.History{Earlier: []backups.Archive{had, older}}}
 		if got := prose.List(missingParts(c, backups.Archive{Node: "10.0.0.10", Members: tt.members})); got != tt.missing {
 			t.Errorf("%s: %q", tt.name, got)
 		}

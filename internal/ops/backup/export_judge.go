@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -39,13 +39,13 @@ func exportWant(node, file string) state.Want {
 }
 
 // newArchive returns the archive that an export has made, as far as its steps have come, and what is wrong with it.
-func newArchive(r kernel.Request, c kernel.Cluster, rs kernel.Results) (a backups.Archive, found state.Verdict) {
+func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.Archive, found state.Verdict) {
 	settle, _ := rs.Of(stepSettle, "")
-	seen := kernel.KeyValues(settle.Output)
+	seen := model.KeyValues(settle.Output)
 	a = backups.Archive{Node: settle.Node, Size: prose.ParseBytes(seen["size"]), SHA256: seen["sha256"], Version: c.Version,
 		Files: printed.QuotedName(seen["files"], 20), Members: readMembers(seen), Services: readServices(seen)}
-	prepare, _ := rs.Of(kernel.StepPrepare, "")
-	if mount := archives.ReadMount(kernel.KeyValues(prepare.Output)); mount != (backups.Mount{}) {
+	prepare, _ := rs.Of(model.StepPrepare, "")
+	if mount := archives.ReadMount(model.KeyValues(prepare.Output)); mount != (backups.Mount{}) {
 		a.Mount = &mount
 	}
 	c.History = comparableHistory(r, c)
@@ -68,17 +68,17 @@ func newArchive(r kernel.Request, c kernel.Cluster, rs kernel.Results) (a backup
 }
 
 // exportAdvice says what to do after an export that made no archive.
-func exportAdvice(a backups.Archive, rs kernel.Results) kernel.Advice {
-	export, _ := rs.Of(kernel.StepExport, "")
+func exportAdvice(a backups.Archive, rs model.Results) model.Advice {
+	export, _ := rs.Of(model.StepExport, "")
 	if strings.Contains(strings.ToLower(kato.Complaint(export.Output)), "no space left") {
-		return kernel.Advise("Make room on the node that is full, then try again.")
+		return model.Advise("Make room on the node that is full, then try again.")
 	}
-	return exportFailure(a, rs).Fix.Or(kernel.ReadOutput)
+	return exportFailure(a, rs).Fix.Or(model.ReadOutput)
 }
 
 // archiveState returns what is known of an archive, and what is wanted of one that counts as a backup.
-func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, rs kernel.Results) (now state.State, wants []state.Want) {
-	export, _ := rs.Of(kernel.StepExport, "")
+func archiveState(c model.Cluster, a backups.Archive, seen map[string]string, rs model.Results) (now state.State, wants []state.Want) {
+	export, _ := rs.Of(model.StepExport, "")
 	keep, _ := rs.Of(stepKeep, "")
 	now = state.State{
 		{Kind: factFiles}: {Value: a.Files},
@@ -96,7 +96,7 @@ func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, r
 		report = "longer than the 1 MiB that alsbot reads"
 	}
 	taken := ""
-	if kernel.KeyValues(keep.Output)["taken"] != "" {
+	if model.KeyValues(keep.Output)["taken"] != "" {
 		taken = "another file has come there since the plan"
 	}
 	for _, wrong := range []struct {
@@ -118,18 +118,18 @@ func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, r
 
 // exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato names the part that failed,
 // that is no failure here: the rest may be worth keeping.
-func exportFailure(a backups.Archive, rs kernel.Results) kernel.Finding {
+func exportFailure(a backups.Archive, rs model.Results) model.Finding {
 	said := ""
-	for _, id := range []kernel.StepID{kernel.StepPrepare, kernel.StepExport, stepSettle, stepKeep} {
+	for _, id := range []model.StepID{model.StepPrepare, model.StepExport, stepSettle, stepKeep} {
 		r, ran := rs.Of(id, "")
-		if id == kernel.StepExport && r.Trouble == "" {
+		if id == model.StepExport && r.Trouble == "" {
 			said = katoWarning(r)
 		}
-		if !ran || r.OK() || id == kernel.StepExport && said != "" {
+		if !ran || r.OK() || id == model.StepExport && said != "" {
 			continue
 		}
 		f, _ := failure.Why(r, failure.CleanExit)
-		if why := printed.Quotation(kernel.KeyValues(r.Output)["why"], 300); why != "" {
+		if why := printed.Quotation(model.KeyValues(r.Output)["why"], 300); why != "" {
 			f.Text = why
 		}
 		if said != "" {
@@ -137,14 +137,14 @@ func exportFailure(a backups.Archive, rs kernel.Results) kernel.Finding {
 		}
 		return f.Finding
 	}
-	if settle, _ := rs.Of(stepSettle, ""); settle.Cut || a.Size <= 0 || !kernel.SHA256Pattern.MatchString(a.SHA256) {
-		return kernel.Finding{Text: "it wasn't read back"}
+	if settle, _ := rs.Of(stepSettle, ""); settle.Cut || a.Size <= 0 || !model.SHA256Pattern.MatchString(a.SHA256) {
+		return model.Finding{Text: "it wasn't read back"}
 	}
-	return kernel.Finding{}
+	return model.Finding{}
 }
 
 // duplicateOf names the earlier archive that has this SHA-256; "" if none has.
-func duplicateOf(h kernel.History, sum string) string {
+func duplicateOf(h model.History, sum string) string {
 	if i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 {
 		return "the archive of run " + h.Earlier[i].Run
 	}
@@ -178,14 +178,14 @@ func keepFigures(a backups.Archive, stamp int64) []int64 {
 }
 
 // exportFigures returns the figures of the step that names the archive: the verdict on the archive decides which name it gets.
-func exportFigures(r kernel.Request, c kernel.Cluster, rs kernel.Results) []int64 {
+func exportFigures(r model.Request, c model.Cluster, rs model.Results) []int64 {
 	a, _ := newArchive(r, c, rs)
 	settle, _ := rs.Of(stepSettle, "")
-	return keepFigures(a, prose.ParseBytes(kernel.KeyValues(settle.Output)["stamp"]))
+	return keepFigures(a, prose.ParseBytes(model.KeyValues(settle.Output)["stamp"]))
 }
 
 // exportWording judges the archive, and words the result of the export.
-func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
 	a, found := newArchive(r, c, rs)
 	keep, ran := rs.Of(stepKeep, "")
 	// Early versions read an archive and named it in one step.
@@ -193,11 +193,11 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 		keep, _ = rs.Of(stepSettle, "")
 	}
 	probe, _ := rs.Of(probeTargetAfter, "")
-	named := kernel.KeyValues(keep.Output)
-	again := fileFact(kernel.KeyValues(probe.Output))
+	named := model.KeyValues(keep.Output)
+	again := fileFact(model.KeyValues(probe.Output))
 	why := found.Missing()
 	file := p.Wants[0].Subject
-	_, began := rs.Of(kernel.StepPrepare, "")
+	_, began := rs.Of(model.StepPrepare, "")
 	// Once the export has begun, this wording describes a failed step itself.
 	end := judge.Wording{Told: began, Again: exportAdvice(a, rs)}
 	a.Path = named["path"]
@@ -211,8 +211,8 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	case a.OnlySmall:
 		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
 	case a.Verdict == backups.Suspect:
-		end.Again = kernel.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
-			kernel.Typed("tar -tzf "+a.Path), kernel.NodeName(a.Node), c.Command("status"))
+		end.Again = model.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
+			model.Typed("tar -tzf "+a.Path), model.NodeName(a.Node), c.Command("status"))
 	case probe.OK() && again.Value != "" && again.Value != byteCount(a.Size):
 		a.Verdict = backups.Failed
 		why = "the archive was good, but is no longer there"
@@ -248,7 +248,7 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	}
 	end.Facts = state.State{file: {Value: became}}
 	end.Touched = lastBackupAge(c)
-	export, exported := rs.Of(kernel.StepExport, "")
+	export, exported := rs.Of(model.StepExport, "")
 	cancelled := strings.HasPrefix(export.Trouble, "cancelled")
 	if (began || exported) && a.Verdict != backups.Verified && !cancelled {
 		end.Cause = "Cause: " + why
@@ -258,7 +258,7 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 }
 
 // lastBackupAge says how old the last good backup is, for the result of a failed export.
-func lastBackupAge(c kernel.Cluster) string {
+func lastBackupAge(c model.Cluster) string {
 	if i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool { return a.Good() && a.Whole() }); i >= 0 {
 		return "The last good backup is " + prose.Age(c.PlannedAt(), c.History.Earlier[i].Taken()) + " old"
 	}
@@ -278,7 +278,7 @@ func byteCount(n int64) string { return fmt.Sprintf("%d bytes", n) }
 // displacedArchives returns updates to the records of earlier archives at the new archive's path. Their file was moved aside, or had
 // already been changed or removed.
 // was describes what the plan found at the path, such as "12 bytes". aside is the new name of that file, or "" if none was moved.
-func displacedArchives(c kernel.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
+func displacedArchives(c model.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
 	var mount backups.Mount
 	if a.Mount != nil {
 		mount = *a.Mount
@@ -300,25 +300,25 @@ func displacedArchives(c kernel.Cluster, a backups.Archive, was, aside string) (
 
 // exportReport is the table of a verified archive.
 func exportReport(a backups.Archive) string {
-	return prose.Table([][]string{{"verdict", a.Verdict}, {"archive", a.Path}, {"node", kernel.NodeName(a.Node)},
+	return prose.Table([][]string{{"verdict", a.Verdict}, {"archive", a.Path}, {"node", model.NodeName(a.Node)},
 		{"size", prose.Size(a.Size)}, {"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
 }
 
 // permissionWarning warns that other users may be able to read the archive, which happens on a filesystem that ignores file modes.
-func permissionWarning(rs kernel.Results) (note string, fix kernel.Advice) {
-	for _, id := range []kernel.StepID{kernel.StepPrepare, stepSettle} {
+func permissionWarning(rs model.Results) (note string, fix model.Advice) {
+	for _, id := range []model.StepID{model.StepPrepare, stepSettle} {
 		r, _ := rs.Of(id, "")
 		// The mode looks like -rw-------, whose last six characters are the rights of the group and of others.
-		if mode := kernel.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
+		if mode := model.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
 			return " Other users of its node may be able to read it: its mode is " + printed.QuotedName(mode, 10) + ".",
-				kernel.Advise("Mount that filesystem so that only its owner can read it (for CIFS: " +
+				model.Advise("Mount that filesystem so that only its owner can read it (for CIFS: " +
 					"file_mode=0600,dir_mode=0700), or name a FILE in another directory.")
 		}
 	}
-	return "", kernel.Advice{}
+	return "", model.Advice{}
 }
 
 // earlierExportWants derives the wants of an old plan from its request.
-func earlierExportWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+func earlierExportWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
 	return append([]state.Want{exportWant(c.StepNode(exportNode(r, c)), r.Arg(0))}, judge.ModeWants(p)...)
 }

@@ -8,14 +8,14 @@ import (
 	"regexp"
 
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // The name that alsbot gives to an archive has the time at which its export starts. That time is only known at the start, so
 // the name can change between the plan that people see and the plan that runs.
 
 // archiveName returns the name of an export without FILE. With unique, the name has the run's ID too.
-func archiveName(c kernel.Cluster, unique bool) string {
+func archiveName(c model.Cluster, unique bool) string {
 	name := c.Name
 	if unique {
 		name += "-" + c.Run
@@ -29,13 +29,13 @@ var timedName = regexp.MustCompile(`/(helion-export-[a-z0-9._-]+-\d{8}T\d{6}Z)\.
 
 // withArchiveNameOf returns an export's plan with the archive's name of a later plan for the same request, so that the time in
 // the name is no difference between them. A plan whose request names the file is returned as it is.
-func withArchiveNameOf(p, later kernel.Plan) kernel.Plan {
+func withArchiveNameOf(p, later model.Plan) model.Plan {
 	was := timedName.FindStringSubmatch(p.FactByKey("archive").Value)
 	is := timedName.FindStringSubmatch(later.FactByKey("archive").Value)
 	if was == nil || is == nil || was[1] == is[1] {
 		return p
 	}
-	var renamed kernel.Plan // The name stands in facts, steps, hooks and wants.
+	var renamed model.Plan // The name stands in facts, steps, hooks and wants.
 	raw, err := json.Marshal(p)
 	if err != nil || json.Unmarshal(bytes.ReplaceAll(raw, []byte(was[1]), []byte(is[1])), &renamed) != nil {
 		// Without the new name the plans differ, so nothing runs.

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/prose"
 )
@@ -18,7 +18,7 @@ import (
 
 // exportNames returns the directory ("" is the login user's home) and the base
 // names of the target and of the private directory.
-func exportNames(r kernel.Request, c kernel.Cluster) (dir, base, temp string, err error) {
+func exportNames(r model.Request, c model.Cluster) (dir, base, temp string, err error) {
 	const withRunID = false
 	base = archiveName(c, withRunID)
 	dir = c.BackupDir
@@ -26,11 +26,11 @@ func exportNames(r kernel.Request, c kernel.Cluster) (dir, base, temp string, er
 		dir, base = path.Split(file)
 		dir = path.Clean(dir)
 		if dir == "/tmp" {
-			return "", "", "", kernel.Refuse(precheck.ChooseBackupDir, "a reboot may empty /tmp, so archives can't go there")
+			return "", "", "", model.Refuse(precheck.ChooseBackupDir, "a reboot may empty /tmp, so archives can't go there")
 		}
 	}
 	if dir != "" {
-		if err := kernel.CheckPath("the directory", kernel.KindPath, dir); err != nil {
+		if err := model.CheckPath("the directory", model.KindPath, dir); err != nil {
 			return "", "", "", err
 		}
 		if s, own := precheck.SystemDir(dir); own {
@@ -40,12 +40,12 @@ func exportNames(r kernel.Request, c kernel.Cluster) (dir, base, temp string, er
 	return dir, base, ".alsbot-" + c.Run, nil
 }
 
-func targetProbe(id kernel.StepID, node, dir, base, temp string) kernel.Step {
-	return id.Probe(node, kernel.Script(archives.MountScript+archives.TargetScript, "alsbot-look", dir, base, temp))
+func targetProbe(id model.StepID, node, dir, base, temp string) model.Step {
+	return id.Probe(node, model.Script(archives.MountScript+archives.TargetScript, "alsbot-look", dir, base, temp))
 }
 
 // archiveAt finds the recorded backup with this path and size.
-func archiveAt(c kernel.Cluster, node, file, bytes string, mount backups.Mount) (backups.Archive, bool) {
+func archiveAt(c model.Cluster, node, file, bytes string, mount backups.Mount) (backups.Archive, bool) {
 	i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool {
 		return a.Gone == "" && archives.IsAt(c, a, node, file, mount) && strconv.FormatInt(a.Size, 10) == bytes
 	})
@@ -57,7 +57,7 @@ func archiveAt(c kernel.Cluster, node, file, bytes string, mount backups.Mount) 
 
 // foreignBackupAt names the origin of the backup at a path if it belongs to another series or cluster, which this export must not
 // replace. Otherwise it returns "".
-func foreignBackupAt(r kernel.Request, c kernel.Cluster, node, file string, mount backups.Mount) string {
+func foreignBackupAt(r model.Request, c model.Cluster, node, file string, mount backups.Mount) string {
 	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: node}
 	for _, a := range c.History.Earlier {
 		if a.Gone == "" && archives.IsAt(c, a, node, file, mount) && a.Series() != own.Series() {
@@ -78,37 +78,37 @@ func AsideName(target, run string) string {
 }
 
 // spaceFindings compares the free space with the size of the last archive.
-func spaceFindings(c kernel.Cluster, seen map[string]string, ip string) []kernel.Finding {
-	var out kernel.Findings
+func spaceFindings(c model.Cluster, seen map[string]string, ip string) []model.Finding {
+	var out model.Findings
 	dir := seen["real"]
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
 	switch {
 	case err != nil:
-		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unseen-free-space", Subjects: []string{ip},
-			Text: "the free space in " + dir + " on " + kernel.NodeName(ip) + " couldn't be read",
-			Fix:  kernel.Advise("Check with %s there.", kernel.Typed("df"))})
+		out = append(out, model.Finding{Level: model.Warn, Key: "unseen-free-space", Subjects: []string{ip},
+			Text: "the free space in " + dir + " on " + model.NodeName(ip) + " couldn't be read",
+			Fix:  model.Advise("Check with %s there.", model.Typed("df"))})
 	// Sizes has the sizes of earlier archives, the newest first. Without one, less than 1 GiB is worth a warning.
 	case len(c.History.Sizes) == 0 && free < 1<<30:
-		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
-			Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", prose.Size(free), dir, kernel.NodeName(ip)),
-			Fix:  kernel.Advise("Make sure it is enough.")})
+		out = append(out, model.Finding{Level: model.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", prose.Size(free), dir, model.NodeName(ip)),
+			Fix:  model.Advise("Make sure it is enough.")})
 	case len(c.History.Sizes) == 0:
 	case free < c.History.Sizes[0]:
-		out = append(out, kernel.Finding{Level: kernel.Stop, Key: "free-space", Subjects: []string{ip}, Volatile: true,
-			Text: fmt.Sprintf("%s is free in %s on %s, but the last archive took %s", prose.Size(free), dir, kernel.NodeName(ip),
+		out = append(out, model.Finding{Level: model.Stop, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("%s is free in %s on %s, but the last archive took %s", prose.Size(free), dir, model.NodeName(ip),
 				prose.Size(c.History.Sizes[0])),
-			Fix: kernel.Advise("Make room, or name another FILE.")})
+			Fix: model.Advise("Make room, or name another FILE.")})
 	case free-c.History.Sizes[0] < c.History.Sizes[0]/2:
-		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
-			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, kernel.NodeName(ip),
-				prose.Size(c.History.Sizes[0])), Fix: kernel.Advise("Make room soon.")})
+		out = append(out, model.Finding{Level: model.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, model.NodeName(ip),
+				prose.Size(c.History.Sizes[0])), Fix: model.Advise("Make room soon.")})
 	}
 	return out
 }
 
 // comparableHistory returns the history with only the sizes that this export can be compared with: the archives of different nodes
 // differ in size.
-func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
+func comparableHistory(r model.Request, c model.Cluster) model.History {
 	h := c.History
 	if r.Operation != "export node" {
 		return h
@@ -131,8 +131,8 @@ func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
 const sizeSamples = 7
 
 // tooSmallAdvice explains that an archive is suspect only because of its size, and offers to accept it.
-func tooSmallAdvice(c kernel.Cluster, h kernel.History, a backups.Archive) (why string, next kernel.Advice) {
+func tooSmallAdvice(c model.Cluster, h model.History, a backups.Archive) (why string, next model.Advice) {
 	return fmt.Sprintf("its size is %s, and the usual size is %s", prose.Size(a.Size), prose.Size(archives.UsualSize(h))),
-		kernel.Offer("If the data has shrunk permanently, an approver can accept this backup with %s. The config's backup.band sets the limit.",
+		model.Offer("If the data has shrunk permanently, an approver can accept this backup with %s. The config's backup.band sets the limit.",
 			c.Command("backups", "accept", c.Run))
 }

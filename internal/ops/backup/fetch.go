@@ -9,7 +9,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -25,14 +25,14 @@ const (
 	exitFileDiffers = 45 // The file isn't a readable, regular file of the recorded size.
 )
 
-var stepFetch = kernel.StepID{Key: "fetch", Label: "fetch the archive"}
+var stepFetch = model.StepID{Key: "fetch", Label: "fetch the archive"}
 
 // Fetch is `backups fetch`, which copies an archive to the alsbot host or to S3. The copy's SHA-256 proves success.
-var Fetch = kernel.Operation{
-	Name: "backups fetch", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Archives: true, Aside: true,
+var Fetch = model.Operation{
+	Name: "backups fetch", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true, Aside: true,
 	Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
-	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
-	LeavesPartialChange: kernel.NoStep,
+	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
+	LeavesPartialChange: model.NoStep,
 	Automatic:           true,
 	Detail: "alsbot copies the archive to each location in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
 		"It also does this automatically after every verified backup.\n" +
@@ -42,7 +42,7 @@ var Fetch = kernel.Operation{
 	Proof:   "the copy has the recorded size and SHA-256.",
 	Example: "backups fetch k3v9t2 @prod",
 	Params:  archives.IDParam,
-	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 		a, err := fetchable(r, c)
 		if err != nil {
 			return nil, err
@@ -51,22 +51,22 @@ var Fetch = kernel.Operation{
 	},
 	Plan:  planFetch,
 	Judge: judgeFetch,
-	Kinds: kernel.OnBoth,
+	Kinds: model.OnBoth,
 }
 
 // fetchable returns the archive that the request names. It refuses if the config has no place for copies.
-func fetchable(r kernel.Request, c kernel.Cluster) (backups.Archive, error) {
+func fetchable(r model.Request, c model.Cluster) (backups.Archive, error) {
 	a, err := archives.OnNode(c, r.Arg(0))
 	if err == nil && len(c.CopyTo) == 0 {
-		err = kernel.Refuse(
-			kernel.Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."),
+		err = model.Refuse(
+			model.Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."),
 			"the config sets no place for copies of @%s's archives", c.Name)
 	}
 	return a, err
 }
 
-func planFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Change)
+func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
 	a, err := fetchable(r, c)
 	if err != nil {
 		return p, err
@@ -75,25 +75,25 @@ func planFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	p.Facts = []kernel.Fact{{Key: "archive", Name: "archive", Value: a.Place()}}
+	p.Facts = []model.Fact{{Key: "archive", Name: "archive", Value: a.Place()}}
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
 			p.Notes = append(p.Notes, "No copy goes to "+to.Dir+": "+f.Text+".")
 			continue
 		}
 		i := len(p.Steps)
-		save := &kernel.Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
+		save := &model.Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
 		if len(c.Recipients) > 0 {
 			save.Name += backups.SealedSuffix
 		}
-		p.Facts = append(p.Facts, kernel.Fact{Key: numberedKey("to", i), Name: "to", Value: save.Place()})
+		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", i), Name: "to", Value: save.Place()})
 		id := fetchStep(i)
-		p.Steps = append(p.Steps, kernel.Step{Key: id.Key, Name: id.Label, Node: a.Node,
-			Argv:       kernel.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10)),
+		p.Steps = append(p.Steps, model.Step{Key: id.Key, Name: id.Label, Node: a.Node,
+			Argv:       model.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10)),
 			Repeatable: true, Tolerate: true, Limit: archives.FetchLimit, Save: save})
 	}
 	if len(c.Recipients) > 0 {
-		p.Facts = append(p.Facts, kernel.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
+		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
 	note := prose.Size(a.Size) + " to copy over SSH"
 	if len(p.Steps) > 1 {
@@ -104,7 +104,7 @@ func planFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 }
 
 // fetchStep returns the step that makes the i-th copy.
-func fetchStep(i int) kernel.StepID {
+func fetchStep(i int) model.StepID {
 	if i == 0 {
 		return stepFetch
 	}
@@ -120,26 +120,26 @@ func numberedKey(key string, i int) string {
 }
 
 // fetchFindings returns the reasons not to copy an archive.
-func fetchFindings(c kernel.Cluster, a backups.Archive, rs kernel.Results) []kernel.Finding {
-	var out kernel.Findings
-	stop := func(fix kernel.Advice, format string, args ...any) {
+func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model.Finding {
+	var out model.Findings
+	stop := func(fix model.Advice, format string, args ...any) {
 		out.Stop(fmt.Sprintf(format, args...), fix)
 	}
-	others := kernel.Advise("To see others, type %s.", c.Command("backups"))
+	others := model.Advise("To see others, type %s.", c.Command("backups"))
 	switch state := archives.States(rs, archives.ListID, []backups.Archive{a})[a.Run]; {
 	case state == backups.Missing:
 		stop(others, "%s is gone", a.Place())
 	case state == backups.Altered:
 		stop(others, "%s isn't the archive that run %s made", a.Place(), a.Run)
 	case !archives.IsPresent(state):
-		stop(kernel.Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."),
+		stop(model.Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."),
 			"%s can't be reached", a.Place())
 	}
 	if c.MaxSize > 0 && a.Size > c.MaxSize {
-		stop(kernel.Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
+		stop(model.Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
 			"%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), prose.Size(a.Size), prose.Size(c.MaxSize))
 	}
-	var obstacles []kernel.Finding
+	var obstacles []model.Finding
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
 			obstacles = append(obstacles, f)
@@ -150,34 +150,34 @@ func fetchFindings(c kernel.Cluster, a backups.Archive, rs kernel.Results) []ker
 		out = append(out, obstacles...)
 	}
 	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
-		out.Warn("the archive is "+a.Word(), kernel.Advise("Do not rely on it."))
+		out.Warn("the archive is "+a.Word(), model.Advise("Do not rely on it."))
 	}
 	return out
 }
 
 // destinationProblem says why a place can't take a copy now.
-func destinationProblem(c kernel.Cluster, a backups.Archive, to kernel.Host) (kernel.Finding, bool) {
+func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (model.Finding, bool) {
 	if to.Silent {
-		return kernel.Finding{Level: kernel.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
-			Fix: kernel.Advise("Check its server, then try again.")}, true
+		return model.Finding{Level: model.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
+			Fix: model.Advise("Check its server, then try again.")}, true
 	}
 	if disk := lastCopy(c.History, to.Dir).Unmounted(to.Point); disk != "" {
-		return kernel.Finding{Level: kernel.Stop,
+		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount",
 				disk, to.Dir),
-			Fix: kernel.Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
+			Fix: model.Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
 	}
 	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
 	if still := a.Size - to.Parts[copyName(c, a)]; to.Free >= 0 && to.Free-SpareRoom < still {
-		return kernel.Finding{Level: kernel.Stop,
+		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
-				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(SpareRoom)), Fix: kernel.Advise("Make room there.")}, true
+				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(SpareRoom)), Fix: model.Advise("Make room there.")}, true
 	}
-	return kernel.Finding{}, false
+	return model.Finding{}, false
 }
 
 // lastCopy returns the newest copy in a directory; the zero Copy if there is none.
-func lastCopy(h kernel.History, dir string) (last backups.Copy) {
+func lastCopy(h model.History, dir string) (last backups.Copy) {
 	for _, a := range h.Archives {
 		for _, one := range a.Copies {
 			if one.Dir() == strings.TrimSuffix(dir, "/") && !one.At.Before(last.At) {
@@ -190,7 +190,7 @@ func lastCopy(h kernel.History, dir string) (last backups.Copy) {
 
 // copyName returns the file name of a copy. It is archives.LocalName unless another archive of the cluster has that name too, which
 // can happen because people choose file names.
-func copyName(c kernel.Cluster, a backups.Archive) string {
+func copyName(c model.Cluster, a backups.Archive) string {
 	// An encrypted copy can't be compared with an existing file, so it needs a name of its own.
 	if len(c.Recipients) > 0 {
 		return archives.OwnCopyName(a)
@@ -204,12 +204,12 @@ func copyName(c kernel.Cluster, a backups.Archive) string {
 
 // judgeFetch succeeds only if every copy was made. Those that were made
 // are on record in any case.
-func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	a, err := archives.OnNode(c, r.Arg(0))
 	if err != nil {
-		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	got := backups.Archive{Run: a.Run}
 	rows := [][]string{{"archive", a.Place()}, {"verdict", a.Verdict}, {"sha256", a.SHA256}}
 	var missed []string
@@ -218,11 +218,11 @@ func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		made, why, next := fetchedCopy(c, a, *s.Save, res)
 		if why != "" {
 			// The transfer was complete, so the archive itself has changed.
-			if kernel.KeyValues(res.Output)["state"] == "different" {
+			if model.KeyValues(res.Output)["state"] == "different" {
 				got.Seen = backups.Altered
 				v.News = a.Seen != backups.Altered
 			}
-			v.Outcome = kernel.Failed
+			v.Outcome = model.Failed
 			v.Next = v.Next.Or(next)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", s.Save.Dir, why))
 			continue
@@ -232,7 +232,7 @@ func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	}
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
-			v.Outcome = kernel.Failed
+			v.Outcome = model.Failed
 			v.Next = v.Next.Or(f.Fix)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", to.Dir, f.Text))
 		}
@@ -255,32 +255,32 @@ func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 
 // fetchedCopy returns the copy that a step made, or why there is none and what to
 // do next.
-func fetchedCopy(c kernel.Cluster, a backups.Archive, want kernel.Save, res kernel.Result) (backups.Copy, string, kernel.Advice) {
-	seen := kernel.KeyValues(res.Output)
+func fetchedCopy(c model.Cluster, a backups.Archive, want model.Save, res model.Result) (backups.Copy, string, model.Advice) {
+	seen := model.KeyValues(res.Output)
 	switch {
 	case res.Trouble != "":
 		f, _ := failure.Why(res, failure.CleanExit)
 		return backups.Copy{}, printed.Printable(res.Trouble, 300),
-			f.Fix.And(kernel.Advise("When that is fixed, resume with %s.", c.Command("backups", "fetch", a.Run)))
+			f.Fix.And(model.Advise("When that is fixed, resume with %s.", c.Command("backups", "fetch", a.Run)))
 	case res.Exit == exitFileGone:
-		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), kernel.Advise("To see others, type %s.", c.Command("backups"))
+		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), model.Advise("To see others, type %s.", c.Command("backups"))
 	case res.Exit == exitFileDiffers || seen["state"] == "different":
 		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), a.Run),
-			kernel.Advise("To read it again, type %s.", c.Command("backups", "verify", a.Run))
+			model.Advise("To read it again, type %s.", c.Command("backups", "verify", a.Run))
 	case res.Exit != 0 || seen["state"] != "saved" || seen["sha256"] != a.SHA256:
 		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, failure.LastWords(res.Output)),
-			kernel.Advise("Try again.")
+			model.Advise("Try again.")
 	}
 	made := backups.Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "",
 		Point: seen["point"], Host: seen["host"]}
 	if len(want.Recipients) > 0 {
 		stored, err := strconv.ParseInt(seen["storedsize"], 10, 64)
 		if err != nil || len(seen["storedsha256"]) != 64 {
-			return backups.Copy{}, "alsbot didn't record what it stored" + failure.LastWords(res.Output), kernel.Advise("Try again.")
+			return backups.Copy{}, "alsbot didn't record what it stored" + failure.LastWords(res.Output), model.Advise("Try again.")
 		}
 		made.Size = stored
 		made.SHA256 = seen["storedsha256"]
 		made.Encrypted = true
 	}
-	return made, "", kernel.Advice{}
+	return made, "", model.Advice{}
 }

@@ -10,17 +10,17 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
-var probeArchivesAfter = kernel.StepID{Key: "archives-after", Label: "look for the archives again"}
+var probeArchivesAfter = model.StepID{Key: "archives-after", Label: "look for the archives again"}
 
 // List is `backups`, which lists the archives on record and checks which of them are still on their nodes.
-var List = kernel.Operation{
-	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true, Relies: true,
+var List = model.Operation{
+	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
 	Summary: "list the backups, their locations, and when each was last verified",
-	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 20, Text: "list the backups"},
+	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "The column PLACES shows where each archive is: on the node that made it, on the alsbot host, or in S3. " +
 		"A question mark means that the location didn't answer.\n" +
 		"The column PROOF shows how the backup was last tested, and when:\n" +
@@ -30,12 +30,12 @@ var List = kernel.Operation{
 		"A second table shows why each archive is kept. " +
 		"Either a rule in backup.keep applies, or it is the last verified backup, or a person chose its file name.",
 	Example: "backups @prod",
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		return kernel.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		return model.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
 	},
 	Judge: judgeList,
-	Kinds: kernel.OnBoth,
-	AdaptToHosts: func(op *kernel.Operation) {
+	Kinds: model.OnBoth,
+	AdaptToHosts: func(op *model.Operation) {
 		op.Detail = "A backup is a file that a step of a procedure or hook declares with `produces`.\n" +
 			"The column PLACES shows where each backup is: on the host that made it, on the alsbot host, or in S3. " +
 			"A question mark means that the location didn't answer.\n" +
@@ -52,11 +52,11 @@ func retainable(all []backups.Archive, states map[string]string) []backups.Archi
 // maxListed limits the archives in a list, since a message is limited too.
 const maxListed = 30
 
-func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	all := archives.Listed(c)
 	if len(all) == 0 {
-		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
-		v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster"))
+		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
+		v.Next = model.Offer("To take one, type %s.", c.Command("export", "cluster"))
 		if c.IsHosts() {
 			v.Concern = false
 			v.Summary = "@" + c.Name + " has no backups yet."
@@ -74,7 +74,7 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 	}
 	// Older counts the archives on record that the history leaves out.
 	total := prose.Count(len(all)+c.History.Older, "archive") + " of @" + c.Name + "."
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
 		Report: prose.Table(rows), Table: rows, Archives: news}
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
@@ -91,7 +91,7 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 			v.Concern = true
 		}
 		if !a.OnNode() {
-			v.Next = kernel.Advise("Find out what happened to the missing or changed archives. To read one again, type %s.",
+			v.Next = model.Advise("Find out what happened to the missing or changed archives. To read one again, type %s.",
 				c.Command("backups verify ID"))
 		}
 	}
@@ -100,17 +100,17 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 
 // WithReadings updates the cluster's history with what a request's checks found out about the recorded archives. It also returns the
 // changes, for the caller to store.
-func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Cluster, []backups.Archive) {
+func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Cluster, []backups.Archive) {
 	some := backups.OnNodes(c.History.Archives)
 	if len(r.Args) > 0 {
 		some = slices.DeleteFunc(some, func(a backups.Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
 	}
 	states := archives.States(rs, archives.ListID, some)
 	if probe, ok := rs.Of(archives.ReadID, ""); ok && probe.OK() {
-		seen := kernel.KeyValues(probe.Output)
+		seen := model.KeyValues(probe.Output)
 		for _, a := range some {
 			file := r.Arg(0)
-			if kernel.FromBackup(r) {
+			if model.FromBackup(r) {
 				file = path.Join(c.BackupDir, archives.LocalName(a))
 			}
 			switch {
@@ -118,7 +118,7 @@ func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 			case c.StepNode(a.Node) == c.StepNode(probe.Node):
 				states[a.Run], _ = archives.ReadOutcome(a, "", seen)
 			// Another node has read the same file on a shared filesystem. Only a different SHA-256 counts from there.
-			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && kernel.SHA256Pattern.MatchString(seen["sha256"]) &&
+			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && model.SHA256Pattern.MatchString(seen["sha256"]) &&
 				seen["sha256"] != a.SHA256:
 				states[a.Run] = backups.Altered
 			}
@@ -129,7 +129,7 @@ func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 
 // backupRow returns the line of a backup in the list. Slack breaks lines of more
 // than 120 characters or so: the file's name comes last, without its directory.
-func backupRow(c kernel.Cluster, a backups.Archive) []string {
+func backupRow(c model.Cluster, a backups.Archive) []string {
 	var places []string
 	for _, one := range a.Places() {
 		word := archives.PlaceOf(c, one)
@@ -155,12 +155,12 @@ func backupRow(c kernel.Cluster, a backups.Archive) []string {
 }
 
 // placeLegend explains the short names of places in the list.
-func placeLegend(c kernel.Cluster, shown []backups.Archive) string {
+func placeLegend(c model.Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	var nodes []string
 	for _, a := range shown {
 		if a.Gone == "" {
-			nodes = append(nodes, path.Dir(a.Path)+" on "+kernel.NodeName(a.Node))
+			nodes = append(nodes, path.Dir(a.Path)+" on "+model.NodeName(a.Node))
 		}
 	}
 	if len(nodes) > 0 {
@@ -175,7 +175,7 @@ func placeLegend(c kernel.Cluster, shown []backups.Archive) string {
 }
 
 // placeRemarks lists the copies that are damaged, missing or unreachable.
-func placeRemarks(c kernel.Cluster, shown []backups.Archive) string {
+func placeRemarks(c model.Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	for _, a := range shown {
 		for _, one := range a.Places() {
@@ -191,7 +191,7 @@ func placeRemarks(c kernel.Cluster, shown []backups.Archive) string {
 }
 
 // retentionTable shows why retention keeps each archive on its node.
-func retentionTable(c kernel.Cluster, shown, there []backups.Archive) string {
+func retentionTable(c model.Cluster, shown, there []backups.Archive) string {
 	if c.Keep.Off() {
 		return ""
 	}

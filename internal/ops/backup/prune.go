@@ -10,7 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -19,14 +19,14 @@ import (
 // continues.
 const maxPruned = 50
 
-var stepPrune = kernel.StepID{Key: "prune", Label: "remove what retention does not keep"}
+var stepPrune = model.StepID{Key: "prune", Label: "remove what retention does not keep"}
 
 // Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
-var Prune = kernel.Operation{
-	Name: "backups prune", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Archives: true,
+var Prune = model.Operation{
+	Name: "backups prune", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true,
 	Summary:             "remove old archives, according to the retention rules",
-	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 100, Text: "remove old backups"},
-	LeavesPartialChange: kernel.NoStep,
+	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 100, Text: "remove old backups"},
+	LeavesPartialChange: model.NoStep,
 	Automatic:           true,
 	Detail: "alsbot runs this automatically after every verified backup. " +
 		"`plan backups prune` shows what would be removed, and `backups` shows why the other archives stay.\n" +
@@ -40,18 +40,18 @@ var Prune = kernel.Operation{
 	Proof:   "the files are gone when alsbot checks again.",
 	Example: "plan backups prune @prod",
 	Asks:    "Delete old backups of {@}: {total}",
-	Checks: func(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	Checks: func(_ model.Request, c model.Cluster) ([]model.Step, error) {
 		return archives.ProbeAll(c), nil
 	},
 	Plan:  planPrune,
 	Judge: judgePrune,
-	Kinds: kernel.OnBoth,
+	Kinds: model.OnBoth,
 }
 
-func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Change)
+func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
 	if c.Keep.Off() {
-		return p, kernel.Refuse(kernel.Advise("Set clusters[].backup.keep, and restart alsbot."),
+		return p, model.Refuse(model.Advise("Set clusters[].backup.keep, and restart alsbot."),
 			"retention is off for @%s: every value in its backup.keep is 0", c.Name)
 	}
 	all := backups.OnNodes(c.History.Archives)
@@ -62,9 +62,9 @@ func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	slices.SortFunc(going, backups.Older)
 	going = going[:min(len(going), maxPruned)]
 	if silent := silentNodes(all, states); len(silent) > 0 {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "unseen-archives", Subjects: silent,
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unseen-archives", Subjects: silent,
 			Text: "no answer from " + prose.List(silent) + ", so alsbot removes no archives there",
-			Fix:  kernel.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
+			Fix:  model.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
 	}
 	if len(going) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep,
@@ -74,10 +74,10 @@ func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	var bytes int64
 	for _, a := range going {
 		bytes = prose.AddSizes(bytes, a.Size)
-		p.Facts = append(p.Facts, kernel.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
+		p.Facts = append(p.Facts, model.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
 			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.FormatTime(a.Taken()), prose.Size(a.Size))})
 	}
-	p.Facts = append(p.Facts, kernel.Fact{Key: "total", Name: "in all",
+	p.Facts = append(p.Facts, model.Fact{Key: "total", Name: "in all",
 		Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"), prose.Size(bytes))})
 	for _, a := range all {
 		switch {
@@ -95,7 +95,7 @@ func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		return fates[a.Run].Go || a.Verdict != backups.Verified || a.Spoiled()
 	})
 	for _, b := range archives.Batches(stepPrune, going) {
-		p.Steps = append(p.Steps, b.ID.Step(b.Node, pruneArgv(c, b, newestKept(stays, b.Node))).Tolerated().WithLimit(kernel.ReadLimit))
+		p.Steps = append(p.Steps, b.ID.Step(b.Node, pruneArgv(c, b, newestKept(stays, b.Node))).Tolerated().WithLimit(model.ReadLimit))
 	}
 	p.Verify = archives.Probes(c, probeArchivesAfter, going)
 	return p, nil
@@ -103,10 +103,10 @@ func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 
 // retentionTime returns the time by which retention decides. That is now, unless a node's clock is more than a day behind: then the
 // node's time counts, so that a host clock that has jumped ahead expires nothing.
-func retentionTime(now time.Time, all []backups.Archive, rs kernel.Results) time.Time {
+func retentionTime(now time.Time, all []backups.Archive, rs model.Results) time.Time {
 	for _, b := range archives.Batches(archives.ListID, all) {
 		r, _ := rs.Of(b.ID, b.Node)
-		if at := time.Unix(prose.ParseBytes(kernel.KeyValues(r.Output)["now"]), 0); at.Unix() > 0 && now.After(at.AddDate(0, 0, 1)) {
+		if at := time.Unix(prose.ParseBytes(model.KeyValues(r.Output)["now"]), 0); at.Unix() > 0 && now.After(at.AddDate(0, 0, 1)) {
 			now = at
 		}
 	}
@@ -118,7 +118,7 @@ func silentNodes(all []backups.Archive, states map[string]string) []string {
 	var nodes []string
 	for _, a := range all {
 		if states[a.Run] == archives.StateUnknown {
-			nodes = append(nodes, kernel.NodeName(a.Node))
+			nodes = append(nodes, model.NodeName(a.Node))
 		}
 	}
 	return prose.Unique(nodes)
@@ -139,12 +139,12 @@ func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
 }
 
 // pruneArgv returns the command that removes a batch of archives, provided that the archives in stays are unchanged.
-func pruneArgv(c kernel.Cluster, b archives.Batch, stays []backups.Archive) []string {
+func pruneArgv(c model.Cluster, b archives.Batch, stays []backups.Archive) []string {
 	args := []string{c.BackupDir, strconv.Itoa(len(stays))}
 	for _, a := range slices.Concat(stays, b.Archives) {
 		args = append(args, a.Path, strconv.FormatInt(a.Size, 10), a.SHA256)
 	}
-	return kernel.Script(archives.PruneScript, "alsbot-prune", args...)
+	return model.Script(archives.PruneScript, "alsbot-prune", args...)
 }
 
 // keepReasons explains the words by which the script says why a file stays.
@@ -156,20 +156,20 @@ var keepReasons = map[string]string{
 
 // judgePrune counts an archive as removed only if a new probe no longer
 // finds it.
-func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	going := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
 		return p.FactByKey("removes:"+a.Run).Value == ""
 	})
 	slices.SortFunc(going, backups.Older)
 	states := archives.States(rs, probeArchivesAfter, going)
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	var bytes int64
 	var rows [][]string
 	var removed, alreadyGone int
-	var fix kernel.Advice
+	var fix model.Advice
 	for _, b := range archives.Batches(stepPrune, going) {
 		res, _ := rs.Of(b.ID, b.Node)
-		said := kernel.KeyValues(res.Output)
+		said := model.KeyValues(res.Output)
 		f, _ := failure.Why(res, failure.CleanExit)
 		fix = fix.Or(f.Fix)
 		for _, a := range c.History.Archives {
@@ -209,8 +209,8 @@ func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	v.Report = prose.Table(rows)
 	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(removed, "archive"), prose.Size(bytes))
 	if removed+alreadyGone < len(going) {
-		v.Outcome = kernel.Failed
-		v.Next = fix.And(kernel.Advise("Check the reasons, then type %s.", c.Command("backups")))
+		v.Outcome = model.Failed
+		v.Next = fix.And(model.Advise("Check the reasons, then type %s.", c.Command("backups")))
 		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", removed, prose.Count(len(going), "archive"), prose.Size(bytes))
 	}
 	if alreadyGone > 0 {

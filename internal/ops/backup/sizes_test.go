@@ -8,7 +8,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -16,9 +16,9 @@ import (
 func TestClaimedSizes(t *testing.T) {
 	const huge = "9223372036854775806"
 	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/x.tgz", Node: "10.0.0.1", Size: math.MaxInt64 - 1, SHA256: "00", Verdict: backups.Verified}
-	c := kernel.Cluster{Name: "prod", CopyTo: []kernel.Host{{Dir: "/var/backups", Free: 1 << 30}}, History: kernel.History{Archives: []backups.Archive{a}}}
-	r := kernel.Request{Operation: "backups fetch", Args: []string{"abc"}}
-	looked := kernel.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\n")}}
+	c := model.Cluster{Name: "prod", CopyTo: []model.Host{{Dir: "/var/backups", Free: 1 << 30}}, History: model.History{Archives: []backups.Archive{a}}}
+	r := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
+	looked := model.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\n")}}
 	for _, max := range []int64{0, 4 << 40} {
 		c.MaxSize = max
 		p, err := planFetch(r, c, looked)
@@ -29,7 +29,7 @@ func TestClaimedSizes(t *testing.T) {
 	}
 	for _, free := range []string{"0", "1000", "9223372036854775804"} {
 		c.History.Sizes = []int64{math.MaxInt64 - 1, math.MaxInt64 - 1}
-		if f := spaceFindings(c, map[string]string{"free": free, "real": "/mnt"}, "10.0.0.1"); len(f) != 1 || f[0].Level != kernel.Stop {
+		if f := spaceFindings(c, map[string]string{"free": free, "real": "/mnt"}, "10.0.0.1"); len(f) != 1 || f[0].Level != model.Stop {
 			t.Errorf("%s free: %+v", free, f)
 		}
 	}
@@ -41,7 +41,7 @@ func TestClaimedSizes(t *testing.T) {
 		old.Path = "/mnt/helion-export-prod-2026110" + string('1'+rune(len(c.History.Archives))) + "T030000Z.tgz"
 		c.History.Archives = append(c.History.Archives, old)
 	}
-	p, err := planPrune(kernel.Request{Operation: "backups prune"}, c, kernel.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\nf1=" + huge + "\nf2=" + huge + "\n")}})
+	p, err := planPrune(model.Request{Operation: "backups prune"}, c, model.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\nf1=" + huge + "\nf2=" + huge + "\n")}})
 	if err != nil || len(p.Steps) == 0 {
 		t.Fatalf("%v, %+v", err, p)
 	}

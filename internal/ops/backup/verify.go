@@ -10,24 +10,24 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
 
 var (
-	stepReadAgain = kernel.StepID{Key: "archive-again", Label: "read the archive again"}
-	stepReadCopy  = kernel.StepID{Key: "copy-again", Label: "read the copy again"}
+	stepReadAgain = model.StepID{Key: "archive-again", Label: "read the archive again"}
+	stepReadCopy  = model.StepID{Key: "copy-again", Label: "read the copy again"}
 )
 
 const flagCopy = "copy"
 
 // Verify is `backups verify`, which reads an archive or one of its copies in full and compares it with the record.
-var Verify = kernel.Operation{
-	Name: "backups verify", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true,
+var Verify = model.Operation{
+	Name: "backups verify", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true,
 	Summary: "read a backup again in full, and compare it with its record",
-	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 60, Text: "check a backup again"},
+	Listing: model.Listing{Topic: model.TopicBackup, Rank: 60, Text: "check a backup again"},
 	Detail: "`latest` is the last verified backup of the whole cluster. alsbot reads the archive on its node. " +
 		"If that file is gone, alsbot reads the best copy.\n" +
 		"The SHA-256 must be the same as after the export. " +
@@ -35,28 +35,28 @@ var Verify = kernel.Operation{
 		"alsbot posts in the cluster's channel when a copy becomes damaged, missing or unreachable, and when the copy is " +
 		"usable again.",
 	Example: "backups verify latest @prod",
-	Params: []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+	Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
 		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags: []kernel.Flag{{Name: flagCopy, Kind: kernel.KindName, Help: "the copy to read: `node`, `host` or `s3`, as `backups` shows it"}},
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+	Flags: []model.Flag{{Name: flagCopy, Kind: model.KindName, Help: "the copy to read: `node`, `host` or `s3`, as `backups` shows it"}},
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		a, one, err := verifiable(r, c)
 		switch {
 		case err != nil:
-			return kernel.Plan{}, err
+			return model.Plan{}, err
 		case one != nil:
-			return kernel.NewReadPlan(r, kernel.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: kernel.Here,
-				Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: kernel.ReadLimit}), nil
+			return model.NewReadPlan(r, model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
+				Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}), nil
 		}
-		read := kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
+		read := model.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
 		// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
 		if a.File != "" {
-			read = kernel.Script(archives.FileScript, "alsbot-file", a.Path)
+			read = model.Script(archives.FileScript, "alsbot-file", a.Path)
 		}
-		return kernel.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(kernel.ReadLimit)), nil
+		return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
 	},
 	Judge: judgeVerify,
-	Kinds: kernel.OnBoth,
-	AdaptToHosts: func(op *kernel.Operation) {
+	Kinds: model.OnBoth,
+	AdaptToHosts: func(op *model.Operation) {
 		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host. " +
 			"If that file is gone, alsbot reads the best copy. The SHA-256 must match the record."
 	},
@@ -64,8 +64,8 @@ var Verify = kernel.Operation{
 
 // verifiable returns the backup that a request names, and the copy to read; nil
 // is the archive on its node.
-func verifiable(r kernel.Request, c kernel.Cluster) (backups.Archive, *backups.Copy, error) {
-	if r.Arg(0) == kernel.Latest { // Earlier versions stored the word, not the ID.
+func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Copy, error) {
+	if r.Arg(0) == model.Latest { // Earlier versions stored the word, not the ID.
 		const takesOtherClusters = false
 		id, err := archives.LatestBackup(r, c, takesOtherClusters)
 		if err != nil {
@@ -81,10 +81,10 @@ func verifiable(r kernel.Request, c kernel.Cluster) (backups.Archive, *backups.C
 	return a, one, err
 }
 
-func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeVerify(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	a, one, err := verifiable(r, c)
 	if err != nil {
-		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
 	step := stepReadAgain
 	where := a.Place()
@@ -102,13 +102,13 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		f, _ := failure.Why(res, failure.CleanExit)
 		return probe.UnreadVerdict(f.Finding)
 	}
-	seen := kernel.KeyValues(res.Output)
+	seen := model.KeyValues(res.Output)
 	state, found := archives.ReadOutcome(a, where, seen)
 	if state == "" {
-		return probe.UnreadVerdict(kernel.Finding{Level: kernel.Stop, Text: where + " couldn't be read",
-			Fix: kernel.Advise("Check that the login user can read it.")})
+		return probe.UnreadVerdict(model.Finding{Level: model.Stop, Text: where + " couldn't be read",
+			Fix: model.Advise("Check that the login user can read it.")})
 	}
-	v := kernel.Verdict{Outcome: kernel.Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
+	v := model.Verdict{Outcome: model.Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
 		News: state != cmp.Or(was, backups.Sound)}
 	if one != nil {
 		news := backups.Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
@@ -125,7 +125,7 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		v.Next = badCopyAdvice(c, a, one, state)
 		return v
 	}
-	v.Outcome = kernel.Succeeded
+	v.Outcome = model.Succeeded
 	if v.News {
 		v.Summary = strings.Replace(found, "Intact", "Intact again", 1)
 	}
@@ -148,7 +148,7 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 
 // badCopyAdvice says what to do about a copy that is not good; nil is the archive on
 // its node.
-func badCopyAdvice(c kernel.Cluster, a backups.Archive, bad *backups.Copy, state string) kernel.Advice {
+func badCopyAdvice(c model.Cluster, a backups.Archive, bad *backups.Copy, state string) model.Advice {
 	var others []string
 	for _, one := range a.Places() {
 		isBad := bad == nil && one.Original || bad != nil && one.Place == bad.Place
@@ -156,22 +156,22 @@ func badCopyAdvice(c kernel.Cluster, a backups.Archive, bad *backups.Copy, state
 			others = append(others, archives.PlaceOf(c, one))
 		}
 	}
-	var next kernel.Advice
+	var next model.Advice
 	if len(others) > 0 {
-		next = kernel.Advise("The backup is also at: %s.", prose.JoinAll(others))
+		next = model.Advise("The backup is also at: %s.", prose.JoinAll(others))
 	}
 	switch {
 	case state == archives.StateUnreachable:
-		return kernel.Advise("Check that the place is mounted and that alsbot may read it, then try again.").And(next)
+		return model.Advise("Check that the place is mounted and that alsbot may read it, then try again.").And(next)
 	case bad != nil && a.OnNode() && state == backups.Missing:
-		return next.And(kernel.Advise("To make a new copy, type %s.", c.Command("backups", "fetch", a.Run)))
+		return next.And(model.Advise("To make a new copy, type %s.", c.Command("backups", "fetch", a.Run)))
 	case bad != nil && a.OnNode():
-		return next.And(kernel.Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.Command("backups", "fetch", a.Run)))
+		return next.And(model.Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.Command("backups", "fetch", a.Run)))
 	}
 	again := c.Command("export", "cluster")
 	// A backup of one node, of chosen contents or of a file is made again by repeating its run.
 	if a.Series() != "export cluster" {
-		again = kernel.Typed("retry " + cmp.Or(a.Of, a.Run))
+		again = model.Typed("retry " + cmp.Or(a.Of, a.Run))
 	}
-	return next.And(kernel.Advise("To take a new one, type %s.", again))
+	return next.And(model.Advise("To take a new one, type %s.", again))
 }

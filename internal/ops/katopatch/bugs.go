@@ -5,62 +5,62 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
 // bug describes a known bug of kato: where it occurs, how to recognize it, and how to work around it.
 type bug struct {
-	versions   []kernel.Generation // The affected generations; nil means all.
+	versions   []model.Generation // The affected generations; nil means all.
 	operations []string
-	sign       func(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) bool
-	workaround func(c kernel.Cluster, r kernel.Request) kernel.Advice
+	sign       func(c model.Cluster, p model.Plan, rs model.Results, now state.State) bool
+	workaround func(c model.Cluster, r model.Request) model.Advice
 }
 
 var bugs = []bug{
 	// Before 1.1.0.19, kato on the core patches only the core.
-	{[]kernel.Generation{kernel.ALS11}, []string{opInstallName}, onlyCorePatched, func(c kernel.Cluster, _ kernel.Request) kernel.Advice {
-		return kernel.Advise("This kato patches only the core from the core. Patch the other nodes one at a time: type %s.",
+	{[]model.Generation{model.ALS11}, []string{opInstallName}, onlyCorePatched, func(c model.Cluster, _ model.Request) model.Advice {
+		return model.Advise("This kato patches only the core from the core. Patch the other nodes one at a time: type %s.",
 			c.Command("patch", "install", "--only-this-node", "--node", "IP"))
 	}},
-	{nil, []string{opInstallName, opReinstallName}, recordLost, func(c kernel.Cluster, r kernel.Request) kernel.Advice {
-		next := kernel.Advise("kato's history says that it succeeded, so perhaps only the record was lost. Type %s only once more: "+
+	{nil, []string{opInstallName, opReinstallName}, recordLost, func(c model.Cluster, r model.Request) model.Advice {
+		next := model.Advise("kato's history says that it succeeded, so perhaps only the record was lost. Type %s only once more: "+
 			"the roles restart each time.", installAgain(r, c)).WithOffers(installAgain(r, c))
-		if c.Generation == kernel.ALS10 {
+		if c.Generation == model.ALS10 {
 			return next
 		}
 		name := r.Arg(0)
 		if name == "" {
 			name = "NAME"
 		}
-		return next.And(kernel.Advise("If the list stays as it is and the patch is on the nodes, run %s on the core.",
-			kernel.Typed("kato patch mark --installed "+name)))
+		return next.And(model.Advise("If the list stays as it is and the patch is on the nodes, run %s on the core.",
+			model.Typed("kato patch mark --installed "+name)))
 	}},
 }
 
 // knownBug returns the workaround for a known bug of this kato version whose symptoms match the run.
-func knownBug(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) (workaround kernel.Advice, is bool) {
+func knownBug(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) (workaround model.Advice, is bool) {
 	for _, b := range bugs {
 		affected := b.versions == nil || slices.Contains(b.versions, c.Generation)
 		if affected && slices.Contains(b.operations, r.Operation) && b.sign(c, p, rs, now) {
 			return b.workaround(c, r), true
 		}
 	}
-	return kernel.Advice{}, false
+	return model.Advice{}, false
 }
 
 // recordLost reports whether the command succeeded by kato's own account, so that only its record of the patch may be missing.
-func recordLost(c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) bool {
+func recordLost(c model.Cluster, p model.Plan, rs model.Results, _ state.State) bool {
 	return patchOutcome(c, p, rs).Value == probe.CommandDone
 }
 
 // onlyCorePatched reports whether an installation on the whole cluster left patches missing, and none of those reached a node other
 // than the core.
-func onlyCorePatched(c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) bool {
+func onlyCorePatched(c model.Cluster, p model.Plan, rs model.Results, _ state.State) bool {
 	after, err := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
 	left := slices.DeleteFunc(after.Pending(), func(pt kato.Patch) bool { return !slices.Contains(p.PatchNames(), pt.Name) })
 	elsewhere := func(ip string) bool { return ip != c.CoreIP() }
-	onOne := func(w state.Want) bool { return w.Subject.Kind == kernel.SubjectPatch && w.Subject.Node != "" }
+	onOne := func(w state.Want) bool { return w.Subject.Kind == model.SubjectPatch && w.Subject.Node != "" }
 	if err != nil || len(left) == 0 || slices.ContainsFunc(p.Wants, onOne) {
 		return false
 	}

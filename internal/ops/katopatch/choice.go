@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -22,7 +22,7 @@ type patchLists struct {
 
 // choosePatches returns the patches that a request is about. If there is
 // nothing to do, or it cannot be done (stop), the plan says why.
-func choosePatches(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *kernel.Plan) (patches []kato.Patch, stop bool) {
+func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (patches []kato.Patch, stop bool) {
 	lists, ok := readPatchLists(r, c, rs, p)
 	if !ok {
 		return nil, true
@@ -52,14 +52,14 @@ func choosePatches(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ker
 
 // readPatchLists reads the lists that the request needs. If one of them cannot
 // be read, ok is false and the plan has a finding.
-func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *kernel.Plan) (lists patchLists, ok bool) {
+func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (lists patchLists, ok bool) {
 	now, err := locatedPatches(c, rs, probe.PatchesID, probe.PatchNodesID)
 	if err != nil {
-		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
+		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return lists, false
 	}
 	if m := now.Mismatch(); m != "" {
-		p.Findings.Warn(m+"; alsbot uses the list", kernel.Advice{})
+		p.Findings.Warn(m+"; alsbot uses the list", model.Advice{})
 	}
 	// Not every version of kato lists patches by node.
 	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
@@ -72,14 +72,14 @@ func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ke
 	_, waiting := now.Find(r.Arg(0))
 	needsAll := r.Operation != opInstallName || c.Like != nil || r.Arg(0) != "" && !waiting
 	if err != nil && needsAll {
-		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
+		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return lists, false
 	}
 	return patchLists{now: now, all: all}, true
 }
 
 // explainNoPatches notes in the plan that there is no patch to install or revert, and whether other nodes have one.
-func explainNoPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs kernel.Results, lists patchLists) {
+func explainNoPatches(r model.Request, p *model.Plan, c model.Cluster, rs model.Results, lists patchLists) {
 	target := patchTarget(r, c)
 	state := "missing"
 	elsewhere := lists.now.Pending()
@@ -89,7 +89,7 @@ func explainNoPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs ker
 	}
 	p.Nothing = "no patch is " + state
 	if target != "" {
-		p.Nothing += " on " + kernel.NodeName(target)
+		p.Nothing += " on " + model.NodeName(target)
 		if len(elsewhere) > 0 {
 			p.Nothing += "; on other nodes " + prose.CountIs(len(elsewhere), "patch") + ": " + prose.List(patchNames(elsewhere))
 		}
@@ -97,7 +97,7 @@ func explainNoPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs ker
 }
 
 // explainNotCandidate notes in the plan why the named patch cannot be installed, reinstalled or reverted.
-func explainNotCandidate(p *kernel.Plan, name string, lists patchLists, r kernel.Request, c kernel.Cluster, rs kernel.Results) {
+func explainNotCandidate(p *model.Plan, name string, lists patchLists, r model.Request, c model.Cluster, rs model.Results) {
 	_, waiting := lists.now.Find(name)
 	known, listed := lists.find(name)
 	switch {
@@ -109,7 +109,7 @@ func explainNotCandidate(p *kernel.Plan, name string, lists patchLists, r kernel
 		p.Nothing = notInstalledWords(known, patchTarget(r, c))
 	default:
 		p.Findings.Stop(notInstalledWords(known, patchTarget(r, c))+", so it can't be installed again",
-			kernel.Advise("Type %s.", installAgain(r, c)).NeedingOtherWords())
+			model.Advise("Type %s.", installAgain(r, c)).NeedingOtherWords())
 	}
 }
 
@@ -124,7 +124,7 @@ func (l patchLists) find(name string) (kato.Patch, bool) {
 
 // notMissing says why a patch that kato lists is not missing on the target node, or on any node if target is "".
 // waiting is true if the patch is in the list of waiting patches. p.Nodes is true if kato tells on which nodes the patch is.
-func notMissing(c kernel.Cluster, p kato.Patch, target string, waiting bool) string {
+func notMissing(c model.Cluster, p kato.Patch, target string, waiting bool) string {
 	switch {
 	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 &&
 		slices.ContainsFunc(p.Roles, func(role string) bool { return len(c.NodesWith(role)) > 0 }):
@@ -134,9 +134,9 @@ func notMissing(c kernel.Cluster, p kato.Patch, target string, waiting bool) str
 	case target == "" || !waiting && !p.Nodes && judge.AppliesTo(c, p, target):
 		return p.Name + " is installed already"
 	case slices.Contains(p.InstalledOn, target):
-		return p.Name + " is installed on " + kernel.NodeName(target) + " already" + missingWords(p, target)
+		return p.Name + " is installed on " + model.NodeName(target) + " already" + missingWords(p, target)
 	}
-	said := p.Name + " is not meant for " + kernel.NodeName(target)
+	said := p.Name + " is not meant for " + model.NodeName(target)
 	if len(p.Roles) > 0 && !judge.AppliesTo(c, p, target) {
 		said += ", which has none of its roles (" + prose.List(p.Roles) + ")"
 	}
@@ -162,24 +162,24 @@ func notInstalledWords(p kato.Patch, target string) string {
 	if target == "" {
 		return said
 	}
-	said += " on " + kernel.NodeName(target)
+	said += " on " + model.NodeName(target)
 	if len(p.InstalledOn) > 0 {
 		said += "; it is installed on " + prose.List(p.InstalledOn)
 	}
 	return said
 }
 
-func unknownPatch(name string, have []string) kernel.Finding {
+func unknownPatch(name string, have []string) model.Finding {
 	slices.Sort(have)
 	have = slices.Compact(have)
-	fix := kernel.Advice{Text: grammar.DidYouMean(name, have)}.And(kernel.Advise("Choose from kato's list: %s.", prose.ListOrNone(have)))
-	return kernel.Finding{Level: kernel.Stop, Text: "there is no patch " + name, Fix: fix.NeedingOtherWords()}
+	fix := model.Advice{Text: grammar.DidYouMean(name, have)}.And(model.Advise("Choose from kato's list: %s.", prose.ListOrNone(have)))
+	return model.Finding{Level: model.Stop, Text: "there is no patch " + name, Fix: fix.NeedingOtherWords()}
 }
 
 // locatedPatches reads a list of patches. If the list does not tell the nodes,
 // they are taken from the JSON, as long as it can be read and does not
 // contradict the list.
-func locatedPatches(c kernel.Cluster, rs kernel.Results, list, where kernel.StepID) (kato.PatchList, error) {
+func locatedPatches(c model.Cluster, rs model.Results, list, where model.StepID) (kato.PatchList, error) {
 	l, err := probe.ReadPatches(c, rs, list)
 	if err != nil {
 		return l, err
@@ -206,7 +206,7 @@ func withNodes(l, nodes kato.PatchList) kato.PatchList {
 
 // pendingOn returns the patches that the target node still needs, or any node if target is "". If kato doesn't list patches by
 // node, the patch's roles decide.
-func pendingOn(c kernel.Cluster, l kato.PatchList, target string) []kato.Patch {
+func pendingOn(c model.Cluster, l kato.PatchList, target string) []kato.Patch {
 	var out []kato.Patch
 	for _, p := range l.Pending() {
 		if target == "" || p.PendingOn(target) && (p.Nodes || judge.AppliesTo(c, p, target)) {
@@ -233,17 +233,17 @@ func installedOn(all, now kato.PatchList, target string) []kato.Patch {
 }
 
 // affectedRoles returns the roles that the patches restart, node by node.
-func affectedRoles(r kernel.Request, c kernel.Cluster, s kato.Status, patches []kato.Patch) []kernel.RoleOnNode {
+func affectedRoles(r model.Request, c model.Cluster, s kato.Status, patches []kato.Patch) []model.RoleOnNode {
 	target := patchTarget(r, c)
-	var out []kernel.RoleOnNode
+	var out []model.RoleOnNode
 	for _, p := range patches {
 		nodes := p.MissingOn
 		if r.Operation != opInstallName {
 			nodes = p.InstalledOn
 		}
 		for _, role := range p.Roles {
-			for _, ip := range kernel.NodesWithRole(c, s, role) {
-				pair := kernel.RoleOnNode{Role: role, Node: ip}
+			for _, ip := range model.NodesWithRole(c, s, role) {
+				pair := model.RoleOnNode{Role: role, Node: ip}
 				// If kato doesn't tell on which nodes the patch is, every node with the role counts.
 				if (target == "" || target == ip) && (!p.Nodes || slices.Contains(nodes, ip)) && !slices.Contains(out, pair) {
 					out = append(out, pair)
@@ -251,7 +251,7 @@ func affectedRoles(r kernel.Request, c kernel.Cluster, s kato.Status, patches []
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b kernel.RoleOnNode) int {
+	slices.SortFunc(out, func(a, b model.RoleOnNode) int {
 		if n := strings.Compare(a.Role, b.Role); n != 0 {
 			return n
 		}
@@ -262,9 +262,9 @@ func affectedRoles(r kernel.Request, c kernel.Cluster, s kato.Status, patches []
 
 // patchedNodes names the nodes that change: those that have a patch if installed is true, and otherwise those that lack it.
 // If kato doesn't tell on which nodes a patch is, the patch's roles decide.
-func patchedNodes(c kernel.Cluster, patches []kato.Patch, target string, installed bool) string {
+func patchedNodes(c model.Cluster, patches []kato.Patch, target string, installed bool) string {
 	if target != "" {
-		return kernel.NodeName(target)
+		return model.NodeName(target)
 	}
 	var out []string
 	for _, p := range patches {

@@ -13,7 +13,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/internal/impact"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
@@ -29,11 +29,11 @@ const (
 )
 
 var (
-	firstFlag = kernel.Flag{Name: flagFirst, Label: "One DEA first",
+	firstFlag = model.Flag{Name: flagFirst, Label: "One DEA first",
 		Help: "patch one DEA first, and continue when its roles and the apps are back"}
 
-	stepFirst      = kernel.StepID{Key: "patch-first", Label: "patch one DEA first"}
-	probeInstances = kernel.StepID{Key: "instances", Label: "count the running instances of apps"}
+	stepFirst      = model.StepID{Key: "patch-first", Label: "patch one DEA first"}
+	probeInstances = model.StepID{Key: "instances", Label: "count the running instances of apps"}
 )
 
 // countInstances prints how many containers run on a DEA. Each instance of an app is one, and kato doesn't list them.
@@ -41,20 +41,20 @@ const countInstances = `ids=$(docker ps -q 2>/dev/null || sudo -n docker ps -q) 
 
 // instanceProbes returns probes that count app instances on all DEAs, because the apps of a DEA that restarts may come back on
 // another.
-func instanceProbes(c kernel.Cluster) (steps []kernel.Step) {
+func instanceProbes(c model.Cluster) (steps []model.Step) {
 	for _, n := range c.NodesWith("dea") {
-		steps = append(steps, probeInstances.Probe(c.StepNode(n.IP), kernel.Script(countInstances, "alsbot-instances")).Tolerated())
+		steps = append(steps, probeInstances.Probe(c.StepNode(n.IP), model.Script(countInstances, "alsbot-instances")).Tolerated())
 	}
 	return steps
 }
 
 // instances adds up the app instances that instanceProbes found.
-func instances(c kernel.Cluster, rs kernel.Results) (n int, err error) {
+func instances(c model.Cluster, rs model.Results) (n int, err error) {
 	for _, s := range instanceProbes(c) {
 		r, _ := rs.Of(probeInstances, s.Node)
-		some, err := strconv.Atoi(kernel.KeyValues(r.Output)["instances"])
+		some, err := strconv.Atoi(model.KeyValues(r.Output)["instances"])
 		if err != nil {
-			return 0, errors.New("the apps on " + kernel.NodeName(s.Node) + " can't be counted")
+			return 0, errors.New("the apps on " + model.NodeName(s.Node) + " can't be counted")
 		}
 		n += some
 	}
@@ -62,32 +62,32 @@ func instances(c kernel.Cluster, rs kernel.Results) (n int, err error) {
 }
 
 // withFirstDEA puts the step for one DEA before a plan's own.
-func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, patches []kato.Patch) (kernel.Plan, error) {
+func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Results, patches []kato.Patch) (model.Plan, error) {
 	if f, unwell := unhealthyPatchedDEA(c, rs, patches); unwell {
 		p.Findings = append(p.Findings, f)
 		p.Steps = nil
 		return p, nil
 	}
-	i := slices.IndexFunc(p.Roles, func(on kernel.RoleOnNode) bool {
+	i := slices.IndexFunc(p.Roles, func(on model.RoleOnNode) bool {
 		n, _ := c.Node(on.Node)
-		return slices.Contains(n.Roles, "dea") && c.StepNode(on.Node) != kernel.Core
+		return slices.Contains(n.Roles, "dea") && c.StepNode(on.Node) != model.Core
 	})
-	leaveOut := kernel.Advise("Leave out --first.")
+	leaveOut := model.Advise("Leave out --first.")
 	switch {
-	case r.Has(kernel.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(FlagNoRestart):
-		return p, kernel.Refuse(leaveOut, "--first chooses a node itself, and restarts its roles")
-	case i < 0 || len(kernel.NodesOf(p.Roles)) < 2:
-		return p, kernel.Refuse(leaveOut, "no DEA can go first: this restarts %s", prose.TextOrNone(kernel.RoleWords(p.Roles)))
+	case r.Has(model.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(FlagNoRestart):
+		return p, model.Refuse(leaveOut, "--first chooses a node itself, and restarts its roles")
+	case i < 0 || len(model.NodesOf(p.Roles)) < 2:
+		return p, model.Refuse(leaveOut, "no DEA can go first: this restarts %s", prose.TextOrNone(model.RoleWords(p.Roles)))
 	}
 	n, err := instances(c, rs)
 	if err != nil {
-		p.Findings.Stop(err.Error(), kernel.Advise("Let the login user run %s there, or leave out --first.", kernel.Typed("sudo -n docker ps")))
+		p.Findings.Stop(err.Error(), model.Advise("Let the login user run %s there, or leave out --first.", model.Typed("sudo -n docker ps")))
 	}
 	p.Note(factInstances, strconv.Itoa(n))
 	dea := p.Roles[i].Node
 	// Every version of kato can patch the node on which it runs.
-	r.Flags = map[string][]string{kernel.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
-	var steps []kernel.Step
+	r.Flags = map[string][]string{model.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
+	var steps []model.Step
 	for _, s := range patchSteps(stepFirst, dea, r, c, pendingOn(c, kato.PatchList{Patches: patches}, dea)) {
 		steps = append(steps, roll.Bare(dea, s))
 	}
@@ -95,25 +95,25 @@ func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		steps = append(steps, roll.Bare("the other nodes", s))
 	}
 	p.Steps = steps
-	p.Facts = append(p.Facts, kernel.Fact{Key: impact.FactFirstDEA, Name: "first", Value: dea})
+	p.Facts = append(p.Facts, model.Fact{Key: impact.FactFirstDEA, Name: "first", Value: dea})
 	p.Between = slices.Concat(instanceProbes(c), patchNodesProbe(c, probe.PatchNodesAfterID),
-		[]kernel.Step{patchesProbe(r, c, probe.PatchesAfterID)})
+		[]model.Step{patchesProbe(r, c, probe.PatchesAfterID)})
 	p.Patience = appsTimeout
 	return p, nil
 }
 
 // checkFirstDEA says why the other nodes must not be patched yet, and whether waiting may help. The first DEA must have the patches
 // and be healthy. A state that can't be read counts as unhealthy.
-func checkFirstDEA(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	r, _ := rs.Of(stepFirst, "")
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
 	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
-	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		return on.Node != after.Node
 	}))
-	wants := patchWants(kernel.Request{}, p.PatchNames(), after.Node, nil)
+	wants := patchWants(model.Request{}, p.PatchNames(), after.Node, nil)
 	// Only the present state counts: there is no earlier state to compare with, and no step has failed.
 	missing := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, wants), wants, false)
 	had, _ := strconv.Atoi(p.Noted(factInstances))
@@ -132,7 +132,7 @@ func checkFirstDEA(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel
 }
 
 // stoppedAtFirst returns the result of the first DEA's step, and whether the patches went no further.
-func stoppedAtFirst(rs kernel.Results) (first kernel.Result, stopped bool) {
+func stoppedAtFirst(rs model.Results) (first model.Result, stopped bool) {
 	first, ran := lastCall(rs, stepFirst)
 	rest, wentOn := lastCall(rs, stepPatch)
 	return first, ran && (!wentOn || rest.NotBegun)
@@ -140,7 +140,7 @@ func stoppedAtFirst(rs kernel.Results) (first kernel.Result, stopped bool) {
 
 // haltedAtFirst adds to the wording that the run stopped after the first DEA. The advice is then to revert that DEA, and never to
 // patch the others.
-func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.Results) {
 	first, stopped := stoppedAtFirst(rs)
 	if !stopped {
 		return
@@ -153,41 +153,41 @@ func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kerne
 			end.Moot = append(end.Moot, on.Subject())
 		}
 	}
-	logs := probe.LogsCommand(c, kernel.RoleOnNode{Role: "dea", Node: first.Node})
-	there := judge.ReadState(c, rs, judge.ReadingAfter, patchWants(kernel.Request{}, p.PatchNames(), first.Node, nil))
-	var back []kernel.Typed
+	logs := probe.LogsCommand(c, model.RoleOnNode{Role: "dea", Node: first.Node})
+	there := judge.ReadState(c, rs, judge.ReadingAfter, patchWants(model.Request{}, p.PatchNames(), first.Node, nil))
+	var back []model.Typed
 	for _, name := range p.PatchNames() {
 		if there[judge.PatchOn(name, first.Node)].Value != judge.PatchMissing {
 			back = append(back, c.Command(opRevertName, name, "--node", first.Node))
 		}
 	}
-	end.Again = kernel.Advise("To go back, type %s. To see why, type %s.", back, logs).WithOffers(append(back, logs)...)
+	end.Again = model.Advise("To go back, type %s. To see why, type %s.", back, logs).WithOffers(append(back, logs)...)
 	switch {
 	case len(back) == 0:
-		end.Again = kernel.ReadOutput
+		end.Again = model.ReadOutput
 		// kato ended well, and the check after it stopped the run. Told keeps the failed step from being described twice.
 		if first.Exit == 0 && strings.Contains(first.Trouble, " is "+judge.PatchMissing) {
 			names := p.PatchNames()
 			end.Told = true
 			end.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"
 		}
-	case c.Generation == kernel.ALS10: // ALS 1.0 has no revert.
-		end.Again = kernel.Offer("To see why, type %s.", logs)
+	case c.Generation == model.ALS10: // ALS 1.0 has no revert.
+		end.Again = model.Offer("To see why, type %s.", logs)
 	}
 }
 
 // unhealthyPatchedDEA stops the plan if a DEA that already has one of the patches isn't healthy. The patch may be the cause, and
 // would then bring down the next DEA too.
-func unhealthyPatchedDEA(c kernel.Cluster, rs kernel.Results, patches []kato.Patch) (kernel.Finding, bool) {
+func unhealthyPatchedDEA(c model.Cluster, rs model.Results, patches []kato.Patch) (model.Finding, bool) {
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	for _, n := range c.NodesWith("dea") {
 		for _, pt := range patches {
-			down, moving := probe.NotRunning(status, []kernel.RoleOnNode{{Role: "dea", Node: n.IP}})
+			down, moving := probe.NotRunning(status, []model.RoleOnNode{{Role: "dea", Node: n.IP}})
 			if unwell := append(down, moving...); slices.Contains(pt.InstalledOn, n.IP) && len(status) > 0 && len(unwell) > 0 {
-				return kernel.Finding{Level: kernel.Stop, Text: unwell[0] + ", and has " + pt.Name + " already. No other DEA gets that patch first",
-					Fix: kernel.Offer("To go back, type %s.", c.Command(opRevertName, pt.Name, "--node", n.IP))}, true
+				return model.Finding{Level: model.Stop, Text: unwell[0] + ", and has " + pt.Name + " already. No other DEA gets that patch first",
+					Fix: model.Offer("To go back, type %s.", c.Command(opRevertName, pt.Name, "--node", n.IP))}, true
 			}
 		}
 	}
-	return kernel.Finding{}, false
+	return model.Finding{}, false
 }

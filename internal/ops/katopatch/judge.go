@@ -10,7 +10,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -22,7 +22,7 @@ const factRecord = "the record of installed patches"
 
 // patchWants returns the goal of a patch command: the patches are installed or removed on one node ("" for all), and their roles
 // have restarted.
-func patchWants(r kernel.Request, names []string, node string, pairs []kernel.RoleOnNode) (wants []state.Want) {
+func patchWants(r model.Request, names []string, node string, pairs []model.RoleOnNode) (wants []state.Want) {
 	value := judge.PatchInstalled
 	if r.Operation == opRevertName || r.Operation == opResetName {
 		value = judge.PatchMissing
@@ -54,9 +54,9 @@ func patchWants(r kernel.Request, names []string, node string, pairs []kernel.Ro
 var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "Installed again", opRevertName: "Removed"}
 
 // patchOutcome returns what became of the command that patches.
-func patchOutcome(c kernel.Cluster, p kernel.Plan, rs kernel.Results) state.Fact {
+func patchOutcome(c model.Cluster, p model.Plan, rs model.Results) state.Fact {
 	r, _ := lastCall(rs, stepPatch)
-	step := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == r.Key })
+	step := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == r.Key })
 	if step < 0 {
 		step = len(p.Steps) - 1
 	}
@@ -64,7 +64,7 @@ func patchOutcome(c kernel.Cluster, p kernel.Plan, rs kernel.Results) state.Fact
 }
 
 // patchWording words the result of install, reinstall and revert.
-func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	said := patchOutcome(c, p, rs)
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	if r.Operation == opReinstallName && said.Value != probe.CommandFailed { // The list is the same before and after a reinstall.
@@ -90,11 +90,11 @@ func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		return end
 	}
 	restarted := probe.RestartedRoles(c, p, rs, nil)
-	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(restarted, on) })
+	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return slices.Contains(restarted, on) })
 	end.More = " No role restarted."
 	if len(old) > 0 {
-		end.More = " Still running the old code: " + kernel.RoleWords(old) + "."
-		end.Next = kernel.Offer("To load the new code, type %s.", kernel.RoleCommands(c, "restart", old)...)
+		end.More = " Still running the old code: " + model.RoleWords(old) + "."
+		end.Next = model.Offer("To load the new code, type %s.", model.RoleCommands(c, "restart", old)...)
 	}
 	return end
 }
@@ -104,7 +104,7 @@ func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 func patchRestart(seen probe.Restarts, said state.Fact) state.Fact {
 	switch became := seen.Fact(said); became.Value {
 	case probe.NotRestarted:
-		return state.Fact{Value: probe.NotRestarted + " for " + kernel.RoleWords(seen.Same)}
+		return state.Fact{Value: probe.NotRestarted + " for " + model.RoleWords(seen.Same)}
 	case "", probe.NotInHistory: // The list shows that the command ran, so a history without it is of no use.
 		return state.Fact{Value: probe.CommandDone}
 	default:
@@ -114,7 +114,7 @@ func patchRestart(seen probe.Restarts, said state.Fact) state.Fact {
 
 // patchesByRecord decides about one node's patches where kato's list, though readable, covers only the whole cluster.
 // kato's record of the command tells then, or the restart that ends the command.
-func patchesByRecord(p kernel.Plan, said state.Fact, seen probe.Restarts, now state.State) state.State {
+func patchesByRecord(p model.Plan, said state.Fact, seen probe.Restarts, now state.State) state.State {
 	facts := state.State{}
 	for _, w := range p.Wants {
 		switch {
@@ -137,7 +137,7 @@ func patchesByRecord(p kernel.Plan, said state.Fact, seen probe.Restarts, now st
 }
 
 // partialResult says what a run did achieve although some of its patches are not in the wanted state.
-func partialResult(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (said string) {
+func partialResult(p model.Plan, missing []state.Miss, seen probe.Restarts) (said string) {
 	others := slices.DeleteFunc(p.PatchNames(), func(name string) bool {
 		return slices.ContainsFunc(missing, func(m state.Miss) bool { return m.Want.Subject.Name == name })
 	})
@@ -145,7 +145,7 @@ func partialResult(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (sa
 		said = patchDone[p.Operation] + ": " + prose.UpToThree(others) + ". "
 	}
 	if restarted := slices.Concat(seen.Renewed, seen.Partly); len(restarted) > 0 {
-		return said + "Restarted: " + kernel.RoleWords(restarted)
+		return said + "Restarted: " + model.RoleWords(restarted)
 	}
 	// That nothing restarted is certain only if the processes of every role were seen.
 	if len(seen.Same) > 0 && len(seen.Unseen) == 0 {
@@ -171,7 +171,7 @@ func completeListWants(before, now state.State) (wants []state.Want) {
 
 // unplannedPatches returns the patches that were installed although the plan didn't show them: kato itself fetches a patch that was
 // published after the last check. It leaves out those that the comparison of the states before and after already reports.
-func unplannedPatches(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) (changes []state.Change) {
+func unplannedPatches(c model.Cluster, p model.Plan, rs model.Results, now state.State) (changes []state.Change) {
 	r, _ := lastCall(rs, stepPatch)
 	names := kato.ReadPatched(r.Output)
 	if p.Operation == opInstallName {
@@ -190,7 +190,7 @@ func unplannedPatches(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now st
 
 // newlyInstalled returns the installed patches that are new in the list of all patches. Without that list, it returns those that are
 // no longer pending.
-func newlyInstalled(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) []string {
+func newlyInstalled(c model.Cluster, p model.Plan, rs model.Results, now state.State) []string {
 	_, waitingRead := now[state.Subject{Kind: judge.SubjectCounted}]
 	if _, allRead := now[state.Subject{Kind: judge.SubjectListed}]; !allRead {
 		return slices.DeleteFunc(patchesOf(p.Before), func(name string) bool {
@@ -208,34 +208,34 @@ func newlyInstalled(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now stat
 }
 
 // forSomeNode reports whether a patch may be on a node. kato also lists patches for roles that no node has.
-func forSomeNode(c kernel.Cluster, rs kernel.Results, name string) bool {
+func forSomeNode(c model.Cluster, rs model.Results, name string) bool {
 	all, _ := judge.AllPatches(c, rs, judge.ReadingAfter)
 	pt, _ := all.Find(name)
 	return slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return judge.AppliesTo(c, pt, n.IP) })
 }
 
 // patchAdvice says what to type if the patches aren't where they should be.
-func patchAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State,
-	seen probe.Restarts) kernel.Advice {
+func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State,
+	seen probe.Restarts) model.Advice {
 	missing := missingPatches(now, p)
 	wrong := len(missing) > 0
-	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(seen.Renewed, on) })
+	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return slices.Contains(seen.Renewed, on) })
 	switch {
 	// A patch's state is in doubt, or kato's lists are less complete than before, so a new list has to tell.
 	case wrong && !missing[0].Proven, len(now.Misses(completeListWants(p.Before, now))) > 0:
-		return kernel.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
+		return model.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
 	// The patch is listed, but it is unknown whether the reinstall itself has happened.
 	case !wrong && r.Operation == opReinstallName && now[state.Subject{Kind: r.Operation}].Value == "":
-		return kernel.Advise("To check, type %s.", c.Command("logs", "kato"))
+		return model.Advise("To check, type %s.", c.Command("logs", "kato"))
 	case !wrong && r.Operation != opReinstallName && len(old) > 0:
 		return restartAdvice("Their", c, old)
 	case r.Operation != opInstallName && !wrong:
-		return kernel.ReadOutput
+		return model.ReadOutput
 	case r.Operation == opRevertName || r.Operation == opResetName:
-		return kernel.ReadOutput
+		return model.ReadOutput
 	}
 	again := installAgain(r, c)
-	next := kernel.Offer("To install what is missing, type %s.", again)
+	next := model.Offer("To install what is missing, type %s.", again)
 	if bug, is := knownBug(r, c, p, rs, now); is {
 		next = bug
 	}
@@ -249,22 +249,22 @@ func patchAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 }
 
 // restartAdvice offers to restart roles that may run old code. whose begins the sentence, as in "Their".
-func restartAdvice(whose string, c kernel.Cluster, old []kernel.RoleOnNode) kernel.Advice {
-	return kernel.Offer(whose+" roles may still run the old code. To load the new code, type %s.", kernel.RoleCommands(c, "restart", old)...)
+func restartAdvice(whose string, c model.Cluster, old []model.RoleOnNode) model.Advice {
+	return model.Offer(whose+" roles may still run the old code. To load the new code, type %s.", model.RoleCommands(c, "restart", old)...)
 }
 
 // missingPatches returns the patches that aren't where they should be.
-func missingPatches(now state.State, p kernel.Plan) []state.Miss {
-	return slices.DeleteFunc(now.Misses(p.Wants), func(m state.Miss) bool { return m.Want.Subject.Kind != kernel.SubjectPatch })
+func missingPatches(now state.State, p model.Plan) []state.Miss {
+	return slices.DeleteFunc(now.Misses(p.Wants), func(m state.Miss) bool { return m.Want.Subject.Kind != model.SubjectPatch })
 }
 
 // installAgain returns the command that continues an installation on the same
 // nodes. It is always `patch install`: kato does not reinstall a patch that
 // its record lacks.
-func installAgain(r kernel.Request, c kernel.Cluster) kernel.Typed {
-	words := kernel.WithNode(r, append([]string{opInstallName}, r.Args...)...)
-	if r.Has(kernel.FlagLike) {
-		words = append(words, "--"+kernel.FlagLike, r.Flag(kernel.FlagLike))
+func installAgain(r model.Request, c model.Cluster) model.Typed {
+	words := model.WithNode(r, append([]string{opInstallName}, r.Args...)...)
+	if r.Has(model.FlagLike) {
+		words = append(words, "--"+model.FlagLike, r.Flag(model.FlagLike))
 	}
 	for _, flag := range []string{probe.FlagOnlyThis, FlagNoRestart} {
 		if r.Has(flag) {
@@ -275,7 +275,7 @@ func installAgain(r kernel.Request, c kernel.Cluster) kernel.Typed {
 }
 
 // updateWording words the result of `patch update`. A changed list proves that it was fetched; otherwise kato's history decides.
-func updateWording(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	fetched := patchOutcome(c, p, rs)
 	listed := patchesOf(now)
 	// A state has this subject only if the list of waiting patches was read.
@@ -296,9 +296,9 @@ func updateWording(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	done := fmt.Sprintf("The list was fetched: %s missing, %d of them new", prose.CountIs(len(missing), "patch"), len(fresh))
 	end := judge.Wording{Done: done,
 		Report: patchTable(missing), Facts: state.State{{Kind: judge.SubjectFetched}: fetched}, Besides: unplannedPatches(c, p, rs, now),
-		Again: kernel.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
+		Again: model.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
 	if len(missing) > 0 {
-		end.Next = kernel.Offer("To install, type %s.", c.Command("patch", "install"))
+		end.Next = model.Offer("To install, type %s.", c.Command("patch", "install"))
 	}
 	return end
 }
@@ -306,7 +306,7 @@ func updateWording(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 // patchesOf returns the sorted names of the patches that a state has for the whole cluster.
 func patchesOf(s state.State) (names []string) {
 	for on := range s {
-		if on.Kind == kernel.SubjectPatch && on.Node == "" {
+		if on.Kind == model.SubjectPatch && on.Node == "" {
 			names = append(names, on.Name)
 		}
 	}
@@ -315,15 +315,15 @@ func patchesOf(s state.State) (names []string) {
 }
 
 // resetWording words the result of `patch reset`.
-func resetWording(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+func resetWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Results, _ state.State) judge.Wording {
 	after, _ := probe.ReadPatches(c, rs, probe.PatchesAfterID)
 	return judge.Wording{Done: "The record of installed patches is gone; kato offers " + prose.Count(len(after.Pending()), "patch"),
 		Report: patchTable(after.Pending()),
-		Next:   kernel.Offer("To install them again, type %s.", installAgain(r, c)), Again: kernel.ReadOutput}
+		Next:   model.Offer("To install them again, type %s.", installAgain(r, c)), Again: model.ReadOutput}
 }
 
 // earlierPatchWants derives the wants of an old plan from the patches that its approvers saw.
-func earlierPatchWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+func earlierPatchWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
 	patches := cmp.Or(p.FactByKey("patches"), p.FactByKey("recorded-patches"))
 	if patches.Value == "" {
 		return nil
@@ -332,7 +332,7 @@ func earlierPatchWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []stat
 }
 
 // earlierUpdateWants returns the wants of an old plan of `patch update`, and restores the list of patches that it noted.
-func earlierUpdateWants(r kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+func earlierUpdateWants(r model.Request, _ model.Cluster, p model.Plan) []state.Want {
 	// Plans from before 1.0.0 have only the names on kato's list. The note of SubjectCounted marks that list as read.
 	if listed := p.Earlier.Listed; listed != nil {
 		p.Note(judge.SubjectCounted, state.None)

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -13,12 +13,12 @@ import (
 // With --like, kato is called once for each patch that an earlier run has proved. Without a name, kato would also install a patch
 // that is published a moment before the call.
 
-var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
+var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The same as run",
 	Help: "install exactly the patches that this successful run installed"}
 
 // chooseProved returns those of the missing patches that the run has proved, in kato's order. It stops the plan if kato doesn't
 // offer one of the proved patches.
-func chooseProved(p *kernel.Plan, c kernel.Cluster, lists patchLists, missing []kato.Patch, target string) (_ []kato.Patch, stop bool) {
+func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []kato.Patch, target string) (_ []kato.Patch, stop bool) {
 	if !checkRelease(p, c) {
 		return nil, true
 	}
@@ -34,11 +34,11 @@ func chooseProved(p *kernel.Plan, c kernel.Cluster, lists patchLists, missing []
 	}
 	if len(gone) > 0 {
 		p.Findings.Stop("kato on @"+c.Name+" doesn't offer "+prose.List(gone)+", which run "+c.Like.Run+" installed",
-			kernel.Offer("To fetch the current list of patches, type %s.", c.Command("patch", "update")))
+			model.Offer("To fetch the current list of patches, type %s.", c.Command("patch", "update")))
 		return nil, true
 	}
 	chosen := slices.DeleteFunc(slices.Clone(missing), func(pt kato.Patch) bool {
-		other := !slices.Contains(proved, kernel.Software{Name: pt.Name})
+		other := !slices.Contains(proved, model.Software{Name: pt.Name})
 		if other {
 			others = append(others, pt.Name)
 		}
@@ -50,13 +50,13 @@ func chooseProved(p *kernel.Plan, c kernel.Cluster, lists patchLists, missing []
 	if len(chosen) == 0 {
 		p.Nothing = prose.UpToThree(skipped)
 	} else if len(skipped) > 0 {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(skipped)})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(skipped)})
 	}
 	return chosen, false
 }
 
 // checkRelease stops a plan if the patches were proved on another release, because a patch of the same name has other code there.
-func checkRelease(p *kernel.Plan, c kernel.Cluster) (ok bool) {
+func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 	withoutBuild := func(version string) []string {
 		numbers := strings.Split(version, ".")
 		return numbers[:min(len(numbers), 3)]
@@ -64,11 +64,11 @@ func checkRelease(p *kernel.Plan, c kernel.Cluster) (ok bool) {
 	for version := range c.Like.Releases {
 		switch {
 		case version == "" || c.Version == "":
-			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "like-release",
+			p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-release",
 				Text: "It is unknown whether run " + c.Like.Run + " was on the same version of kato"})
 		case !slices.Equal(withoutBuild(version), withoutBuild(c.Version)):
 			p.Findings.Stop("@"+c.Name+" has kato "+c.Version+", and run "+c.Like.Run+" installed its patches on kato "+version,
-				kernel.Offer("Name a run on the same version. To see this cluster's own patches, type %s.",
+				model.Offer("Name a run on the same version. To see this cluster's own patches, type %s.",
 					c.Command("patch", "status")).NeedingOtherWords())
 			return false
 		}
@@ -77,13 +77,13 @@ func checkRelease(p *kernel.Plan, c kernel.Cluster) (ok bool) {
 }
 
 // patchSteps returns the calls of kato on a node. The last has the key of id, and the keys of the others begin with that key.
-func patchSteps(id kernel.StepID, node string, r kernel.Request, c kernel.Cluster, patches []kato.Patch) (steps []kernel.Step) {
+func patchSteps(id model.StepID, node string, r model.Request, c model.Cluster, patches []kato.Patch) (steps []model.Step) {
 	// Without --like, one call covers all patches.
 	if c.Like == nil {
-		return []kernel.Step{id.Step(node, patchArgv(r, c))}
+		return []model.Step{id.Step(node, patchArgv(r, c))}
 	}
 	for i, pt := range patches {
-		own := kernel.StepID{Key: id.Key + ":" + pt.Name, Label: id.Label + " for " + pt.Name}
+		own := model.StepID{Key: id.Key + ":" + pt.Name, Label: id.Label + " for " + pt.Name}
 		r.Args = []string{pt.Name}
 		if i == len(patches)-1 {
 			own.Key = id.Key
@@ -94,7 +94,7 @@ func patchSteps(id kernel.StepID, node string, r kernel.Request, c kernel.Cluste
 }
 
 // lastCall returns the result of the last of the calls of patchSteps that has begun, or else of the first.
-func lastCall(rs kernel.Results, id kernel.StepID) (last kernel.Result, ran bool) {
+func lastCall(rs model.Results, id model.StepID) (last model.Result, ran bool) {
 	for _, r := range rs {
 		if (r.Key == id.Key || strings.HasPrefix(r.Key, id.Key+":")) && (!ran || !r.NotBegun) {
 			last, ran = r, true
@@ -104,7 +104,7 @@ func lastCall(rs kernel.Results, id kernel.StepID) (last kernel.Result, ran bool
 }
 
 // warnOfRepeatedRestarts warns of the roles that several of the patches restart.
-func warnOfRepeatedRestarts(p *kernel.Plan, patches []kato.Patch) {
+func warnOfRepeatedRestarts(p *model.Plan, patches []kato.Patch) {
 	count := map[string]int{}
 	for _, pt := range patches {
 		for _, role := range pt.Roles {
@@ -118,14 +118,14 @@ func warnOfRepeatedRestarts(p *kernel.Plan, patches []kato.Patch) {
 		}
 	}
 	if len(roles) > 0 {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "like-restarts",
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-restarts",
 			Text: "The patches are installed one by one. These roles restart more than once: " + prose.UpToThree(prose.Unique(roles))})
 	}
 }
 
 // checkBetweenCalls says why the next call of kato must not follow yet, and whether waiting may help. The roles that ran before the
 // run have to run again.
-func checkBetweenCalls(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+func checkBetweenCalls(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	if after.Key == stepFirst.Key {
 		return checkFirstDEA(c, p, after, rs)
 	}
@@ -137,7 +137,7 @@ func checkBetweenCalls(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs ke
 	if unread != nil {
 		return unread.Error(), true
 	}
-	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		was := p.Before[on.Subject()].Value
 		return was != "" && was != "running"
 	}))

@@ -5,26 +5,26 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/probe"
 )
 
 // notRestartedBy returns the roles that a patch run has changed without a restart, and those that it hasn't touched.
-func notRestartedBy(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results,
-	outcome kernel.Outcome) (kernel.RolePairs, kernel.RolePairs) {
+func notRestartedBy(r model.Request, c model.Cluster, p model.Plan, rs model.Results,
+	outcome model.Outcome) (model.RolePairs, model.RolePairs) {
 	return rolesWithOldCode(r, c, p, rs), untouchedRoles(c, p, rs, outcome)
 }
 
 // rolesWithOldCode returns the roles that kato has patched but not restarted. Roles that don't run are left out, because they load
 // the new code when they start.
-func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.RolePairs {
+func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.RolePairs {
 	if _, ran := lastCall(rs, stepPatch); !ran {
 		return nil
 	}
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	roles := p.Roles
-	shouldHaveRestarted := !r.Has(FlagNoRestart) && (p.Effect != kernel.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
+	shouldHaveRestarted := !r.Has(FlagNoRestart) && (p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
 	if shouldHaveRestarted { // Then only the roles whose processes are still the same can run old code.
 		roles = seen.Same
 		if len(roles) == 0 {
@@ -34,11 +34,11 @@ func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 	after, unread := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
 	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesAfterID)
 	status, unseen := probe.ReadStatus(c, rs, probe.RolesAfterID)
-	claimed := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, nil), func(on kernel.RoleOnNode) bool {
+	claimed := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, nil), func(on model.RoleOnNode) bool {
 		return slices.Contains(seen.Same, on)
 	})
 	restarted := append(claimed, seen.Renewed...)
-	return slices.DeleteFunc(slices.Clone(roles), func(on kernel.RoleOnNode) bool {
+	return slices.DeleteFunc(slices.Clone(roles), func(on model.RoleOnNode) bool {
 		changed := func(name string) bool {
 			known, listed := where.Find(name)
 			pt, waits := after.Find(name)
@@ -60,15 +60,15 @@ func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 
 // untouchedRoles returns the roles that an unsuccessful patch run should have restarted, and that show no sign of a restart. Failed
 // roles are left out, because they load the new code when they start.
-func untouchedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome kernel.Outcome) kernel.RolePairs {
-	if outcome == kernel.Succeeded || len(p.PatchNames()) == 0 {
+func untouchedRoles(c model.Cluster, p model.Plan, rs model.Results, outcome model.Outcome) model.RolePairs {
+	if outcome == model.Succeeded || len(p.PatchNames()) == 0 {
 		return nil
 	}
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	claimed := probe.RestartedRoles(c, p, rs, nil)
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
 	done := patchOutcome(c, p, rs).Value == probe.CommandDone
-	return slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+	return slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		restarted := done || slices.Contains(claimed, on) || slices.Contains(seen.Renewed, on)
 		return restarted && !slices.Contains(seen.Same, on) || unread == nil && status.Of(on.Node, on.Role) == "FATAL"
 	})
@@ -76,13 +76,13 @@ func untouchedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome 
 
 // OldCodeAfter updates the record of roles that run old code when a run has ended. It drops the roles that the run restarted, and
 // adds those that it patched without a restart.
-func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started time.Time, p kernel.Plan,
-	v kernel.Verdict) (left []kernel.OldCode) {
-	patched := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == stepPatch.Key })
-	restarted := p.Effect == kernel.Restart && !p.RoleAction().OnlyStarts() && (patched || v.Outcome == kernel.Succeeded)
+func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started time.Time, p model.Plan,
+	v model.Verdict) (left []model.OldCode) {
+	patched := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == stepPatch.Key })
+	restarted := p.Effect == model.Restart && !p.RoleAction().OnlyStarts() && (patched || v.Outcome == model.Succeeded)
 	// A role leaves the earlier records if this run has restarted it, or gets a record of this run.
 	// The verdict's Untouched roles have missed their restart, and its Unturned roles were patched without one.
-	superseded := func(on kernel.RoleOnNode) bool {
+	superseded := func(on model.RoleOnNode) bool {
 		renewed := restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on)
 		return renewed || slices.Contains(v.Unturned, on)
 	}
@@ -100,13 +100,13 @@ func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started
 }
 
 // Patches reports whether a step runs a patch command of kato.
-func Patches(s kernel.Step) bool {
+func Patches(s model.Step) bool {
 	return s.ResultKey() == stepPatch.Key || strings.HasPrefix(s.ResultKey(), stepPatch.Key+":")
 }
 
 // OldCodeIfLost returns the roles that may run old code after a patch run without a verdict: all of its plan that were running.
-func OldCodeIfLost(c kernel.Cluster, run string, started time.Time, p kernel.Plan) kernel.OldCode {
-	running := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+func OldCodeIfLost(c model.Cluster, run string, started time.Time, p model.Plan) model.OldCode {
+	running := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
 		was := p.Before[on.Subject()].Value
 		return was == "stopped" || was == "FATAL"
 	})
@@ -116,12 +116,12 @@ func OldCodeIfLost(c kernel.Cluster, run string, started time.Time, p kernel.Pla
 }
 
 // oldCodeOf returns the record of roles that a run leaves with old code.
-func oldCodeOf(c kernel.Cluster, run string, started time.Time, p kernel.Plan, roles kernel.RolePairs) kernel.OldCode {
+func oldCodeOf(c model.Cluster, run string, started time.Time, p model.Plan, roles model.RolePairs) model.OldCode {
 	// The record's time is by the node's clock, if the plan has noted that.
 	if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
 		started = at
 	}
-	old := kernel.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Owed: p.Effect == kernel.Restart,
+	old := model.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Owed: p.Effect == model.Restart,
 		What: p.Operation + " " + strings.Join(p.PatchNames(), " ")}
 	for _, on := range roles {
 		old = old.WithProcesses(on.Node, oldcode.OwnProcesses(probe.NotedProcesses(p, on.Node), on.Role))
@@ -131,10 +131,10 @@ func oldCodeOf(c kernel.Cluster, run string, started time.Time, p kernel.Plan, r
 
 // noteOldCode tells in the plan which roles of a node ("" for any) run old code and won't be restarted by it, and offers to restart
 // them.
-func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target string) {
+func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string) {
 	var said []string
-	var all []kernel.RoleOnNode
-	irrelevant := func(on kernel.RoleOnNode) bool {
+	var all []model.RoleOnNode
+	irrelevant := func(on model.RoleOnNode) bool {
 		n, _ := c.Node(on.Node)
 		otherNode := target != "" && on.Node != target
 		return otherNode || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
@@ -149,8 +149,8 @@ func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target str
 	if len(all) == 0 {
 		return
 	}
-	next := kernel.Offer("To restart them, type %s.", kernel.RoleCommands(c, "restart", all)...)
+	next := model.Offer("To restart them, type %s.", model.RoleCommands(c, "restart", all)...)
 	text := strings.Join(said, ". Also, ")
-	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: oldcode.FindingKey, Subjects: []string{kernel.AllRoleWords(all)},
+	p.Findings.Add(model.Finding{Level: model.Warn, Key: oldcode.FindingKey, Subjects: []string{model.AllRoleWords(all)},
 		Text: text, Fix: next})
 }

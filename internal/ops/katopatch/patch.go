@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
@@ -24,35 +24,35 @@ const FlagNoRestart = "no-restart"
 
 const patchNameHelp = "the name of a patch, as `patch status` lists it"
 
-var stepPatch = kernel.StepID{Key: "patch", Label: "run kato patch"}
+var stepPatch = model.StepID{Key: "patch", Label: "run kato patch"}
 
-var patchFlags = []kernel.Flag{
+var patchFlags = []model.Flag{
 	{Name: FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"},
 	{Name: probe.FlagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
 		Help: "run kato on one node only: the core, or the node in --node"},
-	{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"},
+	{Name: model.FlagNode, Kind: model.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"},
 }
 
 // showsPatches names the commands that show the state after a patch run. They include `status`, because kato may have left roles
 // down.
-var showsPatches = kernel.FixedShows("patch status", "status")
+var showsPatches = model.FixedShows("patch status", "status")
 
 // restarts is the Effect of an operation that restarts roles unless
 // --no-restart is given.
-func restarts(r kernel.Request) kernel.Effect {
+func restarts(r model.Request) model.Effect {
 	if r.Has(FlagNoRestart) {
-		return kernel.Change
+		return model.Change
 	}
-	return kernel.Restart
+	return model.Restart
 }
 
 // Install is `patch install`. A new list of patches and the restarted roles prove success.
-var Install = kernel.Operation{
+var Install = model.Operation{
 	Name:         "patch install",
 	HostsCommand: "os patch",
-	Also:         "install update", Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
+	Also:         "install update", Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
 	Summary: "install one patch or all missing patches, and restart the affected roles",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 20, Text: "install, and restart roles"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 20, Text: "install, and restart roles"},
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
 		"With --first, alsbot waits up to 5 minutes for the applications to come back. " +
 		"They are back when the DEAs together run as many containers as before.",
@@ -61,29 +61,29 @@ var Install = kernel.Operation{
 		"If you patch one node and kato's list only covers the whole cluster, it is enough that " + probe.NewEntryWords + ".",
 	Example: "patch install dea-memory-usage-reporting @prod",
 	Asks:    "Install {patches} on {target}",
-	Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Names: kernel.NamesPatch, Optional: true,
+	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Names: model.NamesPatch, Optional: true,
 		Help: patchNameHelp + "; default: all missing patches"}},
 	Flags:  append(slices.Clip(patchFlags), firstFlag, likeFlag),
 	Checks: patchChecks,
 	Shows:  showsPatches,
 	Plan:   planPatch,
 	Holds:  checkBetweenCalls,
-	Undo:   undoInstall, PatchAction: kernel.InstallsPatches,
+	Undo:   undoInstall, PatchAction: model.InstallsPatches,
 	Judge:        judge.ByWants(patchWording),
 	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
 }
 
 // Reinstall is `patch reinstall`. The list of patches is the same before and after, so a new entry in kato's history and the running
 // roles prove success.
-var Reinstall = kernel.Operation{
-	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
+var Reinstall = model.Operation{
+	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
 	Summary:      "install a patch again, and restart the roles that it affects",
-	Listing:      kernel.Listing{Topic: kernel.TopicPatch, Rank: 40, Text: "install a patch again"},
+	Listing:      model.Listing{Topic: model.TopicPatch, Rank: 40, Text: "install a patch again"},
 	Detail:       "`patch status --all` lists the installed patches. A reinstall doesn't change that list.",
 	Proof:        probe.NewEntryWords + ", the patch is still listed as installed, and " + probe.NewProcessesWords + ".",
 	Example:      "patch reinstall dea-memory-usage-reporting @prod",
 	Asks:         "Install {patches} on {target} again",
-	Params:       []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Help: "the name of an installed patch"}},
+	Params:       []model.Param{{Name: "NAME", Kind: model.KindName, Help: "the name of an installed patch"}},
 	Flags:        patchFlags,
 	Checks:       patchChecks,
 	Shows:        showsPatches,
@@ -93,21 +93,21 @@ var Reinstall = kernel.Operation{
 }
 
 // Revert is `patch revert`. A new list of patches and the restarted roles prove success.
-var Revert = kernel.Operation{
-	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
+var Revert = model.Operation{
+	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
 	// With --no-restart, the revert takes effect at the next restart, whoever requests that.
 	GuardedWith: FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",
-	Listing:     kernel.Listing{Topic: kernel.TopicPatch, Rank: 30, Text: "remove patches"},
+	Listing:     model.Listing{Topic: model.TopicPatch, Rank: 30, Text: "remove patches"},
 	Detail: "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches.\n" +
 		"With --no-restart, a revert always needs approval, unlike `patch install --no-restart`. " +
 		"The reason is that the next restart, by anyone, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, and " + probe.NewProcessesWords + ".",
 	Example: "patch revert dea-memory-usage-reporting @prod",
-	Asks:    "Uninstall {patches} from {target}", PatchAction: kernel.RevertsPatches,
-	Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Optional: true,
+	Asks:    "Uninstall {patches} from {target}", PatchAction: model.RevertsPatches,
+	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Optional: true,
 		Help: "the name of an installed patch; default: all installed patches"}},
-	Flags:        []kernel.Flag{patchFlags[0], patchFlags[2]},
+	Flags:        []model.Flag{patchFlags[0], patchFlags[2]},
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planPatch,
@@ -116,10 +116,10 @@ var Revert = kernel.Operation{
 }
 
 // Update is `patch update`. A changed list of patches or a new entry in kato's history proves success.
-var Update = kernel.Operation{
-	Name: opUpdateName, Family: familyPatch, Effect: kernel.FixedEffect(kernel.Change), Changes: kernel.ChangesPatches, Survey: true,
+var Update = model.Operation{
+	Name: opUpdateName, Family: familyPatch, Effect: model.FixedEffect(model.Change), Changes: model.ChangesPatches, Survey: true,
 	Summary:      "fetch the current list of patches from the patch server",
-	Listing:      kernel.Listing{Topic: kernel.TopicPatch, Rank: 50, Text: "fetch the list of patches"},
+	Listing:      model.Listing{Topic: model.TopicPatch, Rank: 50, Text: "fetch the list of patches"},
 	Proof:        "the list of patches has changed, or if " + probe.NewEntryWords + ".",
 	Example:      "patch update @prod",
 	Flags:        patchFlags[1:],
@@ -131,30 +131,30 @@ var Update = kernel.Operation{
 }
 
 // Reset is `patch reset`. It succeeds if a new list offers every recorded patch again.
-var Reset = kernel.Operation{
-	Name: opResetName, Family: familyPatch, Effect: kernel.FixedEffect(kernel.Destroy), Changes: kernel.ChangesPatches, Survey: true,
+var Reset = model.Operation{
+	Name: opResetName, Family: familyPatch, Effect: model.FixedEffect(model.Destroy), Changes: model.ChangesPatches, Survey: true,
 	Summary: "make kato forget which patches are installed",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
 	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
 	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
 		"Use it only when the record is wrong.",
 	Proof:        "a new `patch status` offers every recorded patch again.",
 	Example:      "patch reset @prod",
 	Asks:         "Erase the patch record of {target}",
-	Flags:        []kernel.Flag{patchFlags[2]},
+	Flags:        []model.Flag{patchFlags[2]},
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planReset,
 	Judge:        judge.ByWants(resetWording),
 	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
-	PatchAction: kernel.ForgetsPatches,
+	PatchAction: model.ForgetsPatches,
 }
 
 // undoInstall returns the command that reverts an installed patch. kato reverts all patches or one, so an installation of
 // several has no such command. ALS 1.0 reverts nothing.
-func undoInstall(_ kernel.Request, c kernel.Cluster, p kernel.Plan) []string {
-	i := slices.IndexFunc(p.Facts, func(f kernel.Fact) bool { return f.Key == "patches" })
-	if i < 0 || len(p.Facts[i].Items()) != 1 || c.Generation == kernel.ALS10 {
+func undoInstall(_ model.Request, c model.Cluster, p model.Plan) []string {
+	i := slices.IndexFunc(p.Facts, func(f model.Fact) bool { return f.Key == "patches" })
+	if i < 0 || len(p.Facts[i].Items()) != 1 || c.Generation == model.ALS10 {
 		return nil
 	}
 	return append([]string{opRevertName}, p.Facts[i].Items()...)

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
@@ -15,32 +15,32 @@ import (
 )
 
 // Status is `patch status`, which lists the patches that aren't installed, or all of them.
-var Status = kernel.Operation{
-	Name: "patch status", HostsCommand: "os status", Also: "patches updates", Family: familyPatch, Effect: kernel.FixedEffect(kernel.Read),
+var Status = model.Operation{
+	Name: "patch status", HostsCommand: "os status", Also: "patches updates", Family: familyPatch, Effect: model.FixedEffect(model.Read),
 	Summary:       "list the patches that aren't installed",
-	Listing:       kernel.Listing{Topic: kernel.TopicPatch, Rank: 10, Text: "which patches are waiting"},
+	Listing:       model.Listing{Topic: model.TopicPatch, Rank: 10, Text: "which patches are waiting"},
 	PostsOnlyNews: true,
 	Example:       "patch status @prod",
-	Flags:         []kernel.Flag{{Name: "all", Help: "include installed patches"}},
+	Flags:         []model.Flag{{Name: "all", Help: "include installed patches"}},
 	Checks:        oldCodeChecks,
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		argv := c.KatoArgv("patch", "status")
 		if r.Has("all") {
 			argv = append(argv, "--all")
 		}
-		steps := append([]kernel.Step{probe.PatchesID.Probe(kernel.Core, argv)}, patchNodesProbe(c, probeLocations)...)
-		return kernel.NewReadPlan(r, steps...), nil
+		steps := append([]model.Step{probe.PatchesID.Probe(model.Core, argv)}, patchNodesProbe(c, probeLocations)...)
+		return model.NewReadPlan(r, steps...), nil
 	},
 	Judge: judgePatchStatus,
 }
 
 // probeLocations has no second source, because `patch status` can do without the nodes of a patch.
-var probeLocations = kernel.StepID{Key: "patch-locations", Label: "see on which nodes the patches are"}
+var probeLocations = model.StepID{Key: "patch-locations", Label: "see on which nodes the patches are"}
 
 // oldCodeChecks returns the probes that show whether the roles on record still run old code.
-func oldCodeChecks(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func oldCodeChecks(_ model.Request, c model.Cluster) ([]model.Step, error) {
 	checks := oldcode.Probes(c)
-	if slices.ContainsFunc(c.History.OldCode, func(old kernel.OldCode) bool { return old.Unsure }) {
+	if slices.ContainsFunc(c.History.OldCode, func(old model.OldCode) bool { return old.Unsure }) {
 		checks = append(checks, patchNodesProbe(c, probe.PatchNodesID)...)
 	}
 	return checks, nil
@@ -60,32 +60,32 @@ func partlyInstalled(patches []kato.Patch) (text string) {
 	return text
 }
 
-func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	list, err := probe.PatchesIn(rs, probe.PatchesID)
 	if err != nil {
-		part := probe.PartialVerdict(err, prose.Count(len(list.Patches), "patch"), kernel.Verdict{Report: patchTable(list.Patches)})
+		part := probe.PartialVerdict(err, prose.Count(len(list.Patches), "patch"), model.Verdict{Report: patchTable(list.Patches)})
 		// Advice that only says to read the output gets a likely cause added.
 		if part.Next.Generic {
-			part.Next = kernel.Advise("Read the output of this run. If kato couldn't fetch the list of patches, type %s.",
+			part.Next = model.Advise("Read the output of this run. If kato couldn't fetch the list of patches, type %s.",
 				c.Command("patch", "update"))
 		}
 		return part
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: "No patches are waiting.", Whole: true}
+	v := model.Verdict{Outcome: model.Succeeded, Summary: "No patches are waiting.", Whole: true}
 	if where, err := probe.ReadPatches(c, rs, probeLocations); err == nil {
 		list = withPartialNodes(list, where)
 	}
 	pending := list.Pending()
 	if len(pending) > 0 {
 		v.Summary = prose.Count(len(pending), "patch") + " can be installed." + partlyInstalled(pending)
-		v.Next = kernel.Offer("To install, type %s.", c.Command("patch", "install"))
+		v.Next = model.Offer("To install, type %s.", c.Command("patch", "install"))
 	}
 	shown := pending
 	if r.Has("all") {
 		shown = list.Patches
 		locationsUnknown := slices.ContainsFunc(shown, func(p kato.Patch) bool { return !p.Nodes })
 		if locationsUnknown {
-			return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: patchTable(shown),
+			return model.Verdict{Outcome: model.Succeeded, Whole: true, Report: patchTable(shown),
 				Summary: "kato knows " + prose.Count(len(shown), "patch") + ", but doesn't say which are installed."}
 		}
 	}
@@ -99,7 +99,7 @@ func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kern
 	v.Concern = v.Data.Patches.Urgent > 0 || list.Mismatch() != ""
 	if old, run := oldcode.Summary(c.History.OldCode); old != "" {
 		v = v.WithAccount()
-		v.AddRemark(old, kernel.Advise("To see more of that, type %s.", kernel.Typed("run "+run)))
+		v.AddRemark(old, model.Advise("To see more of that, type %s.", model.Typed("run "+run)))
 		return v.WithSummary()
 	}
 	return v

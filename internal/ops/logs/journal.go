@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -17,27 +17,27 @@ import (
 //go:embed journal.sh
 var journalScript string
 
-var stepJournal = kernel.StepID{Key: "journal", Label: "read the journal"}
+var stepJournal = model.StepID{Key: "journal", Label: "read the journal"}
 
 // adaptLogs gives `logs` its help and arguments for plain hosts.
-func adaptLogs(op *kernel.Operation) {
+func adaptLogs(op *model.Operation) {
 	op.Summary = "show the end of a service's journal, with passwords hidden"
 	op.Listing.Text = "the end of a service's journal"
 	op.Detail = "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host."
 	op.Example = "logs nginx --node web1 @prod"
-	op.Params = []kernel.Param{{Name: "UNIT", Kind: kernel.KindUnit, Help: "a unit of systemd, such as nginx"}}
-	op.Flags = []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindHost, Help: "only this host; default: all hosts"}}
+	op.Params = []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a unit of systemd, such as nginx"}}
+	op.Flags = []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only this host; default: all hosts"}}
 }
 
-func planJournal(r kernel.Request, c kernel.Cluster) kernel.Plan {
-	p := kernel.NewReadPlan(r)
+func planJournal(r model.Request, c model.Cluster) model.Plan {
+	p := model.NewReadPlan(r)
 	hosts := c.NodeNames()
-	if r.Has(kernel.FlagNode) {
-		hosts = []string{r.Flag(kernel.FlagNode)}
+	if r.Has(model.FlagNode) {
+		hosts = []string{r.Flag(model.FlagNode)}
 	}
 	for _, host := range hosts {
-		argv := kernel.Script(journalScript, "alsbot-journal", r.Arg(0), "200")
-		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(kernel.ProbeLimit))
+		argv := model.Script(journalScript, "alsbot-journal", r.Arg(0), "200")
+		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
 	return p
 }
@@ -48,10 +48,10 @@ type journal struct {
 	lines []string
 }
 
-func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	var found []journal
 	var hosts, empty, missed, said []string
-	v := kernel.Verdict{Outcome: kernel.Succeeded}
+	v := model.Verdict{Outcome: model.Succeeded}
 	for _, s := range p.Steps {
 		res, _ := rs.Of(stepJournal, s.Node)
 		// journalctl begins its own remarks, such as "-- No entries --", with two dashes.
@@ -85,16 +85,16 @@ func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", r.Arg(0), prose.List(empty)))
 		if slices.Contains(c.NodeNames(), r.Arg(0)) {
 			example := c.Command("logs", "ssh", "--node", r.Arg(0))
-			v.Next = v.Next.Or(kernel.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), example))
+			v.Next = v.Next.Or(model.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), example))
 		}
-		v.Next = v.Next.Or(kernel.Advise("Check the unit's name."))
+		v.Next = v.Next.Or(model.Advise("Check the unit's name."))
 	default:
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 		v.Concern = false
 	}
 	if shown < len(found) {
 		v.Whole = false
-		v.Next = v.Next.Or(kernel.Advise("To see another host, type %s.", c.Command("logs", r.Arg(0), "--node", hosts[shown])))
+		v.Next = v.Next.Or(model.Advise("To see another host, type %s.", c.Command("logs", r.Arg(0), "--node", hosts[shown])))
 	}
 	v.Summary = strings.Join(said, " ")
 	return v

@@ -8,30 +8,30 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
 
-var stepLogs = kernel.StepID{Key: "logs", Label: "read the end of the logs"}
+var stepLogs = model.StepID{Key: "logs", Label: "read the end of the logs"}
 
 // Logs is the operation `logs`, which shows the end of the logs of a role or a process.
-var Logs = kernel.Operation{
-	Name: "logs", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
+var Logs = model.Operation{
+	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 20, Text: "the last lines of a log"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the last lines of a log"},
 	Detail: "Without --node, alsbot reads up to three nodes that have the process or role, and prefers nodes where it is down. " +
 		"It reads all other logs on the core.\n" +
 		"The answer shows the last lines. The run's output has up to 200 lines from each node.",
 	Example: "logs dea @prod",
-	Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Optional: true,
+	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Optional: true,
 		Help: "a process or a role; default: the eight newest logs"}},
-	Flags:  kernel.NodeFlag("only this node; default: the nodes that run NAME, or else the core"),
+	Flags:  model.NodeFlag("only this node; default: the nodes that run NAME, or else the core"),
 	Checks: logChecks,
 	Plan:   planLogs,
 	Judge:  judgeLogs,
-	Kinds:  kernel.OnBoth, AdaptToHosts: adaptLogs,
+	Kinds:  model.OnBoth, AdaptToHosts: adaptLogs,
 }
 
 const (
@@ -43,14 +43,14 @@ const (
 	factLogOthers = "nodes whose logs weren't read"
 )
 
-func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
-		return kernel.Plan{}, err
+func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
+		return model.Plan{}, err
 	}
 	if c.IsHosts() {
 		return planJournal(r, c), nil
 	}
-	p := kernel.NewReadPlan(r)
+	p := model.NewReadPlan(r)
 	places := logPlaces(r, c, rs)
 	var others []string
 	for i, at := range places {
@@ -58,25 +58,25 @@ func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 			others = append(others, at.node)
 			continue
 		}
-		step := stepLogs.Probe(c.StepNode(at.node), kernel.Script(probe.LogTailScript, "alsbot-logs", at.log, "200"))
+		step := stepLogs.Probe(c.StepNode(at.node), model.Script(probe.LogTailScript, "alsbot-logs", at.log, "200"))
 		step.Tolerate = len(places) > 1
 		p.Steps = append(p.Steps, step)
 	}
 	// The first place is the worst one. These ranks mean that its process has crashed or is stopped.
 	if first := places[0]; first.rank() <= rankStopped {
-		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", first.process, first.is, kernel.NodeName(first.node)))
+		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", first.process, first.is, model.NodeName(first.node)))
 	}
 	p.Note(factLogOthers, prose.List(others))
 	return p, nil
 }
 
-func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	if c.IsHosts() {
 		return judgeJournal(r, c, p, rs)
 	}
-	var read kernel.Results
+	var read model.Results
 	var nodes []string
-	var missed []kernel.Verdict
+	var missed []model.Verdict
 	for _, s := range p.Steps {
 		res, ran := rs.Of(stepLogs, s.Node)
 		if v, bad := logFailure(r, c, res, ran); bad {
@@ -84,15 +84,15 @@ func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 			continue
 		}
 		read = append(read, res)
-		nodes = append(nodes, kernel.NodeName(res.Node))
+		nodes = append(nodes, model.NodeName(res.Node))
 	}
 	var said []string
 	if down := p.Noted(factLogDown); down != "" {
 		said = append(said, down+".")
 	}
-	v := kernel.Verdict{Outcome: kernel.Failed}
+	v := model.Verdict{Outcome: model.Failed}
 	if len(read) > 0 {
-		v.Outcome = kernel.Succeeded
+		v.Outcome = model.Succeeded
 		v.Concern = len(said)+len(missed) > 0
 		v.Report, v.Whole = logExcerpt(read)
 		if v.Report == "" {
@@ -107,14 +107,14 @@ func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 	}
 	if others := p.Noted(factLogOthers); others != "" {
 		said = append(said, "Not read: "+others+".")
-		v.Next = v.Next.Or(kernel.Advise("To read another node, add %s.", kernel.Typed("--node IP")))
+		v.Next = v.Next.Or(model.Advise("To read another node, add %s.", model.Typed("--node IP")))
 	}
 	v.Summary = strings.Join(said, " ")
 	return v
 }
 
 // logFailure returns the verdict on a node whose logs weren't read, and false if they were.
-func logFailure(r kernel.Request, c kernel.Cluster, res kernel.Result, ran bool) (kernel.Verdict, bool) {
+func logFailure(r model.Request, c model.Cluster, res model.Result, ran bool) (model.Verdict, bool) {
 	switch {
 	case !ran || res.Trouble != "":
 		f, _ := failure.Why(res, failure.CleanExit)
@@ -126,40 +126,40 @@ func logFailure(r kernel.Request, c kernel.Cluster, res kernel.Result, ran bool)
 		f, _ := failure.Why(res, failure.CompleteOutput)
 		return probe.UnreadVerdict(f.Finding), true
 	}
-	return kernel.Verdict{}, false
+	return model.Verdict{}, false
 }
 
 // noLog says which logs there are. logs_end.sh lists them one name a line,
 // after a line that ends in a colon.
-func noLog(r kernel.Request, c kernel.Cluster, res kernel.Result) kernel.Verdict {
+func noLog(r model.Request, c model.Cluster, res model.Result) model.Verdict {
 	first, list, _ := strings.Cut(strings.Join(printed.Lines(res.Output), "\n"), ":\n")
 	var names []string
 	for _, name := range strings.Fields(list) {
-		if kernel.CheckValue("NAME", kernel.KindName, name) == nil && len(names) < maxLogNames {
+		if model.CheckValue("NAME", model.KindName, name) == nil && len(names) < maxLogNames {
 			names = append(names, name)
 		}
 	}
 	if len(names) == 0 {
 		why, _, _ := strings.Cut(first, "; there are")
-		return kernel.Verdict{Outcome: kernel.Failed,
-			Summary: "No log was read on " + kernel.NodeName(res.Node) + ": " + printed.Quotation(why, 160) + ".",
-			Next:    kernel.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
+		return model.Verdict{Outcome: model.Failed,
+			Summary: "No log was read on " + model.NodeName(res.Node) + ": " + printed.Quotation(why, 160) + ".",
+			Next:    model.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
 	}
 	suggestions := append(prose.Nearest(r.Arg(0), names), names...)
 	again := []string{"logs", suggestions[0]}
 	if kato.IsIP(res.Node) {
 		again = append(again, "--node", res.Node)
 	} else {
-		again = kernel.WithNode(r, again...)
+		again = model.WithNode(r, again...)
 	}
-	return kernel.Verdict{Outcome: kernel.Failed,
-		Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), kernel.NodeName(res.Node), strings.Join(names, ", ")),
-		Next:    kernel.Advise("For example, type %s.", c.Command(again...))}
+	return model.Verdict{Outcome: model.Failed,
+		Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), model.NodeName(res.Node), strings.Join(names, ", ")),
+		Next:    model.Advise("For example, type %s.", c.Command(again...))}
 }
 
 // logExcerpt returns the last lines of each log that logs_end.sh has printed, and whether those are all of its lines.
 // The lines are indented, so that none passes for alsbot's own.
-func logExcerpt(read kernel.Results) (text string, whole bool) {
+func logExcerpt(read model.Results) (text string, whole bool) {
 	type file struct {
 		title string
 		lines []string
@@ -172,9 +172,9 @@ func logExcerpt(read kernel.Results) (text string, whole bool) {
 		}
 		for i, line := range printed.Lines(res.Output) {
 			if name, starts := strings.CutPrefix(line, "==> /"); starts {
-				files = append(files, file{title: printed.QuotedName(name[strings.LastIndexByte(name, '/')+1:], 80) + " on " + kernel.NodeName(res.Node)})
+				files = append(files, file{title: printed.QuotedName(name[strings.LastIndexByte(name, '/')+1:], 80) + " on " + model.NodeName(res.Node)})
 			} else if i == 0 {
-				files = append(files, file{kernel.NodeName(res.Node), []string{line}})
+				files = append(files, file{model.NodeName(res.Node), []string{line}})
 			} else {
 				files[len(files)-1].lines = append(files[len(files)-1].lines, line)
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 )
 
@@ -41,22 +41,22 @@ func (p logPlace) rank() int {
 }
 
 // logChecks asks which processes are down. If kato hangs or fails, the list of nodes still says where a role belongs.
-func logChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func logChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if c.IsHosts() {
 		return nil, nil
 	}
-	if r.Has(kernel.FlagNode) || len(nodesRunning(c, r.Arg(0))) == 0 {
+	if r.Has(model.FlagNode) || len(nodesRunning(c, r.Arg(0))) == 0 {
 		return nil, nil
 	}
-	return []kernel.Step{probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster").Tolerated().WithLimit(30 * time.Second)}, nil
+	return []model.Step{probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster").Tolerated().WithLimit(30 * time.Second)}, nil
 }
 
 // logPlaces returns where the logs of a request are: at least one place, the most telling first.
-func logPlaces(r kernel.Request, c kernel.Cluster, rs kernel.Results) (places []logPlace) {
+func logPlaces(r model.Request, c model.Cluster, rs model.Results) (places []logPlace) {
 	name := r.Arg(0)
 	nodes := nodesRunning(c, r.Arg(0))
-	if r.Has(kernel.FlagNode) || len(nodes) == 0 {
-		return []logPlace{{node: cmp.Or(r.Flag(kernel.FlagNode), kernel.Core), log: name}}
+	if r.Has(model.FlagNode) || len(nodes) == 0 {
+		return []logPlace{{node: cmp.Or(r.Flag(model.FlagNode), model.Core), log: name}}
 	}
 	processes, _ := probe.IfComplete(probe.ProcessesIn(rs, probe.ProcessesID))
 	processes = probe.WithCanonicalNames(c, processes)
@@ -68,7 +68,7 @@ func logPlaces(r kernel.Request, c kernel.Cluster, rs kernel.Results) (places []
 }
 
 // nodesRunning returns the nodes that have a role or a process of this name.
-func nodesRunning(c kernel.Cluster, name string) []kato.Node {
+func nodesRunning(c model.Cluster, name string) []kato.Node {
 	if name == "" || !c.HasNodeList() {
 		return nil
 	}

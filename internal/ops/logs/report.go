@@ -12,7 +12,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -23,47 +23,47 @@ const (
 	maxReportSize = 50 << 20
 )
 
-var stepReport = kernel.StepID{Key: "report", Label: "make the report"}
+var stepReport = model.StepID{Key: "report", Label: "make the report"}
 
 //go:embed node/report_make.sh
 var reportMake string
 
 // Report is the operation `report`, which makes kato's report for support and sends it to the requester.
-var Report = kernel.Operation{
-	Name: "report", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Private: true, Survey: true,
+var Report = model.Operation{
+	Name: "report", Family: familySupport, Effect: model.FixedEffect(model.Read), Private: true, Survey: true,
 	Summary: "create kato's support report for the cluster or for one node",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 130, Text: "make a report for support"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 130, Text: "make a report for support"},
 	Detail: "The report is a .tgz file with logs and configuration. " +
 		"It can contain passwords, so you need operator access, and should share it with care.\n" +
 		"alsbot sends you the file by direct message, and then removes it from the core. " +
 		"If Slack doesn't accept the file, alsbot keeps it on the alsbot host. A report over 50 MiB stays on the core.",
 	Example: "report --node 10.0.0.12 @prod",
-	Flags:   kernel.NodeFlag("only this node"),
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
-			return kernel.Plan{}, err
+	Flags:   model.NodeFlag("only this node"),
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
+			return model.Plan{}, err
 		}
 		argv := c.KatoArgv("report", "--cluster")
-		if r.Has(kernel.FlagNode) {
-			argv = c.KatoArgv("report", "--node", r.Flag(kernel.FlagNode))
+		if r.Has(model.FlagNode) {
+			argv = c.KatoArgv("report", "--node", r.Flag(model.FlagNode))
 		}
-		return kernel.NewReadPlan(r, stepReport.Step(kernel.Core, kernel.Script(reportMake, "alsbot-report", argv...)).WithLimit(time.Hour)), nil
+		return model.NewReadPlan(r, stepReport.Step(model.Core, model.Script(reportMake, "alsbot-report", argv...)).WithLimit(time.Hour)), nil
 	},
 	Judge: judgeReport,
 }
 
-func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeReport(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	r, _ := rs.Of(stepReport, "")
-	seen := kernel.KeyValues(r.Output)
+	seen := model.KeyValues(r.Output)
 	bytes, err := strconv.ParseInt(seen["size"], 10, 64)
-	if err != nil || bytes <= 0 || kernel.CheckPath("the report", kernel.KindPath, seen["file"]) != nil ||
-		!kernel.SHA256Pattern.MatchString(seen["sha256"]) {
+	if err != nil || bytes <= 0 || model.CheckPath("the report", model.KindPath, seen["file"]) != nil ||
+		!model.SHA256Pattern.MatchString(seen["sha256"]) {
 		if f, bad := failure.Why(r, failure.CleanExit); bad {
 			return probe.UnreadVerdict(f.Finding)
 		}
-		return kernel.Verdict{Outcome: kernel.Failed, Summary: "kato ended, but alsbot found no new report.", Next: kernel.ReadOutput}
+		return model.Verdict{Outcome: model.Failed, Summary: "kato ended, but alsbot found no new report.", Next: model.ReadOutput}
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: fmt.Sprintf("The report is %s on the core, %s.", seen["file"], prose.Size(bytes)),
+	v := model.Verdict{Outcome: model.Succeeded, Summary: fmt.Sprintf("The report is %s on the core, %s.", seen["file"], prose.Size(bytes)),
 		Report: prose.Table([][]string{{"file", seen["file"]}, {"size", prose.Size(bytes)}, {"sha256", seen["sha256"]}})}
 	said := kato.Complaint(r.Output)
 	if r.Exit != 0 {
@@ -75,11 +75,11 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	}
 	switch {
 	case seen["sound"] != "yes":
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 		v.Summary = "The report " + seen["file"] + " is damaged: gzip can't read it."
-		v.Next = kernel.Advise("Try again.")
+		v.Next = model.Advise("Try again.")
 	case bytes > maxReportSize:
-		v.Next = kernel.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(maxReportSize))
+		v.Next = model.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(maxReportSize))
 	default:
 		v.Summary += " alsbot will send it to the requester by direct message, then remove it from the core."
 		v.File = reportFile(c, seen, bytes)
@@ -88,15 +88,15 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 }
 
 // reportFile describes the report on the core, with the commands that send it and then remove it.
-func reportFile(c kernel.Cluster, seen map[string]string, bytes int64) *kernel.File {
+func reportFile(c model.Cluster, seen map[string]string, bytes int64) *model.File {
 	file := seen["file"]
 	const (
 		fromFirstByte = "1"
 		noneMustStay  = "0" // The script can first check files that have to stay, and takes their number.
 	)
-	return &kernel.File{
-		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: kernel.Core, Size: bytes, SHA256: seen["sha256"],
-		Send:   kernel.Script(archives.SendScript, "alsbot-send", file, seen["size"], fromFirstByte),
-		Remove: kernel.Script(archives.PruneScript, "alsbot-remove", path.Dir(file), noneMustStay, file, seen["size"], seen["sha256"]),
+	return &model.File{
+		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: model.Core, Size: bytes, SHA256: seen["sha256"],
+		Send:   model.Script(archives.SendScript, "alsbot-send", file, seen["size"], fromFirstByte),
+		Remove: model.Script(archives.PruneScript, "alsbot-remove", path.Dir(file), noneMustStay, file, seen["size"], seen["sha256"]),
 	}
 }

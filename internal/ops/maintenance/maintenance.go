@@ -8,7 +8,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -21,24 +21,24 @@ const maintenanceDetail = "In maintenance mode, applications keep running, but n
 	"The mode stays on until someone turns it off."
 
 // Status is the operation `maintenance status`.
-var Status = kernel.Operation{
+var Status = model.Operation{
 	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance,
-	Effect:  kernel.FixedEffect(kernel.Read),
+	Effect:  model.FixedEffect(model.Read),
 	Summary: "show whether maintenance mode is on", Detail: maintenanceDetail,
-	Listing: kernel.Listing{Topic: kernel.TopicStartStop, Rank: 60, Text: "whether it is on or off"},
+	Listing: model.Listing{Topic: model.TopicStartStop, Rank: 60, Text: "whether it is on or off"},
 	Example: "maintenance status @prod",
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		return kernel.NewReadPlan(r, probe.Maintenance(c, probe.MaintenanceID)), nil
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		return model.NewReadPlan(r, probe.Maintenance(c, probe.MaintenanceID)), nil
 	},
-	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		on, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
 		if err != nil {
 			return probe.UnreadVerdict(probe.ModeUnread(err))
 		}
-		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: "Maintenance mode is " + prose.OnOff(on) + ".", Concern: on,
-			Data: kernel.Data{Maintenance: prose.OnOff(on)}}
+		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "Maintenance mode is " + prose.OnOff(on) + ".", Concern: on,
+			Data: model.Data{Maintenance: prose.OnOff(on)}}
 		if on {
-			v.Next = kernel.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))
+			v.Next = model.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))
 		}
 		return v
 	},
@@ -46,39 +46,39 @@ var Status = kernel.Operation{
 
 // On is the operation `maintenance on`.
 var On = maintenanceSwitch("on", true).
-	WithListing(kernel.TopicStartStop, 40, "block changes to apps")
+	WithListing(model.TopicStartStop, 40, "block changes to apps")
 
 // Off is the operation `maintenance off`.
 var Off = maintenanceSwitch("off", false).
-	WithListing(kernel.TopicStartStop, 50, "allow changes to apps")
+	WithListing(model.TopicStartStop, 50, "allow changes to apps")
 
 // maintenanceSwitch returns `maintenance on` or `off`. It is proven by reading
 // the mode again.
-func maintenanceSwitch(word string, on bool) kernel.Operation {
-	var undo func(kernel.Request, kernel.Cluster, kernel.Plan) []string
+func maintenanceSwitch(word string, on bool) model.Operation {
+	var undo func(model.Request, model.Cluster, model.Plan) []string
 	if on {
-		undo = kernel.UndoneBy("maintenance off")
+		undo = model.UndoneBy("maintenance off")
 	}
-	return kernel.Operation{
-		Name: "maintenance " + word, Family: familyMaintenance, Effect: kernel.FixedEffect(kernel.Change), Resumes: !on, SetsMode: word,
+	return model.Operation{
+		Name: "maintenance " + word, Family: familyMaintenance, Effect: model.FixedEffect(model.Change), Resumes: !on, SetsMode: word,
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
 		Example: "maintenance " + word + " @prod",
 		Asks:    "Turn maintenance mode " + word + " for {@}",
-		Shows:   kernel.FixedShows("maintenance status"),
+		Shows:   model.FixedShows("maintenance status"),
 		Undo:    undo,
-		EarlierWants: func(kernel.Request, kernel.Cluster, kernel.Plan) []state.Want {
+		EarlierWants: func(model.Request, model.Cluster, model.Plan) []state.Want {
 			return []state.Want{judge.ModeWant(word)}
 		},
-		Checks: func(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-			steps := []kernel.Step{probe.Maintenance(c, probe.MaintenanceID)}
+		Checks: func(_ model.Request, c model.Cluster) ([]model.Step, error) {
+			steps := []model.Step{probe.Maintenance(c, probe.MaintenanceID)}
 			if !on {
 				steps = append(steps, precheck.NoneNeedsMaintenance.Probes(c)...)
 			}
 			return steps, nil
 		},
-		Plan: func(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-			p := kernel.NewPlan(r, kernel.Change)
+		Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+			p := model.NewPlan(r, model.Change)
 			was, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
 			if err != nil {
 				p.Findings.Add(probe.ModeUnread(err))
@@ -88,18 +88,18 @@ func maintenanceSwitch(word string, on bool) kernel.Operation {
 			if p.Nothing != "" {
 				return p, nil
 			}
-			p.Facts = []kernel.Fact{{Key: "maintenance", Name: "maintenance mode", Value: prose.OnOff(was)}}
-			p.Steps = []kernel.Step{probe.SetMaintenance(c, on)}
-			p.Verify = []kernel.Step{probe.Maintenance(c, probe.MaintenanceAfterID)}
+			p.Facts = []model.Fact{{Key: "maintenance", Name: "maintenance mode", Value: prose.OnOff(was)}}
+			p.Steps = []model.Step{probe.SetMaintenance(c, on)}
+			p.Verify = []model.Step{probe.Maintenance(c, probe.MaintenanceAfterID)}
 			if !on {
 				precheck.Apply(&p, c, []precheck.Need{precheck.NoneNeedsMaintenance}, rs)
 			}
 			return p, nil
 		},
-		Judge: judge.ByWants(func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, _ kernel.Results, _ state.State) judge.Wording {
-			end := judge.Wording{Done: "Maintenance mode is " + word, Again: kernel.ReadOutput}
+		Judge: judge.ByWants(func(_ model.Request, c model.Cluster, _ model.Plan, _ model.Results, _ state.State) judge.Wording {
+			end := judge.Wording{Done: "Maintenance mode is " + word, Again: model.ReadOutput}
 			if on {
-				end.Next = kernel.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))
+				end.Next = model.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))
 			}
 			return end
 		}),

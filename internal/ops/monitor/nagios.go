@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // nagiosText is filled in by plain replacement. With text/template the linker
@@ -40,7 +40,7 @@ const (
 )
 
 // nagios returns the Nagios configuration for the nodes that the survey found.
-func nagios(c kernel.Cluster) string {
+func nagios(c model.Cluster) string {
 	var all []string
 	var hosts, groups, checks strings.Builder
 	members := map[string][]string{}
@@ -63,7 +63,7 @@ func nagios(c kernel.Cluster) string {
 }
 
 // nagiosFlags returns the flags by which the plugin finds this bot.
-func nagiosFlags(c kernel.Cluster) string {
+func nagiosFlags(c model.Cluster) string {
 	flags := ""
 	if c.Config != "" {
 		flags += " --config " + nagiosWord(c.Config)
@@ -77,7 +77,7 @@ func nagiosFlags(c kernel.Cluster) string {
 // nagiosWord quotes one word of a command line twice: for Nagios, where $ begins a macro and ; a comment, and for the shell that
 // Nagios starts.
 func nagiosWord(s string) string {
-	if kernel.PathPattern.MatchString(s) {
+	if model.PathPattern.MatchString(s) {
 		return s
 	}
 	return "'" + strings.NewReplacer("'", `'\''`, "$", "$$", ";", `\;`).Replace(s) + "'"

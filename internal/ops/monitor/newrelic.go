@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/procedure"
 )
 
@@ -21,10 +21,10 @@ var newrelicProbe string
 const secretNewRelic = "monitoring.newrelic.license_key"
 
 // NewRelicInstall is the operation `monitor newrelic install`.
-var NewRelicInstall = kernel.Operation{
-	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: kernel.FixedEffect(newRelicTasks.Effect), Survey: true,
+var NewRelicInstall = model.Operation{
+	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: model.FixedEffect(newRelicTasks.Effect), Survey: true,
 	Summary: "install New Relic's server agent on every node and start it",
-	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 110, Text: "install the agent"},
+	Listing: model.Listing{Topic: model.TopicSetup, Rank: 110, Text: "install the agent"},
 	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
 		"New Relic has retired this agent, so the config also lets you set its package, source and installation steps.\n" +
 		"alsbot sends the key to each node on stdin, so the key never appears in an argument, output or record. " +
@@ -32,42 +32,42 @@ var NewRelicInstall = kernel.Operation{
 		"The login user must be root, or have sudo without a password.",
 	Proof:   "the agent is running on every node, its config contains the key, and other users can't read that config.",
 	Example: "monitor newrelic install @prod",
-	Shows:   kernel.FixedShows("monitor status"),
+	Shows:   model.FixedShows("monitor status"),
 	Checks:  procedure.Checks(newRelicTasks),
 	Plan:    procedure.Plan(newRelicTasks),
 	Judge:   procedure.Judge(newRelicTasks),
 }
 
 var newRelicTasks = procedure.Procedure{
-	Effect: kernel.Change,
-	Words: func(_ kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Placeholders, error) {
+	Effect: model.Change,
+	Words: func(_ model.Request, c model.Cluster, _ model.Results) (model.Placeholders, error) {
 		a := c.Agent
 		hasLicenseKey := a.Key
 		if !hasLicenseKey {
-			return nil, kernel.Refuse(kernel.Advise("Set %s in alsbot's config, or ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY, and restart alsbot.",
+			return nil, model.Refuse(model.Advise("Set %s in alsbot's config, or ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY, and restart alsbot.",
 				secretNewRelic),
 				"there is no licence key for New Relic")
 		}
-		values := kernel.Placeholders{"{PROCESS}": {a.Process}, "{FILE}": {a.Config}, "{SOURCE}": {a.Source}, "{START}": {a.Start},
+		values := model.Placeholders{"{PROCESS}": {a.Process}, "{FILE}": {a.Config}, "{SOURCE}": {a.Source}, "{START}": {a.Start},
 			"{PACKAGE}": {a.Package}}
 		for _, line := range a.Install {
 			values["{INSTALL}"] = append(values["{INSTALL}"], strings.ReplaceAll(line, "{package}", a.Package))
 		}
 		return values, nil
 	},
-	Facts:  []kernel.Fact{{Key: "package", Name: "package", Value: "{PACKAGE}"}, {Key: "source", Name: "source", Value: "{SOURCE}"}},
-	Checks: []kernel.Task{procedure.SudoTask("all")},
-	Steps: []kernel.Task{
+	Facts:  []model.Fact{{Key: "package", Name: "package", Value: "{PACKAGE}"}, {Key: "source", Name: "source", Value: "{SOURCE}"}},
+	Checks: []model.Task{procedure.SudoTask("all")},
+	Steps: []model.Task{
 		{Name: "install the agent", Key: "agent-install", On: "all", Secret: secretNewRelic, Limit: 30 * time.Minute,
-			Run:      kernel.Script(newrelicInstall, "alsbot-newrelic", "{PROCESS}", "{FILE}", "{SOURCE}", "{START}", "{INSTALL}"),
-			Tolerate: true, Expect: kernel.Expect{Counts: true}}, // If one node fails, the others still get the agent.
+			Run:      model.Script(newrelicInstall, "alsbot-newrelic", "{PROCESS}", "{FILE}", "{SOURCE}", "{START}", "{INSTALL}"),
+			Tolerate: true, Expect: model.Expect{Counts: true}}, // If one node fails, the others still get the agent.
 		procedure.RemoveTask("agent-key-copy", "all", "{FILE}.alsbot"),
 	},
-	Verify: []kernel.Task{{
+	Verify: []model.Task{{
 		Name: "the agent runs, and its key is private", Key: "agent", On: "all",
-		Run:      kernel.Script(newrelicProbe, "alsbot-agent", "{PROCESS}", "{FILE}"),
+		Run:      model.Script(newrelicProbe, "alsbot-agent", "{PROCESS}", "{FILE}"),
 		Patience: 10 * time.Second,
-		Expect: kernel.Expect{Match: "^agent=yes$", Else: "no agent runs on {HERE}", Also: []kernel.Expect{
+		Expect: model.Expect{Match: "^agent=yes$", Else: "no agent runs on {HERE}", Also: []model.Expect{
 			{Match: "^key=yes$", Else: "the agent runs on {HERE}, but its licence key is {key}"},
 			{Match: "^mode=[0-7]*0$", Else: "everyone on {HERE} can read the agent's config"},
 		}},

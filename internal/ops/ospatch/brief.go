@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
@@ -18,11 +18,11 @@ import (
 const baseImageNote = "The apps' base image isn't patched"
 
 // packageFacts lists each version once, in one fact for each set of nodes that get the same.
-func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
+func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 	var byChange groups
 	for _, name := range w.nodes(c) {
 		for _, p := range w[name] {
-			byChange.add(change(p), kernel.NodeName(name))
+			byChange.add(change(p), model.NodeName(name))
 		}
 	}
 	var byNodes groups // Here each text is a list of nodes, and its members are the changes that those nodes get.
@@ -36,13 +36,13 @@ func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
 			label = "packages on each node"
 		}
 		changes := byNodes.nodes[nodes]
-		facts = append(facts, kernel.Fact{Key: keptPrefix + strconv.Itoa(i), Name: label, Value: prose.JoinAll(changes)})
+		facts = append(facts, model.Fact{Key: keptPrefix + strconv.Itoa(i), Name: label, Value: prose.JoinAll(changes)})
 	}
 	return facts
 }
 
 // packageNames returns the packages of all nodes, each once.
-func (w work) packageNames(c kernel.Cluster) (names []string) {
+func (w work) packageNames(c model.Cluster) (names []string) {
 	for _, name := range w.nodes(c) {
 		for _, p := range w[name] {
 			names = append(names, p.Name)
@@ -56,7 +56,7 @@ const idsInBrief = 2
 
 // sourceLines returns a line for each source of some packages: its new version, how long it has waited, and its CVEs. The old
 // version wouldn't fit on a phone.
-func sourceLines(c kernel.Cluster, planned *changelog.Planned, packages []string) (lines []string) {
+func sourceLines(c model.Cluster, planned *changelog.Planned, packages []string) (lines []string) {
 	for _, source := range planned.Sources {
 		if !slices.ContainsFunc(source.Packages, func(name string) bool { return slices.Contains(packages, name) }) {
 			continue
@@ -68,7 +68,7 @@ func sourceLines(c kernel.Cluster, planned *changelog.Planned, packages []string
 
 // sourceLine returns the line of one source. A request on ALS has more to say about its risk, so each line must fit a phone's width
 // there. The plan has the rest.
-func sourceLine(c kernel.Cluster, source changelog.Source) string {
+func sourceLine(c model.Cluster, source changelog.Source) string {
 	var age, named []string
 	if !source.Waiting.IsZero() {
 		age = []string{machine.Fix{Since: source.Waiting, Dated: source.Dated}.Waited(c.PlannedAt())}
@@ -88,15 +88,15 @@ func sourceLine(c kernel.Cluster, source changelog.Source) string {
 }
 
 // patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
-func patchBrief(r kernel.Request, c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
+func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work) model.Brief {
 	names := w.packageNames(c)
 	switch {
 	case len(names) == 0 && len(restartsOf(p)) == 0:
-		return kernel.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
+		return model.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
 	case len(names) == 0:
-		return kernel.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
+		return model.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
 	}
-	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
+	b := model.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}
@@ -117,15 +117,15 @@ func changeLines(changes []string) string {
 }
 
 // rebootBrief asks only about the nodes that the plan reboots. A node that an earlier run has left drained may need no reboot.
-func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
-	b := kernel.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
+func rebootBrief(c model.Cluster, p model.Plan) model.Brief {
+	b := model.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
 	names, _, _ := rebootsOf(p)
 	if len(names) > 0 {
 		b.What = prose.NameOrCount(names, "node")
 	}
 	var back []string
 	for _, drained := range p.Roll.Drained {
-		name := kernel.NodeName(drained)
+		name := model.NodeName(drained)
 		if !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
 			back = append(back, name)
 		}
@@ -137,26 +137,26 @@ func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
 }
 
 // rebootsOf returns the nodes that a plan reboots or may reboot, whether all of that is certain, and whether the core is among them.
-func rebootsOf(p kernel.Plan) (names []string, certain, core bool) {
+func rebootsOf(p model.Plan) (names []string, certain, core bool) {
 	certain = true
 	for _, s := range p.Steps {
 		if s.Reboots && s.Turn.Node != "" {
-			names = append(names, kernel.NodeName(s.Turn.Node))
+			names = append(names, model.NodeName(s.Turn.Node))
 			// If names a probe that decides in the turn whether the node reboots.
 			certain = certain && s.If == ""
-			core = core || s.Node == kernel.Core
+			core = core || s.Node == model.Core
 		}
 	}
 	return prose.Unique(names), certain, core
 }
 
 // outageRisk says which nodes reboot, and how many go at once. That is part of the risk, because a request may fold its extent away.
-func outageRisk(c kernel.Cluster, p kernel.Plan) string {
+func outageRisk(c model.Cluster, p model.Plan) string {
 	return strings.TrimSpace(rebootRisk(c, p) + " " + roll.Pace(p))
 }
 
 // rebootRisk says which nodes a plan reboots, or may reboot.
-func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
+func rebootRisk(c model.Cluster, p model.Plan) string {
 	names, certain, core := rebootsOf(p)
 	if len(names) == 0 {
 		return "No node reboots."
@@ -172,13 +172,13 @@ func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
 }
 
 // withSpared adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
-func withSpared(nothing string, c kernel.Cluster, p kernel.Plan) string {
+func withSpared(nothing string, c model.Cluster, p model.Plan) string {
 	sentences := append([]string{nothing + "."}, roll.NeedingReboot(c, p, nil)...)
 	return strings.TrimSuffix(strings.Join(sentences, " "), ".")
 }
 
 // withChecks adds to a brief the line that says what is checked. It is part of the risk, because a request may fold its extent away.
-func withChecks(b kernel.Brief, line string) kernel.Brief {
+func withChecks(b model.Brief, line string) model.Brief {
 	b.Risk = strings.TrimSpace(b.Risk + " " + line)
 	return b
 }

@@ -8,8 +8,8 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
@@ -20,7 +20,7 @@ import (
 const maxOrderNodes = 5
 
 // changelogNeeds returns an order for each span of a changelog that the readings among some results have found.
-func changelogNeeds(r kernel.Request, c kernel.Cluster, rs kernel.Results) (needs changelog.Needs) {
+func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs changelog.Needs) {
 	if c.OS.NoChangelogs {
 		return needs
 	}
@@ -67,7 +67,7 @@ func changedPackages(reading apt.Reading) (packages []apt.Package) {
 }
 
 // fixesOf returns what the changelog of a package's update names.
-func (n node) fixesOf(c kernel.Cluster, p apt.Package) changelog.Fixes {
+func (n node) fixesOf(c model.Cluster, p apt.Package) changelog.Fixes {
 	return c.History.Changelogs[n.SpanOf(p)]
 }
 
@@ -75,7 +75,7 @@ func (n node) fixesOf(c kernel.Cluster, p apt.Package) changelog.Fixes {
 func (n node) sourceOf(p apt.Package) string { return changelog.NameOf(n.SpanOf(p).Source) }
 
 // withChangelogs returns the node with its updates sorted by what their changelogs name, and with the clocks of its fixes.
-func (n node) withChangelogs(c kernel.Cluster) node {
+func (n node) withChangelogs(c model.Cluster) node {
 	n.fixes = machine.FixReading{Stale: n.StaleSources()}
 	for i := range n.Updates {
 		u := &n.Updates[i]
@@ -103,13 +103,13 @@ func (n node) clockOf(source string) (clock machine.Fix, ok bool) {
 }
 
 // wantsSecurityUpdates reports whether a request of `os patch` is for the security updates.
-func wantsSecurityUpdates(r kernel.Request, c kernel.Cluster) bool {
+func wantsSecurityUpdates(r model.Request, c model.Cluster) bool {
 	return len(r.Args) == 0 && !r.Has(flagAll) && c.Like == nil
 }
 
 // replan returns another read for each node on which apt has left out an update that only its changelog makes a security update,
 // and for each node that has packages to hold back.
-func replan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (steps []kernel.Step) {
+func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	if _, bound := boundWork(c); bound {
 		return nil
 	}
@@ -131,7 +131,7 @@ func replan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (steps []kern
 }
 
 // unreadSources returns the sources of the updates that meet a condition, and whose changelogs are unknown.
-func unreadSources(c kernel.Cluster, nodes []node, meets func(apt.Update) bool) (sources []string) {
+func unreadSources(c model.Cluster, nodes []node, meets func(apt.Update) bool) (sources []string) {
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			if !c.OS.NoChangelogs && meets(u) && !n.fixesOf(c, u.Package).IsKnown() {
@@ -146,7 +146,7 @@ func unreadSources(c kernel.Cluster, nodes []node, meets func(apt.Update) bool) 
 func isOther(u apt.Update) bool { return !u.Security && u.Held == "" && !isUnsorted(u) }
 
 // unreadClause says which other updates may be security updates, because their changelogs are unknown; "" if there are none.
-func unreadClause(c kernel.Cluster, nodes []node) string {
+func unreadClause(c model.Cluster, nodes []node) string {
 	sources := unreadSources(c, nodes, isOther)
 	if len(sources) == 0 {
 		return ""
@@ -161,7 +161,7 @@ func unreadClause(c kernel.Cluster, nodes []node) string {
 }
 
 // fixesClause sums up what the changelogs of the security updates name, and which fix has waited longest; "" if neither is known.
-func fixesClause(c kernel.Cluster, nodes []node) string {
+func fixesClause(c model.Cluster, nodes []node) string {
 	var lists [][]string
 	var oldest machine.Fix
 	all := changelog.Fixes{}
@@ -190,7 +190,7 @@ func fixesClause(c kernel.Cluster, nodes []node) string {
 }
 
 // plannedUpdates returns what a plan keeps of its packages. nodes is nil for a plan of an earlier alsbot, which has only new versions.
-func plannedUpdates(c kernel.Cluster, w work, nodes []node) *changelog.Planned {
+func plannedUpdates(c model.Cluster, w work, nodes []node) *changelog.Planned {
 	read := map[string]node{}
 	for _, n := range nodes {
 		read[n.listedName] = n
@@ -233,7 +233,7 @@ type sourceList struct {
 	counted map[changelog.Span]bool
 }
 
-func (l *sourceList) add(c kernel.Cluster, n node, p changelog.Package) {
+func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 	name := changelog.NameOf(cmp.Or(p.Span.Source, p.Name))
 	key := [2]string{name, cmp.Or(p.Span.To, p.New)}
 	if _, known := l.at[key]; !known {

@@ -2,12 +2,12 @@ package ospatch
 
 import (
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 )
 
 // unknown says why a node's updates aren't known, and what to do. The clause is "" if they are known.
-func (n node) unknown() (clause string, fix kernel.Advice) {
+func (n node) unknown() (clause string, fix model.Advice) {
 	switch {
 	case len(n.Problems) > 0:
 		return n.Problems[0].Explain(n.name())
@@ -16,18 +16,18 @@ func (n node) unknown() (clause string, fix kernel.Advice) {
 		return apt.Problem{}.Explain(n.name())
 	case !n.SecuritySource:
 		return n.name() + " has no security source, so apt can't tell which updates are security updates",
-			kernel.Advise("Add the security source of its release to apt's sources, or install all updates with --all.")
+			model.Advise("Add the security source of its release to apt's sources, or install all updates with --all.")
 	}
-	return "", kernel.Advice{}
+	return "", model.Advice{}
 }
 
 // counted returns what monitoring keeps of a node.
-func (n node) counted(c kernel.Cluster) kernel.OSNode {
-	out := kernel.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
+func (n node) counted(c model.Cluster) model.OSNode {
+	out := model.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
 		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID, RebootBlockers: n.rebootBlockers()}
 	if n.Described && n.OldCode.Looked {
 		names := n.OldCode.Names()
-		out.OldCode = names[:min(len(names), kernel.MaxOSNames)]
+		out.OldCode = names[:min(len(names), model.MaxOSNames)]
 		out.OldCodeUnknown = n.OldCode.Unknown
 		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != ""}
 	}
@@ -57,7 +57,7 @@ func (n node) counted(c kernel.Cluster) kernel.OSNode {
 			}
 		default:
 			out.Security++
-			if len(out.Names) < kernel.MaxOSNames {
+			if len(out.Names) < model.MaxOSNames {
 				out.Names = append(out.Names, u.Name)
 			}
 		}
@@ -77,8 +77,8 @@ func remedyOf(old apt.OldCode) machine.Remedy {
 }
 
 // readingOf returns what monitoring keeps of the nodes that a step has read.
-func readingOf(c kernel.Cluster, nodes []node, rs kernel.Results, id kernel.StepID) *kernel.OSReading {
-	reading := &kernel.OSReading{Partial: len(nodes) < len(c.Nodes)}
+func readingOf(c model.Cluster, nodes []node, rs model.Results, id model.StepID) *model.OSReading {
+	reading := &model.OSReading{Partial: len(nodes) < len(c.Nodes)}
 	for _, n := range nodes {
 		reading.Nodes = append(reading.Nodes, n.counted(c))
 		if reading.At.IsZero() {

@@ -5,20 +5,20 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
 
-var stepExclude = kernel.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}
+var stepExclude = model.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}
 
 // exclusionsOf returns the patterns of os.exclude that hold on a node, under any of its names.
-func exclusionsOf(c kernel.Cluster, name string) []string {
+func exclusionsOf(c model.Cluster, name string) []string {
 	return slices.Concat(c.OS.Exclude, c.OS.ExcludeOn[c.StepNode(name)])
 }
 
 // readsOf returns a read of some nodes, each with its own limits.
-func readsOf(c kernel.Cluster, id kernel.StepID, names []string, scope apt.Scope, packages ...string) (steps []kernel.Step) {
+func readsOf(c model.Cluster, id model.StepID, names []string, scope apt.Scope, packages ...string) (steps []model.Step) {
 	for _, name := range names {
 		read := apt.WithNeverRestart(apt.ReadCommand(scope, exclusionsOf(c, name), packages...), roll.NeverRestarted(c, name))
 		steps = append(steps, probes(c, id, []string{name}, read)...)
@@ -27,7 +27,7 @@ func readsOf(c kernel.Cluster, id kernel.StepID, names []string, scope apt.Scope
 }
 
 // ExclusionProbes returns the reads that ExclusionFindings needs. It returns none for a cluster without os.exclude.
-func ExclusionProbes(c kernel.Cluster) []kernel.Step {
+func ExclusionProbes(c model.Cluster) []model.Step {
 	if len(c.OS.Exclude) == 0 {
 		return nil
 	}
@@ -35,7 +35,7 @@ func ExclusionProbes(c kernel.Cluster) []kernel.Step {
 }
 
 // ExclusionFindings warns of each pattern of os.exclude that matches no installed package, or that no node could be asked.
-func ExclusionFindings(c kernel.Cluster, rs kernel.Results) []kernel.Finding {
+func ExclusionFindings(c model.Cluster, rs model.Results) []model.Finding {
 	nodes := readNodes(c, rs, stepExclude, c.NodeNames())
 	if len(c.OS.Exclude) == 0 || len(nodes) == 0 {
 		return nil
@@ -44,44 +44,44 @@ func ExclusionFindings(c kernel.Cluster, rs kernel.Results) []kernel.Finding {
 		return unmatchedExclusions(c, nodes)
 	}
 	clause, fix := nodes[0].unknown()
-	return []kernel.Finding{{Level: kernel.Warn, Text: "os.exclude couldn't be checked: " + clause, Fix: fix}}
+	return []model.Finding{{Level: model.Warn, Text: "os.exclude couldn't be checked: " + clause, Fix: fix}}
 }
 
 // isDescribed reports whether a node's release and installed packages were read.
 func isDescribed(n node) bool { return n.Described }
 
 // unmatchedExclusions warns of each pattern of os.exclude that matches no package on any of the nodes that could be read.
-func unmatchedExclusions(c kernel.Cluster, nodes []node) (found []kernel.Finding) {
+func unmatchedExclusions(c model.Cluster, nodes []node) (found []model.Finding) {
 	read := namesOf(nodes, isDescribed)
 	for _, pattern := range prose.Unique(slices.Clone(c.OS.Exclude)) {
 		matchesThere := func(n node) bool { return n.Described && !slices.Contains(n.Unmatched, pattern) }
 		if len(read) == 0 || slices.ContainsFunc(nodes, matchesThere) {
 			continue
 		}
-		fix := kernel.Advise("If it should protect a package, correct it in the config.")
+		fix := model.Advise("If it should protect a package, correct it in the config.")
 		if strings.Contains(pattern, ".*") {
-			fix = kernel.Advise("A dot matches only a dot, so you may mean `%s`.", strings.ReplaceAll(pattern, ".*", "*"))
+			fix = model.Advise("A dot matches only a dot, so you may mean `%s`.", strings.ReplaceAll(pattern, ".*", "*"))
 		}
 		// The warning is volatile because it changes nothing of what is installed, so no approval depends on it.
-		found = append(found, kernel.Finding{Level: kernel.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
+		found = append(found, model.Finding{Level: model.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
 			Text: "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(read, "node"), Fix: fix})
 	}
 	return found
 }
 
 // excludesByArchitecture reports whether a pattern that holds on a node has an architecture, as libc6:amd64 does.
-func excludesByArchitecture(c kernel.Cluster, name string) bool {
+func excludesByArchitecture(c model.Cluster, name string) bool {
 	return slices.ContainsFunc(exclusionsOf(c, name), func(pattern string) bool { return strings.Contains(pattern, ":") })
 }
 
 // architectureProbes returns the reads that checkNewExclusions needs.
-func architectureProbes(c kernel.Cluster, w work) []kernel.Step {
+func architectureProbes(c model.Cluster, w work) []model.Step {
 	names := slices.DeleteFunc(w.nodes(c), func(name string) bool { return !excludesByArchitecture(c, name) })
 	return probes(c, stepExclude, names, apt.ReadCommand(apt.State, nil))
 }
 
 // checkNewExclusions stops a plan that is bound to a package which os.exclude has come to name since the first plan.
-func checkNewExclusions(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
+func checkNewExclusions(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
 		// A pattern such as libc6:amd64 can't be matched without the node's architecture, so a node that wasn't read stops the plan.
 		if excludesByArchitecture(c, n.listedName) && !n.Described {
@@ -90,7 +90,7 @@ func checkNewExclusions(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Resu
 		}
 		for _, planned := range w[n.listedName] {
 			if n.Excludes(exclusionsOf(c, n.listedName), planned.Name) {
-				p.Findings.Stop("os.exclude now names "+planned.Name, kernel.Advise("Request the command again."))
+				p.Findings.Stop("os.exclude now names "+planned.Name, model.Advise("Request the command again."))
 				return
 			}
 		}

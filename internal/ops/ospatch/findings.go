@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -13,20 +13,20 @@ import (
 const keptPrefix = "os-first:"
 
 // checkNodes stops a plan for each node that has a problem, and warns of a held lock.
-func checkNodes(p *kernel.Plan, c kernel.Cluster, nodes []node) {
+func checkNodes(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
 		switch {
 		case len(n.Problems) > 0:
 			p.Findings.Stop(explain(c, n.Problems[0], n.name()))
 		case n.Lock != "":
-			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
-				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: kernel.Advise("alsbot waits a few minutes for it, then stops.")})
+			p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
+				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: model.Advise("alsbot waits a few minutes for it, then stops.")})
 		}
 	}
 }
 
 // checkFresh adds the findings of a run's first plan, the worst first.
-func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
 		p.Findings.Stop(clause, fix)
 	}
@@ -44,43 +44,43 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 		}
 	}
 	checkNamed(p, r, c, nodes)
-	warn := func(key, text string, fix kernel.Advice) {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
+	warn := func(key, text string, fix model.Advice) {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
 	}
 	p.Findings.Add(unmatchedExclusions(c, nodes)...)
 	if ended := endedClause(c, nodes); ended != "" {
-		warn("unsupported", ended, kernel.Advice{})
+		warn("unsupported", ended, model.Advice{})
 	}
 	for _, d := range patchDoubts(r, c, nodes) {
 		warn(d.key, d.clause, d.fix)
 	}
 	// The warning is volatile because the changelogs may arrive at any moment, and the plan's versions are what is approved.
 	if unread := unreadClause(c, nodes); unread != "" && wantsSecurityUpdates(r, c) {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: keptPrefix + "unread", Volatile: true, Text: unread,
-			Fix: kernel.Advise("Such an update is left out. To see why, type %s.", command(r, c, "os", "status"))})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + "unread", Volatile: true, Text: unread,
+			Fix: model.Advise("Such an update is left out. To see why, type %s.", command(r, c, "os", "status"))})
 	}
 	if held != "" {
-		fix := kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status"))
+		fix := model.Advise("To see all that is held back, type %s.", command(r, c, "os", "status"))
 		if slices.ContainsFunc(nodes, node.holdsBack) { // `os status` tests no configs, and another warning has the cure.
-			fix = kernel.Advice{}
+			fix = model.Advice{}
 		}
 		warn("held", held, fix)
 	}
 	if newer := newerThanProved(nodes); newer != "" {
-		warn("newer", newer, kernel.Advice{})
+		warn("newer", newer, model.Advice{})
 	}
 	// Where logind ends a session's processes with the session, an installation doesn't outlive its connection.
 	if on := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 }); len(on) > 0 {
 		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(on, "node"),
-			kernel.Advise("Set KillUserProcesses=no in /etc/systemd/logind.conf."))
+			model.Advise("Set KillUserProcesses=no in /etc/systemd/logind.conf."))
 	}
 	if on := namesOf(nodes, func(n node) bool { return n.Unattended && len(n.Plan) > 0 }); len(on) > 0 {
-		warn("unattended", "unattended-upgrades also installs updates on "+prose.NameOrCount(on, "node")+", without approval", kernel.Advice{})
+		warn("unattended", "unattended-upgrades also installs updates on "+prose.NameOrCount(on, "node")+", without approval", model.Advice{})
 	}
 }
 
 // checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
-func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, name := range r.Args {
 		if isMisplacedNode(r, c, nodes, name) {
 			continue
@@ -88,7 +88,7 @@ func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 		// A node whose installed packages weren't read may have the package.
 		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
 			p.Findings.Stop(name+" isn't installed on "+prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
-				kernel.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status")).
+				model.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status")).
 					NeedingOtherWords())
 			continue
 		}
@@ -101,7 +101,7 @@ func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 		}
 		for _, n := range nodes {
 			if u, has := n.Update(n.NameOf(name)); has && u.Held != "" {
-				p.Findings.Stop(name+" is held back on "+n.name()+": "+u.Held, kernel.Advise("Change that first, or update it by hand."))
+				p.Findings.Stop(name+" is held back on "+n.name()+": "+u.Held, model.Advise("Change that first, or update it by hand."))
 				break
 			}
 		}
@@ -109,7 +109,7 @@ func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 }
 
 // leftOut names the updates that a request asks for, and that are held back. It returns "" if there are none.
-func leftOut(r kernel.Request, nodes []node) string {
+func leftOut(r model.Request, nodes []node) string {
 	var names, reasons []string
 	for _, n := range nodes {
 		for _, u := range n.Updates {
@@ -134,7 +134,7 @@ func leftOut(r kernel.Request, nodes []node) string {
 }
 
 // checkBound adds the facts and findings of a plan that is bound to the versions of an earlier one.
-func checkBound(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
+func checkBound(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 	checkNodes(p, c, readNodes(c, rs, stepCheck, w.nodes(c)))
 	checkNewExclusions(p, c, w, rs)
 	// Only the first plan has read the updates, so its facts and findings about them are taken over.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -14,7 +14,7 @@ import (
 
 // withReading puts what the checks have read into a plan, for the records of the machines. It returns the cluster with the records
 // as they will be then, and with warn it names the nodes that get no reboot because the last one didn't help.
-func withReading(p *kernel.Plan, c kernel.Cluster, nodes []node, rs kernel.Results, warn bool) kernel.Cluster {
+func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results, warn bool) model.Cluster {
 	p.OS = readingOf(c, nodes, rs, stepRead)
 	records := map[string]machine.Record{}
 	maps.Copy(records, c.History.Machines)
@@ -26,29 +26,29 @@ func withReading(p *kernel.Plan, c kernel.Cluster, nodes []node, rs kernel.Resul
 	c.History.Machines = records
 	names := namesOf(nodes, func(n node) bool { return needsReboot(n) && !rebootHelps(c, n) })
 	if len(names) > 0 && warn {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-futile", Volatile: true,
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-futile", Volatile: true,
 			Text: prose.NameOrCount(names, "node") + agree(names, " still asks", " still ask") + " for a reboot, but the last one didn't help",
-			Fix: kernel.Advise("Check which kernel the boot loader starts. Then type %s.",
+			Fix: model.Advise("Check which kernel the boot loader starts. Then type %s.",
 				c.Command("os", "reboot", "--all", "--node", names[0]))})
 	}
 	return c
 }
 
 // futileReason returns why a node needs a reboot, if its last reboot didn't help against that.
-func futileReason(c kernel.Cluster, name string) (reason []string, futile bool) {
+func futileReason(c model.Cluster, name string) (reason []string, futile bool) {
 	item, _ := c.History.Machines[c.StepNode(name)].Find(machine.NeedsReboot)
 	return item.Subjects, item.Futile
 }
 
 // rebootHelps reports whether a node needs a reboot, and hasn't had one for the same reason.
-func rebootHelps(c kernel.Cluster, n node) bool {
+func rebootHelps(c model.Cluster, n node) bool {
 	_, futile := futileReason(c, n.listedName)
 	return needsReboot(n) && !futile
 }
 
 // rebootQuestion returns the command that asks a node after an installation whether it needs a reboot. A reason against which a
 // reboot hasn't helped doesn't count, unless the installation may bring that reason anew.
-func rebootQuestion(c kernel.Cluster, name string, installed []apt.Package, limits apt.Limits) []string {
+func rebootQuestion(c model.Cluster, name string, installed []apt.Package, limits apt.Limits) []string {
 	reason, futile := futileReason(c, name)
 	renewed := slices.ContainsFunc(installed, func(p apt.Package) bool { return len(reason) == 0 || slices.Contains(reason, p.Name) })
 	if !futile || renewed {

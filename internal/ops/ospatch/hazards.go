@@ -5,8 +5,8 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
@@ -22,7 +22,7 @@ func heldPackages(hazards []baseline.Hazard) (names []string) {
 }
 
 // withHazards gives each node its hazards.
-func withHazards(c kernel.Cluster, nodes []node, foreseen roll.Foresight) []node {
+func withHazards(c model.Cluster, nodes []node, foreseen roll.Foresight) []node {
 	for i := range nodes {
 		n := &nodes[i]
 		n.hazards = foreseen[n.listedName].Hazards
@@ -56,7 +56,7 @@ func (n node) restartable() []string {
 }
 
 // warnOfHazards puts the hazards that matter to `os patch` before the plan's other warnings.
-func warnOfHazards(p *kernel.Plan, r kernel.Request, c kernel.Cluster, foreseen roll.Foresight, hosts []string, w work) {
+func warnOfHazards(p *model.Plan, r model.Request, c model.Cluster, foreseen roll.Foresight, hosts []string, w work) {
 	found := foreseen.Findings(hosts, func(host string, h baseline.Hazard) string {
 		_, hasWork := w[host]
 		mayReboot := !r.Has(flagNoReboot) && !slices.Contains(c.OS.NeverReboot, host)
@@ -76,7 +76,7 @@ func warnOfHazards(p *kernel.Plan, r kernel.Request, c kernel.Cluster, foreseen 
 
 // heedHazards adds the hazards to the work of `os reboot`. A person is warned and obeyed. A schedule leaves a host out that would
 // lose a service.
-func heedHazards(p *kernel.Plan, c kernel.Cluster, foreseen roll.Foresight, w *roll.Work) {
+func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
 	isLeftOut := func(host string) bool { return c.Scheduled && foreseen.ForbidsReboot(host) }
 	var hosts []string
 	w.Accepted = map[string][]baseline.Hazard{}

@@ -5,14 +5,14 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
 
 // judgePatch compares dpkg's list of each node whose installation has run with the versions of the plan.
-func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	w := workOf(p)
 	var installed []node
@@ -48,7 +48,7 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		v.AddRemark(d.clause, d.fix)
 	}
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
-		v.AddRemark(text, kernel.Advice{})
+		v.AddRemark(text, model.Advice{})
 	}
 	restarts := resultsOf(rs, stepRestart)
 	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
@@ -69,7 +69,7 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 }
 
 // judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
-func judgeReboot(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	v.Account.Result = rebootResult(p, rs)
 	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
@@ -77,11 +77,11 @@ func judgeReboot(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 }
 
 // afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
-func afterwards(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) (kernel.Verdict, []node) {
+func afterwards(r model.Request, c model.Cluster, p model.Plan, rs model.Results) (model.Verdict, []node) {
 	names, _ := chosen(r, c) // The plan has refused an unknown node.
 	leftOut := roll.LeftOut(p, rs)
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
-	v := kernel.Verdict{Outcome: kernel.Succeeded}
+	v := model.Verdict{Outcome: model.Succeeded}
 	nodes := readNodes(c, rs, stepAfter, names)
 	met := roll.HazardsMet(rs)
 	for i := range nodes {
@@ -94,38 +94,38 @@ func afterwards(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 }
 
 // conclude adds the problem of the script that has stopped a run, if one has, and how far the roll has come.
-func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	i := slices.IndexFunc(rs, isFailedScript)
 	if i < 0 {
 		return roll.Conclude(v, c, p, rs)
 	}
 	failed := rs[i]
 	name := failed.Node
-	if name == kernel.Core {
+	if name == model.Core {
 		name = c.CoreIP()
 	}
 	problem := apt.Read(failed).Problems[0]
-	clause, fix := explain(c, problem, kernel.NodeName(name))
+	clause, fix := explain(c, problem, model.NodeName(name))
 	if problem.Kind == apt.ProblemRestart && len(problem.DownServices()) > 0 {
-		clause, fix = notBack(c, problem.DownServices(), kernel.NodeName(name))
+		clause, fix = notBack(c, problem.DownServices(), model.NodeName(name))
 		roll.QuoteJournal(&v, printed.Lines(failed.Output))
 	}
 	if failed.Trouble != "" {
-		clause = "The download on " + kernel.NodeName(name) + " didn't finish: " + failed.Trouble
+		clause = "The download on " + model.NodeName(name) + " didn't finish: " + failed.Trouble
 	}
-	v.Outcome = kernel.Failed
+	v.Outcome = model.Failed
 	v.Account.Wrong = []string{clause}
 	v.Next = fix
 	if failed.Key != stepDownload.Key {
 		return roll.Conclude(v, c, p, rs)
 	}
 	v.Account.Touched = []string{"Nothing was installed on any node"}
-	v.Next = fix.Specific().And(kernel.Advise("To try again, type %s.", kernel.Typed("retry "+c.Run)))
+	v.Next = fix.Specific().And(model.Advise("To try again, type %s.", model.Typed("retry "+c.Run)))
 	return v.WithSummary()
 }
 
 // isFailedScript reports whether a result is a download that failed in any way, or another apt script that exited with an error.
-func isFailedScript(r kernel.Result) bool {
+func isFailedScript(r model.Result) bool {
 	switch r.Key {
 	case stepDownload.Key:
 		return !r.OK()
@@ -136,14 +136,14 @@ func isFailedScript(r kernel.Result) bool {
 }
 
 // prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
-func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, after node) {
+func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, after node) {
 	// The node's installed packages weren't read, so nothing is proved. An earlier node's problem keeps its place.
 	if !after.Described {
-		if v.Outcome == kernel.Succeeded {
+		if v.Outcome == model.Succeeded {
 			clause, _ := after.unknown()
-			v.Outcome = kernel.Unconfirmed
+			v.Outcome = model.Unconfirmed
 			v.Account.Wrong = []string{clause}
-			v.Next = kernel.Offer("Check this: %s.", c.Command("os", "status"))
+			v.Next = model.Offer("Check this: %s.", c.Command("os", "status"))
 		}
 		return
 	}
@@ -159,16 +159,16 @@ func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, a
 		return
 	}
 	// A proven failure takes the place of the doubt about an earlier node.
-	if v.Outcome == kernel.Unconfirmed {
+	if v.Outcome == model.Unconfirmed {
 		v.Account.Wrong = nil
 	}
-	v.Outcome = kernel.Failed
-	v.Next = kernel.Offer("To see what is installed, type %s.", c.Command("os", "status"))
+	v.Outcome = model.Failed
+	v.Next = model.Offer("To see what is installed, type %s.", c.Command("os", "status"))
 	v.Account.Wrong = append(v.Account.Wrong, prose.UpToThree(missing)+" "+prose.IsOrAre(len(missing))+" not installed on "+after.name())
 }
 
 // remarkOnInstalls reports what the installations have met besides the plan. The report has each item, with its nodes.
-func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
+func remarkOnInstalls(v *model.Verdict, w work, nodes []node) {
 	var kept, newer, unplanned groups
 	for _, n := range nodes {
 		for _, file := range n.Kept {
@@ -187,7 +187,7 @@ func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
 	}
 	remark := func(g groups, heading string) {
 		if len(g.texts) > 0 {
-			v.AddRemark(heading+": "+prose.UpToThree(g.texts), kernel.Advice{})
+			v.AddRemark(heading+": "+prose.UpToThree(g.texts), model.Advice{})
 			// A total that no item reaches makes the section name the nodes of every item.
 			v.Report += g.section(heading, len(nodes)+1)
 		}
@@ -197,16 +197,16 @@ func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
 	remark(kept, "Local config files were kept. The packages' own are beside them")
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 	if on := namesOf(nodes, func(n node) bool { return n.MarksLost }); len(on) > 0 {
-		v.AddRemark("apt's auto marks couldn't be restored on "+prose.NameOrCount(on, "node"), kernel.Advice{})
+		v.AddRemark("apt's auto marks couldn't be restored on "+prose.NameOrCount(on, "node"), model.Advice{})
 	}
 }
 
 // remarkOnReboots reports the patched nodes that weren't rebooted, and may need it. The roll reports those that it has spared.
-func remarkOnReboots(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, patched []node, rebooted []string) {
+func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched []node, rebooted []string) {
 	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.listedName) })
 	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {
 		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot",
-			kernel.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+			model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
 	}
 	if text, fix := undecided(r, c, patched); text != "" {
 		v.AddRemark(text, fix)
@@ -214,16 +214,16 @@ func remarkOnReboots(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, patc
 }
 
 // remarkOnRepeatedNeed reports the nodes that ask for a reboot although they have just had one.
-func remarkOnRepeatedNeed(v *kernel.Verdict, nodes []node, rebooted []string) {
+func remarkOnRepeatedNeed(v *model.Verdict, nodes []node, rebooted []string) {
 	if names := namesOf(nodes, func(n node) bool { return needsReboot(n) && slices.Contains(rebooted, n.listedName) }); len(names) > 0 {
 		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " still asks", " still ask")+" for a reboot, and didn't get a second one",
-			kernel.Advise("Check which kernel the boot loader starts."))
+			model.Advise("Check which kernel the boot loader starts."))
 	}
 }
 
 // rebootReasons returns why some nodes have asked for their reboots.
-func rebootReasons(c kernel.Cluster, rs kernel.Results, rebooted []string) (reasons []string) {
-	asked := map[string]kernel.Result{}
+func rebootReasons(c model.Cluster, rs model.Results, rebooted []string) (reasons []string) {
+	asked := map[string]model.Result{}
 	for _, r := range rs {
 		if roll.IsRebootQuestion(r) {
 			asked[r.Node] = r
@@ -236,10 +236,10 @@ func rebootReasons(c kernel.Cluster, rs kernel.Results, rebooted []string) (reas
 }
 
 // rebootResult says which nodes this run has rebooted.
-func rebootResult(p kernel.Plan, rs kernel.Results) string {
+func rebootResult(p model.Plan, rs model.Results) string {
 	var names []string
 	for _, name := range roll.RebootedNow(p, rs) {
-		names = append(names, kernel.NodeName(name))
+		names = append(names, model.NodeName(name))
 	}
 	if len(names) == 0 {
 		return "No node was rebooted"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -13,8 +13,8 @@ import (
 // nodes can tell which is meant.
 
 // nodesAmongArgs returns the arguments that are names of nodes. A request with --node has none, because it has chosen its node.
-func nodesAmongArgs(r kernel.Request, c kernel.Cluster) (named []string) {
-	if r.Has(kernel.FlagNode) {
+func nodesAmongArgs(r model.Request, c model.Cluster) (named []string) {
+	if r.Has(model.FlagNode) {
 		return nil
 	}
 	for _, arg := range r.Args {
@@ -26,12 +26,12 @@ func nodesAmongArgs(r kernel.Request, c kernel.Cluster) (named []string) {
 }
 
 // isMisplacedNode reports whether an argument is the name of a node, and no node is known to have a package of that name.
-func isMisplacedNode(r kernel.Request, c kernel.Cluster, nodes []node, arg string) bool {
+func isMisplacedNode(r model.Request, c model.Cluster, nodes []node, arg string) bool {
 	return slices.Contains(nodesAmongArgs(r, c), arg) && !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(arg) })
 }
 
 // misplacedNodes says which nodes a request has in the place of packages, and what to type. The clause is "" if it has none.
-func misplacedNodes(r kernel.Request, c kernel.Cluster, nodes []node) (clause string, fix kernel.Advice) {
+func misplacedNodes(r model.Request, c model.Cluster, nodes []node) (clause string, fix model.Advice) {
 	misplaced := slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return !isMisplacedNode(r, c, nodes, arg) })
 	misplaced = prose.Unique(misplaced)
 	if len(misplaced) == 0 {
@@ -41,7 +41,7 @@ func misplacedNodes(r kernel.Request, c kernel.Cluster, nodes []node) (clause st
 }
 
 // areNodes says in a clause that some names are those of nodes.
-func areNodes(c kernel.Cluster, names []string) string {
+func areNodes(c model.Cluster, names []string) string {
 	noun := "node"
 	if c.IsHosts() {
 		noun = "host"
@@ -50,7 +50,7 @@ func areNodes(c kernel.Cluster, names []string) string {
 }
 
 // offerNodeFlag offers the request with some nodes among its arguments behind --node. On ALS, that is one command for each node.
-func offerNodeFlag(r kernel.Request, c kernel.Cluster, named []string) kernel.Advice {
+func offerNodeFlag(r model.Request, c model.Cluster, named []string) model.Advice {
 	meant := r
 	meant.Cluster = c.Name
 	meant.Args = slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return slices.Contains(named, arg) })
@@ -59,10 +59,10 @@ func offerNodeFlag(r kernel.Request, c kernel.Cluster, named []string) kernel.Ad
 	if c.IsHosts() { // There, --node takes a list.
 		named = []string{strings.Join(named, ",")}
 	}
-	var commands []kernel.Typed
+	var commands []model.Typed
 	for _, name := range named {
-		meant.Flags[kernel.FlagNode] = []string{name}
-		commands = append(commands, kernel.Typed(kernel.Command(meant)))
+		meant.Flags[model.FlagNode] = []string{name}
+		commands = append(commands, model.Typed(model.Command(meant)))
 	}
-	return kernel.Offer("Type %s.", commands...).NeedingOtherWords()
+	return model.Offer("Type %s.", commands...).NeedingOtherWords()
 }

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 // This file restarts the services that still run files which an update has replaced, and reports what remains.
@@ -18,16 +18,16 @@ import (
 // restartLimit leaves a database the time to stop and to start.
 const restartLimit = 30 * time.Minute
 
-var stepRestart = kernel.StepID{Key: "os-restart", Label: "restart the services that run old code"}
+var stepRestart = model.StepID{Key: "os-restart", Label: "restart the services that run old code"}
 
 // choosesPackages reports whether a request is about some packages only.
-func choosesPackages(r kernel.Request, c kernel.Cluster) bool {
+func choosesPackages(r model.Request, c model.Cluster) bool {
 	return len(r.Args) > 0 || c.Like != nil
 }
 
 // limitsOf returns what a turn that installs some packages may act on. A request that chooses packages acts only on the files of
 // the packages that it names or installs, and of those that the runs before a retry were to install.
-func limitsOf(r kernel.Request, c kernel.Cluster, name string, installed []apt.Package) apt.Limits {
+func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Package) apt.Limits {
 	limits := apt.Limits{Never: roll.NeverRestarted(c, name), Exclude: exclusionsOf(c, name)}
 	if !choosesPackages(r, c) {
 		return limits
@@ -47,7 +47,7 @@ func limitsOf(r kernel.Request, c kernel.Cluster, name string, installed []apt.P
 }
 
 // provedNames returns the packages of the run that --like names.
-func provedNames(c kernel.Cluster) (names []string) {
+func provedNames(c model.Cluster) (names []string) {
 	if c.Like == nil {
 		return nil
 	}
@@ -60,18 +60,18 @@ func provedNames(c kernel.Cluster) (names []string) {
 }
 
 // restartSteps returns the steps that end the work on a node. After a reboot they find nothing to restart.
-func restartSteps(c kernel.Cluster, name string, limits apt.Limits) []kernel.Step {
+func restartSteps(c model.Cluster, name string, limits apt.Limits) []model.Step {
 	if !c.IsHosts() {
 		return nil
 	}
 	limits.Afresh = !awaitsRepair(c, name)
 	restart := stepRestart.Step(c.StepNode(name), apt.RestartCommand(limits)).WithLimit(restartLimit)
 	restart.Guard = turn.ExemptsUnits
-	return []kernel.Step{restart}
+	return []model.Step{restart}
 }
 
 // awaitsRepair reports whether a run has left a node drained or unfinished, and nobody has accepted that.
-func awaitsRepair(c kernel.Cluster, name string) bool {
+func awaitsRepair(c model.Cluster, name string) bool {
 	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
 		return item.Node == c.StepNode(name) && item.OutOfService() && !item.Acknowledged && !item.AtWork
 	})
@@ -79,12 +79,12 @@ func awaitsRepair(c kernel.Cluster, name string) bool {
 
 // finishes reports whether a request may finish on a node what was installed before it. If the request chooses packages, it
 // finishes only what an earlier run of the same command has left.
-func finishes(r kernel.Request, c kernel.Cluster, n node) bool {
+func finishes(r model.Request, c model.Cluster, n node) bool {
 	return !choosesPackages(r, c) || len(roll.Owed(c, n.listedName).Items) > 0
 }
 
 // dueForRestart returns the nodes that have services to restart before anything is installed.
-func dueForRestart(r kernel.Request, c kernel.Cluster, nodes []node) (names []string) {
+func dueForRestart(r model.Request, c model.Cluster, nodes []node) (names []string) {
 	for _, n := range nodes {
 		if finishes(r, c, n) && len(n.restartable()) > 0 {
 			names = append(names, n.listedName)
@@ -94,7 +94,7 @@ func dueForRestart(r kernel.Request, c kernel.Cluster, nodes []node) (names []st
 }
 
 // restartsOf returns the nodes on which a plan restarts services.
-func restartsOf(p kernel.Plan) (names []string) {
+func restartsOf(p model.Plan) (names []string) {
 	for _, s := range p.Steps {
 		if s.Key == stepRestart.Key {
 			names = append(names, s.Turn.Node)
@@ -105,24 +105,24 @@ func restartsOf(p kernel.Plan) (names []string) {
 
 // stopIfDown stops a plan that would put a node back in service, although a service hasn't come back from its restart there.
 // A node that gets packages may have its turn, because they may be its repair.
-func stopIfDown(p *kernel.Plan, c kernel.Cluster, nodes []node) {
+func stopIfDown(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
 		if len(n.OldCode.Down) > 0 && len(n.Plan) == 0 && awaitsRepair(c, n.listedName) {
 			clause, fix := notBack(c, n.OldCode.Down, n.name())
-			p.Findings.Stop(clause, fix.And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run))))
+			p.Findings.Stop(clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
 		}
 	}
 }
 
 // notBack says that services don't run after their restart.
-func notBack(c kernel.Cluster, services []string, node string) (clause string, fix kernel.Advice) {
+func notBack(c model.Cluster, services []string, node string) (clause string, fix model.Advice) {
 	return "The " + agree(services, "service ", "services ") + series(services) + " didn't come back on " + node +
 			" after " + agree(services, "its", "their") + " restart",
 		roll.OfferRestart(c, services[0]+".service", node)
 }
 
 // restartRule is what approvers read about restarts. The list of services exists only after the installation.
-func restartRule(r kernel.Request, c kernel.Cluster) string {
+func restartRule(r model.Request, c model.Cluster) string {
 	switch {
 	case !c.IsHosts():
 		return "Packages may restart their own services. alsbot only reports the others."
@@ -133,7 +133,7 @@ func restartRule(r kernel.Request, c kernel.Cluster) string {
 }
 
 // exceptions names the patterns of os.never_restart that hold on all nodes, as the end of a sentence.
-func exceptions(c kernel.Cluster) string {
+func exceptions(c model.Cluster) string {
 	if len(c.OS.NeverRestart) == 0 {
 		return ""
 	}
@@ -141,7 +141,7 @@ func exceptions(c kernel.Cluster) string {
 }
 
 // restartedNodes returns the nodes with all services that have restarted there, through alsbot, a package or systemd.
-func restartedNodes(c kernel.Cluster, p kernel.Plan, rs kernel.Results) []node {
+func restartedNodes(c model.Cluster, p model.Plan, rs model.Results) []node {
 	nodes := readNodes(c, rs, stepRestart, restartsOf(p))
 	compared := roll.Restarted(rs)
 	for i := range nodes {
@@ -152,7 +152,7 @@ func restartedNodes(c kernel.Cluster, p kernel.Plan, rs kernel.Results) []node {
 }
 
 // restartResult says which services a run has restarted; "" if none.
-func restartResult(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
+func restartResult(c model.Cluster, p model.Plan, rs model.Results) string {
 	var services, on []string
 	for _, n := range restartedNodes(c, p, rs) {
 		if len(n.OldCode.Restarted) > 0 {
@@ -167,7 +167,7 @@ func restartResult(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
 }
 
 // restartList names each restarted service with its nodes, if the result has no room for all.
-func restartList(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
+func restartList(c model.Cluster, p model.Plan, rs model.Results) string {
 	nodes := restartedNodes(c, p, rs)
 	var restarted groups
 	for _, n := range nodes {
@@ -185,7 +185,7 @@ func restartList(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
 }
 
 // whyOld says, as a clause, why alsbot leaves a class of old code running; "" for the class that it restarts.
-func whyOld(c kernel.Cluster, class apt.Class) string {
+func whyOld(c model.Cluster, class apt.Class) string {
 	if !c.IsHosts() {
 		return "alsbot restarts no services on ALS nodes"
 	}
@@ -203,7 +203,7 @@ func whyOld(c kernel.Cluster, class apt.Class) string {
 func runsOldCode(n node) bool { return len(n.OldCode.Stale) > 0 }
 
 // oldCodeClauses says what runs old code on some nodes, where that is unknown, and which services are down.
-func oldCodeClauses(c kernel.Cluster, nodes []node) (clauses []string) {
+func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 	var names, reasons []string
 	for _, n := range nodes {
 		names = append(names, n.OldCode.Names()...)
@@ -232,15 +232,15 @@ func oldCodeClauses(c kernel.Cluster, nodes []node) (clauses []string) {
 }
 
 // oldCodeAdvice offers the command that restarts services, if it has any to restart.
-func oldCodeAdvice(r kernel.Request, c kernel.Cluster, nodes []node) kernel.Advice {
+func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	if !slices.ContainsFunc(nodes, func(n node) bool { return len(n.restartable()) > 0 }) {
-		return kernel.Advice{}
+		return model.Advice{}
 	}
-	return kernel.Offer("To run the new code, type %s.", command(r, c, "os", "patch"))
+	return model.Offer("To run the new code, type %s.", command(r, c, "os", "patch"))
 }
 
 // oldCodeList lists what runs old code, with the reason why alsbot leaves it, and counts the processes that are no reason for anything.
-func oldCodeList(c kernel.Cluster, nodes []node) string {
+func oldCodeList(c model.Cluster, nodes []node) string {
 	var old groups
 	for _, n := range nodes {
 		for _, s := range n.OldCode.Stale {
@@ -263,17 +263,17 @@ func processes(count int) string { return prose.Count(count, "process") }
 
 // remarkOnOldCode reports what runs old code after a run that has gone through. A run that has stopped has a more urgent result,
 // and the records of the machines have the rest.
-func remarkOnOldCode(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, after []node) {
+func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	v.Report += restartList(c, p, rs)
 	if _, stopped := roll.StoppedAt(p, rs); !stopped {
-		var next kernel.Advice
+		var next model.Advice
 		// Any other `os patch` has just tried the restart.
 		if len(restartsOf(p)) == 0 || choosesPackages(r, c) {
 			next = oldCodeAdvice(r, c, after)
 		}
 		for _, clause := range oldCodeClauses(c, after) {
 			v.AddRemark(clause, next)
-			next = kernel.Advice{}
+			next = model.Advice{}
 		}
 		if slices.ContainsFunc(after, runsOldCode) {
 			v.Report += oldCodeList(c, after)
@@ -283,12 +283,12 @@ func remarkOnOldCode(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, p ke
 }
 
 // warnOfOldCode tells of old code in a plan that has nothing to do. The answer to such a plan has room for only one warning.
-func warnOfOldCode(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, clause := range oldCodeClauses(c, nodes) {
 		if len(p.Warnings()) > 0 {
 			p.Nothing += ". " + clause
 			continue
 		}
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-old-code", Volatile: true, Text: clause, Fix: oldCodeAdvice(r, c, nodes)})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-old-code", Volatile: true, Text: clause, Fix: oldCodeAdvice(r, c, nodes)})
 	}
 }

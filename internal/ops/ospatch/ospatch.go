@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 )
 
@@ -16,7 +16,7 @@ const family = "operating system"
 // readLimit leaves a read the time to refresh the package lists from a slow mirror.
 const readLimit = 5 * time.Minute
 
-var stepRead = kernel.StepID{Key: "os", Label: "read the updates"}
+var stepRead = model.StepID{Key: "os", Label: "read the updates"}
 
 // node is a node with what a script has printed there.
 type node struct {
@@ -30,16 +30,16 @@ type node struct {
 }
 
 // name returns the node's name for messages.
-func (n node) name() string { return kernel.NodeName(n.listedName) }
+func (n node) name() string { return model.NodeName(n.listedName) }
 
 // chosen returns the nodes that a request is about, in the cluster's order.
-func chosen(r kernel.Request, c kernel.Cluster) ([]string, error) {
+func chosen(r model.Request, c model.Cluster) ([]string, error) {
 	choice, err := roll.Choose(r, c)
 	return choice.Nodes, err
 }
 
 // probes returns the same read for some nodes. The reads run together, and a node that fails hinders no other.
-func probes(c kernel.Cluster, id kernel.StepID, names []string, argv []string) (steps []kernel.Step) {
+func probes(c model.Cluster, id model.StepID, names []string, argv []string) (steps []model.Step) {
 	for _, name := range names {
 		steps = append(steps, id.Probe(c.StepNode(name), argv).Tolerated().WithLimit(readLimit))
 	}
@@ -47,7 +47,7 @@ func probes(c kernel.Cluster, id kernel.StepID, names []string, argv []string) (
 }
 
 // readNodes reads the results of one step on some nodes. A node without a result has a problem.
-func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, names []string) (nodes []node) {
+func readNodes(c model.Cluster, rs model.Results, id model.StepID, names []string) (nodes []node) {
 	results := resultsOf(rs, id)
 	for _, name := range names {
 		nodes = append(nodes, node{Reading: apt.Read(results[c.StepNode(name)]), listedName: name}.withChangelogs(c))
@@ -56,8 +56,8 @@ func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, names []st
 }
 
 // resultsOf returns the last result of a step on each node, by the node as steps name it.
-func resultsOf(rs kernel.Results, id kernel.StepID) map[string]kernel.Result {
-	results := map[string]kernel.Result{}
+func resultsOf(rs model.Results, id model.StepID) map[string]model.Result {
+	results := map[string]model.Result{}
 	for i := range rs {
 		if rs[i].Key == id.Key {
 			results[rs[i].Node] = rs[i]
@@ -85,11 +85,11 @@ func agree(names []string, one, several string) string {
 }
 
 // command returns a command for people to type, with the cluster, the --node and the --skip of a request.
-func command(r kernel.Request, c kernel.Cluster, words ...string) kernel.Typed {
-	if r.Has(kernel.FlagSkip) {
-		words = append(words, "--"+kernel.FlagSkip, r.Flag(kernel.FlagSkip))
+func command(r model.Request, c model.Cluster, words ...string) model.Typed {
+	if r.Has(model.FlagSkip) {
+		words = append(words, "--"+model.FlagSkip, r.Flag(model.FlagSkip))
 	}
-	return c.Command(kernel.WithNode(r, words...)...)
+	return c.Command(model.WithNode(r, words...)...)
 }
 
 // groups collects the nodes for which the same is true, in the order in which each text has first come.

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 const (
@@ -21,18 +21,18 @@ const (
 )
 
 var (
-	stepCheck    = kernel.StepID{Key: "os-check", Label: "check the planned versions"}
-	stepDownload = kernel.StepID{Key: "os-download", Label: "download the packages"}
-	stepInstall  = kernel.StepID{Key: "os-install", Label: "install the packages"}
-	stepAfter    = kernel.StepID{Key: "os-after", Label: "read the updates again"}
+	stepCheck    = model.StepID{Key: "os-check", Label: "check the planned versions"}
+	stepDownload = model.StepID{Key: "os-download", Label: "download the packages"}
+	stepInstall  = model.StepID{Key: "os-install", Label: "install the packages"}
+	stepAfter    = model.StepID{Key: "os-after", Label: "read the updates again"}
 )
 
 // Patch is `os patch`. dpkg's list of each node proves success.
-var Patch = kernel.Operation{
-	Name: patchName, Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
+var Patch = model.Operation{
+	Name: patchName, Family: family, Effect: model.FixedEffect(model.Restart), // Packages restart their services.
+	Kinds: model.OnBoth, Survey: true, Overridable: true, AdaptToHosts: model.ChoosesHosts,
 	Summary: "install security updates node by node, and restart or reboot as needed",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
 	Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
 		"Each node gets exactly the planned versions, or no update at all. " +
 		"No package is removed, and local config files are kept.\n" +
@@ -45,15 +45,15 @@ var Patch = kernel.Operation{
 		"and each node is healthy. A plain host has its services, ports and mounts back.",
 	Example: "os patch @prod",
 	Asks:    "Install {what} on {target}",
-	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Many: true,
+	Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true,
 		Help: "update only these packages and their dependencies"}},
-	Flags: append([]kernel.Flag{
+	Flags: append([]model.Flag{
 		{Name: flagAll, Help: "install all updates, not only the security updates"},
 		{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
 		likeFlag,
-	}, kernel.NodeFlag(nodeHelp)...),
-	Shows:               kernel.FixedShows("os status", "status"),
-	LeavesPartialChange: func(s kernel.Step) bool { return s.Key != stepDownload.Key },
+	}, model.NodeFlag(nodeHelp)...),
+	Shows:               model.FixedShows("os status", "status"),
+	LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
 	Checks:              patchChecks,
 	Changelogs:          changelogNeeds,
 	Rechecks:            replan,
@@ -65,7 +65,7 @@ var Patch = kernel.Operation{
 type work map[string][]apt.Package
 
 // workOf returns the work of a plan.
-func workOf(p kernel.Plan) work {
+func workOf(p model.Plan) work {
 	w := work{}
 	// A node that is spared its reboot may have no step, and still belongs to the work.
 	if p.Roll != nil {
@@ -83,7 +83,7 @@ func workOf(p kernel.Plan) work {
 
 // boundWork returns the work that a run is bound to: that of its first plan with something to do. Approvers have seen those
 // versions, or a schedule has planned them, so a later plan only checks that they can still be installed.
-func boundWork(c kernel.Cluster) (w work, bound bool) {
+func boundWork(c model.Cluster) (w work, bound bool) {
 	if c.Planned == nil || len(c.Planned.Steps) == 0 {
 		return nil, false
 	}
@@ -91,7 +91,7 @@ func boundWork(c kernel.Cluster) (w work, bound bool) {
 }
 
 // nodes returns the nodes of the work, in the order of a roll.
-func (w work) nodes(c kernel.Cluster) []string {
+func (w work) nodes(c model.Cluster) []string {
 	return slices.DeleteFunc(roll.Order(c), func(name string) bool {
 		_, has := w[name]
 		return !has
@@ -100,7 +100,7 @@ func (w work) nodes(c kernel.Cluster) []string {
 
 // patchChecks returns the reads that planPatch needs. A first plan asks apt what it would install. A later plan only checks that
 // the planned versions can still be installed.
-func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return nil, err
@@ -115,9 +115,9 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	}
 	if len(r.Args) > 0 && r.Has(flagAll) && c.Like == nil {
 		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
-			return nil, kernel.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
+			return nil, model.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
 		}
-		return nil, kernel.Refuse(kernel.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
+		return nil, model.Refuse(model.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
 	}
 	for _, name := range names {
 		checks = append(checks, planningRead(r, c, name, nil, nil)...)
@@ -127,7 +127,7 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 
 // planningRead asks apt what it would install on a node. held has packages that stay as they are, besides those of os.exclude.
 // security has further versions that count as security updates.
-func planningRead(r kernel.Request, c kernel.Cluster, name string, held, security []string) []kernel.Step {
+func planningRead(r model.Request, c model.Cluster, name string, held, security []string) []model.Step {
 	exclude := append(exclusionsOf(c, name), held...)
 	read := apt.ReadCommand(apt.PlanSecurity, exclude, security...)
 	switch {
@@ -142,8 +142,8 @@ func planningRead(r kernel.Request, c kernel.Cluster, name string, held, securit
 }
 
 // planPatch plans the downloads, and then the installation and reboot of one node after the other.
-func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Restart)
+func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return p, err
@@ -197,7 +197,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 }
 
 // freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, and those in restarts.
-func freshWork(r kernel.Request, c kernel.Cluster, nodes []node, restarts []string) work {
+func freshWork(r model.Request, c model.Cluster, nodes []node, restarts []string) work {
 	w := work{}
 	for _, n := range nodes {
 		mayReboot := !r.Has(flagNoReboot) && finishes(r, c, n) && len(n.rebootBlockers()) == 0
@@ -210,7 +210,7 @@ func freshWork(r kernel.Request, c kernel.Cluster, nodes []node, restarts []stri
 
 // addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
 // restarts has the nodes that have services to restart even if they get no packages.
-func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, choice roll.Choice, w work, restarts []string) {
+func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, restarts []string) {
 	var turns []roll.Turn
 	byNode := rs.ByNode()
 	for _, name := range w.nodes(c) {
@@ -230,14 +230,14 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 			first.Finishes = true
 			first.Guard = turn.StopsTurn
 		}
-		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{first}, Reboot: !r.Has(flagNoReboot),
+		turns = append(turns, roll.Turn{Node: name, Steps: []model.Step{first}, Reboot: !r.Has(flagNoReboot),
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true})
 }
 
 // nothingToInstall says why a request leads to no installation.
-func nothingToInstall(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
+func nothingToInstall(r model.Request, c model.Cluster, p model.Plan) string {
 	switch {
 	case c.Like != nil: // With --like, only the versions of another run count.
 		return nothingLike(c, p.Facts)

@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 const healthyNode = "apt:reboot no\napt:described\napt:security-source\napt:listed\n"
 
-var patchRequest = kernel.Request{Operation: Patch.Name, Cluster: "web"}
+var patchRequest = model.Request{Operation: Patch.Name, Cluster: "web"}
 
-func hosts(n int) kernel.Cluster {
-	c := kernel.Cluster{Name: "web", Kind: kernel.HostsCluster}
+func hosts(n int) model.Cluster {
+	c := model.Cluster{Name: "web", Kind: model.HostsCluster}
 	for i := range n {
 		c.Nodes = append(c.Nodes, kato.Node{IP: fmt.Sprint("web", i+1)})
 	}
@@ -23,7 +23,7 @@ func hosts(n int) kernel.Cluster {
 }
 
 // answer returns successful results for steps. Those with a key in outputs print that text.
-func answer(steps []kernel.Step, outputs map[string]string) (rs kernel.Results) {
+func answer(steps []model.Step, outputs map[string]string) (rs model.Results) {
 	for _, s := range steps {
 		r := s.Result()
 		r.Output = []byte(outputs[s.Key] + "apt:end\n")
@@ -32,7 +32,7 @@ func answer(steps []kernel.Step, outputs map[string]string) (rs kernel.Results) 
 	return rs
 }
 
-func planned(t *testing.T, c kernel.Cluster, outputs map[string]string) kernel.Plan {
+func planned(t *testing.T, c model.Cluster, outputs map[string]string) model.Plan {
 	t.Helper()
 	checks, err := Patch.Checks(patchRequest, c)
 	if err != nil {
@@ -87,7 +87,7 @@ func TestALaterPlanIsBoundToTheVersionsOfTheFirst(t *testing.T) {
 	c.Planned = &first
 	for name, now := range map[string]map[string]string{"a newer version": offering("3", 2), "the version is there": offering("", 0)} {
 		if later := planned(t, c, now); later.Digest() != first.Digest() {
-			t.Errorf("%s: %v", name, kernel.Differences(first, later))
+			t.Errorf("%s: %v", name, model.Differences(first, later))
 		}
 	}
 	gone := planned(t, c, map[string]string{stepCheck.Key: "apt:problem gone lib000=2\n"})
@@ -105,16 +105,16 @@ func TestOnlyTheListOfDpkgProvesAnInstallation(t *testing.T) {
 	p := planned(t, c, offering("2", 1))
 	for _, tt := range []struct {
 		during, after string
-		want          kernel.Outcome
+		want          model.Outcome
 	}{
-		{"", healthyNode + "apt:have lib000 2 install installed\n", kernel.Succeeded},
-		{"", "apt:have lib000 2 install installed\napt:described\napt:problem refresh\n", kernel.Succeeded},
-		{"apt:newer lib000 3\n", healthyNode + "apt:have lib000 3 install installed\n", kernel.Succeeded},
-		{"", healthyNode + "apt:have lib000 3 install installed\n", kernel.Failed},
-		{"", healthyNode + "apt:have lib000 1 install installed\n", kernel.Failed},
-		{"", healthyNode + "apt:have lib000 2 install half-configured\n", kernel.Failed},
-		{"", healthyNode, kernel.Failed},
-		{"", "apt:problem sudo\n", kernel.Unconfirmed},
+		{"", healthyNode + "apt:have lib000 2 install installed\n", model.Succeeded},
+		{"", "apt:have lib000 2 install installed\napt:described\napt:problem refresh\n", model.Succeeded},
+		{"apt:newer lib000 3\n", healthyNode + "apt:have lib000 3 install installed\n", model.Succeeded},
+		{"", healthyNode + "apt:have lib000 3 install installed\n", model.Failed},
+		{"", healthyNode + "apt:have lib000 1 install installed\n", model.Failed},
+		{"", healthyNode + "apt:have lib000 2 install half-configured\n", model.Failed},
+		{"", healthyNode, model.Failed},
+		{"", "apt:problem sudo\n", model.Unconfirmed},
 	} {
 		outputs := map[string]string{stepInstall.Key: tt.during, stepAfter.Key: tt.after}
 		if v := Patch.Judge(patchRequest, c, p, append(answer(p.Steps, outputs), answer(p.Verify, outputs)...)); v.Outcome != tt.want {

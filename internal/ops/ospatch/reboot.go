@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
 )
@@ -16,22 +16,22 @@ const nodeHelp = "only this node; on plain hosts, names with commas or role:NAME
 // idleLimit is longer than the script's own wait for dpkg's lock, so that the script can name the holder.
 const idleLimit = 30 * time.Minute
 
-var stepIdle = kernel.StepID{Key: "os-idle", Label: "check that dpkg isn't at work"}
+var stepIdle = model.StepID{Key: "os-idle", Label: "check that dpkg isn't at work"}
 
 // Reboot is `os reboot`. A new boot ID of each node proves success.
-var Reboot = kernel.Operation{
-	Name: "os reboot", Also: "reboot", Family: family, Effect: kernel.FixedEffect(kernel.Restart),
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
+var Reboot = model.Operation{
+	Name: "os reboot", Also: "reboot", Family: family, Effect: model.FixedEffect(model.Restart),
+	Kinds: model.OnBoth, Survey: true, Overridable: true, AdaptToHosts: model.ChoosesHosts,
 	Summary: "reboot the nodes that need it, one after the other",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
 	Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Proof:   "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
 	Example: "os reboot @prod",
 	Asks:    "Reboot {what} of {@}",
-	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag(nodeHelp)...),
-	Shows:   kernel.FixedShows("os status", "status"),
-	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	Flags:   append([]model.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, model.NodeFlag(nodeHelp)...),
+	Shows:   model.FixedShows("os status", "status"),
+	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 		choice, err := roll.ChooseForWork(r, c)
 		return slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
 	},
@@ -40,8 +40,8 @@ var Reboot = kernel.Operation{
 	Judge:      judgeReboot,
 }
 
-func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Restart)
+func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return p, err
@@ -63,7 +63,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		}
 	}
 	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
 	}
 	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
 	reboots := roll.Work{Choice: choice, Turns: turns, Repeats: true, Compares: true}
@@ -83,33 +83,33 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		p.Nothing = "no node needs a reboot that would help"
 	default:
 		p.Nothing = "no node asks for a reboot"
-		p.Next = kernel.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))
+		p.Next = model.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))
 	}
 	return p, nil
 }
 
 // rebootTurn returns a turn that only reboots, and never while dpkg is at work. If needed isn't nil, the node reboots only if that
 // command says so.
-func rebootTurn(c kernel.Cluster, rs kernel.Results, name string, needed []string) roll.Turn {
+func rebootTurn(c model.Cluster, rs model.Results, name string, needed []string) roll.Turn {
 	t := roll.Turn{Node: name, Reboot: true, Needed: needed}
 	if roll.Spared(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
-		t.Steps = []kernel.Step{idleStep(c, name)}
+		t.Steps = []model.Step{idleStep(c, name)}
 	}
 	return t
 }
 
 // idleStep returns the step that makes sure that dpkg is neither running nor interrupted on a node.
-func idleStep(c kernel.Cluster, name string) kernel.Step {
+func idleStep(c model.Cluster, name string) model.Step {
 	return stepIdle.Probe(c.StepNode(name), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)
 }
 
 // undecided says which nodes can't tell whether they need a reboot; "" if all can.
-func undecided(r kernel.Request, c kernel.Cluster, nodes []node) (text string, fix kernel.Advice) {
+func undecided(r model.Request, c model.Cluster, nodes []node) (text string, fix model.Advice) {
 	// A node that wasn't read at all is reported for that, and not here.
-	names := namesOf(nodes, func(n node) bool { return n.Described && n.Reboot == kernel.RebootUnknown })
+	names := namesOf(nodes, func(n node) bool { return n.Described && n.Reboot == model.RebootUnknown })
 	if len(names) == 0 {
 		return "", fix
 	}
 	return "It is unknown whether " + prose.NameOrCount(names, "node") + agree(names, " needs", " need") + " a reboot",
-		kernel.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all"))
+		model.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all"))
 }

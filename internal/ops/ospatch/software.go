@@ -5,51 +5,51 @@ import (
 	"slices"
 
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // PlannedPackages returns the package versions that a plan installs on any node, sorted.
-func PlannedPackages(p kernel.Plan) (all []kernel.Software) {
+func PlannedPackages(p model.Plan) (all []model.Software) {
 	for _, packages := range workOf(p) {
 		for _, one := range packages {
-			all = append(all, kernel.Software{Name: one.Name, Version: one.Version})
+			all = append(all, model.Software{Name: one.Name, Version: one.Version})
 		}
 	}
-	return kernel.SortedSoftware(all)
+	return model.SortedSoftware(all)
 }
 
 // ProvedPackages returns, by release, the package versions that a successful run has left on its nodes, together with the runs that
 // it continues. A version doesn't count for a node that had a newer one by the time of the installation.
-func ProvedPackages(p kernel.Plan, after kernel.OSReading) map[string][]kernel.Software {
+func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Software {
 	w := workOf(p)
-	proved := map[string][]kernel.Software{}
+	proved := map[string][]model.Software{}
 	for _, n := range after.Nodes {
 		for _, one := range w[n.Node] {
 			if !slices.Contains(n.Newer, one.Name) {
-				proved[n.Release] = append(proved[n.Release], kernel.Software{Name: one.Name, Version: one.Version})
+				proved[n.Release] = append(proved[n.Release], model.Software{Name: one.Name, Version: one.Version})
 			}
 		}
 	}
 	for release, earlier := range after.Earlier {
 		for _, one := range earlier {
 			// A proof has one version of a package, which is the later run's.
-			if !slices.ContainsFunc(proved[release], func(later kernel.Software) bool { return later.Name == one.Name }) {
+			if !slices.ContainsFunc(proved[release], func(later model.Software) bool { return later.Name == one.Name }) {
 				proved[release] = append(proved[release], one)
 			}
 		}
 	}
 	for release, list := range proved {
-		proved[release] = kernel.SortedSoftware(list)
+		proved[release] = model.SortedSoftware(list)
 	}
 	return proved
 }
 
 // noteEarlier records in a reading which of the versions that the runs before a retry were to install are on the nodes now.
-func noteEarlier(reading *kernel.OSReading, attempted []kernel.Software, nodes []node) {
+func noteEarlier(reading *model.OSReading, attempted []model.Software, nodes []node) {
 	if reading == nil || len(attempted) == 0 {
 		return
 	}
-	reading.Earlier = map[string][]kernel.Software{}
+	reading.Earlier = map[string][]model.Software{}
 	for _, n := range nodes {
 		release := n.Release.String()
 		for _, one := range attempted {
@@ -63,7 +63,7 @@ func noteEarlier(reading *kernel.OSReading, attempted []kernel.Software, nodes [
 
 // noteInstallations records in a reading which planned packages each installation has installed, also one that has failed half-way,
 // and which the node had in a newer version by then. The reading has the nodes of after, in that order.
-func noteInstallations(reading *kernel.OSReading, w work, installed, after []node) {
+func noteInstallations(reading *model.OSReading, w work, installed, after []node) {
 	if reading == nil {
 		return
 	}
@@ -92,10 +92,10 @@ func noteInstallations(reading *kernel.OSReading, w work, installed, after []nod
 }
 
 // IsInstallation reports whether a step of `os patch` installs packages.
-func IsInstallation(s kernel.Step) bool { return s.Key == stepInstall.Key }
+func IsInstallation(s model.Step) bool { return s.Key == stepInstall.Key }
 
 // UpdatesOf returns the packages of a plan by node. A plan of an earlier alsbot has no old versions.
-func UpdatesOf(c kernel.Cluster, p kernel.Plan) *changelog.Planned {
+func UpdatesOf(c model.Cluster, p model.Plan) *changelog.Planned {
 	if p.Updates != nil {
 		return p.Updates
 	}
@@ -103,18 +103,18 @@ func UpdatesOf(c kernel.Cluster, p kernel.Plan) *changelog.Planned {
 }
 
 // inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
-func inventoryOf(c kernel.Cluster, nodes []node) *kernel.Inventory {
-	seen := &kernel.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}
-	distinct := map[kernel.Software]bool{}
+func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
+	seen := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}
+	distinct := map[model.Software]bool{}
 	for _, n := range nodes {
 		// The inventory is whole only if the installed packages of every node were read, which Described says.
 		seen.Whole = seen.Whole && n.Described && len(n.Installed) > 0
 		for name, has := range n.Installed {
 			if n.Described && has.State == "installed" {
-				distinct[kernel.Software{Name: name, Version: has.Version}] = true
+				distinct[model.Software{Name: name, Version: has.Version}] = true
 			}
 		}
 	}
-	seen.Installed = kernel.SortedSoftware(slices.Collect(maps.Keys(distinct)))
+	seen.Installed = model.SortedSoftware(slices.Collect(maps.Keys(distinct)))
 	return seen
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -13,16 +13,16 @@ import (
 // doubt is a reason why a node may lack security updates that alsbot doesn't list.
 type doubt struct {
 	key, clause string
-	fix         kernel.Advice
+	fix         model.Advice
 }
 
 // doubtsOf returns the doubts about the nodes that could be read, the worst first.
-func doubtsOf(r kernel.Request, c kernel.Cluster, nodes []node) (doubts []doubt) {
+func doubtsOf(r model.Request, c model.Cluster, nodes []node) (doubts []doubt) {
 	if clause, fix := failedSourceClause(nodes); clause != "" {
 		doubts = append(doubts, doubt{"unrefreshed", clause, fix})
 	}
 	if clause := unsortedClause(nodes); clause != "" {
-		fix := kernel.Offer("To install all updates, type %s.", command(r, c, "os", "patch", "--all"))
+		fix := model.Offer("To install all updates, type %s.", command(r, c, "os", "patch", "--all"))
 		doubts = append(doubts, doubt{"unsorted", clause, fix})
 	}
 	return doubts
@@ -30,7 +30,7 @@ func doubtsOf(r kernel.Request, c kernel.Cluster, nodes []node) (doubts []doubt)
 
 // patchDoubts returns the doubts that matter to a request of `os patch`. Only a request for the security updates leaves out an
 // update because of its archive.
-func patchDoubts(r kernel.Request, c kernel.Cluster, nodes []node) []doubt {
+func patchDoubts(r model.Request, c model.Cluster, nodes []node) []doubt {
 	wantsSecurity := wantsSecurityUpdates(r, c)
 	return slices.DeleteFunc(doubtsOf(r, c, nodes), func(d doubt) bool { return d.key == "unsorted" && !wantsSecurity })
 }
@@ -68,10 +68,10 @@ func unsortedClause(nodes []node) string {
 }
 
 // failedSourceClause names the first source that a node couldn't refresh, with all nodes on which it has failed; "" if none has.
-func failedSourceClause(nodes []node) (clause string, fix kernel.Advice) {
+func failedSourceClause(nodes []node) (clause string, fix model.Advice) {
 	i := slices.IndexFunc(nodes, func(n node) bool { return len(n.Unrefreshed) > 0 })
 	if i < 0 {
-		return "", kernel.Advice{}
+		return "", model.Advice{}
 	}
 	first := nodes[i].Unrefreshed[0]
 	var on, others []string
@@ -103,7 +103,7 @@ func failedSourceList(nodes []node) string {
 }
 
 // withDoubts adds the doubts about the nodes to the verdict of `os status`, and returns their clauses.
-func withDoubts(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, nodes []node) (clauses []string) {
+func withDoubts(v *model.Verdict, r model.Request, c model.Cluster, nodes []node) (clauses []string) {
 	for _, d := range doubtsOf(r, c, nodes) {
 		// The status of one package says nothing about the updates of the others.
 		if d.key == "unsorted" && r.Arg(0) != "" {

@@ -9,46 +9,46 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // Status is `os status`, which lists the updates of each node.
-var Status = kernel.Operation{
-	Name: "os status", Also: "apt packages", Family: family, Effect: kernel.FixedEffect(kernel.Read),
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true, AdaptToHosts: kernel.ChoosesHosts,
+var Status = model.Operation{
+	Name: "os status", Also: "apt packages", Family: family, Effect: model.FixedEffect(model.Read),
+	Kinds: model.OnBoth, Survey: true, Overridable: true, AdaptToHosts: model.ChoosesHosts,
 	Summary: "list each node's system updates, and whether it needs a reboot",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 62, Text: "waiting system updates"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 62, Text: "waiting system updates"},
 	Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
 		"It never takes apt's lock.\n" +
 		"CVE IDs come from the packages' changelogs. One node downloads each new one in the background, for the next reading.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Example: "os status @prod",
-	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackageOrCVE, Optional: true,
+	Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true,
 		Help: "show the versions and CVEs of this package; with an ID such as CVE-2026-1234, show where its fix runs"}},
-	Flags:      kernel.NodeFlag(nodeHelp),
+	Flags:      model.NodeFlag(nodeHelp),
 	Changelogs: changelogNeeds,
 	Plan:       planStatus,
 	Judge:      judgeStatus,
 }
 
-func planStatus(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+func planStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	names, err := chosen(r, c)
 	if err != nil {
-		return kernel.NewReadPlan(r), err
+		return model.NewReadPlan(r), err
 	}
 	searches, err := searchSteps(r, c, names)
-	return kernel.NewReadPlan(r, append(readsOf(c, stepRead, names, apt.Proof), searches...)...), err
+	return model.NewReadPlan(r, append(readsOf(c, stepRead, names, apt.Proof), searches...)...), err
 }
 
-func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	names, _ := chosen(r, c) // The plan has refused an unknown node.
 	nodes := readNodes(c, rs, stepRead, names)
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	v.Data.OS = readingOf(c, nodes, rs, stepRead)
 	v.Data.PackageInventory = inventoryOf(c, nodes)
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
-		v.Outcome = kernel.Failed
+		v.Outcome = model.Failed
 		v.Summary = clause + "."
 		v.Next = fix
 		return v
@@ -81,11 +81,11 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
 		found = append([]string{"Updates are unknown on " + prose.NameOrCount(unknown, "node"), clause}, found...)
-		v.Outcome = kernel.Failed
-		v.Next = fix.Or(kernel.ReadOutput)
+		v.Outcome = model.Failed
+		v.Next = fix.Or(model.ReadOutput)
 		v.Report += unknownList(nodes)
 	}
-	if len(nodes) > kernel.FewHosts && c.IsHosts() {
+	if len(nodes) > model.FewHosts && c.IsHosts() {
 		v.Sheet = v.Report
 		counted := countAlike(rows)
 		if r.Arg(0) == "" {
@@ -98,9 +98,9 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 }
 
 // needsAttention reports whether a node lacks a security update, needs a reboot or runs old code.
-func needsAttention(c kernel.Cluster, nodes []node, reading *kernel.OSReading) bool {
-	return len(oldCodeClauses(c, nodes)) > 0 || slices.ContainsFunc(reading.Nodes, func(n kernel.OSNode) bool {
-		return n.Security+n.HeldSecurity > 0 || n.Reboot == kernel.RebootNeeded
+func needsAttention(c model.Cluster, nodes []node, reading *model.OSReading) bool {
+	return len(oldCodeClauses(c, nodes)) > 0 || slices.ContainsFunc(reading.Nodes, func(n model.OSNode) bool {
+		return n.Security+n.HeldSecurity > 0 || n.Reboot == model.RebootNeeded
 	})
 }
 
@@ -141,10 +141,10 @@ func isUnknown(n node) bool {
 	return clause != ""
 }
 
-func needsReboot(n node) bool { return n.Reboot == kernel.RebootNeeded }
+func needsReboot(n node) bool { return n.Reboot == model.RebootNeeded }
 
 // endedClause says which nodes have a release that is no longer supported; "" if none has.
-func endedClause(c kernel.Cluster, nodes []node) string {
+func endedClause(c model.Cluster, nodes []node) string {
 	ended := func(n node) bool { return n.Release.Ended(c.PlannedAt()) }
 	i := slices.IndexFunc(nodes, ended)
 	if i < 0 {
@@ -173,7 +173,7 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []stri
 }
 
 // waiting says in sentences what is waiting on the nodes that could be read, and what to do first.
-func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, next kernel.Advice) {
+func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, next model.Advice) {
 	security, on := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held == "" })
 	held, _ := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held != "" })
 	other, _ := updateNames(nodes, isOther)
@@ -182,7 +182,7 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 	case len(security) > 0:
 		found = append(found, prose.CountIs(len(security), "security update")+" waiting on "+prose.NameOrCount(on, "node")+": "+
 			prose.UpToThree(security))
-		next = kernel.Offer("To install, type %s.", command(r, c, "os", "patch"))
+		next = model.Offer("To install, type %s.", command(r, c, "os", "patch"))
 	case len(held) == 0 && len(fine) > 0:
 		found = append(found, "No security updates are waiting on "+prose.NameOrCount(fine, "node"))
 	}
@@ -200,7 +200,7 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 	}
 	if names := namesOf(nodes, needsReboot); len(names) > 0 {
 		found = append(found, prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot")
-		next = next.Or(kernel.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+		next = next.Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
 	}
 	return found, next
 }
@@ -209,7 +209,7 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 var statusHeads = []string{"node", "security", "other", "reboot due"}
 
 // statusRows returns a row for each node.
-func statusRows(c kernel.Cluster, nodes []node) (rows [][]string) {
+func statusRows(c model.Cluster, nodes []node) (rows [][]string) {
 	for _, n := range nodes {
 		counted := n.counted(c)
 		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
@@ -277,10 +277,10 @@ func rebootList(nodes []node) string {
 		switch {
 		case n.RebootFor != "":
 			reasons.add("needed for "+n.RebootFor, n.name())
-		case n.Reboot == kernel.RebootUnknown && n.OldCode.Unknown != "":
+		case n.Reboot == model.RebootUnknown && n.OldCode.Unknown != "":
 			reasons.add("unknown: "+n.OldCode.Unknown, n.name())
 		// The node was read, and couldn't tell. A node that wasn't read has its own explanation.
-		case n.Described && n.Reboot == kernel.RebootUnknown:
+		case n.Described && n.Reboot == model.RebootUnknown:
 			reasons.add("unknown: /boot can't be read, or it lacks the running kernel and no hook writes reboot-required", n.name())
 		}
 	}
@@ -302,7 +302,7 @@ func unknownList(nodes []node) string {
 }
 
 // packageStatus says which version of one package each node has, and which update is waiting for it.
-func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string) (found []string, rows [][]string, next kernel.Advice) {
+func packageStatus(r model.Request, c model.Cluster, nodes []node, name string) (found []string, rows [][]string, next model.Advice) {
 	var states groups
 	for _, n := range nodes {
 		state := packageState(n, n.NameOf(name))
@@ -311,10 +311,10 @@ func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string
 			states.add(state, n.name())
 		}
 		if u, ok := n.Update(n.NameOf(name)); ok && u.Held == "" {
-			next = kernel.Offer("To install, type %s.", command(r, c, "os", "patch", name))
+			next = model.Offer("To install, type %s.", command(r, c, "os", "patch", name))
 		}
 	}
-	for _, state := range states.texts[:min(len(states.texts), kernel.MaxProblems)] {
+	for _, state := range states.texts[:min(len(states.texts), model.MaxProblems)] {
 		found = append(found, name+" on "+prose.NameOrCount(states.nodes[state], "node")+": "+state)
 	}
 	return found, rows, next

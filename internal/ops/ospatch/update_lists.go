@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/changelog"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
@@ -31,7 +31,7 @@ type updateDetails struct {
 }
 
 // updateLists lists each update of a source once, with the nodes that have it unless all do.
-func updateLists(c kernel.Cluster, nodes []node) string {
+func updateLists(c model.Cluster, nodes []node) string {
 	var security, other, held updateList
 	for _, n := range nodes {
 		for _, u := range n.Updates {
@@ -54,7 +54,7 @@ func updateLists(c kernel.Cluster, nodes []node) string {
 }
 
 // addUpdate adds a node's update. remark follows its versions.
-func (l *updateList) addUpdate(c kernel.Cluster, n node, u apt.Update, remark string) {
+func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark string) {
 	source := n.sourceOf(u.Package)
 	text := change(apt.Package{Name: source, Old: u.Old, Version: u.Version}) + remark
 	if on := l.nodes[text]; len(on) == 0 || on[len(on)-1] != n.name() {
@@ -76,7 +76,7 @@ func (l *updateList) addUpdate(c kernel.Cluster, n node, u apt.Update, remark st
 }
 
 // show returns the section. An update whose changelog names nothing, and that is no security update, has no further lines.
-func (l *updateList) show(c kernel.Cluster, heading string, all int) string {
+func (l *updateList) show(c model.Cluster, heading string, all int) string {
 	l.below = map[string][]string{}
 	for text, d := range l.details {
 		var lines []string
@@ -95,7 +95,7 @@ func (l *updateList) show(c kernel.Cluster, heading string, all int) string {
 }
 
 // packageFixes lists all CVE IDs that the changelog of a package's update names, and how long the update has waited.
-func packageFixes(c kernel.Cluster, nodes []node, name string) string {
+func packageFixes(c model.Cluster, nodes []node, name string) string {
 	const idsInALine = 2 // Two IDs fit on a phone.
 	var updates updateList
 	for _, n := range nodes {

@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
@@ -27,8 +27,8 @@ import (
 const opImportNodeName = "import node"
 
 var (
-	probeAdmins = kernel.StepID{Key: "admins", Label: "see that the first user is set up"}
-	stepImport  = kernel.StepID{Key: "import", Label: "import"}
+	probeAdmins = model.StepID{Key: "admins", Label: "see that the first user is set up"}
+	stepImport  = model.StepID{Key: "import", Label: "import"}
 )
 
 const importDetail = "The import deletes the cluster's current data before it restores anything. " +
@@ -50,41 +50,41 @@ const importDetail = "The import deletes the cluster's current data before it re
 const importProof = "kato reports no failed part or application, " + probe.NewEntryWords +
 	", and the roles are running. If alsbot can read neither the log nor the history, the run ends as not confirmed."
 
-var legacyFlags = []kernel.Flag{
+var legacyFlags = []model.Flag{
 	{Name: "fix-app-paths", Help: "rewrite the /app paths in applications that come from an old version", Since: "3.4"},
-	{Name: "timeout", Label: "Seconds for staging", Kind: kernel.KindSeconds,
+	{Name: "timeout", Label: "Seconds for staging", Kind: model.KindSeconds,
 		Help: "the time limit for staging each application from an old version", Since: "3.4"},
 }
 
 // ImportCluster is `import cluster`, which wipes the cluster's data and replaces it with that of a backup or an old core.
 var ImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil).
 	WithAlias("restore").
-	WithListing(kernel.TopicBackup, 30, "WIPE and restore")
+	WithListing(model.TopicBackup, 30, "WIPE and restore")
 
 // ImportNode is `import node`, which wipes one node's data and replaces it with that of a backup or an old core.
 var ImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core", "export node",
-	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"}}).
-	WithListing(kernel.TopicBackup, 50, "WIPE and restore one node")
+	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"}}).
+	WithListing(model.TopicBackup, 50, "WIPE and restore one node")
 
 // importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only
 // the owners of the applications can check more.
-func importOp(name, summary, restores string, flags []kernel.Flag) kernel.Operation {
+func importOp(name, summary, restores string, flags []model.Flag) model.Operation {
 	flags = append(flags, legacyFlags...)
-	return kernel.Operation{
+	return model.Operation{
 		Name: name, Also: "restore recover", Shell: archives.KatoData(name), Family: archives.Family,
-		Effect: kernel.FixedEffect(kernel.Destroy), Survey: true, Archives: true,
+		Effect: model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 		Relies: true, AnyCluster: true, Restores: restores,
-		Leaves: func(r kernel.Request) bool {
-			return !kernel.FromArchive(r) && !kernel.FromBackup(r) && r.Arg(0) != kernel.Latest
+		Leaves: func(r model.Request) bool {
+			return !model.FromArchive(r) && !model.FromBackup(r) && r.Arg(0) != model.Latest
 		},
 		Summary: summary, Detail: importDetail,
 		Loses:   "This deletes current users, apps and service data. External databases aren't restored",
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
 		Asks:    "WIPE {target} and restore {backup}",
-		Params: []kernel.Param{{Name: "SOURCE", Kind: kernel.KindSource, Names: kernel.NamesBackup,
+		Params: []model.Param{{Name: "SOURCE", Kind: model.KindSource, Names: model.NamesBackup,
 			Help: "an archive on the node, the ID of a backup, `latest`, or the old core's host name"}},
-		Flags: append(flags, slices.DeleteFunc(archives.ContentFlags(), func(f kernel.Flag) bool {
+		Flags: append(flags, slices.DeleteFunc(archives.ContentFlags(), func(f model.Flag) bool {
 			return f.Name == archives.OnlyUsers
 		})...),
 		Checks: importChecks,
@@ -95,34 +95,34 @@ func importOp(name, summary, restores string, flags []kernel.Flag) kernel.Operat
 	}
 }
 
-func isImportStep(s kernel.Step) bool { return s.Key == stepImport.Key }
+func isImportStep(s model.Step) bool { return s.Key == stepImport.Key }
 
-func importNode(r kernel.Request, c kernel.Cluster) string {
-	if r.Has(kernel.FlagNode) {
-		return c.StepNode(r.Flag(kernel.FlagNode))
+func importNode(r model.Request, c model.Cluster) string {
+	if r.Has(model.FlagNode) {
+		return c.StepNode(r.Flag(model.FlagNode))
 	}
-	return kernel.Core
+	return model.Core
 }
 
 // wholeCluster reports whether an import replaces the data of all nodes.
-func wholeCluster(r kernel.Request) bool { return r.Operation != opImportNodeName }
+func wholeCluster(r model.Request) bool { return r.Operation != opImportNodeName }
 
-func importChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return nil, err
 	}
 	if err := c.RequireFlags(r, legacyFlags); err != nil {
 		return nil, err
 	}
 	on := importNode(r, c)
-	source := []kernel.Step{archiveProbe(on, r.Arg(0))}
+	source := []model.Step{archiveProbe(on, r.Arg(0))}
 	switch {
-	case kernel.FromBackup(r):
+	case model.FromBackup(r):
 		var err error
 		if source, err = sourceProbes(r, c); err != nil {
 			return nil, err
 		}
-	case !kernel.FromArchive(r):
+	case !model.FromArchive(r):
 		source = oldCoreProbes(r.Arg(0), on)
 	}
 	probes := append(source, precheck.RoomProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
@@ -130,38 +130,38 @@ func importChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	return append(probes, precheck.Probes(c, importNeeds(r, c))...), nil
 }
 
-func archiveProbe(node, file string) kernel.Step {
-	read := kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-archive", file)
+func archiveProbe(node, file string) model.Step {
+	read := model.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-archive", file)
 	return archives.ReadID.Probe(node, read).WithLimit(2 * time.Hour)
 }
 
 // importNeeds returns an import's preconditions, which catch what would prompt, refuse or be missing halfway through. What kato
 // really needs depends on the contents, so some only warn.
-func importNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
+func importNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	on := importNode(r, c)
-	needs := []precheck.Need{{Check: precheck.SudoAsksNothing, Node: on, Warn: true}, {Check: precheck.NotInMaintenance, Node: kernel.Core},
-		{Check: precheck.RolesRun, Node: kernel.Core}}
+	needs := []precheck.Need{{Check: precheck.SudoAsksNothing, Node: on, Warn: true}, {Check: precheck.NotInMaintenance, Node: model.Core},
+		{Check: precheck.RolesRun, Node: model.Core}}
 	needs = append(needs, precheck.NoOtherJobs(on)...)
 	if wholeCluster(r) && len(c.Nodes) > 1 {
-		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: kernel.Core, Warn: true})
+		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: model.Core, Warn: true})
 	}
 	return needs
 }
 
-func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Destroy)
+func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Destroy)
 	p.Patience = probe.RolePatience
-	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return p, err
 	}
 	var size importSize
 	// The delivery steps run before the import, except for their cleanup, which follows it.
-	var delivery []kernel.Step
+	var delivery []model.Step
 	source := r.Arg(0)
 	switch {
-	case kernel.FromBackup(r):
+	case model.FromBackup(r):
 		source, size, delivery = backupFindings(r, c, rs, &p)
-	case kernel.FromArchive(r):
+	case model.FromArchive(r):
 		source, size, delivery = archiveFindings(r, c, rs, &p)
 	default:
 		size = oldCoreFindings(r, c, rs, &p)
@@ -183,11 +183,11 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if r.Has("timeout") {
 		argv = append(argv, "--timeout", r.Flag("timeout"))
 	}
-	p.Facts = append([]kernel.Fact{{Key: "source", Name: "source", Value: r.Arg(0)},
-		{Key: "node", Name: "node", Value: kernel.NodeName(importNode(r, c))}}, p.Facts...)
-	p.Steps = []kernel.Step{stepImport.Step(importNode(r, c), append(argv, source))}
+	p.Facts = append([]model.Fact{{Key: "source", Name: "source", Value: r.Arg(0)},
+		{Key: "node", Name: "node", Value: model.NodeName(importNode(r, c))}}, p.Facts...)
+	p.Steps = []model.Step{stepImport.Step(importNode(r, c), append(argv, source))}
 	// The steps that run even after a failure are the cleanup.
-	cleanup := slices.IndexFunc(delivery, func(s kernel.Step) bool { return s.Always })
+	cleanup := slices.IndexFunc(delivery, func(s model.Step) bool { return s.Always })
 	if cleanup < 0 {
 		cleanup = len(delivery)
 	}
@@ -195,16 +195,16 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if !isRehearsal(r) {
 		p.Findings.Add(wipeWarning(c))
 	}
-	p.Verify = append([]kernel.Step{probe.Kato(c, probe.RolesAfterID, "status")}, probe.HistoryAfter(c, rs, judge.SubjectImport)...)
-	var pairs []kernel.RoleOnNode
+	p.Verify = append([]model.Step{probe.Kato(c, probe.RolesAfterID, "status")}, probe.HistoryAfter(c, rs, judge.SubjectImport)...)
+	var pairs []model.RoleOnNode
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	for _, ip := range status.Nodes("") {
 		for _, role := range status.Roles(ip) {
-			pairs = append(pairs, kernel.RoleOnNode{Role: role, Node: ip})
+			pairs = append(pairs, model.RoleOnNode{Role: role, Node: ip})
 		}
 	}
 	p.Roles = pairs
-	p.Note(kernel.SubjectBytes, strconv.FormatInt(size.bytes, 10))
+	p.Note(model.SubjectBytes, strconv.FormatInt(size.bytes, 10))
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	p.Notes = append(p.Notes,
 		"The import doesn't include external databases or DEAs. "+
@@ -216,9 +216,9 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 
 // wipeWarning warns of what an import wipes, and tells whether a backup could
 // restore it.
-func wipeWarning(c kernel.Cluster) kernel.Finding {
-	f := kernel.Finding{Level: kernel.Warn, Key: "wipe-without-backup", Text: "@" + c.Name + " has no verified backup",
-		Fix: kernel.Advise("To back up first, type %s.", c.Command("export", "cluster"))}
+func wipeWarning(c model.Cluster) model.Finding {
+	f := model.Finding{Level: model.Warn, Key: "wipe-without-backup", Text: "@" + c.Name + " has no verified backup",
+		Fix: model.Advise("To back up first, type %s.", c.Command("export", "cluster"))}
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
 		age := prose.Age(c.PlannedAt(), last.Taken()) + " old" + last.LeftOut()
@@ -236,17 +236,17 @@ func wipeWarning(c kernel.Cluster) kernel.Finding {
 
 // ReadAtPath returns the SHA-256 that an import's checks computed for the archive at the requested path. It returns "" if the
 // request names no path or the archive wasn't read.
-func ReadAtPath(r kernel.Request, rs kernel.Results) string {
+func ReadAtPath(r model.Request, rs model.Results) string {
 	probe, _ := rs.Of(archives.ReadID, "")
-	if !kernel.FromArchive(r) {
+	if !model.FromArchive(r) {
 		return ""
 	}
-	return kernel.KeyValues(probe.Output)["sha256"]
+	return model.KeyValues(probe.Output)["sha256"]
 }
 
 // originFindings looks up the run that made an archive with this SHA-256, and adds the warnings that an import by its ID would get.
 // If no run made it, it warns of a different backup recorded at that path.
-func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Plan) {
+func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan) {
 	made := func(a backups.Archive) bool { return a.SHA256 == sum }
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return made(a) && a.Verdict == backups.Verified })
 	// A verified archive is preferred, because a later run may have recorded the same bytes under another name.
@@ -255,9 +255,9 @@ func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Pl
 	}
 	if i >= 0 {
 		a := c.History.Archives[i]
-		p.Facts = append(p.Facts, kernel.Fact{Key: "archive", Name: "archive", Value: "of " + a.Origin() + ", begun " + c.FormatTime(a.Taken())})
+		p.Facts = append(p.Facts, model.Fact{Key: "archive", Name: "archive", Value: "of " + a.Origin() + ", begun " + c.FormatTime(a.Taken())})
 		if a.Cluster != c.Name {
-			p.Facts = append(p.Facts, kernel.Fact{Key: "from", Name: "from", Value: "@" + a.Cluster})
+			p.Facts = append(p.Facts, model.Fact{Key: "from", Name: "from", Value: "@" + a.Cluster})
 		}
 		p.Findings = append(p.Findings, archives.Doubts(a)...)
 		p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
@@ -269,11 +269,11 @@ func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Pl
 		case a.Gone != "" || a.Path != r.Arg(0):
 		case c.StepNode(a.Node) == importNode(r, c):
 			p.Findings.Warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run),
-				kernel.Advise("Find out who changed it."))
+				model.Advise("Find out who changed it."))
 		// The backup was made on another node, which may share the filesystem.
 		default:
 			p.Findings.Warn(fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run,
-				kernel.NodeName(a.Node)), kernel.Advise("To import that backup, name its ID, %s.", kernel.Typed(a.Run)))
+				model.NodeName(a.Node)), model.Advise("To import that backup, name its ID, %s.", model.Typed(a.Run)))
 		}
 	}
 }
@@ -288,10 +288,10 @@ type importSize struct {
 // checkImportRoom compares the free disk of the node on which kato runs with
 // the size of the import. It only warns, since some data may belong on other
 // nodes.
-func checkImportRoom(p *kernel.Plan, c kernel.Cluster, node string, size importSize, rs kernel.Results) {
-	disk := precheck.FreeResource("disk", "free", prose.AddSizes(size.bytes, size.archive), kernel.Warn,
+func checkImportRoom(p *model.Plan, c model.Cluster, node string, size importSize, rs model.Results) {
+	disk := precheck.FreeResource("disk", "free", prose.AddSizes(size.bytes, size.archive), model.Warn,
 		"an import wipes first, and a full disk would then leave only part of the new data",
-		kernel.Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", kernel.Typed("df")))
+		model.Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", model.Typed("df")))
 	if f, found := (precheck.Need{Check: disk, Node: node, Warn: true}).Finding(c, rs); found {
 		p.Findings.Add(f)
 	}
@@ -299,46 +299,46 @@ func checkImportRoom(p *kernel.Plan, c kernel.Cluster, node string, size importS
 		p.Notes = append(p.Notes, size.words)
 	}
 	probe, _ := rs.Of(precheck.RoomID, node)
-	if free, err := strconv.ParseInt(kernel.KeyValues(probe.Output)["free"], 10, 64); err == nil {
-		p.Notes = append(p.Notes, prose.Size(free)+" of disk space is free on "+kernel.NodeName(node)+".")
+	if free, err := strconv.ParseInt(model.KeyValues(probe.Output)["free"], 10, 64); err == nil {
+		p.Notes = append(p.Notes, prose.Size(free)+" of disk space is free on "+model.NodeName(node)+".")
 	}
 }
 
 // archiveFindings checks the archive at a path against what an import needs. It returns the path that kato imports, the unpacked
 // size, and the steps that precede the import.
-func archiveFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
-	p *kernel.Plan) (file string, size importSize, steps []kernel.Step) {
+func archiveFindings(r model.Request, c model.Cluster, rs model.Results,
+	p *model.Plan) (file string, size importSize, steps []model.Step) {
 	probe, _ := rs.Of(archives.ReadID, "")
-	seen := kernel.KeyValues(probe.Output)
-	who := kernel.NodeName(probe.Node)
-	stop := func(fix kernel.Advice, format string, args ...any) {
+	seen := model.KeyValues(probe.Output)
+	who := model.NodeName(probe.Node)
+	stop := func(fix model.Advice, format string, args ...any) {
 		p.Findings.Stop(fmt.Sprintf(format, args...), fix)
 	}
 	// another is like stop, for problems that only a different SOURCE solves.
-	another := func(fix kernel.Advice, format string, args ...any) {
+	another := func(fix model.Advice, format string, args ...any) {
 		stop(fix, format, args...)
 		p.Findings[len(p.Findings)-1].Fix.Reword = true
 	}
 	switch {
 	case seen["state"] == "missing":
-		stop(kernel.Advise("Copy it there, or name another SOURCE."), "there is no %s on %s", r.Arg(0), who)
+		stop(model.Advise("Copy it there, or name another SOURCE."), "there is no %s on %s", r.Arg(0), who)
 	case seen["state"] == "other":
-		another(kernel.Advise("Name an archive."), "%s on %s isn't a regular file", r.Arg(0), who)
+		another(model.Advise("Name an archive."), "%s on %s isn't a regular file", r.Arg(0), who)
 	case seen["state"] == "unreadable":
-		stop(kernel.Advise("Give the system user read access."), "%s on %s couldn't be read", r.Arg(0), who)
+		stop(model.Advise("Give the system user read access."), "%s on %s couldn't be read", r.Arg(0), who)
 	case seen["state"] == "damaged", seen["state"] == "read" && seen["tar"] != "0":
-		another(kernel.Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who,
+		another(model.Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who,
 			cmp.Or(printed.Quotation(seen["why"], 200), "it can't be read in full"))
-	case seen["state"] != "read" || !kernel.SHA256Pattern.MatchString(seen["sha256"]):
+	case seen["state"] != "read" || !model.SHA256Pattern.MatchString(seen["sha256"]):
 		if f, bad := failure.Why(probe, failure.CleanExit); bad {
 			p.Findings.Add(f.Finding)
 			break
 		}
-		stop(kernel.Advise("Try again."), "%s on %s couldn't be checked", r.Arg(0), who)
+		stop(model.Advise("Try again."), "%s on %s couldn't be checked", r.Arg(0), who)
 	case seen["files"] == "0":
-		another(kernel.Advise("Use a different archive."), "%s on %s contains no files", r.Arg(0), who)
+		another(model.Advise("Use a different archive."), "%s on %s contains no files", r.Arg(0), who)
 	default:
-		p.Facts = append(p.Facts, kernel.Fact{Key: "sha256", Name: "sha256", Value: seen["sha256"]})
+		p.Facts = append(p.Facts, model.Fact{Key: "sha256", Name: "sha256", Value: seen["sha256"]})
 		size.archive, _ = strconv.ParseInt(seen["size"], 10, 64)
 		size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
 		size.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", prose.Size(size.archive),
@@ -347,19 +347,19 @@ func archiveFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, importNode(r, c), r.Arg(0), seen["sha256"], archives.ReadMount(seen)), " "))
 		size.archive = 0 // The archive is on the node already, so no room is needed for a copy.
-		return r.Arg(0), size, []kernel.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
+		return r.Arg(0), size, []model.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
 	}
 	return "", size, nil
 }
 
 // adminFindings stops the import if the cluster's first user is not set up.
-func adminFindings(rs kernel.Results, p *kernel.Plan) {
+func adminFindings(rs model.Results, p *model.Plan) {
 	admins, err := probe.ReadStep(rs, probeAdmins, kato.ReadList)
 	switch {
 	case err != nil:
 		p.Findings.Warn("alsbot couldn't check whether the first user is set up: "+err.Error(),
-			kernel.Advise("Set up the first user in the console and accept the terms before an import."))
+			model.Advise("Set up the first user in the console and accept the terms before an import."))
 	case len(admins) == 0:
-		p.Findings.Stop("the first user isn't set up", kernel.Advise("Open the cluster's console, create the first user and accept the terms."))
+		p.Findings.Stop("the first user isn't set up", model.Advise("Open the cluster's console, create the first user and accept the terms."))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -19,22 +19,22 @@ import (
 // first unless it is there, and imports it as it would a path.
 
 // importDelivery returns the backup that an import names, and where its private copy goes.
-func importDelivery(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
+func importDelivery(r model.Request, c model.Cluster) (archives.Delivery, error) {
 	put, err := deliveryOf(r, c)
 	// File names the hook or procedure step that made the backup. It is empty for kato's archives.
 	if err == nil && put.Archive.File != "" {
-		return put, kernel.Refuse(kernel.Advise("To copy it to a node, type %s. Then restore it there.",
+		return put, model.Refuse(model.Advise("To copy it to a node, type %s. Then restore it there.",
 			c.Command("backups", "put", put.Archive.Run)),
 			"backup %s isn't a kato archive: %s made it", put.Archive.Run, put.Archive.File)
 	}
 	if err == nil && put.Archive.Files == "0" {
-		return put, kernel.Refuse(kernel.Advise("Use a different backup."), "backup %s contains no files", put.Archive.Run)
+		return put, model.Refuse(model.Advise("Use a different backup."), "backup %s contains no files", put.Archive.Run)
 	}
-	var no *kernel.Refusal
+	var no *model.Refusal
 	// No backup was found, so the word may be a host name that only looks like an ID.
 	if errors.As(err, &no) && put.Archive.Run == "" {
-		return put, &kernel.Refusal{Text: no.Text,
-			Next: no.Next.And(kernel.Advise("If it is the old core, write its host name with the domain."))}
+		return put, &model.Refusal{Text: no.Text,
+			Next: no.Next.And(model.Advise("If it is the old core, write its host name with the domain."))}
 	}
 	private := archives.PrivateDelivery(c, put.Node, put.Base)
 	private.Archive = put.Archive
@@ -43,12 +43,12 @@ func importDelivery(r kernel.Request, c kernel.Cluster) (archives.Delivery, erro
 
 // sourceProbes returns the probes for an import by ID. They check where a copy would go, and read the archive if the node may have
 // it already.
-func sourceProbes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func sourceProbes(r model.Request, c model.Cluster) ([]model.Step, error) {
 	put, err := importDelivery(r, c)
 	if err != nil {
 		return nil, err
 	}
-	probes := []kernel.Step{put.Probe()}
+	probes := []model.Step{put.Probe()}
 	if file := put.LocalPath(c); file != "" {
 		probes = append(probes, archiveProbe(put.Node, file))
 	}
@@ -57,11 +57,11 @@ func sourceProbes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 
 // backupFindings returns the path of the private copy that kato imports, how much it brings, and
 // the steps that bring it to the node.
-func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
-	p *kernel.Plan) (file string, size importSize, steps []kernel.Step) {
+func backupFindings(r model.Request, c model.Cluster, rs model.Results,
+	p *model.Plan) (file string, size importSize, steps []model.Step) {
 	put, err := importDelivery(r, c)
 	if err != nil {
-		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
+		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return "", size, nil
 	}
 	a := put.Archive
@@ -75,12 +75,12 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 	}
 	size = importSize{bytes: a.Size, words: "Its unpacked size is unknown until it is on the node.", archive: a.Size}
 	probe, _ := rs.Of(archives.ReadID, "")
-	seen := kernel.KeyValues(probe.Output)
+	seen := model.KeyValues(probe.Output)
 	there := put.LocalPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
 		if state, _ := archives.ReadOutcome(a, "", seen); state == backups.Damaged {
-			p.Findings.Stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, kernel.NodeName(put.Node), there,
-				printed.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), kernel.Advise("Use a different backup.").NeedingOtherWords())
+			p.Findings.Stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, model.NodeName(put.Node), there,
+				printed.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), model.Advise("Use a different backup.").NeedingOtherWords())
 		}
 		size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
 		size.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", prose.Size(size.bytes))
@@ -88,7 +88,7 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, put.Node, there, a.SHA256, archives.ReadMount(seen)), " "))
 		// The archive is on the node already, so no room is needed for a copy.
 		size.archive = 0
-		return there, size, []kernel.Step{archives.UnchangedStep(put.Node, there, a.SHA256)}
+		return there, size, []model.Step{archives.UnchangedStep(put.Node, there, a.SHA256)}
 	}
 	_, mount, findings := put.ReadTarget(rs)
 	p.Findings.Add(findings...)
@@ -101,9 +101,9 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 }
 
 // sourceFindings warns of an import of another cluster's data, and adds the warnings of coverageFindings.
-func sourceFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) (out kernel.Findings) {
+func sourceFindings(r model.Request, a backups.Archive, c model.Cluster) (out model.Findings) {
 	if a.Cluster != c.Name && !isRehearsal(r) {
-		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "other-cluster", Subjects: []string{a.Cluster},
+		out = append(out, model.Finding{Level: model.Warn, Key: "other-cluster", Subjects: []string{a.Cluster},
 			Text: fmt.Sprintf("the backup is of @%s, and the import replaces the data of @%s with it", a.Cluster, c.Name)})
 	}
 	return append(out, coverageFindings(r, a, c)...)
@@ -111,22 +111,22 @@ func sourceFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) (out 
 
 // coverageFindings warns of an import of the whole cluster from an archive that covers
 // less, and of one node's data into another.
-func coverageFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) []kernel.Finding {
+func coverageFindings(r model.Request, a backups.Archive, c model.Cluster) []model.Finding {
 	node := importNode(r, c)
 	ofOwnNode := a.Operation == "export node" && a.Cluster == c.Name && a.Node != ""
 	if !wholeCluster(r) && ofOwnNode && c.StepNode(a.Node) != node {
-		fix := kernel.Advise("Name the node with %s.", kernel.Typed("--node "+a.Node))
+		fix := model.Advise("Name the node with %s.", model.Typed("--node "+a.Node))
 		if !kato.IsIP(a.Node) {
-			fix = kernel.Advise("Leave out %s.", kernel.Typed("--node"))
+			fix = model.Advise("Leave out %s.", model.Typed("--node"))
 		}
-		return []kernel.Finding{{Level: kernel.Warn,
-			Text: "the archive has the data of " + kernel.NodeName(a.Node) + ", and the import wipes that of " + kernel.NodeName(node), Fix: fix}}
+		return []model.Finding{{Level: model.Warn,
+			Text: "the archive has the data of " + model.NodeName(a.Node) + ", and the import wipes that of " + model.NodeName(node), Fix: fix}}
 	}
 	// Contents is empty if the export had no flag that chooses or excludes data.
 	if !wholeCluster(r) || a.Whole() && a.Contents == "" {
 		return nil
 	}
-	return []kernel.Finding{{Level: kernel.Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() +
+	return []model.Finding{{Level: model.Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() +
 		", and the import also wipes data that the archive doesn't have",
-		Fix: kernel.Advise("Type %s. Use one that %s made.", kernel.Typed("backups @"+a.Cluster), kernel.Typed("export cluster"))}}
+		Fix: model.Advise("Type %s. Use one that %s made.", model.Typed("backups @"+a.Cluster), model.Typed("export cluster"))}}
 }

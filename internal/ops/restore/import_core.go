@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
@@ -25,18 +25,18 @@ import (
 var importCore string
 
 var (
-	probeOldCore    = kernel.StepID{Key: "old-core", Label: "reach the old core"}
-	probeOldVersion = kernel.StepID{Key: "old-version", Label: "read the old core's version"}
-	probeOldData    = kernel.StepID{Key: "old-data", Label: "measure what the old core holds"}
+	probeOldCore    = model.StepID{Key: "old-core", Label: "reach the old core"}
+	probeOldVersion = model.StepID{Key: "old-version", Label: "read the old core's version"}
+	probeOldData    = model.StepID{Key: "old-data", Label: "measure what the old core holds"}
 )
 
 // oldCoreProbes returns the probes of the old core, made from a node of the
 // new cluster.
-func oldCoreProbes(host, node string) []kernel.Step {
-	reach := kernel.Script(importCore, "alsbot-old-core", host)
-	probes := []kernel.Step{probeOldCore.Probe(node, reach).Tolerated().WithLimit(2 * time.Minute)}
+func oldCoreProbes(host, node string) []model.Step {
+	reach := model.Script(importCore, "alsbot-old-core", host)
+	probes := []model.Step{probeOldCore.Probe(node, reach).Tolerated().WithLimit(2 * time.Minute)}
 	for _, l := range []struct {
-		id   kernel.StepID
+		id   model.StepID
 		kato string
 	}{{probeOldVersion, "version"}, {probe.OldNodesID, "node list"}, {probe.OldRolesID, "status"}} {
 		probes = append(probes, probe.KatoOnOldCore(l.id, host, node, l.kato))
@@ -58,7 +58,7 @@ func measureCommand() string {
 }
 
 // oldCoreSize returns how much data the old core has for an import.
-func oldCoreSize(rs kernel.Results) importSize {
+func oldCoreSize(rs model.Results) importSize {
 	probed, _ := rs.Of(probeOldData, "")
 	var bytes int64
 	partly := false
@@ -94,49 +94,49 @@ func oldCoreSize(rs kernel.Results) importSize {
 
 // oldCoreFindings checks the old core against what an import needs, and
 // returns how much data it has.
-func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *kernel.Plan) importSize {
+func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) importSize {
 	host := r.Arg(0)
-	if f, bad := oldCoreReach(rs, host, kernel.NodeName(importNode(r, c))); bad {
+	if f, bad := oldCoreReach(rs, host, model.NodeName(importNode(r, c))); bad {
 		p.Findings.Add(f)
 		return importSize{}
 	}
 	probed, _ := rs.Of(probeOldCore, "")
-	seen := kernel.KeyValues(probed.Output)
+	seen := model.KeyValues(probed.Output)
 	at := append(strings.Fields(seen["at"]), host)
 	isOwnNode := func(address string) bool {
 		return !kato.IsLoopback(address) && slices.Contains(c.NodeNames(), c.CanonicalName(address))
 	}
 	if wholeCluster(r) && slices.ContainsFunc(at, isOwnNode) {
 		p.Findings.Stop(host+" is a node of this cluster: an import would wipe its own source",
-			kernel.Advise("Name the core of the old cluster.").NeedingOtherWords())
+			model.Advise("Name the core of the old cluster.").NeedingOtherWords())
 		return importSize{}
 	}
 	if seen["sudo"] != "ok" {
 		p.Findings.Warn("sudo on "+host+" asks for a password, and some of kato's steps need sudo there",
-			kernel.Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
+			model.Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
 	}
 	version, err := probe.ReadStep(rs, probeOldVersion, kato.ReadVersion)
 	if err != nil {
 		p.Findings.Warn("the version of the old core couldn't be read: "+err.Error(),
-			kernel.Advise("Check that kato answers there: %s.", kernel.Typed("kato version")))
+			model.Advise("Check that kato answers there: %s.", model.Typed("kato version")))
 		version = "unknown"
 	}
-	p.Facts = append(p.Facts, kernel.Fact{Key: "old-version", Name: "old core's version", Value: version})
+	p.Facts = append(p.Facts, model.Fact{Key: "old-version", Name: "old core's version", Value: version})
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.OldNodesID))
 	if err != nil {
 		p.Findings.Warn("the old cluster's nodes couldn't be listed: "+err.Error(),
-			kernel.Advise("Check that kato answers there: %s.", kernel.Typed("kato node list")))
+			model.Advise("Check that kato answers there: %s.", model.Typed("kato node list")))
 	}
 	var held []string
-	var pairs []kernel.RoleOnNode
-	core := kernel.CoreOf(nodes, "")
+	var pairs []model.RoleOnNode
+	core := model.CoreOf(nodes, "")
 	for _, n := range nodes {
-		// The host is a node of the old cluster but not its core. kernel.Core would mean that the list doesn't tell which node that is.
-		if wholeCluster(r) && slices.Contains(at, n.IP) && core != n.IP && core != kernel.Core {
-			p.Findings.Stop(host+" isn't the core of the old cluster, "+core+" is", kernel.Advise("Name that one.").NeedingOtherWords())
+		// The host is a node of the old cluster but not its core. model.Core would mean that the list doesn't tell which node that is.
+		if wholeCluster(r) && slices.Contains(at, n.IP) && core != n.IP && core != model.Core {
+			p.Findings.Stop(host+" isn't the core of the old cluster, "+core+" is", model.Advise("Name that one.").NeedingOtherWords())
 		}
 		for _, role := range n.Roles {
-			pairs = append(pairs, kernel.RoleOnNode{Role: role, Node: n.IP})
+			pairs = append(pairs, model.RoleOnNode{Role: role, Node: n.IP})
 			if slices.Contains(archives.Services, role) && !slices.Contains(held, role) {
 				held = append(held, role)
 			}
@@ -146,10 +146,10 @@ func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *k
 	status, err := probe.IfComplete(probe.RolesIn(rs, probe.OldRolesID))
 	if err != nil {
 		p.Findings.Warn("the old cluster's roles couldn't be checked: "+err.Error(),
-			kernel.Advise("Check that they run: %s there.", kernel.Typed("kato status")))
+			model.Advise("Check that they run: %s there.", model.Typed("kato status")))
 	} else if down, moving := probe.NotRunning(status, pairs); len(down)+len(moving) > 0 {
 		p.Findings.Warn("on the old cluster "+prose.List(append(down, moving...))+": the import can't read stopped roles",
-			kernel.Advise("Start them there first."))
+			model.Advise("Start them there first."))
 	}
 	p.Notes = append(p.Notes, "People can still change things on the old core during the import. "+
 		"To prevent this, first turn its maintenance mode on.")
@@ -158,49 +158,49 @@ func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *k
 
 // oldCoreReach returns the finding that stops the import if ssh does not reach
 // the old core without a question.
-func oldCoreReach(rs kernel.Results, host, from string) (kernel.Finding, bool) {
+func oldCoreReach(rs model.Results, host, from string) (model.Finding, bool) {
 	probe, ok := rs.Of(probeOldCore, "")
-	seen := kernel.KeyValues(probe.Output)
+	seen := model.KeyValues(probe.Output)
 	said := printed.Quotation(seen["said"], 160)
-	stop := func(text string, fix kernel.Advice) (kernel.Finding, bool) {
-		return kernel.Finding{Level: kernel.Stop, Text: text, Fix: fix}, true
+	stop := func(text string, fix model.Advice) (model.Finding, bool) {
+		return model.Finding{Level: model.Stop, Text: text, Fix: fix}, true
 	}
 	switch seen["ssh"] {
 	case "ok":
 		if seen["same"] == "yes" {
-			return kernel.Finding{Level: kernel.Stop, Text: host + " is " + from + " itself: an import would wipe its own source",
-				Fix: kernel.Advise("Name the core of the old cluster.").NeedingOtherWords()}, true
+			return model.Finding{Level: model.Stop, Text: host + " is " + from + " itself: an import would wipe its own source",
+				Fix: model.Advise("Name the core of the old cluster.").NeedingOtherWords()}, true
 		}
-		return kernel.Finding{}, false
+		return model.Finding{}, false
 	case "none":
-		return stop("there is no ssh on "+from, kernel.Advise("Export on the old core, copy the archive, and import that."))
+		return stop("there is no ssh on "+from, model.Advise("Export on the old core, copy the archive, and import that."))
 	case "changed":
 		return stop("the host key of "+host+" isn't the one that "+from+" knows",
-			kernel.Advise("First find out why: the node was reinstalled, or someone is intercepting the connection. "+
+			model.Advise("First find out why: the node was reinstalled, or someone is intercepting the connection. "+
 				"Then correct ~/.ssh/known_hosts there."))
 	case "strange":
 		return stop("the host key of "+host+" is unknown on "+from+", and the import would hang at a prompt",
-			kernel.Advise("As the system user on %s, run %s, and answer yes only if the fingerprint is the one that %s shows on the old core.",
-				from, kernel.Typed("ssh "+host), kernel.Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
+			model.Advise("As the system user on %s, run %s, and answer yes only if the fingerprint is the one that %s shows on the old core.",
+				from, model.Typed("ssh "+host), model.Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
 	case "denied":
 		return stop(host+" asks "+from+" for a password, and the import would hang",
-			kernel.Advise("Copy the key there as the system user on %s: %s.", from, kernel.Typed("ssh-copy-id "+host)))
+			model.Advise("Copy the key there as the system user on %s: %s.", from, model.Typed("ssh-copy-id "+host)))
 	case "unknown":
 		return stop("the name "+host+" is unknown on "+from,
-			kernel.Advise("Use a name or address that %s can resolve, or add it to /etc/hosts there.", from))
+			model.Advise("Use a name or address that %s can resolve, or add it to /etc/hosts there.", from))
 	case "away":
 		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+prose.TextOrNone(said),
-			kernel.Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
+			model.Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
 	}
 	if f, bad := failure.Why(probe, failure.CleanExit); ok && bad {
 		return f.Finding, true
 	}
-	return stop("alsbot couldn't check whether "+from+" reaches the old core "+host, kernel.Advise("Try again."))
+	return stop("alsbot couldn't check whether "+from+" reaches the old core "+host, model.Advise("Try again."))
 }
 
 // serviceFindings warns of services whose data no role of the cluster can take, and of roles for which the source has no data. held
 // lists the services in the source, and is nil if they aren't known. memcached keeps no data.
-func serviceFindings(r kernel.Request, c kernel.Cluster, held []string, who string, p *kernel.Plan) {
+func serviceFindings(r model.Request, c model.Cluster, held []string, who string, p *model.Plan) {
 	nodes := c.Nodes
 	if r.Operation == "import node" {
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n kato.Node) bool { return c.StepNode(n.IP) != importNode(r, c) })
@@ -212,16 +212,16 @@ func serviceFindings(r kernel.Request, c kernel.Cluster, held []string, who stri
 	empty := slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
 		return s == "memcached" || slices.Contains(held, s) || !archives.Covers(r, s) || !here(s)
 	})
-	if len(empty) > 0 && held != nil && (kernel.FromArchive(r) || kernel.FromBackup(r)) && !isRehearsal(r) {
+	if len(empty) > 0 && held != nil && (model.FromArchive(r) || model.FromBackup(r)) && !isRehearsal(r) {
 		p.Findings.Warn(who+" seems to hold no data of "+prose.List(empty)+
 			", although this cluster has such roles: these services will be empty",
-			kernel.Advise("If anyone needs their data, use an archive that has it."))
+			model.Advise("If anyone needs their data, use an archive that has it."))
 	}
 	for _, service := range held {
 		if !slices.Contains(archives.Services, service) || here(service) {
 			continue
 		}
-		fix := kernel.Advise("Add the role on a node with %s first.", kernel.Typed("kato role add "+service))
+		fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+service))
 		// A node whose roles couldn't be read may have the role.
 		if unread {
 			p.Findings.Warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported",
@@ -230,7 +230,7 @@ func serviceFindings(r kernel.Request, c kernel.Cluster, held []string, who stri
 		}
 		p.Note(judge.SubjectWithout, strings.TrimSpace(p.Noted(judge.SubjectWithout)+" "+service))
 		if service == "rabbit" {
-			fix = kernel.Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
+			fix = model.Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
 				c.Command("role", "add", "rabbit", "--node", "IP"))
 		}
 		p.Findings.Warn(who+" seems to hold "+service+" data, but no node here has that role: it won't be imported", fix)

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -22,7 +22,7 @@ const factRecorded = "runs that made the archive"
 
 // importWants returns the goal of an import: kato has finished it, no part or application has failed, and the roles run.
 // Gaps in kato's report only leave the run unconfirmed.
-func importWants(pairs []kernel.RoleOnNode) []state.Want {
+func importWants(pairs []model.RoleOnNode) []state.Want {
 	wants := []state.Want{
 		{Subject: state.Subject{Kind: judge.SubjectImport}, Value: probe.CommandDone},
 		judge.WantNone(judge.SubjectParts, false),
@@ -33,7 +33,7 @@ func importWants(pairs []kernel.RoleOnNode) []state.Want {
 }
 
 // importWording reads kato's report, and words the result of an import.
-func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
 	res, _ := rs.Of(stepImport, "")
 	imported, err := kato.ReadImport(res.Output)
 	bad := failure.Occurred(res, failure.CleanExit)
@@ -41,7 +41,7 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	if _, asked := kato.Prompt(res.Output); bad && res.OK() && !asked && !failure.MissingKato(res) {
 		bad = err != nil
 	}
-	only := slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool { return s.ResultKey() != stepImport.Key })
+	only := slices.DeleteFunc(slices.Clone(p.Steps), func(s model.Step) bool { return s.ResultKey() != stepImport.Key })
 	said := judge.CommandFact(c, p, rs, only, 0, judge.SubjectImport, bad)
 	unread := ""
 	if err != nil {
@@ -58,7 +58,7 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	}
 	end := judge.Wording{Done: "Imported", More: " All roles are running.",
 		Report: importReport(r, p, imported), Again: importAdvice(r, said, imported),
-		Next: kernel.Advise("Ask the owners to check their applications. " +
+		Next: model.Advise("Ask the owners to check their applications. " +
 			"Those that got database settings when they were built must be built again (restaged).")}
 	end.Facts = state.State{{Kind: judge.SubjectImport}: said, {Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(unread)},
 		{Kind: judge.SubjectParts}: {Value: prose.ListOrNone(printed.QuotedNames(imported.Failed))},
@@ -77,7 +77,7 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	if err != nil {
 		end.Report = ""
 		end.More += " alsbot doesn't know the layout of kato's report."
-		end.Next = kernel.Advise("Read the output of this run for applications that weren't deployed again.").And(end.Next)
+		end.Next = model.Advise("Read the output of this run for applications that weren't deployed again.").And(end.Next)
 	}
 	addSourceOutcome(&end, c, p, rs)
 	end.Concern = end.Concern || len(skipped) > 0
@@ -85,23 +85,23 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 }
 
 // importAdvice says what to do after an import that didn't succeed.
-func importAdvice(r kernel.Request, said state.Fact, in kato.Imported) kernel.Advice {
+func importAdvice(r model.Request, said state.Fact, in kato.Imported) model.Advice {
 	switch {
 	// kato's history lacks the import, so its output can't be relied on.
 	case said.Value == probe.NotInHistory:
-		return kernel.Advise("Check the console for the applications.")
+		return model.Advise("Check the console for the applications.")
 	case said.Value == "", said.Value == probe.CommandDone && len(in.Failed)+len(in.Lost) == 0:
-		return kernel.Advise("Read the output of this run, and check the console for the applications.")
+		return model.Advise("Read the output of this run, and check the console for the applications.")
 	case said.Value == probe.CommandDone && len(in.Failed) == 0:
-		return kernel.Advise("Deploy these applications again by hand.")
+		return model.Advise("Deploy these applications again by hand.")
 	case isRehearsal(r):
-		return kernel.Advise("Fix the cause, then rehearse again.")
+		return model.Advise("Fix the cause, then rehearse again.")
 	}
-	return kernel.Advise("Fix the cause, then import again from the same source.")
+	return model.Advise("Fix the cause, then import again from the same source.")
 }
 
 // importReport returns the table of what was imported and what was not.
-func importReport(r kernel.Request, p kernel.Plan, in kato.Imported) string {
+func importReport(r model.Request, p model.Plan, in kato.Imported) string {
 	return prose.Table([][]string{
 		{"source", r.Arg(0)},
 		{"imported", partList(in.Done)},
@@ -130,18 +130,18 @@ func partList(words []string) string {
 
 // addSourceOutcome adds to the wording what happened before the import: a copy was found changed, the archive is no longer the
 // approved one, or another step kept the import from starting.
-func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+func addSourceOutcome(end *judge.Wording, c model.Cluster, p model.Plan, rs model.Results) {
 	if res, ran := rs.Of(stepImport, ""); !ran || res.NotBegun {
 		end.Halted = "Nothing was imported, and nothing was wiped"
 		end.Touched = ""
-		end.Again = kernel.Advise("When that is fixed, request it again.")
+		end.Again = model.Advise("When that is fixed, request it again.")
 		// The first want is the import itself. Since that never began, the misses of the others say nothing.
 		for _, w := range p.Wants[1:] {
 			end.Moot = append(end.Moot, w.Subject)
 		}
 	}
 	// A step with Load brings a copy of the backup to the node.
-	if i := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Load != nil }); i >= 0 {
+	if i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Load != nil }); i >= 0 {
 		a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // The plan was made with this record.
 		brought := archives.DeliveryVerdict(c, a, p, rs)
 		end.Archives = brought.Archives
@@ -153,9 +153,9 @@ func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs ke
 	}
 	check, _ := rs.Of(archives.StepSame, "")
 	// The step prints "now" only if the SHA-256 differs. Told keeps that failed step from being described twice.
-	if now := printed.QuotedName(kernel.KeyValues(check.Output)["now"], 64); now != "" {
+	if now := printed.QuotedName(model.KeyValues(check.Output)["now"], 64); now != "" {
 		end.Told = true
-		end.Again = kernel.Advise("Find out what wrote to it, then make the request again.")
+		end.Again = model.Advise("Find out what wrote to it, then make the request again.")
 		end.Remarks = append(end.Remarks, "The archive is no longer the one that was approved. Its SHA-256 is now "+now)
 		for _, run := range strings.Fields(p.Noted(factRecorded)) {
 			end.Archives = append(end.Archives, backups.Archive{Run: run, Seen: backups.Altered})
@@ -166,6 +166,6 @@ func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs ke
 }
 
 // earlierImportWants derives the wants of an old plan from its roles.
-func earlierImportWants(_ kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+func earlierImportWants(_ model.Request, _ model.Cluster, p model.Plan) []state.Want {
 	return importWants(p.Roles)
 }

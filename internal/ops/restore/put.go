@@ -7,7 +7,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -21,13 +21,13 @@ import (
 const flagTo = "to"
 
 // Put is `backups put`, which copies a backup to a node. The SHA-256 that the node computes proves success.
-var Put = kernel.Operation{
-	Name: "backups put", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Survey: true, Archives: true, AnyCluster: true,
+var Put = model.Operation{
+	Name: "backups put", Family: archives.Family, Effect: model.FixedEffect(model.Change), Survey: true, Archives: true, AnyCluster: true,
 	// A copy to a chosen node needs approval, because a backup has the cluster's passwords and keys.
-	GuardedWith:         kernel.FlagNode,
+	GuardedWith:         model.FlagNode,
 	Summary:             "copy a backup back to a node",
-	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
-	LeavesPartialChange: kernel.NoStep,
+	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
+	LeavesPartialChange: model.NoStep,
 	Detail: "alsbot sends one of its own copies. If it has none, it takes the archive from the node that made it. " +
 		"The data passes through the alsbot host, and an interrupted transfer resumes.\n" +
 		"Without --to, the file goes to the cluster's backup directory, or else to the login user's home. " +
@@ -39,26 +39,26 @@ var Put = kernel.Operation{
 	Example: "backups put k3v9t2m7xq --to /mnt/nas/restored.tgz @prod",
 	Asks:    "Copy {backup} to {target}",
 	Params:  archives.IDParam,
-	Flags: []kernel.Flag{
-		{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"},
-		{Name: flagTo, Label: "Target file", Kind: kernel.KindFile,
+	Flags: []model.Flag{
+		{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"},
+		{Name: flagTo, Label: "Target file", Kind: model.KindFile,
 			Help: "an absolute path on the node, with the same extension as the backup, such as .tgz"},
 	},
-	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 		put, err := deliveryOf(r, c)
 		if err != nil {
 			return nil, err
 		}
-		return []kernel.Step{put.Probe()}, nil
+		return []model.Step{put.Probe()}, nil
 	},
 	Plan:  planPut,
 	Judge: judgePut,
 }
 
 // deliveryOf returns the backup that a request names by its ID, and its destination on the node.
-func deliveryOf(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
+func deliveryOf(r model.Request, c model.Cluster) (archives.Delivery, error) {
 	put := archives.Delivery{Node: importNode(r, c), To: r.Flag(flagTo), Dir: c.BackupDir, Temp: ".alsbot-" + c.Run}
-	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return put, err
 	}
 	var err error
@@ -86,11 +86,11 @@ func checkExtension(a backups.Archive, to string) error {
 	if strings.HasSuffix(to, ending) || strings.HasSuffix(to, ".tgz") || path.Base(to) == path.Base(a.Path) {
 		return nil
 	}
-	return kernel.Refuse(kernel.Advise("Type a path such as %s.", to+ending), "--to must end in %s for backup %s: %q", ending, a.Run, to)
+	return model.Refuse(model.Advise("Type a path such as %s.", to+ending), "--to must end in %s for backup %s: %q", ending, a.Run, to)
 }
 
-func planPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Change)
+func planPut(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
 	put, err := deliveryOf(r, c)
 	if err != nil {
 		return p, err
@@ -99,7 +99,7 @@ func planPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan
 	p.Findings = findings
 	if there {
 		p.Nothing = fmt.Sprintf("backup %s is already at %s on %s, with the recorded SHA-256", put.Archive.Run, put.Target(),
-			kernel.NodeName(put.Node))
+			model.NodeName(put.Node))
 		return p, nil
 	}
 	if _, stopped := p.Stopped(); stopped {
@@ -107,33 +107,33 @@ func planPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan
 	}
 	p.Findings = append(p.Findings, put.Secrets(c)...)
 	p.Findings = append(p.Findings, archives.Doubts(put.Archive)...)
-	p.Facts = append([]kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(put.Node)},
+	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(put.Node)},
 		{Key: "to", Name: "to", Value: put.Target()}}, archives.Facts(put.Archive, c)...)
 	p.Steps = put.Steps(mount, put.LoadStep())
 	p.Notes = []string{archives.AgeNote(c, put.Archive)}
 	return p, nil
 }
 
-func judgePut(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgePut(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	a, err := archives.Usable(c, r.Arg(0))
 	if err != nil {
-		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
 	v := archives.DeliveryVerdict(c, a, p, rs)
-	if v.Outcome != kernel.Succeeded {
+	if v.Outcome != model.Succeeded {
 		return v
 	}
-	to := p.FactByKey("to").Value + " on " + kernel.NodeName(importNode(r, c))
+	to := p.FactByKey("to").Value + " on " + model.NodeName(importNode(r, c))
 	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to,
 		prose.Size(a.Size), v.Summary))
-	v.Report = prose.Table([][]string{{"archive", p.FactByKey("to").Value}, {"node", kernel.NodeName(importNode(r, c))},
+	v.Report = prose.Table([][]string{{"archive", p.FactByKey("to").Value}, {"node", model.NodeName(importNode(r, c))},
 		{"from", "@" + a.Cluster}, {"taken", c.FormatTime(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
 	v.Next = howToImport(c, a)
 	return v
 }
 
 // howToImport advises the import command whose scope matches the backup, so that no more is wiped than the backup restores.
-func howToImport(c kernel.Cluster, a backups.Archive) kernel.Advice {
+func howToImport(c model.Cluster, a backups.Archive) model.Advice {
 	ip := a.Node
 	// The node of another cluster doesn't exist here, so the reader has to choose one.
 	if a.Cluster != c.Name {
@@ -142,11 +142,11 @@ func howToImport(c kernel.Cluster, a backups.Archive) kernel.Advice {
 	switch {
 	// A hook or a procedure made this file, so kato can't import it.
 	case a.File != "":
-		return kernel.Advise("Restore it there with the program that it is for.")
-	case a.Operation == "export node" && ip != kernel.Core:
-		return kernel.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run, "--node", ip))
+		return model.Advise("Restore it there with the program that it is for.")
+	case a.Operation == "export node" && ip != model.Core:
+		return model.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run, "--node", ip))
 	case a.Operation == "export node":
-		return kernel.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run))
+		return model.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run))
 	}
-	return kernel.Advise("To import it, type %s. This wipes the cluster's data.", c.Command("import", "cluster", a.Run))
+	return model.Advise("To import it, type %s. This wipes the cluster's data.", c.Command("import", "cluster", a.Run))
 }

@@ -11,7 +11,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -22,32 +22,32 @@ import (
 const flagFrom = "from"
 
 // Rehearse is `backups rehearse`, which imports a backup into a scratch cluster and records that it can be restored.
-var Rehearse = kernel.Operation{
-	Name: "backups rehearse", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Destroy), Survey: true, Archives: true,
+var Rehearse = model.Operation{
+	Name: "backups rehearse", Family: archives.Family, Effect: model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
-	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 70, Text: "test a restore"},
+	Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
 	Detail: "This works only on a cluster that has `scratch: true` in the config, and it wipes that cluster's data. " +
 		"It needs no approval, and a schedule can run it.\n" +
 		"`latest` is the last verified backup of the cluster in --from. You must be an operator of both clusters.\n" +
 		"kato can't list applications, so alsbot knows only of the applications that kato reports as deployed again.",
 	Proof:   importProof + "\nAfter a success, `backups` shows the backup as `restored`.",
 	Example: "backups rehearse latest --from prod @scratch",
-	Params: []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+	Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
 		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags: append([]kernel.Flag{{Name: flagFrom, Label: "Cluster of the backup", Kind: kernel.KindName,
+	Flags: append([]model.Flag{{Name: flagFrom, Label: "Cluster of the backup", Kind: model.KindName,
 		Help: "the cluster whose `latest` backup to use; optional if there is only one"}}, legacyFlags...),
-	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 		r, err := rehearsal(r, c)
 		if err != nil {
 			return nil, err
 		}
 		return importChecks(r, c)
 	},
-	Plan: func(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 		r, err := rehearsal(r, c)
 		if err != nil {
-			return kernel.NewPlan(r, kernel.Destroy), err
+			return model.NewPlan(r, model.Destroy), err
 		}
 		return planImport(r, c, rs)
 	},
@@ -57,21 +57,21 @@ var Rehearse = kernel.Operation{
 }
 
 // isRehearsal reports whether a request is a rehearsal.
-func isRehearsal(r kernel.Request) bool { return r.Operation == opRehearseName }
+func isRehearsal(r model.Request) bool { return r.Operation == opRehearseName }
 
 const opRehearseName = "backups rehearse"
 
 // rehearsal returns the request with the ID of the backup that `latest` stands
 // for. It refuses a cluster that is not there to be wiped.
-func rehearsal(r kernel.Request, c kernel.Cluster) (kernel.Request, error) {
+func rehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 	if !c.Scratch {
-		return r, kernel.Refuse(kernel.Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
-			kernel.Typed("scratch: true")), "@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
+		return r, model.Refuse(model.Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
+			model.Typed("scratch: true")), "@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
 	}
-	if r.Arg(0) != kernel.Latest {
-		if !kernel.FromBackup(r) {
-			return r, kernel.Refuse(kernel.Advise("Give the ID of a backup, as %s shows it, or %s.", kernel.Typed("backups"),
-				kernel.Typed(kernel.Latest)), "%q isn't a backup's ID", r.Arg(0))
+	if r.Arg(0) != model.Latest {
+		if !model.FromBackup(r) {
+			return r, model.Refuse(model.Advise("Give the ID of a backup, as %s shows it, or %s.", model.Typed("backups"),
+				model.Typed(model.Latest)), "%q isn't a backup's ID", r.Arg(0))
 		}
 		return r, nil
 	}
@@ -85,13 +85,13 @@ func rehearsal(r kernel.Request, c kernel.Cluster) (kernel.Request, error) {
 	clusters := slices.Sorted(maps.Keys(last))
 	switch {
 	case len(clusters) > 1:
-		return r, kernel.Refuse(kernel.Advise("Name one: %s.", kernel.Typed("--from "+clusters[0])),
+		return r, model.Refuse(model.Advise("Name one: %s.", model.Typed("--from "+clusters[0])),
 			"more than one cluster has a verified backup: %s", prose.List(clusters))
 	case len(clusters) == 0 && r.Has(flagFrom):
-		return r, kernel.Refuse(kernel.Advise("To see the backups, type %s.", kernel.Typed("backups @"+r.Flag(flagFrom))),
+		return r, model.Refuse(model.Advise("To see the backups, type %s.", model.Typed("backups @"+r.Flag(flagFrom))),
 			"there is no verified backup of @%s, or you aren't an operator there", r.Flag(flagFrom))
 	case len(clusters) == 0:
-		return r, kernel.Refuse(kernel.Advise("To take one, type %s.", kernel.Typed("export cluster")),
+		return r, model.Refuse(model.Advise("To take one, type %s.", model.Typed("export cluster")),
 			"there is no verified backup of another cluster")
 	}
 	r.Args = []string{last[clusters[0]].Run}
@@ -99,20 +99,20 @@ func rehearsal(r kernel.Request, c kernel.Cluster) (kernel.Request, error) {
 }
 
 // judgeRehearsal judges the import, and puts on record that the backup can be restored.
-func judgeRehearsal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeRehearsal(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	r, err := rehearsal(r, c)
 	if err != nil {
-		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 	}
 	v := judge.ByWants(rehearsalWording)(r, c, p, rs)
-	if a, _ := archives.Usable(c, r.Arg(0)); v.Outcome == kernel.Succeeded {
+	if a, _ := archives.Usable(c, r.Arg(0)); v.Outcome == model.Succeeded {
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
 	}
 	return v
 }
 
 // rehearsalWording words the result of a rehearsal. Unlike an import, a rehearsal must restore every service in the backup.
-func rehearsalWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	end := importWording(r, c, p, rs, now)
 	a, _ := archives.Usable(c, r.Arg(0))
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.FormatTime(a.Taken()))
@@ -128,26 +128,26 @@ func rehearsalWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 	case len(without) > 0:
 		gap = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without))
 		want.Doubt = false
-		end.Again = kernel.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
-			kernel.Typed("kato role add "+without[0]))
+		end.Again = model.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
+			model.Typed("kato role add "+without[0]))
 	case a.Services == nil:
 		gap = "the backup is older than alsbot's record of which services a backup holds"
-		end.Again = kernel.Advise("Rehearse a newer backup.")
+		end.Again = model.Advise("Rehearse a newer backup.")
 	case len(unreportedServices(a.Services, rs)) > 0:
 		gap = "kato names other parts, but not " + prose.List(unreportedServices(a.Services, rs))
-		end.Again = kernel.ReadOutput
+		end.Again = model.ReadOutput
 	}
 	end.Facts[want.Subject] = state.Fact{Value: prose.TextOrNone(gap)}
 	end.Wants = append(end.Wants, want)
 	end.Done = "Restored: " + what + ". " + end.Done
 	end.Touched = "Imported: " + what
-	end.Next = kernel.Advice{}
+	end.Next = model.Advice{}
 	return end
 }
 
 // unreportedServices returns the services that kato doesn't name among the parts that it imported. It
 // returns none if kato names no service at all: perhaps this version doesn't.
-func unreportedServices(held []string, rs kernel.Results) []string {
+func unreportedServices(held []string, rs model.Results) []string {
 	res, _ := rs.Of(stepImport, "")
 	in, _ := kato.ReadImport(res.Output)
 	named := strings.Fields(strings.Join(in.Done, " "))

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/impact"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -18,7 +18,7 @@ import (
 
 // `kato role add` and `kato role remove` change which roles a node has.
 
-var stepSetRoles = kernel.StepID{Key: "role-set", Label: "change the node's roles"}
+var stepSetRoles = model.StepID{Key: "role-set", Label: "change the node's roles"}
 
 const (
 	opRoleAddName    = "role add"
@@ -26,82 +26,82 @@ const (
 )
 
 // addRemoveOperation returns the operation that adds roles to a node, or removes them.
-func addRemoveOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
+func addRemoveOperation(name string, action model.RoleAction, summary, detail, proof string) model.Operation {
 	asks := "Add {roles} to {target}"
 	if name == opRoleRemoveName {
 		asks = "Remove {roles} from {target}"
 	}
-	op := kernel.Operation{
-		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
+	op := model.Operation{
+		Name: name, Family: familyRoles, Effect: model.FixedEffect(model.Restart), Survey: true,
 		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    asks,
-		Params:  []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
-		Flags:   kernel.NodeFlag("the node; required if the cluster has several"),
-		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-			if _, err := kernel.NamedNode(r, c); err != nil {
+		Params:  []model.Param{{Name: "ROLE", Kind: model.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
+		Flags:   model.NodeFlag("the node; required if the cluster has several"),
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+			if _, err := model.NamedNode(r, c); err != nil {
 				return nil, err
 			}
-			return append([]kernel.Step{probe.Roles(c)}, precheck.Probes(c, roleNeeds(r, c))...), nil
+			return append([]model.Step{probe.Roles(c)}, precheck.Probes(c, roleNeeds(r, c))...), nil
 		},
 		Plan:  planAddRemove,
 		Judge: judge.ByWants(addRemoveWording),
-		Shows: func(kernel.Request) []string { return []string{"nodes", "status"} },
-		EarlierWants: func(_ kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+		Shows: func(model.Request) []string { return []string{"nodes", "status"} },
+		EarlierWants: func(_ model.Request, c model.Cluster, p model.Plan) []state.Want {
 			if len(p.Roles) == 0 {
 				return nil
 			}
 			return addRemoveWants(c, name, p.Roles)
 		},
 	}
-	if action == kernel.AddsRoles {
-		op.Undo = kernel.UndoneBy(opRoleRemoveName)
+	if action == model.AddsRoles {
+		op.Undo = model.UndoneBy(opRoleRemoveName)
 	}
 	return op
 }
 
 // Add is `role add`. A new list of nodes and a new status prove success.
-var Add = addRemoveOperation(opRoleAddName, kernel.AddsRoles, "add roles to a node and start them",
+var Add = addRemoveOperation(opRoleAddName, model.AddsRoles, "add roles to a node and start them",
 	"A new data service starts empty. Applications can use it when its role is running.",
 	"a new `kato node list` has the roles on the node, and a new `kato status` shows them running.").
-	WithListing(kernel.TopicSetup, 10, "add roles to a node")
+	WithListing(model.TopicSetup, 10, "add roles to a node")
 
 // Remove is `role remove`. A new list of nodes and a new status prove success.
-var Remove = addRemoveOperation(opRoleRemoveName, kernel.RemovesRoles, "stop roles on a node and remove them from it",
+var Remove = addRemoveOperation(opRoleRemoveName, model.RemovesRoles, "stop roles on a node and remove them from it",
 	"The data of the roles stays on the node. `role add` adds a role again.",
 	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't show them running there.").
-	WithListing(kernel.TopicSetup, 20, "remove roles from a node")
+	WithListing(model.TopicSetup, 20, "remove roles from a node")
 
-func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Restart)
+func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
-	ip, err := kernel.NamedNode(r, c)
+	ip, err := model.NamedNode(r, c)
 	if err != nil {
 		return p, err
 	}
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
-		p.Findings.Add(kernel.FindingOf(kernel.Warn, err))
+		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
 	var have []string
-	for _, w := range kernel.AllRoles(c, status) {
+	for _, w := range model.AllRoles(c, status) {
 		if w.Node == ip {
 			have = append(have, w.Role)
 		}
 	}
 	if len(have) == 0 {
-		p.Findings.Stop("alsbot doesn't know which roles "+kernel.NodeName(ip)+" has", kernel.Advise("To check, type %s.", c.Command("nodes")))
+		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has", model.Advise("To check, type %s.", c.Command("nodes")))
 		return p, nil
 	}
 	remove := r.Operation == opRoleRemoveName
-	var pairs []kernel.RoleOnNode
+	var pairs []model.RoleOnNode
 	var roles []string
 	for _, role := range probe.ExpandGroups(r.Args) {
 		hasRole := slices.Contains(have, role)
 		changes := remove && hasRole || !remove && !hasRole
 		if changes && !slices.Contains(roles, role) {
 			roles = append(roles, role)
-			pairs = append(pairs, kernel.RoleOnNode{Role: role, Node: ip})
+			pairs = append(pairs, model.RoleOnNode{Role: role, Node: ip})
 		}
 	}
 	if len(pairs) == 0 {
@@ -109,7 +109,7 @@ func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 		if remove {
 			verb = " doesn't have "
 		}
-		p.Nothing = kernel.NodeName(ip) + verb + prose.List(r.Args)
+		p.Nothing = model.NodeName(ip) + verb + prose.List(r.Args)
 		return p, nil
 	}
 	p.Findings.Add(addRemoveFindings(c, status, pairs, remove)...)
@@ -117,12 +117,12 @@ func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 		return p, nil
 	}
 	argv := append(c.KatoArgv(strings.Fields(r.Operation)...), roles...)
-	if c.StepNode(ip) != kernel.Core {
+	if c.StepNode(ip) != model.Core {
 		argv = append(argv, "--node", ip)
 	}
-	p.Facts = []kernel.Fact{{Key: "roles", Name: "roles", Value: kernel.AllRoleWords(pairs)}}
-	p.Steps = []kernel.Step{stepSetRoles.Step(kernel.Core, argv)}
-	p.Verify = []kernel.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
+	p.Facts = []model.Fact{{Key: "roles", Name: "roles", Value: model.AllRoleWords(pairs)}}
+	p.Steps = []model.Step{stepSetRoles.Step(model.Core, argv)}
+	p.Verify = []model.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
 	judge.SetWants(&p, c, rs, "", addRemoveWants(c, r.Operation, pairs)...)
 	p.Notes = p.DurationNote(c)
@@ -131,25 +131,25 @@ func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 }
 
 // addRemoveFindings refuses roles that can't be added or removed, and warns of unknown roles and of what a removal interrupts.
-func addRemoveFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNode, remove bool) (out kernel.Findings) {
+func addRemoveFindings(c model.Cluster, s kato.Status, pairs []model.RoleOnNode, remove bool) (out model.Findings) {
 	for _, on := range pairs {
 		role := on.Role
 		_, known := impact.OutageByRole[role]
 		switch hosts := c.NodesWith(role); {
 		case !remove && role == "primary":
-			out.Stop("a cluster has one core, "+kernel.NodeName(c.CoreIP())+", and only that has the role primary",
-				kernel.Advise("Leave it out, and name the other roles one by one.").NeedingOtherWords())
+			out.Stop("a cluster has one core, "+model.NodeName(c.CoreIP())+", and only that has the role primary",
+				model.Advise("Leave it out, and name the other roles one by one.").NeedingOtherWords())
 		case !remove && !known && len(hosts) == 0:
-			out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unknown-role", Subjects: []string{role},
+			out = append(out, model.Finding{Level: model.Warn, Key: "unknown-role", Subjects: []string{role},
 				Text: "alsbot doesn't know the role " + role,
-				Fix: kernel.Advice{Text: grammar.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}.And(
-					kernel.Advise("To see all roles, type %s.", c.Command("roles")))})
+				Fix: model.Advice{Text: grammar.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}.And(
+					model.Advise("To see all roles, type %s.", c.Command("roles")))})
 		case remove && (role == "base" || role == "primary"):
-			out.Stop("a node can't lose the role "+role, kernel.Advise("Leave it out.").NeedingOtherWords())
-		case remove && c.StepNode(on.Node) == kernel.Core && (role == "controller" || role == "router"):
-			out.Warn("the core needs the role "+role+", even if other nodes have it", kernel.Advise("Leave it out."))
+			out.Stop("a node can't lose the role "+role, model.Advise("Leave it out.").NeedingOtherWords())
+		case remove && c.StepNode(on.Node) == model.Core && (role == "controller" || role == "router"):
+			out.Warn("the core needs the role "+role+", even if other nodes have it", model.Advise("Leave it out."))
 		case remove && len(hosts) > 1 && slices.Contains(probe.RoleGroups["data-services"], role):
-			out.Warn("the data that "+role+" has on this node doesn't move to the others", kernel.Advice{})
+			out.Warn("the data that "+role+" has on this node doesn't move to the others", model.Advice{})
 		}
 	}
 	if remove {
@@ -160,7 +160,7 @@ func addRemoveFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNod
 
 // addRemoveWants returns the goal of the change: kato lists the node with its new set of roles, added roles run, and removed roles
 // have stopped.
-func addRemoveWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode) []state.Want {
+func addRemoveWants(c model.Cluster, operation string, pairs []model.RoleOnNode) []state.Want {
 	node, _ := c.Node(pairs[0].Node)
 	roles := slices.Clone(node.Roles)
 	value := "running"
@@ -169,17 +169,17 @@ func addRemoveWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNod
 	}
 	if operation == opRoleRemoveName {
 		value = "stopped"
-		roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: node.IP}) })
+		roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node.IP}) })
 	}
 	list := state.Want{Subject: state.Subject{Kind: judge.SubjectRoleList, Node: node.IP}, Value: judge.RolesValue(roles)}
 	return append([]state.Want{list}, judge.RoleWants(pairs, value)...)
 }
 
-func addRemoveWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
-	end := judge.Wording{Done: "Added: " + kernel.RoleWords(p.Roles), Again: kernel.ReadOutput, Facts: state.State{}}
+func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
+	end := judge.Wording{Done: "Added: " + model.RoleWords(p.Roles), Again: model.ReadOutput, Facts: state.State{}}
 	gone := state.Fact{Value: judge.RoleAbsent}
 	if r.Operation == opRoleRemoveName {
-		end.Done = "Removed: " + kernel.RoleWords(p.Roles)
+		end.Done = "Removed: " + model.RoleWords(p.Roles)
 		gone.Value = "stopped"
 	}
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
@@ -192,7 +192,7 @@ func addRemoveWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 		case slices.Contains(has, on.Role):
 			// kato stops a role before it removes it. If the removal failed, the role must still run.
 			if r.Operation == opRoleRemoveName {
-				end.Wants = append(end.Wants, judge.RoleWants([]kernel.RoleOnNode{on}, "running")...)
+				end.Wants = append(end.Wants, judge.RoleWants([]model.RoleOnNode{on}, "running")...)
 			}
 		// The status doesn't list a role that the node no longer has.
 		case unread == nil && !shown:

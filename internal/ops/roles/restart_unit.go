@@ -8,13 +8,13 @@ import (
 
 	"alsbot/internal/baseline"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/openitem"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 // This file has `restart` for plain hosts, which restarts one service of systemd in a roll.
@@ -25,23 +25,23 @@ const unitLimit = 30 * time.Minute
 const keyRestartUnit = "restart-unit"
 
 // withUnits returns `restart` for both kinds of cluster, given that for ALS.
-func withUnits(onALS kernel.Operation) kernel.Operation {
+func withUnits(onALS model.Operation) model.Operation {
 	op := onALS
-	op.Kinds = kernel.OnBoth
+	op.Kinds = model.OnBoth
 	op.AdaptToHosts = adaptRestart
-	op.Checks = func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	op.Checks = func(r model.Request, c model.Cluster) ([]model.Step, error) {
 		if c.IsHosts() {
 			return unitChecks(r, c)
 		}
 		return onALS.Checks(r, c)
 	}
-	op.Plan = func(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	op.Plan = func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 		if c.IsHosts() {
 			return planUnit(r, c, rs)
 		}
 		return onALS.Plan(r, c, rs)
 	}
-	op.Judge = func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	op.Judge = func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 		if c.IsHosts() {
 			return judgeUnit(c, p, rs)
 		}
@@ -50,7 +50,7 @@ func withUnits(onALS kernel.Operation) kernel.Operation {
 	return op
 }
 
-func adaptRestart(op *kernel.Operation) {
+func adaptRestart(op *model.Operation) {
 	op.Family = "services"
 	op.Summary = "restart a service, one host after the other"
 	op.Listing.Text = "restart a service"
@@ -58,19 +58,19 @@ func adaptRestart(op *kernel.Operation) {
 		"alsbot refuses a service that is unsafe to restart, that fails the test of its config, or that os.never_restart lists."
 	op.Proof = "the service has started anew, and each host is healthy and has its services, ports and mounts back."
 	op.Example = "restart nginx --node web1 @prod"
-	op.Params = []kernel.Param{{Name: "UNIT", Kind: kernel.KindUnit, Help: "a service of systemd, such as nginx or postgresql@15-main"}}
-	kernel.ChoosesHosts(op)
+	op.Params = []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a service of systemd, such as nginx or postgresql@15-main"}}
+	model.ChoosesHosts(op)
 }
 
 // unitOf returns the service that a request names, with its suffix.
-func unitOf(r kernel.Request) string { return baseline.Short(r.Arg(0)) + ".service" }
+func unitOf(r model.Request) string { return baseline.Short(r.Arg(0)) + ".service" }
 
 // noService matches the other kinds of unit, and a template without an instance.
 var noService = regexp.MustCompile(`(\.(socket|timer|target|mount|automount|swap|path|scope|slice|device)|@)$`)
 
-func unitChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func unitChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if noService.MatchString(baseline.Short(r.Arg(0))) {
-		return nil, kernel.Refuse(kernel.Advise("Name a service, such as nginx or postgresql@15-main.").NeedingOtherWords(),
+		return nil, model.Refuse(model.Advise("Name a service, such as nginx or postgresql@15-main.").NeedingOtherWords(),
 			"the unit %s isn't a service that can run", r.Arg(0))
 	}
 	choice, err := roll.ChooseForWork(r, c)
@@ -82,8 +82,8 @@ func unitChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 }
 
 // planUnit gives a turn to each host on which the service runs, or should run. Hosts on which it is down go first.
-func planUnit(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Restart)
+func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
 		return p, err
@@ -100,7 +100,7 @@ func planUnit(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 		why, fix := whyNotRestart(c, host, look, u)
 		switch {
 		case look.Unread != "":
-			p.Findings.Stop("The services of "+host+" can't be read: "+look.Unread, kernel.Advise("Check that host, or add --skip %s.", host))
+			p.Findings.Stop("The services of "+host+" can't be read: "+look.Unread, model.Advise("Check that host, or add --skip %s.", host))
 		case !u.Exists():
 		case why != "":
 			p.Findings.Stop("A restart of "+name+" on "+host+" "+why, fix.NeedingOtherWords())
@@ -120,7 +120,7 @@ func planUnit(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 		return p, refuseAbsentUnit(r, c, off, running)
 	}
 	if len(off) > 0 {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "unit-off", Subjects: off,
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unit-off", Subjects: off,
 			Text: "The service is switched off on " + prose.Series(off) + ", and stays off"})
 	}
 	roll.Plan(&p, c, rs, roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)})
@@ -138,8 +138,8 @@ func planUnit(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 
 // whyNotRestart says, as a predicate, why alsbot refuses to restart a unit; "" if it doesn't.
 // An unsafe service that is down may be started, if a boot would start it too.
-func whyNotRestart(c kernel.Cluster, host string, look baseline.Look, asked baseline.Unit) (why string, fix kernel.Advice) {
-	byHand := kernel.Advise("Do that by hand on %s.", host)
+func whyNotRestart(c model.Cluster, host string, look baseline.Look, asked baseline.Unit) (why string, fix model.Advice) {
+	byHand := model.Advise("Do that by hand on %s.", host)
 	if asked.IsJob() {
 		return "would repeat a job", byHand
 	}
@@ -151,16 +151,16 @@ func whyNotRestart(c kernel.Cluster, host string, look baseline.Look, asked base
 			return "would restart alsbot itself", byHand
 		case u.IsUnsafe() && (u.IsActive() || !u.Boots):
 			return "is unsafe, because " + name + " affects the host's network, sessions or containers",
-				kernel.Advise("To reboot instead, type %s.", c.Command("os", "reboot", "--all", "--node", host))
+				model.Advise("To reboot instead, type %s.", c.Command("os", "reboot", "--all", "--node", host))
 		}
 	}
 	return "", fix
 }
 
 // shouldRun reports whether a service that is down may be started. A person or a cluster manager may want one off that no boot starts.
-func shouldRun(r kernel.Request, c kernel.Cluster, host string, u baseline.Unit) bool {
+func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) bool {
 	held := c.History.Machines[host].Baseline
-	isNamed := slices.Contains(strings.Split(r.Flag(kernel.FlagNode), ","), host)
+	isNamed := slices.Contains(strings.Split(r.Flag(model.FlagNode), ","), host)
 	isInstance := strings.Contains(u.Name, "@")
 	return !u.IsStopped() || u.Boots || (held != nil && held.Has(u.Name)) || (isNamed && u.IsDisabled() && !isInstance)
 }
@@ -174,30 +174,30 @@ func followersOf(look baseline.Look, u baseline.Unit) (names []string) {
 }
 
 func unitTurn(host string, u baseline.Unit) roll.Turn {
-	id := kernel.StepID{Key: keyRestartUnit, Label: "restart " + baseline.Short(u.Name)}
+	id := model.StepID{Key: keyRestartUnit, Label: "restart " + baseline.Short(u.Name)}
 	s := id.Step(host, baseline.RestartCommand(u.Name, u.IsUnsafe())).WithLimit(unitLimit)
 	s.Guard = turn.StopsTurn
-	return roll.Turn{Node: host, Steps: []kernel.Step{s}}
+	return roll.Turn{Node: host, Steps: []model.Step{s}}
 }
 
 // refuseAbsentUnit refuses a service that runs on no host. off has the hosts on which it is switched off.
-func refuseAbsentUnit(r kernel.Request, c kernel.Cluster, off, running []string) error {
+func refuseAbsentUnit(r model.Request, c model.Cluster, off, running []string) error {
 	name := baseline.Short(unitOf(r))
-	fix := kernel.Advice{Text: grammar.DidYouMean(name, running)}.Or(kernel.Advise("These run: %s.", prose.List(running)))
+	fix := model.Advice{Text: grammar.DidYouMean(name, running)}.Or(model.Advise("These run: %s.", prose.List(running)))
 	_, isHost := c.Node(name)
 	switch {
 	case len(off) > 0:
-		return kernel.Refuse(kernel.Advise("To start a disabled service, name its host with --node.").NeedingOtherWords(),
+		return model.Refuse(model.Advise("To start a disabled service, name its host with --node.").NeedingOtherWords(),
 			"the service %s is switched off on %s", name, prose.Series(off))
 	case isHost:
-		fix = kernel.Advise("%s is a host. To reboot it, type %s.", name, c.Command("os", "reboot", "--all", "--node", name))
+		fix = model.Advise("%s is a host. To reboot it, type %s.", name, c.Command("os", "reboot", "--all", "--node", name))
 	case len(running) == 0:
-		fix = kernel.Advise("This command needs systemd. For other hosts, define a procedure: see docs/procedures.md.")
+		fix = model.Advise("This command needs systemd. For other hosts, define a procedure: see docs/procedures.md.")
 	}
-	return kernel.Refuse(fix.NeedingOtherWords(), "no host of this request has the service %s", name)
+	return model.Refuse(fix.NeedingOtherWords(), "no host of this request has the service %s", name)
 }
 
-func unitBrief(p kernel.Plan, down, up []roll.Turn, followers []string) kernel.Brief {
+func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Brief {
 	var risk, starting []string
 	for _, t := range down {
 		starting = append(starting, t.Node)
@@ -211,12 +211,12 @@ func unitBrief(p kernel.Plan, down, up []roll.Turn, followers []string) kernel.B
 	if len(followers) > 0 {
 		risk = append(risk, "systemd also restarts "+prose.Series(followers)+".")
 	}
-	return kernel.Brief{Risk: strings.TrimSpace(strings.Join(append(risk, roll.Pace(p)), " ")), Extent: roll.Extent(p)}
+	return model.Brief{Risk: strings.TrimSpace(strings.Join(append(risk, roll.Pace(p)), " ")), Extent: roll.Extent(p)}
 }
 
 // judgeUnit demands that the comparison has seen a new start of the service on each host.
-func judgeUnit(c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Account: kernel.Account{Result: "Nothing was left to restart"}}
+func judgeUnit(c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	v := model.Verdict{Outcome: model.Succeeded, Account: model.Account{Result: "Nothing was left to restart"}}
 	restarted := roll.Restarted(rs)
 	byNode := rs.ByNode()
 	_, stopped := roll.StoppedAt(p, rs)
@@ -231,12 +231,12 @@ func judgeUnit(c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdic
 		switch {
 		case r.Exit != 0:
 			v.Account.Wrong = []string{"The service " + name + " didn't start on " + s.Node}
-			v.Next = kernel.Advise("Repair %s on %s.", name, s.Node)
+			v.Next = model.Advise("Repair %s on %s.", name, s.Node)
 			roll.QuoteJournal(&v, printed.Lines(r.Output))
 		case !stopped && !slices.Contains(restarted[s.Node], name):
-			v.Outcome = kernel.Unconfirmed
+			v.Outcome = model.Unconfirmed
 			v.Account.Wrong = []string{"systemd shows no new start of " + name + " on " + s.Node}
-			v.Next = kernel.Offer("Check this: %s.", c.Command("logs", unit, "--node", s.Node))
+			v.Next = model.Offer("Check this: %s.", c.Command("logs", unit, "--node", s.Node))
 		default:
 			hosts = append(hosts, s.Node)
 			services = prose.Unique(slices.Concat(services, []string{name}, restarted[s.Node]))

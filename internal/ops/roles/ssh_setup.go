@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/printed"
 	"alsbot/internal/procedure"
@@ -31,20 +31,20 @@ var (
 const publicKey = "(ssh-rsa|ssh-ed25519|ecdsa-sha2-nistp[0-9]+) [A-Za-z0-9+/]{40,}=*"
 
 // coreReachesAll logs in from the core to every other node.
-var coreReachesAll = kernel.Task{
+var coreReachesAll = model.Task{
 	Name: "the core reaches every node by SSH without a password", Key: "ssh", On: "{ASKING}",
-	Run:    kernel.Script(precheck.SSHScript, "alsbot-ssh", "{OTHERS}"),
-	Expect: kernel.Expect{Match: "^bad=$", Else: "the core can't reach {bad} by SSH"}, Limit: 15 * time.Minute,
+	Run:    model.Script(precheck.SSHScript, "alsbot-ssh", "{OTHERS}"),
+	Expect: model.Expect{Match: "^bad=$", Else: "the core can't reach {bad} by SSH"}, Limit: 15 * time.Minute,
 }
 
 // SSHSetup is `ssh setup`, which lets the core log in to every node without a password. If the core has no key, the first run only
 // makes one, because approvers must see the key before the nodes accept it.
-var SSHSetup = kernel.Operation{
-	Name: "ssh setup", Family: familyRoles, Effect: kernel.FixedEffect(sshSetupTasks.Effect), Survey: true,
+var SSHSetup = model.Operation{
+	Name: "ssh setup", Family: familyRoles, Effect: model.FixedEffect(sshSetupTasks.Effect), Survey: true,
 	// Approval is always needed: whoever controls the core chooses the key that every node will accept.
 	Guarded: true,
 	Summary: "let the core reach every node by SSH without a password",
-	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
+	Listing: model.Listing{Topic: model.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
 	Detail: "alsbot adds the core's public key to each node's authorized_keys. " +
 		"It also reads each node's host keys on that node, and adds them to the core's known_hosts.\n" +
 		"Nothing is overwritten. If the core already has a different host key for a node, you have to correct that yourself.\n" +
@@ -61,53 +61,53 @@ var SSHSetup = kernel.Operation{
 }
 
 var sshSetupTasks = procedure.Procedure{
-	Effect: kernel.Change,
+	Effect: model.Change,
 	Once:   true, Words: sshPlaceholders,
-	Facts: []kernel.Fact{{Key: "key", Name: "the core's key", Value: "{FINGERPRINT}"}, {Key: "nodes", Name: "nodes", Value: "{AWAY}"}},
-	Checks: []kernel.Task{{
-		Name: "every node has a host key", Key: "keys", On: "all", Run: kernel.Script(sshLook, "alsbot-keys"), Level: kernel.Stop,
-		Expect: kernel.Expect{Match: "^(rsa|ecdsa|ed25519)=" + publicKey + "$", Else: "the host keys of {HERE} couldn't be read",
-			Fix: "Check that the node is reachable, then try again", Also: []kernel.Expect{
+	Facts: []model.Fact{{Key: "key", Name: "the core's key", Value: "{FINGERPRINT}"}, {Key: "nodes", Name: "nodes", Value: "{AWAY}"}},
+	Checks: []model.Task{{
+		Name: "every node has a host key", Key: "keys", On: "all", Run: model.Script(sshLook, "alsbot-keys"), Level: model.Stop,
+		Expect: model.Expect{Match: "^(rsa|ecdsa|ed25519)=" + publicKey + "$", Else: "the host keys of {HERE} couldn't be read",
+			Fix: "Check that the node is reachable, then try again", Also: []model.Expect{
 				{Match: "^own=(" + publicKey + ")?$", Else: "the public key of {HERE} can't be read", Fix: "Look at ~/.ssh there"}}},
 	}},
-	Steps: []kernel.Task{
-		{Name: "make a key for the core", Key: "core-key", On: "{KEYLESS}", Run: kernel.Script(sshKey, "alsbot-key", "core-of-{CLUSTER}")},
-		{Name: "accept the core's key", Key: "accept", On: "{AWAY}", Run: kernel.Script(sshAccept, "alsbot-accept", "{KEY} core-of-{CLUSTER}")},
-		{Name: "tell the core the nodes' host keys", Key: "known-hosts", On: "{ASKING}", Run: kernel.Script(sshKnow, "alsbot-known", "{HOSTS}")},
+	Steps: []model.Task{
+		{Name: "make a key for the core", Key: "core-key", On: "{KEYLESS}", Run: model.Script(sshKey, "alsbot-key", "core-of-{CLUSTER}")},
+		{Name: "accept the core's key", Key: "accept", On: "{AWAY}", Run: model.Script(sshAccept, "alsbot-accept", "{KEY} core-of-{CLUSTER}")},
+		{Name: "tell the core the nodes' host keys", Key: "known-hosts", On: "{ASKING}", Run: model.Script(sshKnow, "alsbot-known", "{HOSTS}")},
 	},
-	Verify: []kernel.Task{coreReachesAll, {
-		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: kernel.Script(sshLook, "alsbot-keys"),
-		Expect: kernel.Expect{Match: "^own=" + publicKey + "$", Else: "the core has no key", Then: "ssh setup"},
+	Verify: []model.Task{coreReachesAll, {
+		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: model.Script(sshLook, "alsbot-keys"),
+		Expect: model.Expect{Match: "^own=" + publicKey + "$", Else: "the core has no key", Then: "ssh setup"},
 	}},
 }
 
 // sshPlaceholders fills in the placeholders of sshSetupTasks from the checks. {ASKING} is the core if it has a key, and {KEYLESS} if
 // it has none. {AWAY} lists the nodes that the core can't reach yet, and {HOSTS} their host keys.
-func sshPlaceholders(_ kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
-	values := kernel.Placeholders{"{ASKING}": {kernel.Core}, "{KEYLESS}": nil,
-		"{OTHERS}": slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == kernel.Core })}
+func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
+	values := model.Placeholders{"{ASKING}": {model.Core}, "{KEYLESS}": nil,
+		"{OTHERS}": slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == model.Core })}
 	// Without a list of nodes, "every node" would mean only the core.
 	if err := c.RequireListedNode(""); err != nil || rs == nil {
 		return values, err
 	}
-	reached, _ := rs.Find(coreReachesAll.Key, kernel.Core)
-	keys, _ := rs.Find("keys", kernel.Core)
-	seen := kernel.KeyValues(keys.Output)
+	reached, _ := rs.Find(coreReachesAll.Key, model.Core)
+	keys, _ := rs.Find("keys", model.Core)
+	seen := model.KeyValues(keys.Output)
 	// The core has no key of its own, so this run only makes one.
 	if seen["own"] == "" {
 		values["{ASKING}"] = nil
-		values["{KEYLESS}"] = []string{kernel.Core}
+		values["{KEYLESS}"] = []string{model.Core}
 		values["{AWAY}"] = nil
 		values["{FINGERPRINT}"] = []string{"a new one, in ~/.ssh/id_rsa"}
 		return values, nil
 	}
 	values["{KEY}"] = []string{seen["own"]}
 	values["{FINGERPRINT}"] = []string{printed.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
-	values["{AWAY}"] = strings.Fields(kernel.KeyValues(reached.Output)["bad"])
+	values["{AWAY}"] = strings.Fields(model.KeyValues(reached.Output)["bad"])
 	for _, ip := range values["{AWAY}"] {
 		keys, _ := rs.Find("keys", c.StepNode(ip))
 		for _, kind := range []string{"rsa", "ecdsa", "ed25519"} {
-			if key := kernel.KeyValues(keys.Output)[kind]; key != "" {
+			if key := model.KeyValues(keys.Output)[kind]; key != "" {
 				values["{HOSTS}"] = append(values["{HOSTS}"], ip+" "+key)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/impact"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -21,31 +21,31 @@ import (
 const familyRoles = "roles"
 
 // startStopOperation returns the operation start, stop or restart.
-func startStopOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
-	op := kernel.Operation{
-		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true, Wide: name != opStartName,
+func startStopOperation(name string, action model.RoleAction, summary, detail, proof string) model.Operation {
+	op := model.Operation{
+		Name: name, Family: familyRoles, Effect: model.FixedEffect(model.Restart), Survey: true, Wide: name != opStartName,
 		Resumes: name == opStartName,
 		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    prose.Capitalized(name) + " {roles} on {target}",
-		Params: []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true,
+		Params: []model.Param{{Name: "ROLE", Kind: model.KindRole, Optional: true, Many: true,
 			Help: "roles or role groups (data-services, microcloud); default: all roles"}},
-		Flags: []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP,
+		Flags: []model.Flag{{Name: model.FlagNode, Kind: model.KindIP,
 			Help: "only this node; default: every node that has the role"}},
-		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-			if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+			if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 				return nil, err
 			}
-			probes := []kernel.Step{probe.Roles(c)}
+			probes := []model.Step{probe.Roles(c)}
 			if name == opRestartName {
-				probes = slices.Concat(probes, probe.HistoryBefore(c, kernel.Core),
-					probe.Supervised(c, probe.ExpandGroups(r.Args), r.Flag(kernel.FlagNode)))
+				probes = slices.Concat(probes, probe.HistoryBefore(c, model.Core),
+					probe.Supervised(c, probe.ExpandGroups(r.Args), r.Flag(model.FlagNode)))
 			}
 			return append(probes, precheck.Probes(c, roleNeeds(r, c))...), nil
 		},
 		Plan:  planStartStop,
 		Judge: judge.ByWants(startStopWording),
-		EarlierWants: func(_ kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+		EarlierWants: func(_ model.Request, _ model.Cluster, p model.Plan) []state.Want {
 			return startStopWants(name, p.Roles)
 		},
 	}
@@ -54,20 +54,20 @@ func startStopOperation(name string, action kernel.RoleAction, summary, detail, 
 		op.Holds = checkRestartedNode
 		op = withUnits(op)
 	case opStopName:
-		op.Undo = kernel.UndoneBy(opStartName)
+		op.Undo = model.UndoneBy(opStartName)
 	}
 	return op
 }
 
 // Start is `start`, which starts roles. A new status proves success.
-var Start = startStopOperation(opStartName, kernel.StartsRoles, "start roles", "", "a new `kato status` shows the roles running.").
-	WithListing(kernel.TopicStartStop, 20, "start roles")
+var Start = startStopOperation(opStartName, model.StartsRoles, "start roles", "", "a new `kato status` shows the roles running.").
+	WithListing(model.TopicStartStop, 20, "start roles")
 
 // Stop is `stop`, which stops roles. A new status proves success.
-var Stop = startStopOperation(opStopName, kernel.StopsRoles, "stop roles",
+var Stop = startStopOperation(opStopName, model.StopsRoles, "stop roles",
 	"Without ROLE and --node, everything on every node stops, including applications.",
 	"a new `kato status` says that the roles are stopped.").
-	WithListing(kernel.TopicStartStop, 30, "stop roles")
+	WithListing(model.TopicStartStop, 30, "stop roles")
 
 const (
 	opStartName   = "start"
@@ -77,18 +77,18 @@ const (
 
 // Restart is `restart`. New processes and a new status prove success. The status alone proves nothing, since the roles ran before
 // too.
-var Restart = startStopOperation(opRestartName, kernel.RestartsRoles, "stop roles and start them again",
+var Restart = startStopOperation(opRestartName, model.RestartsRoles, "stop roles and start them again",
 	"alsbot restarts one node at a time. It stops if kato reports an error, or if a role isn't running again within 2 minutes. "+
 		"The remaining nodes stay untouched.",
 	probe.NewProcessesWords+", and a new `kato status` shows them running.\n"+
 		"If alsbot can't see the processes, it is enough that "+probe.NewEntryWords+". Otherwise the run ends as not confirmed.").
-	WithListing(kernel.TopicStartStop, 10, "restart roles")
+	WithListing(model.TopicStartStop, 10, "restart roles")
 
 // roleNeeds returns the preconditions of every operation that changes roles. They only warn, so that they never block the repair of
 // a cluster that hangs.
-func roleNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
-	needs := []precheck.Need{{Check: precheck.NoOtherJob, Node: kernel.Core, Warn: true}}
-	if node := c.StepNode(r.Flag(kernel.FlagNode)); r.Has(kernel.FlagNode) && node != kernel.Core {
+func roleNeeds(r model.Request, c model.Cluster) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.NoOtherJob, Node: model.Core, Warn: true}}
+	if node := c.StepNode(r.Flag(model.FlagNode)); r.Has(model.FlagNode) && node != model.Core {
 		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node, Warn: true})
 	}
 	return needs
@@ -96,43 +96,43 @@ func roleNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
 
 // planStartStop plans start, stop and restart: one kato command for each node, with
 // that node's roles.
-func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
-		return kernel.Plan{}, err
+func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
+		return model.Plan{}, err
 	}
-	p := kernel.NewPlan(r, kernel.Restart)
+	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
-		f := kernel.FindingOf(kernel.Warn, err)
+		f := model.FindingOf(model.Warn, err)
 		f.Text += "; alsbot can't check afterwards whether it worked"
 		p.Findings.Add(f)
 	}
 	pairs, err := requestedRoles(r, c, status)
 	if err != nil {
-		return kernel.Plan{}, err
+		return model.Plan{}, err
 	}
 	left := slices.DeleteFunc(probe.UnlistedNodes(c.Nodes, status), func(ip string) bool {
-		return slices.ContainsFunc(pairs, func(p kernel.RoleOnNode) bool { return p.Node == ip })
+		return slices.ContainsFunc(pairs, func(p model.RoleOnNode) bool { return p.Node == ip })
 	})
 	if len(left) > 0 {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "strangers", Subjects: left,
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "strangers", Subjects: left,
 			Text: "kato's status has nodes that its list of nodes lacks, " + prose.List(left) + ": alsbot leaves their roles alone",
-			Fix:  kernel.Advise("Name one with %s.", kernel.Typed("--node IP"))})
+			Fix:  model.Advise("Name one with %s.", model.Typed("--node IP"))})
 	}
 	already := "these roles run already: "
 	if r.Operation == opStopName {
 		already = "these roles are stopped already: "
 	}
-	judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), startStopWants(r.Operation, pairs)...)
+	judge.SetWants(&p, c, rs, already+model.RoleWords(pairs), startStopWants(r.Operation, pairs)...)
 	// SetWants sets Nothing if the roles are as wanted already. A restart has work to do even then.
 	if p.Nothing != "" && r.Operation != opRestartName {
 		return p, nil
 	}
 	p.Nothing = ""
-	p.Facts = []kernel.Fact{{Key: "roles", Name: "roles", Value: kernel.AllRoleWords(pairs)}}
+	p.Facts = []model.Fact{{Key: "roles", Name: "roles", Value: model.AllRoleWords(pairs)}}
 	p.Steps = startStopSteps(r, c, pairs)
-	p.Verify = []kernel.Step{probe.Kato(c, probe.RolesAfterID, "status")}
+	p.Verify = []model.Step{probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
 	if r.Operation == opRestartName {
 		p.Verify = append(p.Verify, probe.HistoryAfter(c, rs, opRestartName)...)
@@ -147,29 +147,29 @@ func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 
 // requestedRoles returns the roles that a request is about, node by node. It
 // refuses a role that no node has, and a cluster whose roles are not known.
-func requestedRoles(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.RoleOnNode, error) {
-	have := kernel.AllRoles(c, s)
+func requestedRoles(r model.Request, c model.Cluster, s kato.Status) ([]model.RoleOnNode, error) {
+	have := model.AllRoles(c, s)
 	wanted := probe.ExpandGroups(r.Args)
-	var out []kernel.RoleOnNode
+	var out []model.RoleOnNode
 	for _, pair := range have {
-		if (len(wanted) == 0 || slices.Contains(wanted, pair.Role)) && (!r.Has(kernel.FlagNode) || r.Flag(kernel.FlagNode) == pair.Node) {
+		if (len(wanted) == 0 || slices.Contains(wanted, pair.Role)) && (!r.Has(model.FlagNode) || r.Flag(model.FlagNode) == pair.Node) {
 			out = append(out, pair)
 		}
 	}
 	for _, arg := range r.Args {
 		named := probe.ExpandGroups([]string{arg})
-		if !slices.ContainsFunc(out, func(p kernel.RoleOnNode) bool { return slices.Contains(named, p.Role) }) {
-			return nil, unknownRoleError(arg, r.Flag(kernel.FlagNode), have)
+		if !slices.ContainsFunc(out, func(p model.RoleOnNode) bool { return slices.Contains(named, p.Role) }) {
+			return nil, unknownRoleError(arg, r.Flag(model.FlagNode), have)
 		}
 	}
 	if len(out) == 0 {
-		return nil, kernel.Refuse(kernel.Advise("Name the roles: type %s.", c.Command(r.Operation, "ROLE")),
+		return nil, model.Refuse(model.Advise("Name the roles: type %s.", c.Command(r.Operation, "ROLE")),
 			"alsbot doesn't know the cluster's roles")
 	}
 	return out, nil
 }
 
-func unknownRoleError(role, node string, have []kernel.RoleOnNode) error {
+func unknownRoleError(role, node string, have []model.RoleOnNode) error {
 	var roles []string
 	for _, p := range have {
 		if (node == "" || p.Node == node) && !slices.Contains(roles, p.Role) {
@@ -181,13 +181,13 @@ func unknownRoleError(role, node string, have []kernel.RoleOnNode) error {
 	if node != "" {
 		place = "node " + node + " doesn't have"
 	}
-	return kernel.Refuse(kernel.Advice{Text: grammar.DidYouMean(role, roles)}.And(kernel.Advise("Roles: %s.", prose.ListOrNone(roles))),
+	return model.Refuse(model.Advice{Text: grammar.DidYouMean(role, roles)}.And(model.Advise("Roles: %s.", prose.ListOrNone(roles))),
 		"%s the role %s", place, role)
 }
 
 // startStopSteps returns one step for each node. The core starts first and stops
 // last, since the other nodes need it.
-func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Step {
+func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) []model.Step {
 	var nodes []string
 	roles := map[string][]string{}
 	for _, p := range pairs {
@@ -210,20 +210,20 @@ func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNod
 		}
 		return kato.ByIP(a, b)
 	})
-	var steps []kernel.Step
+	var steps []model.Step
 	for _, ip := range nodes {
 		argv := c.KatoArgv(r.Operation)
 		if len(r.Args) > 0 {
 			argv = append(argv, roles[ip]...)
 		}
-		id := kernel.StepID{Key: r.Operation, Label: r.Operation + " roles"}.For(ip, " on "+kernel.NodeName(ip))
-		if c.StepNode(ip) != kernel.Core {
+		id := model.StepID{Key: r.Operation, Label: r.Operation + " roles"}.For(ip, " on "+model.NodeName(ip))
+		if c.StepNode(ip) != model.Core {
 			argv = append(argv, "--node", ip)
 		}
 		// If one node fails, a start or stop continues with the others, and the
 		// new status tells which failed. A restart ends there: if roles do not
 		// come back on one node, the next node must not go down too.
-		step := id.Step(kernel.Core, argv)
+		step := id.Step(model.Core, argv)
 		if r.Operation == opRestartName {
 			steps = append(steps, roll.Bare(ip, step))
 		} else {
@@ -234,27 +234,27 @@ func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNod
 }
 
 // startStopFindings warns of what will stop working.
-func startStopFindings(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode, s kato.Status) []kernel.Finding {
-	var out kernel.Findings
-	if len(r.Args) == 0 && !r.Has(kernel.FlagNode) && len(c.Nodes) > 1 {
+func startStopFindings(r model.Request, c model.Cluster, pairs []model.RoleOnNode, s kato.Status) []model.Finding {
+	var out model.Findings
+	if len(r.Args) == 0 && !r.Has(model.FlagNode) && len(c.Nodes) > 1 {
 		out.Warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),
-			kernel.Advise("One role only: %s.", c.Command(r.Operation, "dea")))
+			model.Advise("One role only: %s.", c.Command(r.Operation, "dea")))
 	}
 	if r.Operation == opStartName {
 		return out
 	}
-	down := slices.DeleteFunc(slices.Clone(pairs), func(p kernel.RoleOnNode) bool { return !s.Of(p.Node, p.Role).Down() })
+	down := slices.DeleteFunc(slices.Clone(pairs), func(p model.RoleOnNode) bool { return !s.Of(p.Node, p.Role).Down() })
 	if len(down) > 0 && r.Operation == opRestartName {
-		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "starts-stopped", Subjects: []string{kernel.RoleWords(down)},
-			Text: "stopped now, and the restart starts them: " + kernel.RoleWords(down),
-			Fix:  kernel.Advise("If somebody stopped them on purpose, name the roles to restart.")})
+		out = append(out, model.Finding{Level: model.Warn, Key: "starts-stopped", Subjects: []string{model.RoleWords(down)},
+			Text: "stopped now, and the restart starts them: " + model.RoleWords(down),
+			Fix:  model.Advise("If somebody stopped them on purpose, name the roles to restart.")})
 	}
 	out = append(out, stopFindings(c, r.Operation, pairs, s)...)
 	return append(out, sharedFindings(c, pairs)...)
 }
 
 // stopFindings says what stops working with each role.
-func stopFindings(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode, s kato.Status) (out kernel.Findings) {
+func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, s kato.Status) (out model.Findings) {
 	var until string
 	switch operation {
 	case opRestartName:
@@ -262,10 +262,10 @@ func stopFindings(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode,
 	case opStopName:
 		until = ", until it starts again"
 	}
-	roles, _ := kernel.GroupByRole(pairs)
+	roles, _ := model.GroupByRole(pairs)
 	for _, role := range roles {
-		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, kernel.Lookup(operation).RoleAction, pairs, s)); w != "" {
-			out = append(out, kernel.Finding{Level: kernel.Warn, Text: role + " stops: " + w + until, Stops: true})
+		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.Lookup(operation).RoleAction, pairs, s)); w != "" {
+			out = append(out, model.Finding{Level: model.Warn, Text: role + " stops: " + w + until, Stops: true})
 		}
 	}
 	return out
@@ -273,8 +273,8 @@ func stopFindings(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode,
 
 // sharedFindings warns of processes that other roles of the same node also
 // need.
-func sharedFindings(c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Finding {
-	var out kernel.Findings
+func sharedFindings(c model.Cluster, pairs []model.RoleOnNode) []model.Finding {
+	var out model.Findings
 	for _, process := range []string{"postgresql", "redis_server"} {
 		users := kato.RolesSharing(process)
 		for _, n := range c.Nodes {
@@ -282,7 +282,7 @@ func sharedFindings(c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Findin
 			for _, role := range n.Roles {
 				switch {
 				case !slices.Contains(users, role):
-				case slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: n.IP}):
+				case slices.Contains(pairs, model.RoleOnNode{Role: role, Node: n.IP}):
 					stopping = append(stopping, role)
 				default:
 					staying = append(staying, role)
@@ -290,7 +290,7 @@ func sharedFindings(c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Findin
 			}
 			if len(stopping) > 0 && len(staying) > 0 {
 				out.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying), n.IP, process,
-					prose.List(stopping)), kernel.Advice{})
+					prose.List(stopping)), model.Advice{})
 			}
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -15,51 +15,51 @@ import (
 // This file judges start, stop and restart. The roles' state proves a start or a stop. It doesn't prove a
 // restart, since the roles ran before too: their processes must be new, or else kato must have recorded it.
 
-func startStopWants(operation string, pairs []kernel.RoleOnNode) []state.Want {
+func startStopWants(operation string, pairs []model.RoleOnNode) []state.Want {
 	if operation == opStopName {
 		return judge.RoleWants(pairs, "stopped")
 	}
 	return judge.RoleWants(pairs, "running")
 }
 
-func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	pairs := p.Roles
 	end := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(pairs), "role"))}
 	switch r.Operation {
 	case opStartName:
 		// After a stop of everything, kato may have listed only the core, so the other roles must run too.
-		if len(r.Args) == 0 && !r.Has(kernel.FlagNode) {
+		if len(r.Args) == 0 && !r.Has(model.FlagNode) {
 			end.Wants = startStopWants(opStartName, probe.OtherRoles(now, pairs))
 		}
 	case opStopName:
-		end.Done = "Stopped: " + kernel.RoleWords(pairs)
-		end.Next = kernel.Offer("To start again, type %s.", kernel.RoleCommands(c, opStartName, pairs)...)
-		var failed []kernel.RoleOnNode
+		end.Done = "Stopped: " + model.RoleWords(pairs)
+		end.Next = model.Offer("To start again, type %s.", model.RoleCommands(c, opStartName, pairs)...)
+		var failed []model.RoleOnNode
 		end.Facts, failed = afterStop(now, pairs)
 		if len(failed) > 0 {
-			end.Done += ". Failed before: " + kernel.RoleWords(failed)
+			end.Done += ". Failed before: " + model.RoleWords(failed)
 		}
 		// A role that had failed isn't running, so it is no miss that it doesn't show as stopped.
 		for _, on := range failed {
 			end.Moot = append(end.Moot, on.Subject())
 		}
-		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool { return now[on.Subject()].Value != "stopped" })
+		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool { return now[on.Subject()].Value != "stopped" })
 		if len(stopped) > 0 && len(stopped)+len(failed) < len(pairs) {
-			end.Touched = "Stopped: " + kernel.RoleWords(stopped)
+			end.Touched = "Stopped: " + model.RoleWords(stopped)
 		}
 	case opRestartName:
-		end.Done = "Restarted: " + kernel.RoleWords(pairs)
+		end.Done = "Restarted: " + model.RoleWords(pairs)
 		end.Facts, end.Wants = restartWants(c, p, rs)
-		end.Again = kernel.Advise("To check, type %s.", c.Command("logs", "supervisord"))
+		end.Again = model.Advise("To check, type %s.", c.Command("logs", "supervisord"))
 		if left := stillToRestart(pairs, end.Facts); len(left) > 0 {
-			end.Again = kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, opRestartName, left)...)
+			end.Again = model.Offer("To try again, type %s.", model.RoleCommands(c, opRestartName, left)...)
 		}
-		done := slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool {
+		done := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool {
 			is := now[on.Subject()].Value
 			return end.Facts[judge.RestartOf(on.Node)].Value != probe.CommandDone || is != "running" && is != ""
 		})
 		if len(done) > 0 {
-			end.Touched = "Restarted: " + kernel.RoleWords(done)
+			end.Touched = "Restarted: " + model.RoleWords(done)
 		}
 	}
 	return end
@@ -67,7 +67,7 @@ func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 
 // afterStop returns the roles that had failed, and so needn't stop. Its facts say that a role is in an unknown state while its
 // node doesn't answer.
-func afterStop(now state.State, pairs []kernel.RoleOnNode) (facts state.State, failed []kernel.RoleOnNode) {
+func afterStop(now state.State, pairs []model.RoleOnNode) (facts state.State, failed []model.RoleOnNode) {
 	facts = state.State{}
 	for _, on := range pairs {
 		switch now[on.Subject()].Value {
@@ -81,13 +81,13 @@ func afterStop(now state.State, pairs []kernel.RoleOnNode) (facts state.State, f
 }
 
 // restartWants wants the roles of each node to have restarted.
-func restartWants(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (facts state.State, wants []state.Want) {
+func restartWants(c model.Cluster, p model.Plan, rs model.Results) (facts state.State, wants []state.Want) {
 	facts = state.State{}
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		bad := failure.Occurred(r, failure.CleanExit)
 		node := targetNode(c, s)
-		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return on.Node != node })
+		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return on.Node != node })
 		facts[judge.RestartOf(node)] = probe.RestartsOf(c, p, rs, there).Fact(judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad))
 		wants = append(wants, state.Want{Subject: judge.RestartOf(node), Value: probe.CommandDone})
 	}
@@ -95,15 +95,15 @@ func restartWants(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (facts sta
 }
 
 // stillToRestart returns the roles that are known not to have restarted. An unknown outcome is no reason for another restart.
-func stillToRestart(pairs []kernel.RoleOnNode, now state.State) []kernel.RoleOnNode {
-	return slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool {
+func stillToRestart(pairs []model.RoleOnNode, now state.State) []model.RoleOnNode {
+	return slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool {
 		became := now[judge.RestartOf(on.Node)].Value
 		return became == probe.CommandDone || became == ""
 	})
 }
 
 // targetNode returns the node whose roles a step starts, stops or restarts.
-func targetNode(c kernel.Cluster, s kernel.Step) string {
+func targetNode(c model.Cluster, s model.Step) string {
 	if i := slices.Index(s.Argv, "--node"); i >= 0 {
 		return s.Argv[i+1]
 	}
@@ -112,7 +112,7 @@ func targetNode(c kernel.Cluster, s kernel.Step) string {
 
 // checkRestartedNode says why a restart must not go on to the next node, and whether waiting may help. It reads the status, because
 // old versions of kato exit with 0 even if the roles don't come back.
-func checkRestartedNode(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+func checkRestartedNode(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	r, _ := rs.Find(after.ResultKey(), after.Node)
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
@@ -123,7 +123,7 @@ func checkRestartedNode(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs k
 		return "", false
 	}
 	node := targetNode(c, after)
-	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w kernel.RoleOnNode) bool {
+	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w model.RoleOnNode) bool {
 		return w.Node != node
 	}))
 	return prose.List(append(down, moving...)), len(down) == 0 && len(moving) > 0

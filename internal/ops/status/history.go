@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -15,13 +15,13 @@ import (
 var stepHistory = probe.KatoStepID("history")
 
 // History is `history`, which shows the kato commands that alsbot or anyone else ran in the cluster.
-var History = kernel.Operation{
-	Name: "history", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var History = model.Operation{
+	Name: "history", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show the kato commands that anyone ran in the cluster",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 120, Text: "who ran which kato command"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 120, Text: "who ran which kato command"},
 	Example: "history @prod",
-	Flags:   kernel.NodeFlag("only this node"),
-	Plan:    probe.PlanKatoRead(stepHistory, func(r kernel.Request) []string { return kernel.WithNode(r, "history", "--json") }),
+	Flags:   model.NodeFlag("only this node"),
+	Plan:    probe.PlanKatoRead(stepHistory, func(r model.Request) []string { return model.WithNode(r, "history", "--json") }),
 	Judge:   probe.JudgeAnswer(stepHistory, judgeHistory),
 }
 
@@ -35,10 +35,10 @@ func toSecond(when string) string {
 	return t.UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
-func judgeHistory(answer kernel.Result) kernel.Verdict {
+func judgeHistory(answer model.Result) model.Verdict {
 	actions, err := probe.ReadAnswer(answer, answer.Step, kato.ReadHistory)
 	if err == nil && len(actions) == 0 {
-		return kernel.Verdict{Outcome: kernel.Succeeded, Summary: "kato's history is empty."}
+		return model.Verdict{Outcome: model.Succeeded, Summary: "kato's history is empty."}
 	}
 	// If the layout is unknown and no action was recognized, people get kato's output as it is.
 	if shown, only := probe.ShownAsItIs(answer); err != nil && len(actions) == 0 && only {
@@ -53,7 +53,7 @@ func judgeHistory(answer kernel.Result) kernel.Verdict {
 	for _, a := range actions[skipped:] {
 		rows = append(rows, []string{toSecond(a.When), a.Node, a.Status, printed.Printable(a.Command, commandShown)})
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: skipped == 0, Summary: prose.Count(len(actions), "action") + ".",
+	v := model.Verdict{Outcome: model.Succeeded, Whole: skipped == 0, Summary: prose.Count(len(actions), "action") + ".",
 		Report: prose.Table(rows), Table: rows}
 	if skipped > 0 {
 		v.Summary = fmt.Sprintf("The last %d of %d actions.", most, len(actions))

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -20,43 +20,43 @@ var (
 	stepRoleInfo = probe.KatoStepID("roles")
 	stepInfo     = probe.KatoStepID("info")
 	stepInspect  = probe.KatoStepID("inspect")
-	stepUptime   = kernel.StepID{Key: "uptime", Label: "ask how long the node has been up"}
+	stepUptime   = model.StepID{Key: "uptime", Label: "ask how long the node has been up"}
 )
 
 // Roles is `roles`, which shows the processes that make up each role.
-var Roles = kernel.Operation{
-	Name: "roles", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Roles = model.Operation{
+	Name: "roles", Family: family, Effect: model.FixedEffect(model.Read),
 	Shell:   []string{"role info"},
 	Summary: "show which processes make up a role",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 70, Text: "the processes of a role"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 70, Text: "the processes of a role"},
 	Example: "roles mysql @prod",
-	Params: []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true,
+	Params: []model.Param{{Name: "ROLE", Kind: model.KindRole, Optional: true, Many: true,
 		Help: "the roles to show; default: all roles"}},
-	Plan:  probe.PlanKatoRead(stepRoleInfo, func(r kernel.Request) []string { return append([]string{"role", "info"}, r.Args...) }),
+	Plan:  probe.PlanKatoRead(stepRoleInfo, func(r model.Request) []string { return append([]string{"role", "info"}, r.Args...) }),
 	Judge: probe.JudgeAnswer(stepRoleInfo, probe.ShowAnswer),
 }
 
 // Processes is `processes`, which shows whether each process of each node runs.
-var Processes = kernel.Operation{
-	Name: "processes", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Processes = model.Operation{
+	Name: "processes", Family: family, Effect: model.FixedEffect(model.Read),
 	Shell:   []string{"process list"},
 	Summary: "show each node's processes, and whether they are running",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 60, Text: "which processes are running"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 60, Text: "which processes are running"},
 	Example: "processes --node 10.0.0.12 @prod",
-	Flags:   kernel.NodeFlag("only this node"),
+	Flags:   model.NodeFlag("only this node"),
 	Plan:    planProcesses,
 	Judge:   judgeProcesses,
 }
 
 // planProcesses also lists the nodes if the request is for the whole cluster, so that a node which kato leaves out is noticed.
-func planProcesses(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-	if r.Has(kernel.FlagNode) {
-		return kernel.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, kernel.WithNode(r, "process", "list")...)), nil
+func planProcesses(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+	if r.Has(model.FlagNode) {
+		return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, model.WithNode(r, "process", "list")...)), nil
 	}
-	return kernel.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster"), probe.Nodes(c)), nil
+	return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster"), probe.Nodes(c)), nil
 }
 
-func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	if _, ok := rs.Of(probe.ProcessesID, ""); !ok {
 		return probe.NoAnswer()
 	}
@@ -69,7 +69,7 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		const checkRolesToo = false // This status has processes in the place of roles.
 		err = missingInStatus(p, rs, processes, checkRolesToo)
 	}
-	asked := r.Flag(kernel.FlagNode)
+	asked := r.Flag(model.FlagNode)
 	// The answer must be about the requested node alone, unless kato has named no node in it.
 	if err == nil && asked != "" && processes[""] == nil && (len(processes) > 1 || processes[asked] == nil) {
 		err = fmt.Errorf("alsbot asked kato for %s, but got %s", asked, prose.List(processes.Nodes("")))
@@ -82,7 +82,7 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		if name == "" {
 			name = asked
 		}
-		where := kernel.NodeName(name)
+		where := model.NodeName(name)
 		alike := map[kato.Condition][]string{}
 		for _, process := range processes.Roles(node) {
 			total++
@@ -98,7 +98,7 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 			bad = append(bad, fmt.Sprintf("%s on %s %s %s", prose.List(names), where, prose.IsOrAre(len(names)), condition))
 		}
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true,
+	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true,
 		Summary: "All " + prose.Count(total, "process") + " are running."}
 	if total == 1 {
 		v.Summary = "The only process is running."
@@ -109,31 +109,31 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 	if len(bad) > 0 {
 		v.Concern = true
 		v.Summary = fmt.Sprintf("%d of %s %sn't running: %s.", down, prose.Count(total, "process"), prose.IsOrAre(down), strings.Join(bad, "; "))
-		v.Next = kernel.Advise("To start a process, start its role. To find its role, type %s.", c.Command("roles"))
+		v.Next = model.Advise("To start a process, start its role. To find its role, type %s.", c.Command("roles"))
 	}
 	return v
 }
 
 // Info is `info`, which shows what `kato info` says about a node.
-var Info = kernel.Operation{
-	Name: "info", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Info = model.Operation{
+	Name: "info", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show a node's current and available roles, and the cluster's endpoint",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 80, Text: "a node's roles and endpoint"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 80, Text: "a node's roles and endpoint"},
 	Example: "info --node 10.0.0.12 @prod",
-	Flags:   kernel.NodeFlag("the node; default: the core"),
-	Plan:    probe.PlanKatoRead(stepInfo, func(r kernel.Request) []string { return kernel.WithNode(r, "info") }),
+	Flags:   model.NodeFlag("the node; default: the core"),
+	Plan:    probe.PlanKatoRead(stepInfo, func(r model.Request) []string { return model.WithNode(r, "info") }),
 	Judge:   probe.JudgeAnswer(stepInfo, probe.ShowAnswer),
 }
 
 // Uptime is `uptime`, which shows the uptime and load of every node.
-var Uptime = kernel.Operation{
-	Name: "uptime", Family: family, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
+var Uptime = model.Operation{
+	Name: "uptime", Family: family, Effect: model.FixedEffect(model.Read), Survey: true,
 	Summary:     "show how long each node has been up, and its load",
-	Listing:     kernel.Listing{Topic: kernel.TopicCheck, Rank: 100, Text: "uptime and load of each node"},
+	Listing:     model.Listing{Topic: model.TopicCheck, Rank: 100, Text: "uptime and load of each node"},
 	Overridable: true,
-	Kinds:       kernel.OnBoth,
+	Kinds:       model.OnBoth,
 	Example:     "uptime @prod",
-	Plan:        probe.PlanOnEveryNode(stepUptime, func(kernel.Cluster) []string { return []string{"uptime"} }),
+	Plan:        probe.PlanOnEveryNode(stepUptime, func(model.Cluster) []string { return []string{"uptime"} }),
 	Judge:       probe.JudgeEveryNode(stepUptime, uptimeRow, ""),
 }
 
@@ -144,18 +144,18 @@ func uptimeRow(output []byte) (text string, healthy bool) {
 }
 
 // Inspect is `inspect`, which runs kato's health tests on the core.
-var Inspect = kernel.Operation{
-	Name: "inspect", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Inspect = model.Operation{
+	Name: "inspect", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "run kato's health tests on the core",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 110, Text: "run kato's health tests"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 110, Text: "run kato's health tests"},
 	Example: "inspect @prod",
-	Plan:    probe.PlanKatoRead(stepInspect, func(kernel.Request) []string { return []string{"inspect"} }),
+	Plan:    probe.PlanKatoRead(stepInspect, func(model.Request) []string { return []string{"inspect"} }),
 	Judge:   probe.JudgeAnswer(stepInspect, judgeInspect),
 }
 
 // judgeInspect counts the tests by their lines, and compares that with kato's own count. kato's exit status says only whether a test
 // failed, and in old versions not even that.
-func judgeInspect(answer kernel.Result) kernel.Verdict {
+func judgeInspect(answer model.Result) model.Verdict {
 	tests, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
 	if answer.Trouble == "" && answer.Exit == 1 && !failure.MissingKato(answer) && !answer.Cut && len(tests.Failed) > 0 {
 		// Status 1 only says that a test has failed, so the answer is valid.
@@ -165,14 +165,14 @@ func judgeInspect(answer kernel.Result) kernel.Verdict {
 	if shown, only := probe.ShownAsItIs(answer); err != nil && len(tests.Rows) == 0 && only {
 		return shown
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(tests.Rows), Summary: fmt.Sprintf("All %d tests passed.", tests.Passed)}
+	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(tests.Rows), Summary: fmt.Sprintf("All %d tests passed.", tests.Passed)}
 	switch {
 	case err != nil:
 		read := fmt.Sprintf("%s, %d of them failed", prose.Count(tests.Passed+len(tests.Failed), "test"), len(tests.Failed))
 		return probe.PartialVerdict(err, read, v)
 	case len(tests.Failed) > 0:
 		v.Concern = true
-		v.Next = kernel.Advise("Read the output of this run for the reasons.")
+		v.Next = model.Advise("Read the output of this run for the reasons.")
 		v.Summary = fmt.Sprintf("%d of %d tests failed: %s.", len(tests.Failed), tests.Passed+len(tests.Failed), prose.List(tests.Failed))
 	}
 	v.Report = ""

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/prose"
 )
@@ -27,13 +27,13 @@ const (
 )
 
 // itemsOf returns the open items of a cluster.
-func itemsOf(c kernel.Cluster) openitem.List {
+func itemsOf(c model.Cluster) openitem.List {
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 }
 
 // withItems adds open items to a verdict. A node that is out of service is named before the verdict's own summary, and the other items
 // after it. No item changes the outcome.
-func withItems(v kernel.Verdict, items openitem.List) kernel.Verdict {
+func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Statements()
 	var before, after []string
 	for _, s := range statements[:min(len(statements), maxItemSentences)] {
@@ -55,7 +55,7 @@ func withItems(v kernel.Verdict, items openitem.List) kernel.Verdict {
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
 		case len(before) > 0 && !onlyShows:
-			v.Next = v.Next.And(kernel.Advise("After the repair, type %s.", statements[i].Do))
+			v.Next = v.Next.And(model.Advise("After the repair, type %s.", statements[i].Do))
 		}
 	}
 	v.Data.OpenItems = items.WithNext()[:min(len(items.Items), maxStoredItems)]
@@ -66,7 +66,7 @@ func isEmpty(text string) bool { return text == "" }
 
 // stillOpen returns the open items of plain hosts without those that this reading ends: an acknowledged change is over once its host
 // passes the checks.
-func stillOpen(c kernel.Cluster, hosts []hostState) openitem.List {
+func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 	return itemsOf(c).Where(func(item machine.Shown) bool {
 		passes := func(h hostState) bool { return h.name == item.Node && !h.bad() }
 		over := item.Kind == machine.Unfinished && item.Acknowledged && slices.ContainsFunc(hosts, passes)
@@ -78,7 +78,7 @@ func stillOpen(c kernel.Cluster, hosts []hostState) openitem.List {
 type listedHost struct {
 	hostState
 	open string // open has the labels of its items.
-	next kernel.Typed
+	next model.Typed
 	rank rank
 }
 
@@ -135,7 +135,7 @@ type hostTable struct {
 
 // fill sets the table and the report of a verdict. If there are open items, each host's first row has them, with the next step.
 // The table is for programs too, so it has every host. The report of a large cluster has the worst hosts, and counts the others.
-func (t hostTable) fill(v *kernel.Verdict, hosts []hostState, items openitem.List) {
+func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List) {
 	heads := t.heads
 	if len(items.Items) > 0 {
 		heads = append(slices.Clip(heads), "OPEN", "NEXT")

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/probe"
 )
@@ -17,12 +17,12 @@ func item(node string, kind machine.Kind, subjects ...string) machine.Shown {
 }
 
 func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
-	c := kernel.Cluster{Name: "web", Kind: kernel.HostsCluster}
-	var answers kernel.Results
+	c := model.Cluster{Name: "web", Kind: model.HostsCluster}
+	var answers model.Results
 	for i := range 40 {
 		host := fmt.Sprintf("web%02d", i+1)
 		c.Nodes = append(c.Nodes, kato.Node{IP: host})
-		answers = append(answers, kernel.Result{Key: probe.ContactID.Key, Node: host})
+		answers = append(answers, model.Result{Key: probe.ContactID.Key, Node: host})
 	}
 	spared := item("web20", machine.NeedsReboot)
 	spared.ByHand = true
@@ -43,19 +43,19 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 	if strings.Join(lines, "\n") != strings.Join(want, "\n") {
 		t.Errorf("the report is\n%s", v.Report)
 	}
-	if v.Outcome != kernel.Succeeded || !v.Concern || len(v.Table) != 41 {
+	if v.Outcome != model.Succeeded || !v.Concern || len(v.Table) != 41 {
 		t.Errorf("the outcome is %s, the concern %t, and the table has %d rows", v.Outcome, v.Concern, len(v.Table))
 	}
 }
 
 func TestTheOperatingSystemOfALSNodesIsShownAndIsNoConcern(t *testing.T) {
-	items := openitem.List{Cluster: "prod", Items: []machine.Shown{item(kernel.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
-	v := withItems(kernel.Verdict{Summary: "All run."}, items)
+	items := openitem.List{Cluster: "prod", Items: []machine.Shown{item(model.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
+	v := withItems(model.Verdict{Summary: "All run."}, items)
 	if v.Concern || v.Summary != "All run. A reboot is needed on the core. Security updates missing on 10.0.0.12." {
 		t.Errorf("the concern is %t, and the summary %q", v.Concern, v.Summary)
 	}
 	items.Items = append(items.Items, item("10.0.0.13", machine.Drained))
-	if v := withItems(kernel.Verdict{}, items); !v.Concern || v.Next.Offers[0] != "undrain 10.0.0.13 @prod" {
+	if v := withItems(model.Verdict{}, items); !v.Concern || v.Next.Offers[0] != "undrain 10.0.0.13 @prod" {
 		t.Errorf("with a drained node, the concern is %t, and the advice %q", v.Concern, v.Next)
 	}
 }

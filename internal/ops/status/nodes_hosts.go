@@ -3,7 +3,7 @@ package status
 import (
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // This file has `nodes` for plain hosts. It makes the same checks as `status`, and has one row for each host.
@@ -11,17 +11,17 @@ import (
 const flagAllHosts = "all"
 
 // adaptNodes gives `nodes` its help and its flag for plain hosts.
-func adaptNodes(op *kernel.Operation) {
+func adaptNodes(op *model.Operation) {
 	op.Summary = "list the hosts with their roles and their open items"
 	op.Listing.Text = "hosts and what they need"
 	op.Detail = "Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted."
-	op.Flags = []kernel.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}}
+	op.Flags = []model.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}}
 }
 
-func judgeHostList(r kernel.Request, c kernel.Cluster, rs kernel.Results) kernel.Verdict {
+func judgeHostList(r model.Request, c model.Cluster, rs model.Results) model.Verdict {
 	rowsOf := func(h hostState) [][]string {
 		node, _ := c.Node(h.name)
-		state := kernel.CheckPassed
+		state := model.CheckPassed
 		switch {
 		case h.silent:
 			state = "unreachable"

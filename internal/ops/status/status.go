@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -28,7 +28,7 @@ func roleList(roles []string) string {
 
 // judgeStatus reports which roles run. It compares kato's status with the list of nodes, because kato may leave out a node, and a
 // role that is not in the status is not known to run.
-func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	if c.IsHosts() {
 		return judgeHostStatus(c, rs)
 	}
@@ -41,7 +41,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 	rows := [][]string{{"NODE", "ROLE", "STATE"}}
 	for _, node := range status.Nodes("") {
 		for _, role := range status.Roles(node) {
-			rows = append(rows, []string{kernel.NodeName(node), role, string(status.Of(node, role))})
+			rows = append(rows, []string{model.NodeName(node), role, string(status.Of(node, role))})
 		}
 	}
 	slices.SortStableFunc(rows[1:], func(a, b []string) int { // Roles that don't run come first.
@@ -54,7 +54,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 		}
 		return -1
 	})
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(rows), Table: rows, Whole: !r.Has("all"),
+	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: !r.Has("all"),
 		Next: probe.StatusAdvice(c, status)}
 	if err == nil {
 		const checkRolesToo = true
@@ -84,8 +84,8 @@ func runningCount(status kato.Status, noun string) string {
 
 // missingInStatus compares a status with the list of nodes. It returns an error if the status lacks a node or the list can't be
 // read. If roles is true, a missing role is an error too.
-func missingInStatus(p kernel.Plan, rs kernel.Results, status kato.Status, roles bool) error {
-	if !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == probe.NodesID.Key }) {
+func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles bool) error {
+	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.NodesID.Key }) {
 		// Plans of earlier versions don't list the nodes.
 		return nil
 	}
@@ -104,13 +104,13 @@ func missingInStatus(p kernel.Plan, rs kernel.Results, status kato.Status, roles
 }
 
 // Status is `status`, which shows whether each role of each node runs.
-var Status = kernel.Operation{
-	Name: "status", Also: "health healthy check ok state", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Status = model.Operation{
+	Name: "status", Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show each node's roles, and whether they are running",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 10, Text: "which roles are running"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which roles are running"},
 	Example: "status @prod",
-	Flags:   []kernel.Flag{{Name: "all", Help: "include roles that no node has"}},
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+	Flags:   []model.Flag{{Name: "all", Help: "include roles that no node has"}},
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		if c.IsHosts() {
 			return planHostStatus(r, c), nil
 		}
@@ -118,27 +118,27 @@ var Status = kernel.Operation{
 		if r.Has("all") {
 			args = append(args, "--all")
 		}
-		return kernel.NewReadPlan(r, probe.Kato(c, probe.RolesID, args...), probe.Nodes(c)), nil
+		return model.NewReadPlan(r, probe.Kato(c, probe.RolesID, args...), probe.Nodes(c)), nil
 	},
 	Judge: judgeStatus,
-	Kinds: kernel.OnBoth, AdaptToHosts: adaptStatus,
+	Kinds: model.OnBoth, AdaptToHosts: adaptStatus,
 }
 
 // Nodes is `nodes`, which lists the nodes and their roles.
-var Nodes = kernel.Operation{
-	Name: "nodes", Shell: []string{"node list"}, Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Nodes = model.Operation{
+	Name: "nodes", Shell: []string{"node list"}, Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "list the nodes and their roles",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 50, Text: "nodes and their roles"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 50, Text: "nodes and their roles"},
 	Example: "nodes @prod",
 	Alias:   "hosts",
-	Kinds:   kernel.OnBoth, AdaptToHosts: adaptNodes,
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+	Kinds:   model.OnBoth, AdaptToHosts: adaptNodes,
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		if c.IsHosts() {
 			return planHostStatus(r, c), nil
 		}
-		return kernel.NewReadPlan(r, probe.Kato(c, probe.NodesID, "node", "list")), nil
+		return model.NewReadPlan(r, probe.Kato(c, probe.NodesID, "node", "list")), nil
 	},
-	Judge: func(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	Judge: func(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		if c.IsHosts() {
 			return judgeHostList(r, c, rs)
 		}
@@ -153,7 +153,7 @@ var Nodes = kernel.Operation{
 			}
 			rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
 		}
-		v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: prose.Count(len(nodes), "node") + ".", Report: prose.Table(rows),
+		v := model.Verdict{Outcome: model.Succeeded, Summary: prose.Count(len(nodes), "node") + ".", Report: prose.Table(rows),
 			Table: rows, Whole: true}
 		switch {
 		case err != nil:
@@ -168,32 +168,32 @@ var Nodes = kernel.Operation{
 }
 
 // Version is `version`, which shows kato's version and the generation that alsbot takes it for.
-var Version = kernel.Operation{
-	Name: "version", Shell: []string{"node version"}, Family: family, Effect: kernel.FixedEffect(kernel.Read),
+var Version = model.Operation{
+	Name: "version", Shell: []string{"node version"}, Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show the version of kato on the core",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 90, Text: "the version of kato"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 90, Text: "the version of kato"},
 	Example: "version @prod",
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		return kernel.NewReadPlan(r, probe.Kato(c, probe.VersionID, "version")), nil
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		return model.NewReadPlan(r, probe.Kato(c, probe.VersionID, "version")), nil
 	},
-	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		version, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
 		if err != nil && version != "" {
-			return probe.PartialVerdict(err, version, kernel.Verdict{Report: version + "\n"})
+			return probe.PartialVerdict(err, version, model.Verdict{Report: version + "\n"})
 		}
 		if err != nil {
-			return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+			return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
 		}
 		generation := c.Generation
 		if generation == "" {
 			generation = probe.GenerationOf(version)
 		}
 		if generation == "" {
-			return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true,
+			return model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true,
 				Summary: "kato " + version + ", a version that alsbot doesn't know.",
 				Next:    probe.FixGeneration}
 		}
-		return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Data: kernel.Data{Version: version},
+		return model.Verdict{Outcome: model.Succeeded, Whole: true, Data: model.Data{Version: version},
 			Summary: "kato " + version + ", which behaves as " + string(generation) + "."}
 	},
 }

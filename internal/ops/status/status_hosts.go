@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
@@ -16,13 +16,13 @@ import (
 
 // This file has `status` for plain hosts: contact with each host, and the checks of the config's roll.healthy.
 
-var stepHealthy = kernel.StepID{Key: "healthy", Label: "check"}
+var stepHealthy = model.StepID{Key: "healthy", Label: "check"}
 
 // checkContact is the name of the check that every host has.
 const checkContact = "contact"
 
 // adaptStatus gives `status` its help for plain hosts, where it has no flags.
-func adaptStatus(op *kernel.Operation) {
+func adaptStatus(op *model.Operation) {
 	op.Summary = "show whether each host answers and is healthy"
 	op.Listing.Text = "which hosts are healthy"
 	op.Flags = nil
@@ -31,21 +31,21 @@ func adaptStatus(op *kernel.Operation) {
 }
 
 // planHostStatus returns probes that are independent of each other, so that a dead host delays no other.
-func planHostStatus(r kernel.Request, c kernel.Cluster) kernel.Plan {
-	p := kernel.NewReadPlan(r)
+func planHostStatus(r model.Request, c model.Cluster) model.Plan {
+	p := model.NewReadPlan(r)
 	for _, host := range c.NodeNames() {
 		p.Steps = append(p.Steps, probe.Contact(host))
 		for _, t := range c.Roll.Healthy {
 			if s, applies := roll.OwnCheck(c, healthID(t), t, host); applies {
 				s.Repeatable = true
-				p.Steps = append(p.Steps, s.Tolerated().WithLimit(cmp.Or(t.Limit, kernel.ProbeLimit)))
+				p.Steps = append(p.Steps, s.Tolerated().WithLimit(cmp.Or(t.Limit, model.ProbeLimit)))
 			}
 		}
 	}
 	return p
 }
 
-func healthID(t kernel.Task) kernel.StepID { return stepHealthy.For(t.Name, ": "+t.Name) }
+func healthID(t model.Task) model.StepID { return stepHealthy.For(t.Name, ": "+t.Name) }
 
 // hostState is what `status` has found of one host.
 type hostState struct {
@@ -54,11 +54,11 @@ type hostState struct {
 	silent bool       // The host doesn't answer.
 	failed string     // the first check of roll.healthy that has failed, or ""
 	cause  string
-	fix    kernel.Advice
+	fix    model.Advice
 }
 
 // readHost returns the state of a host from the results of planHostStatus.
-func readHost(c kernel.Cluster, host string, byNode map[string]kernel.Results) hostState {
+func readHost(c model.Cluster, host string, byNode map[string]model.Results) hostState {
 	h := hostState{name: host}
 	answer, _ := byNode[host].Of(probe.ContactID, host)
 	if f, bad := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); bad {
@@ -74,8 +74,8 @@ func readHost(c kernel.Cluster, host string, byNode map[string]kernel.Results) h
 			continue
 		}
 		res, _ := byNode[check.Node].Find(check.Key, check.Node)
-		state := kernel.CheckPassed
-		if f, bad := failure.Why(res, failure.ExpectationOf(kernel.Step{Expect: &t.Expect})); bad {
+		state := model.CheckPassed
+		if f, bad := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &t.Expect})); bad {
 			state = "failed"
 			h.failed = cmp.Or(h.failed, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
@@ -83,7 +83,7 @@ func readHost(c kernel.Cluster, host string, byNode map[string]kernel.Results) h
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
 	if h.rows == nil {
-		h.rows = [][]string{{host, checkContact, kernel.CheckPassed}}
+		h.rows = [][]string{{host, checkContact, model.CheckPassed}}
 	}
 	return h
 }
@@ -91,12 +91,12 @@ func readHost(c kernel.Cluster, host string, byNode map[string]kernel.Results) h
 // bad reports whether the host is unreachable or fails a check.
 func (h hostState) bad() bool { return h.silent || h.failed != "" }
 
-func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
+func judgeHostStatus(c model.Cluster, rs model.Results) model.Verdict {
 	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "CHECK", "STATE"}, rowsOf: func(h hostState) [][]string { return h.rows }})
 }
 
 // judgeHosts says how the hosts are, and what they still need.
-func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Verdict {
+func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdict {
 	var hosts, bad []hostState
 	byNode := rs.ByNode()
 	for _, host := range c.NodeNames() {
@@ -107,7 +107,7 @@ func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Ver
 		}
 	}
 	items := stillOpen(c, hosts)
-	count := &kernel.RoleCount{Healthy: new([]string), Down: len(bad), Text: hostsSentence(c, bad)}
+	count := &model.RoleCount{Healthy: new([]string), Down: len(bad), Text: hostsSentence(c, bad)}
 	for _, h := range hosts {
 		if !h.bad() {
 			*count.Healthy = append(*count.Healthy, h.name)
@@ -116,7 +116,7 @@ func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Ver
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: kernel.Data{Roles: count}}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
 	table.fill(&v, hosts, items)
 	if len(bad) == 0 {
 		if out := items.Where(machine.Shown.OutOfService).Nodes(); len(out) > 0 {
@@ -126,16 +126,16 @@ func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Ver
 	}
 	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
 	v.Summary += " " + cause
-	v.Next = bad[0].fix.Or(kernel.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
+	v.Next = bad[0].fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
 	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
 	if allSilent {
-		return kernel.Verdict{Outcome: kernel.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
+		return model.Verdict{Outcome: model.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
 	}
 	return withItems(v, items)
 }
 
 // othersSentence says that the hosts that are in service are well. It returns "" if there is none.
-func othersSentence(c kernel.Cluster, others int) string {
+func othersSentence(c model.Cluster, others int) string {
 	checked := len(c.Roll.Healthy) > 0
 	switch {
 	case others == 0:
@@ -154,7 +154,7 @@ func othersSentence(c kernel.Cluster, others int) string {
 const maxNamedHosts = 3
 
 // hostsSentence says in one sentence how the hosts are.
-func hostsSentence(c kernel.Cluster, bad []hostState) string {
+func hostsSentence(c model.Cluster, bad []hostState) string {
 	all := len(c.Nodes)
 	checked := len(c.Roll.Healthy) > 0
 	switch {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/procedure"
 )
@@ -19,21 +19,21 @@ var storagePrepare string
 
 const flagDevice = "device"
 
-var volumeMounted = kernel.Task{
+var volumeMounted = model.Task{
 	Name: "the volume is mounted, now and after a reboot", Key: "device", On: "{NODE}",
-	Run: kernel.Script(storageProbe, "alsbot-device", "{PATH}", "{DEVICE}"),
-	Expect: kernel.Expect{
+	Run: model.Script(storageProbe, "alsbot-device", "{PATH}", "{DEVICE}"),
+	Expect: model.Expect{
 		Match: "^mounted={PATH}$", Else: "{DEVICE} isn't mounted at {PATH}",
-		Also: []kernel.Expect{{Match: "^fstab=yes$", Else: "/etc/fstab doesn't mount {PATH} after a reboot"}},
+		Also: []model.Expect{{Match: "^fstab=yes$", Else: "/etc/fstab doesn't mount {PATH} after a reboot"}},
 	},
 }
 
 // Prepare is the operation `storage prepare`. It sets up a volume for the data that `relocate` moves, which the ALS handbook
 // leaves to the administrator (see "Relocating Services, Droplets, and Containers").
-var Prepare = kernel.Operation{
-	Name: "storage prepare", Family: familyStorage, Effect: kernel.FixedEffect(storageTasks.Effect), Survey: true,
+var Prepare = model.Operation{
+	Name: "storage prepare", Family: familyStorage, Effect: model.FixedEffect(storageTasks.Effect), Survey: true,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
-	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 40, Text: "format and mount a volume"},
+	Listing: model.Listing{Topic: model.TopicSetup, Rank: 40, Text: "format and mount a volume"},
 	Detail: "alsbot formats only an empty device. " +
 		"It mounts an existing ext3 or ext4 filesystem unchanged, and refuses any other content.\n" +
 		"It then creates a directory such as PATH/services for each kind of data that `relocate` can move on this node. " +
@@ -44,7 +44,7 @@ var Prepare = kernel.Operation{
 	Example: "storage prepare /mnt/data --device /dev/vdb --node 10.0.0.11 @prod",
 	Asks:    "Set up {device} as {PATH} on {target}",
 	Params:  storageTasks.Params,
-	Flags: append([]kernel.Flag{{Name: flagDevice, Kind: kernel.KindPath, Required: true, Help: "the whole volume, such as /dev/vdb"}},
+	Flags: append([]model.Flag{{Name: flagDevice, Kind: model.KindPath, Required: true, Help: "the whole volume, such as /dev/vdb"}},
 		quotaNode...),
 	Checks: procedure.Checks(storageTasks),
 	Plan:   procedure.Plan(storageTasks),
@@ -52,15 +52,15 @@ var Prepare = kernel.Operation{
 }
 
 var storageTasks = procedure.Procedure{
-	Effect: kernel.Change,
-	Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "the mount point: a new or empty directory"}},
+	Effect: model.Change,
+	Params: []model.Param{{Name: "PATH", Kind: model.KindPath, Help: "the mount point: a new or empty directory"}},
 	Once:   true, Words: storageWords,
-	Facts: []kernel.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "device", Name: "device", Value: "{DEVICE}"},
+	Facts: []model.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "device", Name: "device", Value: "{DEVICE}"},
 		{Key: "holds", Name: "it holds", Value: "{HOLDS}"}, {Key: "to", Name: "mounted at", Value: "{PATH}"}},
-	Checks: []kernel.Task{procedure.SudoTask("{NODE}"), {
-		Name: "the volume and its directory can be used", Key: volumeMounted.Key, On: "{NODE}", Run: volumeMounted.Run, Level: kernel.Stop,
-		Expect: kernel.Expect{Match: "^size=", Else: "there is no device {DEVICE} on {HERE}", Fix: "To list them, run lsblk on the node",
-			Also: []kernel.Expect{
+	Checks: []model.Task{procedure.SudoTask("{NODE}"), {
+		Name: "the volume and its directory can be used", Key: volumeMounted.Key, On: "{NODE}", Run: volumeMounted.Run, Level: model.Stop,
+		Expect: model.Expect{Match: "^size=", Else: "there is no device {DEVICE} on {HERE}", Fix: "To list them, run lsblk on the node",
+			Also: []model.Expect{
 				{Match: "^device=(empty|ext3|ext4)$", Else: "{DEVICE} on {HERE} isn't empty: it holds {device}",
 					Fix: "Use an empty volume, or clear this one on the node if no one needs its data"},
 				{Match: "^mounted=({PATH})?$", Else: "{DEVICE} is mounted at {mounted}", Fix: "Name that directory, or unmount it first"},
@@ -72,27 +72,27 @@ var storageTasks = procedure.Procedure{
 					Fix: "Choose a new or empty directory"},
 			}},
 	}},
-	Steps: append([]kernel.Task{
+	Steps: append([]model.Task{
 		{Name: "make the filesystem and mount it", Key: "storage", On: "{NODE}",
-			Run: kernel.Script(storagePrepare, "alsbot-storage", "{PATH}", "{DEVICE}", "{HOLDS}", "{RUN}", "{DIRECTORIES}")},
+			Run: model.Script(storagePrepare, "alsbot-storage", "{PATH}", "{DEVICE}", "{HOLDS}", "{RUN}", "{DIRECTORIES}")},
 		procedure.RemoveTask("fstab-copy", "{NODE}", "/etc/fstab.alsbot"),
 	}, quotaSteps...),
-	Verify: []kernel.Task{volumeMounted, quotasOn},
+	Verify: []model.Task{volumeMounted, quotasOn},
 }
 
 // storageWords returns the placeholders of storageTasks. It refuses a device outside /dev, and a directory of the operating system.
-func storageWords(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
+func storageWords(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
 	to := r.Arg(0)
 	device := r.Flag(flagDevice)
 	if !strings.HasPrefix(device, "/dev/") {
-		return nil, kernel.Refuse(kernel.Advise("Name it as %s on the node does, such as /dev/vdb.", kernel.Typed("lsblk")),
+		return nil, model.Refuse(model.Advise("Name it as %s on the node does, such as /dev/vdb.", model.Typed("lsblk")),
 			"%s isn't a device", device)
 	}
 	if s, own := precheck.SystemDir(to); own {
-		return nil, kernel.Refuse(kernel.Advise("Choose another directory, such as /mnt/data."),
+		return nil, model.Refuse(model.Advise("Choose another directory, such as /mnt/data."),
 			"%s is part of the node's operating system (%s)", to, s)
 	}
-	ip, err := kernel.NamedNode(r, c)
+	ip, err := model.NamedNode(r, c)
 	node, _ := c.Node(ip)
 	probe, _ := rs.Find(volumeMounted.Key, c.StepNode(ip))
 	// Each kind of data on the node gets a directory, unless the mount point itself is named after one kind.
@@ -106,6 +106,6 @@ func storageWords(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 			directories = append(directories, what)
 		}
 	}
-	return kernel.Placeholders{"{NODE}": {ip}, "{DEVICE}": {device}, "{MOUNT}": {to}, "{HOLDS}": {kernel.KeyValues(probe.Output)["device"]},
+	return model.Placeholders{"{NODE}": {ip}, "{DEVICE}": {device}, "{MOUNT}": {to}, "{HOLDS}": {model.KeyValues(probe.Output)["device"]},
 		"{DIRECTORIES}": {strings.Join(directories, " ")}}, err
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"alsbot/internal/failure"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/procedure"
 	"alsbot/internal/prose"
@@ -16,37 +16,37 @@ import (
 var quotaEnable string
 
 var (
-	quotaParam = []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "any directory on the filesystem"}}
-	quotaNode  = kernel.NodeFlag("the node; required if the cluster has several")
+	quotaParam = []model.Param{{Name: "PATH", Kind: model.KindPath, Help: "any directory on the filesystem"}}
+	quotaNode  = model.NodeFlag("the node; required if the cluster has several")
 )
 
 // expectFilesystem expects an answer about the filesystem of a directory.
-func expectFilesystem(also ...kernel.Expect) kernel.Expect {
-	return kernel.Expect{Match: "^mount=/", Else: "there is no directory {PATH} on {HERE}", Fix: "Mount the filesystem first", Also: also}
+func expectFilesystem(also ...model.Expect) model.Expect {
+	return model.Expect{Match: "^mount=/", Else: "there is no directory {PATH} on {HERE}", Fix: "Mount the filesystem first", Also: also}
 }
 
 // quotasOn checks that a filesystem's quotas are on, and that the boot script turns them on.
-var quotasOn = kernel.Task{
-	Name: "quotas are on, and set in the boot script", Key: "quota", On: "{NODE}", Run: kernel.Script(placeProbe, "alsbot-place", "{PATH}"),
+var quotasOn = model.Task{
+	Name: "quotas are on, and set in the boot script", Key: "quota", On: "{NODE}", Run: model.Script(placeProbe, "alsbot-place", "{PATH}"),
 	Expect: expectFilesystem(
-		kernel.Expect{Match: "^quotas=on$", Else: "quotas of {mount} are {quotas}"},
-		kernel.Expect{Match: "^block=", Else: "quotas of {mount} are on, but the boot script does not turn them on"},
-		kernel.Expect{Match: "^block=yes$", Else: "quotas of {mount} are on, but the boot script may exit before it turns them on"}),
+		model.Expect{Match: "^quotas=on$", Else: "quotas of {mount} are {quotas}"},
+		model.Expect{Match: "^block=", Else: "quotas of {mount} are on, but the boot script does not turn them on"},
+		model.Expect{Match: "^block=yes$", Else: "quotas of {mount} are on, but the boot script may exit before it turns them on"}),
 }
 
 // quotaSteps turn quotas on. They are also the last steps of `storage prepare`.
-var quotaSteps = []kernel.Task{
-	{Name: "enable quotas", Key: "quota-enable", On: "{NODE}", Run: kernel.Script(quotaEnable, "alsbot-quota", "{MOUNT}", "{RUN}")},
+var quotaSteps = []model.Task{
+	{Name: "enable quotas", Key: "quota-enable", On: "{NODE}", Run: model.Script(quotaEnable, "alsbot-quota", "{MOUNT}", "{RUN}")},
 	procedure.RemoveTask("boot-script-copy", "{NODE}", "/etc/init.d/setup_helion_lxc.alsbot", "/etc/init.d/setup_stackato_lxc.alsbot"),
 }
 
 // QuotaEnable is the operation `quota enable`. Without quotas, the disk limits of the filesystem service and of containers are not
 // enforced.
-var QuotaEnable = kernel.Operation{
-	Name: "quota enable", Family: familyStorage, Effect: kernel.FixedEffect(quotaTasks.Effect), Survey: true,
+var QuotaEnable = model.Operation{
+	Name: "quota enable", Family: familyStorage, Effect: model.FixedEffect(quotaTasks.Effect), Survey: true,
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
 	Summary: "turn a filesystem's quotas on, now and after every reboot",
-	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 90, Text: "turn quotas on"},
+	Listing: model.Listing{Topic: model.TopicSetup, Rank: 90, Text: "turn quotas on"},
 	Detail: "alsbot remounts the filesystem with quota options, checks it, and turns its quotas on. " +
 		"It adds a block to the boot script that does the same after a reboot.\n" +
 		"alsbot keeps a copy of the previous boot script next to the new one. " +
@@ -55,8 +55,8 @@ var QuotaEnable = kernel.Operation{
 	Example: "quota enable /mnt/containers --node 10.0.0.12 @prod",
 	Params:  quotaTasks.Params,
 	Flags:   quotaNode,
-	Shows: func(r kernel.Request) []string {
-		return []string{kernel.Command(kernel.Request{Operation: "quota status", Args: r.Args, Flags: r.Plain().Flags})}
+	Shows: func(r model.Request) []string {
+		return []string{model.Command(model.Request{Operation: "quota status", Args: r.Args, Flags: r.Plain().Flags})}
 	},
 	Checks: procedure.Checks(quotaTasks),
 	Plan:   procedure.Plan(quotaTasks),
@@ -64,60 +64,60 @@ var QuotaEnable = kernel.Operation{
 }
 
 var quotaTasks = procedure.Procedure{
-	Effect: kernel.Change,
+	Effect: model.Change,
 	Params: quotaParam,
 	Once:   true,
-	Words: func(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
-		node, err := kernel.NamedNode(r, c)
+	Words: func(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
+		node, err := model.NamedNode(r, c)
 		seen, _ := rs.Find(quotasOn.Key, c.StepNode(node))
-		return kernel.Placeholders{"{NODE}": {node}, "{MOUNT}": {kernel.KeyValues(seen.Output)["mount"]}}, err
+		return model.Placeholders{"{NODE}": {node}, "{MOUNT}": {model.KeyValues(seen.Output)["mount"]}}, err
 	},
-	Facts: []kernel.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "filesystem", Name: "filesystem", Value: "{MOUNT}"}},
-	Checks: []kernel.Task{
-		{Name: "it is an ext filesystem of its own", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: kernel.Stop,
+	Facts: []model.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "filesystem", Name: "filesystem", Value: "{MOUNT}"}},
+	Checks: []model.Task{
+		{Name: "it is an ext filesystem of its own", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: model.Stop,
 			Expect: expectFilesystem(
-				kernel.Expect{Match: "^(mount=/.|real=/$)", Else: "{PATH} has no filesystem of its own",
+				model.Expect{Match: "^(mount=/.|real=/$)", Else: "{PATH} has no filesystem of its own",
 					Fix: "Mount one there first, or name / if you mean the root"},
-				kernel.Expect{Match: "^type=ext", Else: "{mount} is a {type} filesystem, but these quotas need ext3 or ext4",
+				model.Expect{Match: "^type=ext", Else: "{mount} is a {type} filesystem, but these quotas need ext3 or ext4",
 					Fix: "Use an ext4 filesystem"})},
-		{Name: "it is mounted after a reboot", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: kernel.Warn,
-			Expect: kernel.Expect{Match: "^fstab=yes$", Else: "/etc/fstab on {HERE} doesn't mount it after a reboot"}},
+		{Name: "it is mounted after a reboot", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: model.Warn,
+			Expect: model.Expect{Match: "^fstab=yes$", Else: "/etc/fstab on {HERE} doesn't mount it after a reboot"}},
 		procedure.SudoTask("{NODE}"),
 	},
 	Steps:  quotaSteps,
-	Verify: []kernel.Task{quotasOn},
+	Verify: []model.Task{quotasOn},
 }
 
 // QuotaStatus is the operation `quota status`.
-var QuotaStatus = kernel.Operation{
-	Name: "quota status", Family: familyStorage, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
+var QuotaStatus = model.Operation{
+	Name: "quota status", Family: familyStorage, Effect: model.FixedEffect(model.Read), Survey: true,
 	Summary: "show whether a filesystem's quotas are on, now and after a reboot",
-	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 80, Text: "whether quotas are on"},
+	Listing: model.Listing{Topic: model.TopicSetup, Rank: 80, Text: "whether quotas are on"},
 	Example: "quota status /mnt/containers --node 10.0.0.12 @prod",
 	Params:  quotaParam,
 	Flags:   quotaNode,
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		node, err := kernel.NamedNode(r, c)
-		return kernel.NewReadPlan(r, kernel.StepID{Key: quotasOn.Key, Label: "look at the filesystem"}.Probe(c.StepNode(node),
-			kernel.Script(placeProbe, "alsbot-place", r.Arg(0)))), err
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		node, err := model.NamedNode(r, c)
+		return model.NewReadPlan(r, model.StepID{Key: quotasOn.Key, Label: "look at the filesystem"}.Probe(c.StepNode(node),
+			model.Script(placeProbe, "alsbot-place", r.Arg(0)))), err
 	},
-	Judge: func(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	Judge: func(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		probe, _ := rs.Find(quotasOn.Key, "")
-		want := procedure.FillExpect(expectFilesystem(), kernel.Placeholders{"{PATH}": r.Args})
-		if f, failed := failure.Why(probe, failure.ExpectationOf(kernel.Step{Expect: want})); failed {
-			return kernel.Verdict{Outcome: kernel.Failed, Summary: prose.Sentence(f.Reason), Next: f.Fix.Or(kernel.ReadOutput)}
+		want := procedure.FillExpect(expectFilesystem(), model.Placeholders{"{PATH}": r.Args})
+		if f, failed := failure.Why(probe, failure.ExpectationOf(model.Step{Expect: want})); failed {
+			return model.Verdict{Outcome: model.Failed, Summary: prose.Sentence(f.Reason), Next: f.Fix.Or(model.ReadOutput)}
 		}
 		var rows [][]string
-		seen := kernel.KeyValues(probe.Output)
+		seen := model.KeyValues(probe.Output)
 		for _, key := range slices.Sorted(maps.Keys(seen)) {
 			rows = append(rows, []string{key, printed.Printable(seen[key], 160)})
 		}
-		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: prose.Table(rows), Summary: prose.Capitalized(quotasOn.Name) + "."}
-		if f, off := failure.Why(probe, failure.ExpectationOf(kernel.Step{Expect: &quotasOn.Expect})); off {
+		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Summary: prose.Capitalized(quotasOn.Name) + "."}
+		if f, off := failure.Why(probe, failure.ExpectationOf(model.Step{Expect: &quotasOn.Expect})); off {
 			v.Concern = true
 			v.Summary = prose.Sentence(f.Reason)
-			v.Next = kernel.Offer("To turn them on, type %s.",
-				c.Command(kernel.Command(kernel.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags})))
+			v.Next = model.Offer("To turn them on, type %s.",
+				c.Command(model.Command(model.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags})))
 		}
 		return v
 	},

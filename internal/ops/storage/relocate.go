@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/failure"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/printed"
 	"alsbot/internal/probe"
@@ -34,42 +34,42 @@ var dataProbe string
 const familyStorage = "storage"
 
 var (
-	probePlace      = kernel.StepID{Key: "place", Label: "look at the new place"}
-	probePlaceAfter = kernel.StepID{Key: "place-after", Label: "look at the new place again"}
-	stepStopNode    = kernel.StepID{Key: "node-stop", Label: "stop the node's roles"}
-	stepStartNode   = kernel.StepID{Key: "node-start", Label: "start the node's roles"}
-	stepRelocate    = kernel.StepID{Key: "relocate", Label: "relocate"}
-	probeData       = kernel.StepID{Key: "data", Label: "measure what is to move"}
-	stepBefore      = kernel.StepID{Key: "data-before", Label: "measure it before the move"}
-	stepAfter       = kernel.StepID{Key: "data-moved", Label: "measure it at the new place"}
-	probeDataAfter  = kernel.StepID{Key: "data-after", Label: "look at the old place again"}
+	probePlace      = model.StepID{Key: "place", Label: "look at the new place"}
+	probePlaceAfter = model.StepID{Key: "place-after", Label: "look at the new place again"}
+	stepStopNode    = model.StepID{Key: "node-stop", Label: "stop the node's roles"}
+	stepStartNode   = model.StepID{Key: "node-start", Label: "start the node's roles"}
+	stepRelocate    = model.StepID{Key: "relocate", Label: "relocate"}
+	probeData       = model.StepID{Key: "data", Label: "measure what is to move"}
+	stepBefore      = model.StepID{Key: "data-before", Label: "measure it before the move"}
+	stepAfter       = model.StepID{Key: "data-moved", Label: "measure it at the new place"}
+	probeDataAfter  = model.StepID{Key: "data-after", Label: "look at the old place again"}
 )
 
 // dataStep returns the step that measures the first directory that exists. It
 // may take long on a big disk, so it tolerates a failure: the move is possible
 // without a figure.
-func dataStep(id kernel.StepID, node string, places ...string) kernel.Step {
-	return id.Probe(node, kernel.Script(dataProbe, "alsbot-data", places...)).Tolerated().WithLimit(10 * time.Minute)
+func dataStep(id model.StepID, node string, places ...string) model.Step {
+	return id.Probe(node, model.Script(dataProbe, "alsbot-data", places...)).Tolerated().WithLimit(10 * time.Minute)
 }
 
 // RelocateServices is the operation `relocate services`.
 var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services").
-	WithListing(kernel.TopicSetup, 50, "move service data")
+	WithListing(model.TopicSetup, 50, "move service data")
 
 // RelocateDroplets is the operation `relocate droplets`.
 var RelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem",
 	"/mnt/ebs/droplets").
-	WithListing(kernel.TopicSetup, 60, "move app droplets")
+	WithListing(model.TopicSetup, 60, "move app droplets")
 
 // RelocateContainers is the operation `relocate containers`.
 var RelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers").
-	WithListing(kernel.TopicSetup, 70, "move DEA containers")
+	WithListing(model.TopicSetup, 70, "move DEA containers")
 
 // relocateOp returns a relocation. It is proven by measuring both places and
 // by a new status.
-func relocateOp(what, summary, example string) kernel.Operation {
-	return kernel.Operation{
-		Name: "relocate " + what, Family: familyStorage, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
+func relocateOp(what, summary, example string) model.Operation {
+	return model.Operation{
+		Name: "relocate " + what, Family: familyStorage, Effect: model.FixedEffect(model.Restart), Survey: true,
 		Summary: summary,
 		Detail: "alsbot first checks that the data fits. " +
 			"It then stops all roles on the node, moves the data, and starts the roles again, even after a failure.\n" +
@@ -80,15 +80,15 @@ func relocateOp(what, summary, example string) kernel.Operation {
 			"new `kato status` shows the roles running.",
 		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
 		Asks:    "Move the " + what + " of {target} to {PATH}",
-		Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath,
+		Params: []model.Param{{Name: "PATH", Kind: model.KindPath,
 			Help: "an existing directory on the node: empty, or with a subdirectory named " + what}},
-		Flags: kernel.NodeFlag("the node; required if several nodes have this data"),
-		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		Flags: model.NodeFlag("the node; required if several nodes have this data"),
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 			ip, err := dataNode(r, c)
 			if err != nil {
 				return nil, err
 			}
-			probes := []kernel.Step{probePlace.Probe(c.StepNode(ip), kernel.Script(placeProbe, "alsbot-place", r.Arg(0), what)), probe.Roles(c),
+			probes := []model.Step{probePlace.Probe(c.StepNode(ip), model.Script(placeProbe, "alsbot-place", r.Arg(0), what)), probe.Roles(c),
 				dataStep(probeData, c.StepNode(ip), precheck.DataDirs(what)...)}
 			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
 		},
@@ -107,12 +107,12 @@ var dataRoles = map[string][]string{
 
 // dataNode returns the node that holds what is moved. If several do, the
 // request must name one.
-func dataNode(r kernel.Request, c kernel.Cluster) (string, error) {
-	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+func dataNode(r model.Request, c model.Cluster) (string, error) {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return "", err
 	}
 	if s, own := precheck.SystemDir(r.Arg(0)); own {
-		return "", kernel.Refuse(kernel.Advise("Choose a mounted directory, e.g. /mnt/data."), "%s is part of the node's operating system (%s)",
+		return "", model.Refuse(model.Advise("Choose a mounted directory, e.g. /mnt/data."), "%s is part of the node's operating system (%s)",
 			r.Arg(0), s)
 	}
 	var have []string
@@ -122,21 +122,21 @@ func dataNode(r kernel.Request, c kernel.Cluster) (string, error) {
 		}
 	}
 	what := strings.TrimPrefix(r.Operation, "relocate ")
-	switch ip := r.Flag(kernel.FlagNode); {
+	switch ip := r.Flag(model.FlagNode); {
 	case ip != "" && len(have) > 0 && !slices.Contains(have, ip):
-		return "", kernel.Refuse(kernel.Advise("Choose one of %s.", prose.List(have)), "node %s holds no %s", ip, what)
+		return "", model.Refuse(model.Advise("Choose one of %s.", prose.List(have)), "node %s holds no %s", ip, what)
 	case ip != "":
 		return ip, nil
 	case len(have) == 1:
 		return have[0], nil
 	case len(have) == 0:
-		return "", kernel.Refuse(kernel.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
+		return "", model.Refuse(model.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
 	}
-	return "", kernel.Refuse(kernel.Advise("Which node? Add --node: %s.", prose.List(have)), "%d nodes hold %s", len(have), what)
+	return "", model.Refuse(model.Advise("Which node? Add --node: %s.", prose.List(have)), "%d nodes hold %s", len(have), what)
 }
 
-func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Restart)
+func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
 	ip, err := dataNode(r, c)
 	if err != nil {
@@ -144,7 +144,7 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	}
 	what := strings.TrimPrefix(r.Operation, "relocate ")
 	probed, _ := rs.Of(probePlace, "")
-	seen := kernel.KeyValues(probed.Output)
+	seen := model.KeyValues(probed.Output)
 	to := r.Arg(0)
 	// PATH has a subdirectory that is named after the data, so the data goes there.
 	if seen["inside"] == "yes" {
@@ -159,23 +159,23 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	}
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
-		p.Findings.Add(kernel.FindingOf(kernel.Warn, err))
+		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
-	all := kernel.RolesOnNodes(c, []string{ip}, status)
+	all := model.RolesOnNodes(c, []string{ip}, status)
 	if len(all) == 0 {
-		p.Findings.Stop("alsbot doesn't know which roles "+kernel.NodeName(ip)+" has, and all of them would stop",
-			kernel.Advise("To check, type %s and %s.", c.Command("nodes"), c.Command("status")))
+		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has, and all of them would stop",
+			model.Advise("To check, type %s and %s.", c.Command("nodes"), c.Command("status")))
 		return p, nil
 	}
 	pairs, stop, start := stopAndStart(c, all, status)
 	if what == "droplets" && len(c.NodesWith("controller")) > 1 {
 		p.Findings.Warn("several controllers share the droplets: this moves them for all",
-			kernel.Advise("Check that every controller sees the new place."))
+			model.Advise("Check that every controller sees the new place."))
 	}
 	node := c.StepNode(ip)
-	p.Facts = append([]kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(ip)}, {Key: "from", Name: "from", Value: what},
+	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(ip)}, {Key: "from", Name: "from", Value: what},
 		{Key: "to", Name: "to", Value: to + " on " + printed.QuotedName(seen["mount"], 100)}}, pausedFacts(all, pairs)...)
-	p.Steps = []kernel.Step{
+	p.Steps = []model.Step{
 		stepStopNode.Step(node, stop),
 		dataStep(stepBefore, node, precheck.DataDirs(what)...),
 		stepRelocate.Step(node, c.KatoArgv("relocate", what, to)),
@@ -184,31 +184,31 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	if len(pairs) > 0 {
 		p.Steps = append(p.Steps, stepStartNode.Step(node, start).AsCleanup())
 	}
-	p.Verify = []kernel.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
+	p.Verify = []model.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
 		probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
 	judge.SetWants(&p, c, rs, "", append(relocateWants(seen["real"], seen["device"]), judge.RoleWants(pairs, "running")...)...)
 	if source.known {
-		p.Note(kernel.SubjectBytes, strconv.FormatInt(source.bytes, 10))
+		p.Note(model.SubjectBytes, strconv.FormatInt(source.bytes, 10))
 	}
 	p.Notes = append(p.DurationNote(c), sizeNotes(source, seen["free"])...)
 	return p, nil
 }
 
 // pausedFacts says which of a node's roles stop and start, and which stay stopped.
-func pausedFacts(all, running []kernel.RoleOnNode) []kernel.Fact {
-	facts := []kernel.Fact{{Key: "stopping-roles", Name: "roles that stop and start", Value: prose.TextOrNone(kernel.AllRoleWords(running))}}
+func pausedFacts(all, running []model.RoleOnNode) []model.Fact {
+	facts := []model.Fact{{Key: "stopping-roles", Name: "roles that stop and start", Value: prose.TextOrNone(model.AllRoleWords(running))}}
 	if len(running) >= len(all) {
 		return facts
 	}
-	stopped := slices.DeleteFunc(all, func(w kernel.RoleOnNode) bool { return slices.Contains(running, w) })
-	return append(facts, kernel.Fact{Key: "stopped-roles", Name: "roles that are stopped, and stay so", Value: kernel.AllRoleWords(stopped)})
+	stopped := slices.DeleteFunc(all, func(w model.RoleOnNode) bool { return slices.Contains(running, w) })
+	return append(facts, model.Fact{Key: "stopped-roles", Name: "roles that are stopped, and stay so", Value: model.AllRoleWords(stopped)})
 }
 
 // stopAndStart returns the running roles, and the commands that stop and start them. If some roles are already stopped, the
 // commands name the others, because a plain `kato start` would start all.
-func stopAndStart(c kernel.Cluster, all []kernel.RoleOnNode, status kato.Status) (pairs []kernel.RoleOnNode, stop, start []string) {
-	pairs = slices.DeleteFunc(slices.Clone(all), func(w kernel.RoleOnNode) bool {
+func stopAndStart(c model.Cluster, all []model.RoleOnNode, status kato.Status) (pairs []model.RoleOnNode, stop, start []string) {
+	pairs = slices.DeleteFunc(slices.Clone(all), func(w model.RoleOnNode) bool {
 		return len(status) > 0 && status.Of(w.Node, w.Role).Down()
 	})
 	stop, start = c.KatoArgv("stop"), c.KatoArgv("start")
@@ -233,7 +233,7 @@ func sizeNotes(source measure, free string) (notes []string) {
 
 // checkRolesStopped keeps data from being moved while roles still run. Old versions of kato exit with status 0 even if they can't
 // stop them.
-func checkRolesStopped(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	r, _ := rs.Find(after.ResultKey(), after.Node)
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
@@ -243,7 +243,7 @@ func checkRolesStopped(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs ke
 	pairs := p.Roles
 	// Check all roles of the node: somebody may have started others since the plan was made.
 	if len(pairs) > 0 {
-		pairs = kernel.RolesOnNodes(c, []string{pairs[0].Node}, status)
+		pairs = model.RolesOnNodes(c, []string{pairs[0].Node}, status)
 	}
 	st := judge.StopStateOf(status, pairs)
 	if left := slices.Concat(st.Running, st.Moving); len(left) > 0 {
@@ -253,51 +253,51 @@ func checkRolesStopped(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs ke
 }
 
 // placeFindings checks the new place against what a move needs. quotas is the command that turns them on there.
-func placeFindings(probe kernel.Result, seen map[string]string, path, what string, quotas kernel.Typed) []kernel.Finding {
-	var out kernel.Findings
-	add := func(l kernel.Level, fix kernel.Advice, format string, args ...any) {
-		out = append(out, kernel.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix})
+func placeFindings(probe model.Result, seen map[string]string, path, what string, quotas model.Typed) []model.Finding {
+	var out model.Findings
+	add := func(l model.Level, fix model.Advice, format string, args ...any) {
+		out = append(out, model.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
-	who := kernel.NodeName(probe.Node)
+	who := model.NodeName(probe.Node)
 	switch seen["state"] {
 	case "missing":
-		add(kernel.Stop, kernel.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", path, who)
+		add(model.Stop, model.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", path, who)
 		return out
 	case "":
 		if f, bad := failure.Why(probe, failure.CleanExit); bad {
 			return append(out, f.Finding)
 		}
-		add(kernel.Stop, kernel.Advise("Try again."), "%s on %s couldn't be checked", path, who)
+		add(model.Stop, model.Advise("Try again."), "%s on %s couldn't be checked", path, who)
 		return out
 	}
 	if s, own := precheck.SystemDir(seen["real"]); own {
-		add(kernel.Stop, kernel.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path,
+		add(model.Stop, model.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path,
 			printed.QuotedName(seen["real"], 200), s)
 		out[len(out)-1].Fix.Reword = true
 	}
 	if seen["state"] == "readonly" {
-		add(kernel.Stop, kernel.Advise("Let the system user write there, or mount it for writing."), "%s on %s isn't writable", path, who)
+		add(model.Stop, model.Advise("Let the system user write there, or mount it for writing."), "%s on %s isn't writable", path, who)
 	}
 	if seen["entries"] != "0" {
-		add(kernel.Stop, kernel.Advise("Make an empty directory for them."), "%s on %s isn't empty", path, who)
+		add(model.Stop, model.Advise("Make an empty directory for them."), "%s on %s isn't empty", path, who)
 	}
 	if (backups.Mount{Type: seen["type"]}).InMemory() {
-		add(kernel.Stop, kernel.Advise("Choose a filesystem on a disk."), "%s on %s is in memory, and empty after a reboot", path, who)
+		add(model.Stop, model.Advise("Choose a filesystem on a disk."), "%s on %s is in memory, and empty after a reboot", path, who)
 	}
 	if seen["mount"] == "/" {
-		add(kernel.Warn, kernel.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
+		add(model.Warn, model.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
 	}
 	if seen["fstab"] == "no" {
-		add(kernel.Warn, kernel.Advise("Add it to /etc/fstab on the node first."),
+		add(model.Warn, model.Advise("Add it to /etc/fstab on the node first."),
 			"/etc/fstab doesn't mount %s after a reboot: the %s would be missing then",
 			printed.QuotedName(seen["mount"], 100), what)
 	}
 	if seen["quotas"] != "on" {
-		add(kernel.Warn, kernel.Advise("To turn them on, type %s.", quotas),
+		add(model.Warn, model.Advise("To turn them on, type %s.", quotas),
 			"quotas are off for the filesystem of %s, so nothing limits disk use", path)
 	}
 	if what == "services" && strings.HasPrefix(seen["type"], "nfs") {
-		add(kernel.Warn, kernel.Advise("Use block storage or SSHFS."), "%s is on NFS, which the filesystem service must not use", path)
+		add(model.Warn, model.Advise("Use block storage or SSHFS."), "%s is on NFS, which the filesystem service must not use", path)
 	}
 	return out
 }

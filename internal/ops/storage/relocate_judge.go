@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als/state"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 )
@@ -29,9 +29,9 @@ type measure struct {
 }
 
 // readMeasure returns what a step that dataStep has made found in its directory.
-func readMeasure(rs kernel.Results, step kernel.StepID) measure {
+func readMeasure(rs model.Results, step model.StepID) measure {
 	r, _ := rs.Of(step, "")
-	seen := kernel.KeyValues(r.Output)
+	seen := model.KeyValues(r.Output)
 	entries, entriesErr := strconv.Atoi(seen["entries"])
 	files, _ := strconv.Atoi(seen["files"])
 	length, _ := strconv.ParseInt(seen["length"], 10, 64)
@@ -59,39 +59,39 @@ func entriesWords(n int) string {
 
 // freeSpaceFindings compares the size of what moves with what is free. Within one
 // filesystem nothing is copied.
-func freeSpaceFindings(seen map[string]string, source measure, path, what string) []kernel.Finding {
+func freeSpaceFindings(seen map[string]string, source measure, path, what string) []model.Finding {
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
 	switch {
 	case !source.known:
-		return []kernel.Finding{{Level: kernel.Warn,
+		return []model.Finding{{Level: model.Warn,
 			Text: "alsbot couldn't find or measure the " + what + ", so it can't tell whether they fit",
-			Fix:  kernel.Advise("Check with %s that they are smaller than the free space at %s.", kernel.Typed("du"), path)}}
+			Fix:  model.Advise("Check with %s that they are smaller than the free space at %s.", model.Typed("du"), path)}}
 	case source.real != "" && strings.HasPrefix(seen["real"]+"/", source.real+"/"):
-		return []kernel.Finding{{Level: kernel.Stop,
+		return []model.Finding{{Level: model.Stop,
 			Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself",
 				path, printed.QuotedName(source.real, 200), what),
-			Fix: kernel.Advise("Choose a directory elsewhere.").NeedingOtherWords()}}
+			Fix: model.Advise("Choose a directory elsewhere.").NeedingOtherWords()}}
 	case source.device == seen["device"] && source.device != "":
 		return nil
 	case err != nil:
-		return []kernel.Finding{{Level: kernel.Warn, Key: "unseen-free-space", Text: "the free space at " + path + " couldn't be read",
-			Fix: kernel.Advise("Check with %s on the node.", kernel.Typed("df"))}}
+		return []model.Finding{{Level: model.Warn, Key: "unseen-free-space", Text: "the free space at " + path + " couldn't be read",
+			Fix: model.Advise("Check with %s on the node.", model.Typed("df"))}}
 	case source.bytes > free:
-		return []kernel.Finding{{Level: kernel.Stop, Key: "free-space", Volatile: true,
+		return []model.Finding{{Level: model.Stop, Key: "free-space", Volatile: true,
 			Text: fmt.Sprintf("the %s take up %s, but %s has only %s free", what,
-				prose.Size(source.bytes), path, prose.Size(free)), Fix: kernel.Advise("Choose a bigger filesystem.")}}
+				prose.Size(source.bytes), path, prose.Size(free)), Fix: model.Advise("Choose a bigger filesystem.")}}
 	case source.partly:
-		return []kernel.Finding{{Level: kernel.Warn, Key: "partly-measured",
+		return []model.Finding{{Level: model.Warn, Key: "partly-measured",
 			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", what, prose.Size(source.bytes), path,
-				prose.Size(free)), Fix: kernel.Advise("Check with %s that they fit.", kernel.Typed("sudo du"))}}
+				prose.Size(free)), Fix: model.Advise("Check with %s that they fit.", model.Typed("sudo du"))}}
 	case source.bytes > free/10*9:
-		return []kernel.Finding{{Level: kernel.Warn, Key: "free-space", Volatile: true,
+		return []model.Finding{{Level: model.Warn, Key: "free-space", Volatile: true,
 			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", what, prose.Size(source.bytes), path, prose.Size(free))}}
 	}
 	return nil
 }
 
-var findTheData = kernel.Advise("Find the data on the node before you try again.")
+var findTheData = model.Advise("Find the data on the node before you try again.")
 
 // relocateWants wants the new place to be the one that the plan checked: a filesystem that isn't mounted any more
 // leaves an empty directory.
@@ -113,7 +113,7 @@ const (
 )
 
 // relocateWording adds what can be known only once the roles have stopped: how much there was to move.
-func relocateWording(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Results, _ state.State) judge.Wording {
 	facts := state.State{}
 	before, after := readMeasure(rs, stepBefore), readMeasure(rs, stepAfter)
 	there, old := readMeasure(rs, probePlaceAfter), readMeasure(rs, probeDataAfter)

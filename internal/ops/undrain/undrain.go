@@ -2,53 +2,53 @@
 package undrain
 
 import (
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/roll"
 )
 
 // Undrain is `undrain`. It ends the turn of a node that a roll has left drained.
-var Undrain = kernel.Operation{
-	Name: "undrain", Family: "operating system", Effect: kernel.FixedEffect(kernel.Change),
-	Kinds: kernel.OnBoth, Survey: true, Overridable: true, Resumes: true,
+var Undrain = model.Operation{
+	Name: "undrain", Family: "operating system", Effect: model.FixedEffect(model.Change),
+	Kinds: model.OnBoth, Survey: true, Overridable: true, Resumes: true,
 	Summary: "put a drained node back in service, if it is healthy",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 67, Text: "put a drained node back in service"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 67, Text: "put a drained node back in service"},
 	Detail: "A roll that fails leaves its node drained. This command checks the node's health, and then runs the steps of roll.undrain.\n" +
 		"It doesn't finish the change that has failed. To do both, use `retry`.",
 	Proof:        "the node passes its checks, and the undrain steps have succeeded.",
 	Example:      "undrain 10.0.0.12 @prod",
 	Asks:         "Put {what} back in service on {@}",
-	Params:       []kernel.Param{{Name: "NODE", Kind: kernel.KindIP, Help: "the drained node"}},
+	Params:       []model.Param{{Name: "NODE", Kind: model.KindIP, Help: "the drained node"}},
 	AdaptToHosts: adaptToHosts,
 	// The node's record already says that it is still drained.
-	LeavesPartialChange: func(kernel.Step) bool { return false },
+	LeavesPartialChange: func(model.Step) bool { return false },
 	Checks:              checks,
 	Plan:                plan,
 	Judge:               judge,
 }
 
-func adaptToHosts(op *kernel.Operation) {
+func adaptToHosts(op *model.Operation) {
 	op.Summary = "put a drained host back in service, if it is healthy"
 	op.Listing.Text = "put a drained host back in service"
 	op.Example = "undrain web1 @prod"
-	op.Params = []kernel.Param{{Name: "HOST", Kind: kernel.KindHost, Help: "the drained host"}}
+	op.Params = []model.Param{{Name: "HOST", Kind: model.KindHost, Help: "the drained host"}}
 }
 
-func nodeOf(r kernel.Request, c kernel.Cluster) string { return c.CanonicalName(r.Args[0]) }
+func nodeOf(r model.Request, c model.Cluster) string { return c.CanonicalName(r.Args[0]) }
 
-func checks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func checks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	node := nodeOf(r, c)
 	return roll.ChecksOf(c, node), c.RequireListedNode(node)
 }
 
-func plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Change)
+func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
 	node := nodeOf(r, c)
 	if err := c.RequireListedNode(node); err != nil {
 		return p, err
 	}
-	name := kernel.NodeName(node)
+	name := model.NodeName(node)
 	// Somebody may have drained the node without alsbot, so the sentence is about what alsbot has done.
 	if !c.History.Machines[c.StepNode(node)].Has(machine.Drained) {
 		p.Nothing = "no run has left " + name + " drained"
@@ -56,32 +56,32 @@ func plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, e
 	}
 	if f, unwell := roll.Unwell(c, node, rs); unwell {
 		f.Text += ". It stays drained"
-		f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", name)).And(kernel.Advise("Then type %s.", c.Command("undrain", node)))
+		f.Fix = f.Fix.Or(model.Advise("Repair %s first.", name)).And(model.Advise("Then type %s.", c.Command("undrain", node)))
 		p.Findings.Add(f)
 		return p, nil
 	}
 	roll.PlanReturn(&p, c, node)
-	p.Brief = kernel.Brief{What: name, Risk: name + " passes its checks, and gets requests again."}
+	p.Brief = model.Brief{What: name, Risk: name + " passes its checks, and gets requests again."}
 	for _, s := range unfinished(c, node) {
-		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "undrain-unfinished", Volatile: true, Text: s.Text, Fix: s.Advice})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "undrain-unfinished", Volatile: true, Text: s.Text, Fix: s.Advice})
 	}
 	return p, nil
 }
 
 // unfinished returns statements about the changes that haven't finished on a node, and that nobody has acknowledged.
-func unfinished(c kernel.Cluster, node string) []openitem.Statement {
+func unfinished(c model.Cluster, node string) []openitem.Statement {
 	all := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 	return all.Of(c.StepNode(node)).Where(func(item machine.Shown) bool {
 		return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork
 	}).Statements()
 }
 
-func judge(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	node := nodeOf(r, c)
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
-		return roll.Conclude(kernel.Verdict{}, c, p, rs)
+		return roll.Conclude(model.Verdict{}, c, p, rs)
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Account: kernel.Account{Result: kernel.NodeName(node) + " is back in service"}}
+	v := model.Verdict{Outcome: model.Succeeded, Account: model.Account{Result: model.NodeName(node) + " is back in service"}}
 	for _, s := range unfinished(c, node) {
 		v.AddRemark(s.Sentence(), s.Advice)
 	}

@@ -7,13 +7,13 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // upgradeWants wants every node to be above the lowest earlier version, or within the requested version, and all nodes to agree.
 // Version numbers of ALS and of Stackato can't be compared, so across them only a change of version is wanted.
-func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []kernel.RoleOnNode) []state.Want {
+func upgradeWants(r model.Request, nodes []string, before state.State, roles []model.RoleOnNode) []state.Want {
 	// With --resume, a node may have reached the new version before the interruption, so an unchanged version is no failure.
 	want := state.Want{Relation: state.Above, Doubt: r.Has("resume")}
 	var were []string
@@ -54,39 +54,39 @@ func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []
 	return wants
 }
 
-func upgradeWording(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func upgradeWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Results, now state.State) judge.Wording {
 	nodes := upgradeNodes(r, c)
 	return judge.Wording{
 		Done:  prose.CountIs(len(nodes), "node") + " at " + now[state.Subject{Kind: judge.SubjectVersion, Node: nodes[0]}].Value,
-		Next:  kernel.Offer("To check for patches for the new version, type %s.", c.Command("patch", "status")),
+		Next:  model.Offer("To check for patches for the new version, type %s.", c.Command("patch", "status")),
 		Again: upgradeAgain(r, c, rs),
 		Idle:  !r.Has("version") && nothingNewer(rs),
 	}
 }
 
 // nothingNewer reports whether kato has answered that there is no newer version.
-func nothingNewer(rs kernel.Results) bool {
+func nothingNewer(rs model.Results) bool {
 	r, ok := rs.Of(stepUpgrade, "")
 	return ok && r.OK() && kato.NothingNewer(r.Output)
 }
 
 // upgradeAgain says how to continue an unfinished upgrade.
-func upgradeAgain(r kernel.Request, c kernel.Cluster, rs kernel.Results) kernel.Advice {
+func upgradeAgain(r model.Request, c model.Cluster, rs model.Results) model.Advice {
 	res, _ := rs.Of(stepUpgrade, "")
 	if !strings.Contains(string(res.Output), "--resume") {
-		return kernel.Advise("To check its progress, type %s. To continue, type %s; alsbot skips what is already done.",
-			c.Command("upgrade", "status"), kernel.Typed("retry "+c.Run))
+		return model.Advise("To check its progress, type %s. To continue, type %s; alsbot skips what is already done.",
+			c.Command("upgrade", "status"), model.Typed("retry "+c.Run))
 	}
-	return kernel.Advise("kato asks to resume: fix the cause, then type %s.", c.Command(kernel.WithNode(r, r.Operation, "--resume")...))
+	return model.Advise("kato asks to resume: fix the cause, then type %s.", c.Command(model.WithNode(r, r.Operation, "--resume")...))
 }
 
 // earlierUpgradeWants derives the wants of an old plan from the versions that its approvers saw.
-func earlierUpgradeWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+func earlierUpgradeWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
 	for _, item := range p.FactByKey("upgrade-order").Items() {
 		if ip, version, ok := strings.Cut(item, " "); ok && version != "unknown" {
 			p.Before[state.Subject{Kind: judge.SubjectVersion, Node: ip}] = state.Fact{Value: judge.WithNumbering(version)}
 		}
 	}
 	nodes := upgradeNodes(r, c)
-	return append(upgradeWants(r, nodes, p.Before, kernel.RolesOnNodes(c, nodes, nil)), judge.ModeWants(p)...)
+	return append(upgradeWants(r, nodes, p.Before, model.RolesOnNodes(c, nodes, nil)), judge.ModeWants(p)...)
 }

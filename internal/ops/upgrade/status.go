@@ -5,21 +5,21 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
 
 // Status is the operation `upgrade status`.
-var Status = kernel.Operation{
-	Name: "upgrade status", Family: familyUpgrade, Effect: kernel.FixedEffect(kernel.Read),
+var Status = model.Operation{
+	Name: "upgrade status", Family: familyUpgrade, Effect: model.FixedEffect(model.Read),
 	Summary: "show an upgrade's progress, node by node",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 70, Text: "an upgrade's progress"},
+	Listing: model.Listing{Topic: model.TopicPatch, Rank: 70, Text: "an upgrade's progress"},
 	Example: "upgrade status @prod",
-	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		return kernel.NewReadPlan(r, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"), probe.Nodes(c)), nil
+	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+		return model.NewReadPlan(r, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"), probe.Nodes(c)), nil
 	},
-	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		nodes, err := probe.ReadPart(rs, probe.UpgradeID, kato.ReadUpgrade)
 		if err != nil {
 			r, _ := rs.Of(probe.UpgradeID, "")
@@ -28,10 +28,10 @@ var Status = kernel.Operation{
 			if shown, only := probe.ShownAsItIs(r); only && !slices.ContainsFunc(nodes, known) {
 				return shown
 			}
-			return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), kernel.Verdict{Report: progressTable(nodes)})
+			return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), model.Verdict{Report: progressTable(nodes)})
 		}
 		if len(nodes) == 0 {
-			return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: "No upgrade is in progress."}
+			return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "No upgrade is in progress."}
 		}
 		left := 0
 		var failed []string
@@ -43,7 +43,7 @@ var Status = kernel.Operation{
 				failed = append(failed, n.Node)
 			}
 		}
-		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: progressTable(nodes),
+		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: progressTable(nodes),
 			Summary: "The upgrade of " + prose.Count(len(nodes), "node") + " is complete, according to kato."}
 		if left > 0 {
 			v.Concern = true
@@ -60,7 +60,7 @@ var Status = kernel.Operation{
 			if len(known) > 0 {
 				v.Concern = true
 				v.Summary += fmt.Sprintf(" kato's report leaves out %s: %s.", prose.Count(len(known), "node"),
-					prose.List(kernel.Cluster{Nodes: known}.NodeNames()))
+					prose.List(model.Cluster{Nodes: known}.NodeNames()))
 			}
 		}
 		return v

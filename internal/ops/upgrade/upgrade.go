@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/archives"
 	"alsbot/internal/impact"
 	"alsbot/internal/judge"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/precheck"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -27,7 +27,7 @@ const (
 	upgradeCoreMemory = 1 << 30
 )
 
-var stepUpgrade = kernel.StepID{Key: "upgrade", Label: "upgrade"}
+var stepUpgrade = model.StepID{Key: "upgrade", Label: "upgrade"}
 
 const upgradeDetail = "alsbot first checks each node: free disk and memory, SSH from the core, sudo without a password, and the " +
 	"roles. No other kato job may be running.\n" +
@@ -41,17 +41,17 @@ const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, e
 
 // Cluster is the operation `upgrade cluster`.
 var Cluster = upgradeOp("upgrade cluster", "upgrade every node to a new version", nil).
-	WithListing(kernel.TopicPatch, 80, "upgrade every node")
+	WithListing(model.TopicPatch, 80, "upgrade every node")
 
 // Node is the operation `upgrade node`.
 var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
-	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"}}).
-	WithListing(kernel.TopicPatch, 90, "upgrade one node")
+	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"}}).
+	WithListing(model.TopicPatch, 90, "upgrade one node")
 
 // upgradeOp returns an upgrade. The version that every node reports and a new status prove success.
-func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
-	return kernel.Operation{
-		Name: name, Family: familyUpgrade, Effect: kernel.FixedEffect(kernel.Restart), Changes: kernel.ChangesPatches,
+func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
+	return model.Operation{
+		Name: name, Family: familyUpgrade, Effect: model.FixedEffect(model.Restart), Changes: model.ChangesPatches,
 		Survey: true, Archives: true,
 		Relies: true, Wide: true,
 		Summary: summary, Detail: upgradeDetail,
@@ -59,13 +59,13 @@ func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 		Example: name + " --version 3.4.2 @prod",
 		Asks:    "Upgrade {target} to {to}",
 		Flags: append(flags,
-			kernel.Flag{Name: "version", Kind: kernel.KindVersion, Help: "the version to upgrade to; default: the newest that kato knows"},
-			kernel.Flag{Name: "resume", Help: "resume an interrupted upgrade; use this only if kato tells you to"},
-			kernel.Flag{Name: "rollback", Help: "go back to the old version (ALS 1.0 only)"}),
+			model.Flag{Name: "version", Kind: model.KindVersion, Help: "the version to upgrade to; default: the newest that kato knows"},
+			model.Flag{Name: "resume", Help: "resume an interrupted upgrade; use this only if kato tells you to"},
+			model.Flag{Name: "rollback", Help: "go back to the old version (ALS 1.0 only)"}),
 		Checks: upgradeChecks,
 		Plan:   planUpgrade,
 		Judge:  judge.ByWants(upgradeWording),
-		Shows:  kernel.FixedShows("upgrade status", "status"),
+		Shows:  model.FixedShows("upgrade status", "status"),
 
 		EarlierWants: earlierUpgradeWants,
 	}
@@ -74,10 +74,10 @@ func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 // upgradeNodes returns the nodes to upgrade, in kato's order: DEAs,
 // controllers, routers, all others, the core. Up to Stackato 3.0 and ALS 1.0
 // the core goes before the others.
-func upgradeNodes(r kernel.Request, c kernel.Cluster) []string {
+func upgradeNodes(r model.Request, c model.Cluster) []string {
 	if r.Operation == "upgrade node" {
-		if r.Has(kernel.FlagNode) {
-			return []string{r.Flag(kernel.FlagNode)}
+		if r.Has(model.FlagNode) {
+			return []string{r.Flag(model.FlagNode)}
 		}
 		return []string{c.CoreIP()}
 	}
@@ -91,7 +91,7 @@ func upgradeNodes(r kernel.Request, c kernel.Cluster) []string {
 		switch {
 		case ip != c.CoreIP():
 			return 4
-		case c.Generation == kernel.ALS10:
+		case c.Generation == model.ALS10:
 			return 3
 		}
 		return 5
@@ -101,23 +101,23 @@ func upgradeNodes(r kernel.Request, c kernel.Cluster) []string {
 	return out
 }
 
-func upgradeAllowed(r kernel.Request, c kernel.Cluster) error {
-	if r.Has("rollback") && c.Generation != kernel.ALS10 {
-		return kernel.Refuse(kernel.Advise("Restore a backup or snapshots instead."), "%s has no --rollback", c.KatoName())
+func upgradeAllowed(r model.Request, c model.Cluster) error {
+	if r.Has("rollback") && c.Generation != model.ALS10 {
+		return model.Refuse(model.Advise("Restore a backup or snapshots instead."), "%s has no --rollback", c.KatoName())
 	}
 	if r.Has("rollback") && (r.Has("resume") || r.Has("version")) {
-		return kernel.Refuse(kernel.Advise("Type --rollback alone."), "--rollback can't be combined with --resume or --version")
+		return model.Refuse(model.Advise("Type --rollback alone."), "--rollback can't be combined with --resume or --version")
 	}
 	if to := r.Flag("version"); notInPlace(c.Version, to) {
-		return kernel.Refuse(kernel.Advise("Export here, then import into a new cluster. To export, type %s.", c.Command("export", "cluster")),
+		return model.Refuse(model.Advise("Export here, then import into a new cluster. To export, type %s.", c.Command("export", "cluster")),
 			"ALS %s can't be upgraded in place to %s", c.Version, to)
 	}
 	if r.Operation == "upgrade node" && !kato.IsIP(upgradeNodes(r, c)[0]) {
 		// Without --node some versions would upgrade the whole cluster.
-		return kernel.Refuse(kernel.Advise("Name the node: type %s.", c.Command("upgrade", "node", "--node", "IP")),
+		return model.Refuse(model.Advise("Name the node: type %s.", c.Command("upgrade", "node", "--node", "IP")),
 			"kato's list of nodes doesn't have the core's address")
 	}
-	return c.RequireNode(r.Flag(kernel.FlagNode))
+	return c.RequireNode(r.Flag(model.FlagNode))
 }
 
 // notInPlace reports whether the handbook rules the upgrade out. It knows only
@@ -133,7 +133,7 @@ func notInPlace(from, to string) bool {
 }
 
 // versionStep returns the probe that asks kato on the core for a node's version.
-func versionStep(c kernel.Cluster, id kernel.StepID, ip string) kernel.Step {
+func versionStep(c model.Cluster, id model.StepID, ip string) model.Step {
 	s := probe.Kato(c, probe.NodeVersionID(id, ip), "node", "version", ip)
 	if !kato.IsIP(ip) {
 		s.Argv = c.KatoArgv("version")
@@ -142,12 +142,12 @@ func versionStep(c kernel.Cluster, id kernel.StepID, ip string) kernel.Step {
 	return s
 }
 
-func upgradeChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+func upgradeChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := upgradeAllowed(r, c); err != nil {
 		return nil, err
 	}
 	nodes := upgradeNodes(r, c)
-	steps := append([]kernel.Step{probe.Maintenance(c, probe.MaintenanceID)}, precheck.Probes(c, upgradeNeeds(c, nodes))...)
+	steps := append([]model.Step{probe.Maintenance(c, probe.MaintenanceID)}, precheck.Probes(c, upgradeNeeds(c, nodes))...)
 	for _, ip := range slices.Concat(nodes, otherNodes(c, nodes)) {
 		steps = append(steps, versionStep(c, probe.VersionID, ip))
 	}
@@ -158,20 +158,20 @@ func upgradeChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	if r.Has("resume") {
 		steps = append(steps, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"))
 	}
-	return kernel.UniqueSteps(steps), nil
+	return model.UniqueSteps(steps), nil
 }
 
 // otherNodes returns the nodes that are not among these: kato may upgrade them, too.
-func otherNodes(c kernel.Cluster, nodes []string) []string {
+func otherNodes(c model.Cluster, nodes []string) []string {
 	return slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return slices.Contains(nodes, ip) })
 }
 
 // upgradeNeeds returns the preconditions of an upgrade of the nodes. Roles
 // that do not run only warn: kato validates the nodes first, and may stop at
 // that.
-func upgradeNeeds(c kernel.Cluster, nodes []string) []precheck.Need {
-	needs := []precheck.Need{{Check: precheck.CoreReaches, Node: kernel.Core}, {Check: precheck.NoOtherJob, Node: kernel.Core},
-		{Check: precheck.RolesRun, Node: kernel.Core, Warn: true}}
+func upgradeNeeds(c model.Cluster, nodes []string) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.CoreReaches, Node: model.Core}, {Check: precheck.NoOtherJob, Node: model.Core},
+		{Check: precheck.RolesRun, Node: model.Core, Warn: true}}
 	for _, ip := range nodes {
 		disk, memory := RequiredRoom(c, ip)
 		for _, k := range []precheck.Check{precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.SudoAsksNothing} {
@@ -183,8 +183,8 @@ func upgradeNeeds(c kernel.Cluster, nodes []string) []precheck.Need {
 
 // RequiredRoom returns the free disk and memory that the handbook requires on a
 // node, in bytes.
-func RequiredRoom(c kernel.Cluster, ip string) (disk, memory int64) {
-	if c.StepNode(ip) == kernel.Core {
+func RequiredRoom(c model.Cluster, ip string) (disk, memory int64) {
+	if c.StepNode(ip) == model.Core {
 		return upgradeCoreDisk, upgradeCoreMemory
 	}
 	return upgradeDisk, upgradeMemory
@@ -192,14 +192,14 @@ func RequiredRoom(c kernel.Cluster, ip string) (disk, memory int64) {
 
 // deaMemoryNotes notes how much memory the DEAs have free for each other's
 // applications.
-func deaMemoryNotes(c kernel.Cluster, rs kernel.Results, nodes []string) []string {
+func deaMemoryNotes(c model.Cluster, rs model.Results, nodes []string) []string {
 	var free []string
 	empties := false
 	for _, n := range c.NodesWith("dea") {
 		empties = empties || slices.Contains(nodes, n.IP)
 		r, _ := rs.Of(precheck.RoomID, c.StepNode(n.IP))
 		words := "unknown"
-		if bytes, err := strconv.ParseInt(kernel.KeyValues(r.Output)["memory"], 10, 64); err == nil {
+		if bytes, err := strconv.ParseInt(model.KeyValues(r.Output)["memory"], 10, 64); err == nil {
 			words = prose.Size(bytes)
 		}
 		free = append(free, n.IP+" "+words)
@@ -211,8 +211,8 @@ func deaMemoryNotes(c kernel.Cluster, rs kernel.Results, nodes []string) []strin
 	return []string{"Each DEA is emptied in turn: the others must have room for its applications. Free memory now: " + prose.List(free) + "."}
 }
 
-func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
-	p := kernel.NewPlan(r, kernel.Restart)
+func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Restart)
 	p.Patience = 2 * probe.RolePatience
 	if err := upgradeAllowed(r, c); err != nil {
 		return p, err
@@ -224,7 +224,7 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	p.Findings.Add(upgradeFindings(c, nodes, status)...)
 	if under, err := probe.ReadStep(rs, probe.UpgradeID, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
 		p.Findings.Stop("no upgrade is in progress, so there is none to resume",
-			kernel.Advise("To begin one, type %s.", c.Command(kernel.WithNode(r, r.Operation)...)).NeedingOtherWords())
+			model.Advise("To begin one, type %s.", c.Command(model.WithNode(r, r.Operation)...)).NeedingOtherWords())
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -248,13 +248,13 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	for _, ip := range otherNodes(c, nodes) {
 		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
 	}
-	p.Roles = kernel.RolesOnNodes(c, nodes, status)
-	p.Facts = []kernel.Fact{{Key: "upgrade-order", Name: "nodes, in this order", Value: prose.JoinAll(versions)},
+	p.Roles = model.RolesOnNodes(c, nodes, status)
+	p.Facts = []model.Fact{{Key: "upgrade-order", Name: "nodes, in this order", Value: prose.JoinAll(versions)},
 		{Key: "to", Name: "to", Value: targetVersion(r)},
-		{Key: "restarting-roles", Name: "roles that restart", Value: prose.TextOrNone(kernel.AllRoleWords(p.Roles))}}
+		{Key: "restarting-roles", Name: "roles that restart", Value: prose.TextOrNone(model.AllRoleWords(p.Roles))}}
 	p.Verify = append(p.Verify, probe.Kato(c, probe.RolesAfterID, "status"),
 		probe.Kato(c, probe.UpgradeAfterID, "node", "upgrade", "--status"))
-	p.Steps = []kernel.Step{stepUpgrade.Step(kernel.Core, upgradeArgv(r, c, nodes)).WithLimit(12 * time.Hour)}
+	p.Steps = []model.Step{stepUpgrade.Step(model.Core, upgradeArgv(r, c, nodes)).WithLimit(12 * time.Hour)}
 	// If maintenance mode couldn't be read, the plan now has a finding that says so, and no steps.
 	if !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
@@ -270,7 +270,7 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 
 // upgradeArgv returns the command `kato node upgrade`. It always has --cluster or --node: without either, some versions of kato
 // upgrade one node and others the whole cluster.
-func upgradeArgv(r kernel.Request, c kernel.Cluster, nodes []string) []string {
+func upgradeArgv(r model.Request, c model.Cluster, nodes []string) []string {
 	argv := c.KatoArgv("node", "upgrade")
 	if r.Operation == "upgrade cluster" {
 		argv = append(argv, "--cluster")
@@ -288,7 +288,7 @@ func upgradeArgv(r kernel.Request, c kernel.Cluster, nodes []string) []string {
 	return append(argv, "--skip-confirmation")
 }
 
-func targetVersion(r kernel.Request) string {
+func targetVersion(r model.Request) string {
 	switch {
 	case r.Has("rollback"):
 		return "the version before"
@@ -299,13 +299,13 @@ func targetVersion(r kernel.Request) string {
 }
 
 // upgradeFindings warns if the only DEA is upgraded, and says how old the backup is that could undo the upgrade.
-func upgradeFindings(c kernel.Cluster, nodes []string, s kato.Status) []kernel.Finding {
-	var out kernel.Findings
-	if deas := kernel.NodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
-		out.Warn("there is only one DEA: applications stop while it is upgraded", kernel.Advise("Add a DEA first if that matters."))
+func upgradeFindings(c model.Cluster, nodes []string, s kato.Status) []model.Finding {
+	var out model.Findings
+	if deas := model.NodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
+		out.Warn("there is only one DEA: applications stop while it is upgraded", model.Advise("Add a DEA first if that matters."))
 	}
 	why := "only a backup can undo this"
-	if c.Generation == kernel.ALS10 {
+	if c.Generation == model.ALS10 {
 		why = "only a backup or --rollback can undo this"
 	}
 	return append(out, archives.BackupFinding(c, why))

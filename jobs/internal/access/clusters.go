@@ -9,7 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -53,18 +53,18 @@ func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
 // IsHidden reports whether a refusal says that the person may not see a cluster. The caller must then act as if the cluster and its
 // runs didn't exist.
 func IsHidden(refusal error, cluster string) bool {
-	var no *kernel.Refusal
+	var no *model.Refusal
 	return errors.As(refusal, &no) && no.Text == MissingRole(reply.Viewer, cluster).Text
 }
 
 // ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's
 // channel, and groups has the groups that the person may have meant.
-func ambiguousCluster(named string, seen, here Clusters, groups []string) *kernel.Refusal {
-	no := &kernel.Refusal{Text: "No cluster named"}
+func ambiguousCluster(named string, seen, here Clusters, groups []string) *model.Refusal {
+	no := &model.Refusal{Text: "No cluster named"}
 	names := seen.Names()
 	switch {
 	case named != "":
-		no.Text = fmt.Sprintf("There is no cluster %s that you can see", kernel.Code(named))
+		no.Text = fmt.Sprintf("There is no cluster %s that you can see", model.Code(named))
 	case len(here) > 1:
 		no.Text = "This channel belongs to several clusters"
 		names = here.Names()
@@ -72,13 +72,13 @@ func ambiguousCluster(named string, seen, here Clusters, groups []string) *kerne
 	near := grammar.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {
 	case len(names) == 0:
-		no.Next = kernel.Advise("To see your access, type %s", kernel.Typed("whoami"))
+		no.Next = model.Advise("To see your access, type %s", model.Typed("whoami"))
 	case named == "":
-		no.Next = kernel.Advise("Add one of %s", strings.Join(names, ", "))
+		no.Next = model.Advise("Add one of %s", strings.Join(names, ", "))
 	case near != "":
-		no.Next = kernel.Advise("%s To see all, type %s", near, kernel.Typed("clusters"))
+		no.Next = model.Advise("%s To see all, type %s", near, model.Typed("clusters"))
 	default:
-		no.Next = kernel.Advise("The clusters are %s", strings.Join(names, ", "))
+		no.Next = model.Advise("The clusters are %s", strings.Join(names, ", "))
 	}
 	return no
 }
@@ -121,11 +121,11 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 
 // Catalogue returns the operations without the procedures that exist only on other clusters. If all these clusters consist of
 // plain hosts, it returns only their operations.
-func (cs Clusters) Catalogue(all kernel.Catalogue) kernel.Catalogue {
+func (cs Clusters) Catalogue(all model.Catalogue) model.Catalogue {
 	if cs.onlyHosts() {
-		all = all.For(kernel.HostsCluster)
+		all = all.For(model.HostsCluster)
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(op kernel.Operation) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool {
 		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, cs.Has)
 	})
 }
@@ -136,30 +136,30 @@ func (cs Clusters) onlyHosts() bool {
 
 // CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
 // commands of all kinds of cluster that the person may see.
-func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all kernel.Catalogue, named, channel string) kernel.Catalogue {
+func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.Catalogue, named, channel string) model.Catalogue {
 	if !rs.Config.HasHosts() || all.IsForHosts() {
 		return all
 	}
 	if g, ok, _ := rs.ResolveGroup(ctx, by, named); ok && g.Clusters.onlyHosts() { // The command reports a failed lookup.
-		return all.For(kernel.HostsCluster)
+		return all.For(model.HostsCluster)
 	}
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
 		return policy.CommandsOn(rs.Config, all, cluster)
 	}
 	if seen, err := rs.Visible(ctx, by, AllClusters); err == nil && seen.onlyHosts() {
-		return all.For(kernel.HostsCluster)
+		return all.For(model.HostsCluster)
 	}
 	return all
 }
 
 // Offered returns a filter for the operations to offer to a person: all of them to an operator of any cluster, and only reads to
 // others.
-func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(kernel.Operation) bool {
+func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(model.Operation) bool {
 	operator := slices.ContainsFunc(seen, func(c config.Cluster) bool {
 		ok, err := rs.May(ctx, by, reply.Operator, c.Name, Cached)
 		return ok && err == nil
 	})
-	return func(op kernel.Operation) bool {
-		return operator || op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read
+	return func(op model.Operation) bool {
+		return operator || op.Effect(model.Request{Operation: op.Name}) == model.Read
 	}
 }

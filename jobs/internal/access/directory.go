@@ -3,7 +3,7 @@ package access
 import (
 	"context"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Directory answers who is who in Slack, and which channels can be reached. If Slack doesn't answer, it returns an error and never
@@ -53,7 +53,7 @@ const (
 func (s Standing) Counts() bool { return s == FullMember || s == NotLookedUp }
 
 // Refusal says why a person with this standing has no access at all. It returns nil if the person can have access.
-func (s Standing) Refusal() *kernel.Refusal {
+func (s Standing) Refusal() *model.Refusal {
 	what := "is unknown to Slack"
 	switch s {
 	case FullMember, NotLookedUp:
@@ -68,7 +68,7 @@ func (s Standing) Refusal() *kernel.Refusal {
 		what = "is deactivated"
 	case Nobody:
 	}
-	return &kernel.Refusal{Text: "Your Slack account " + what +
+	return &model.Refusal{Text: "Your Slack account " + what +
 		", and only full members of alsbot's own workspace can use alsbot. Nothing changed",
-		Next: kernel.Advise("Ask a full member of the workspace")}
+		Next: model.Advise("Ask a full member of the workspace")}
 }

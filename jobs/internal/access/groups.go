@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -46,10 +46,10 @@ func (cs Clusters) group(name string, members []config.Cluster) Group {
 }
 
 // AuthorizeMember is Authorize for one cluster of a group. If a reason is missing, the refusal says which cluster demands it.
-func (rs *Rights) AuthorizeMember(ctx context.Context, by runs.Principal, op kernel.Operation, req kernel.Request) error {
+func (rs *Rights) AuthorizeMember(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	err := rs.Authorize(ctx, by, op, req)
-	if no, refused := errors.AsType[*kernel.Refusal](err); refused && no.Text == textNoReason {
-		return &kernel.Refusal{Text: "Nothing started: the approvers of @" + req.Cluster + " need a reason", Next: no.Next}
+	if no, refused := errors.AsType[*model.Refusal](err); refused && no.Text == textNoReason {
+		return &model.Refusal{Text: "Nothing started: the approvers of @" + req.Cluster + " need a reason", Next: no.Next}
 	}
 	return err
 }

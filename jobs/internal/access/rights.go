@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -33,7 +33,7 @@ type Rights struct {
 // A caller at the admin socket has passed the socket's file permissions, and is an operator but never an approver. Schedules and
 // follow-up runs have the same access, because the config file has been reviewed. In Slack, only full members of the workspace have
 // access, whoever else the config lists.
-func (rs *Rights) Deny(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (*kernel.Refusal, error) {
+func (rs *Rights) Deny(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (*model.Refusal, error) {
 	v := rs.Check(ctx, p, f, Grant{role, cluster})[0]
 	return v.Refusal, v.Err
 }
@@ -46,7 +46,7 @@ type Grant struct {
 
 // Ruling is the result of Check for one grant. The person has the grant if both fields are nil.
 type Ruling struct {
-	Refusal *kernel.Refusal
+	Refusal *model.Refusal
 	Err     error
 }
 
@@ -106,7 +106,7 @@ func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []Grant) {
 }
 
 // MissingRole returns the refusal for a person who lacks a role.
-func MissingRole(role reply.Role, cluster string) *kernel.Refusal {
+func MissingRole(role reply.Role, cluster string) *model.Refusal {
 	what := "You need"
 	where := ""
 	after := ""
@@ -117,9 +117,9 @@ func MissingRole(role reply.Role, cluster string) *kernel.Refusal {
 	if cluster != "" {
 		where = " on @" + cluster
 	}
-	return &kernel.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after),
-		Next: kernel.Advise("To see your access, type %s. The %s section of alsbot's config sets it", kernel.Typed("whoami"),
-			kernel.Typed("access"))}
+	return &model.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after),
+		Next: model.Advise("To see your access, type %s. The %s section of alsbot's config sets it", model.Typed("whoami"),
+			model.Typed("access"))}
 }
 
 // May reports whether a person has a role.
@@ -186,13 +186,13 @@ func (rs *Rights) access(cluster string) config.Access {
 const textNoReason = "This needs approval, and approvers need a reason"
 
 // Authorize refuses a request that the person may not make, or that lacks a required reason.
-func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op kernel.Operation, req kernel.Request) error {
+func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	effect := op.Effect(req)
 	role := reply.Operator
 	// A viewer may read and make dry runs, unless the checks leave the cluster for another machine, or a read sends its requester a file
 	// (Private).
 	leaves := op.Leaves != nil && op.Leaves(req)
-	if !leaves && (req.Dry || effect == kernel.Read && !op.Private) {
+	if !leaves && (req.Dry || effect == model.Read && !op.Private) {
 		role = reply.Viewer
 	}
 	if err := rs.RequireRole(ctx, by, role, req.Cluster); err != nil {
@@ -201,8 +201,8 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op kernel.Op
 	if ok, err := rs.MayRequest(ctx, by, op, Cached); err != nil {
 		return rs.LookupFailed(by, err)
 	} else if !ok {
-		return &kernel.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`",
-			Next: kernel.Advise("The list is `who` under that procedure in alsbot's config")}
+		return &model.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`",
+			Next: model.Advise("The list is `who` under that procedure in alsbot's config")}
 	}
 	if op.Private && !req.Dry {
 		if _, ok := rs.inSlack(by); !ok {
@@ -214,14 +214,14 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op kernel.Op
 		return rs.unmapped(by, "This needs approval from someone other than the requester")
 	}
 	if guarded && req.Reason == "" && rs.Config.ApprovalOf(req.Cluster).Reason {
-		return &kernel.Refusal{Text: textNoReason,
-			Next: kernel.Advise("Add --reason \"…\"")}
+		return &model.Refusal{Text: textNoReason,
+			Next: model.Advise("Add --reason \"…\"")}
 	}
 	return nil
 }
 
 // MayRequest reports whether a person is on the `who` list of a procedure. An operation without that list is open to everybody.
-func (rs *Rights) MayRequest(ctx context.Context, by runs.Principal, op kernel.Operation, f Freshness) (bool, error) {
+func (rs *Rights) MayRequest(ctx context.Context, by runs.Principal, op model.Operation, f Freshness) (bool, error) {
 	if len(op.Who) == 0 || by.Source == runs.FromSchedule || by == runs.System {
 		return true, nil
 	}
@@ -247,16 +247,16 @@ func (rs *Rights) Identified(by runs.Principal) bool {
 // unmapped returns the refusal for a request that needs a Slack account, from a person for whom alsbot knows none.
 func (rs *Rights) unmapped(by runs.Principal, why string) error {
 	if by.Source != runs.FromLocal {
-		return &kernel.Refusal{Text: why + ", and " + by.Name() + " isn't a person in Slack",
-			Next: kernel.Advise("Have someone request it in Slack")}
+		return &model.Refusal{Text: why + ", and " + by.Name() + " isn't a person in Slack",
+			Next: model.Advise("Have someone request it in Slack")}
 	}
 	if by.ID == runs.UnknownAccount {
-		return &kernel.Refusal{Text: why + ", and the kernel didn't say whose command this is. Nothing started",
-			Next: kernel.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")}
+		return &model.Refusal{Text: why + ", and the kernel didn't say whose command this is. Nothing started",
+			Next: model.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")}
 	}
-	return &kernel.Refusal{
+	return &model.Refusal{
 		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack. Nothing started", why, by.ID),
-		Next: kernel.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
+		Next: model.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
 			"restart alsbot", by.ID),
 	}
 }
@@ -278,7 +278,7 @@ func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply
 // LookupFailed logs a failed lookup, and returns the refusal for the person.
 func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 	rs.Log.Warn("looking up rights", "user", by.ID, "error", err)
-	return &kernel.Refusal{Text: "Nothing started: alsbot couldn't look up your access in Slack", Next: kernel.Advise("Try again in a minute")}
+	return &model.Refusal{Text: "Nothing started: alsbot couldn't look up your access in Slack", Next: model.Advise("Try again in a minute")}
 }
 
 // AllClusters stands for every cluster of the config, where Visible or Shows takes the name of one.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -16,10 +16,10 @@ import (
 	"alsbot/store"
 )
 
-var acknowledgeCommand = definition{reply: call.acknowledge, effect: kernel.Change, op: kernel.Operation{
+var acknowledgeCommand = definition{reply: call.acknowledge, effect: model.Change, op: model.Operation{
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
 	Detail: "If alsbot can't tell whether a run finished, the run is `lost` and blocks the cluster's queue. " +
 		"Check the cluster first: `status` and `history` show what happened. Then acknowledge the run to unblock the queue.\n" +
 		"You can also acknowledge a run in these cases:\n" +
@@ -29,7 +29,7 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: kernel.Chan
 		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
 		"you acknowledge it.\n" +
 		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it.",
-	AdaptToHosts: func(op *kernel.Operation) {
+	AdaptToHosts: func(op *model.Operation) {
 		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1) +
 			"\n- A host has lost a service in it. The host's present services then count as normal."
 	},
@@ -95,7 +95,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	}
 	r.Settled = &d
 	if r.State == runs.Lost {
-		r.Next = kernel.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), kernel.Typed("output "+r.ID))
+		r.Next = model.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), model.Typed("output "+r.ID))
 	}
 	return reply.Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
@@ -135,12 +135,12 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
 	r, _, err := c.namedRun(ctx)
 	awaitsAcknowledgement := r.State == runs.Lost && r.Settled == nil
-	if err != nil || !r.Request.Has(kernel.FlagBreakGlass) || !r.State.Final() || awaitsAcknowledgement {
+	if err != nil || !r.Request.Has(model.FlagBreakGlass) || !r.State.Final() || awaitsAcknowledgement {
 		return ans, false, err
 	}
 	no := c.Rights.RequireRole(ctx, c.By, reply.Approver, r.Request.Cluster)
 	if c.Rights.SamePerson(c.By, r.By) {
-		no = &kernel.Refusal{Text: "You started this alone, so another approver has to review it"}
+		no = &model.Refusal{Text: "You started this alone, so another approver has to review it"}
 	}
 	if no != nil && r.Unfinished() { // A person who may not review the run may still acknowledge its partial change.
 		return ans, false, nil

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"alsbot/als/when"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -18,10 +18,10 @@ import (
 	"alsbot/store"
 )
 
-var approvalsCommand = definition{reply: call.listApprovals, effect: kernel.Read, op: kernel.Operation{
+var approvalsCommand = definition{reply: call.listApprovals, effect: model.Read, op: model.Operation{
 	Name:    "approvals",
 	Summary: "list the requests that are waiting for approval or for their start time",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 40, Text: "requests that are waiting"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 40, Text: "requests that are waiting"},
 	Detail:  "To approve or reject a request, use the buttons on its message in Slack.",
 	Example: "approvals",
 }}

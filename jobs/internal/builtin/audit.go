@@ -9,23 +9,23 @@ import (
 	"strings"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-var auditCommand = definition{reply: call.showAudit, effect: kernel.Read, op: kernel.Operation{
+var auditCommand = definition{reply: call.showAudit, effect: model.Read, op: model.Operation{
 	Name:    "audit",
 	Summary: "show the audit log: who requested, approved or was refused what",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 90, Text: "who requested and approved"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 90, Text: "who requested and approved"},
 	Detail: "You need operator access to the run's cluster. " +
 		"Without RUN, you get the newest entries of all clusters that you operate.\n" +
 		"Some entries belong to no cluster, such as alsbot's starts and snapshots. " +
 		"You see them only if you operate every cluster.",
 	Example: "audit k3v9t2",
-	Params: []kernel.Param{{Name: "RUN", Kind: kernel.KindName, Names: kernel.NamesRun, Optional: true,
+	Params: []model.Param{{Name: "RUN", Kind: model.KindName, Names: model.NamesRun, Optional: true,
 		Help: "the ID of a run, as `runs` shows it"}},
 }}
 
@@ -95,9 +95,9 @@ func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (repl
 		return reply.Answer{}, err
 	}
 	if len(list) == 0 || !seen.shows(cluster) && !ofGroup {
-		return reply.Answer{}, &kernel.Refusal{
-			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", kernel.Code(id)),
-			Next: kernel.Advise("To see the last runs, type %s; to see your access, %s", kernel.Typed("runs"), kernel.Typed("whoami")),
+		return reply.Answer{}, &model.Refusal{
+			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", model.Code(id)),
+			Next: model.Advise("To see the last runs, type %s; to see your access, %s", model.Typed("runs"), model.Typed("whoami")),
 		}
 	}
 	text := ""

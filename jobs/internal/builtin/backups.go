@@ -10,7 +10,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/followup"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -18,24 +18,24 @@ import (
 )
 
 // acceptCommand can't collide with a procedure, because its name begins with that of the command `backups`.
-var acceptCommand = definition{reply: call.acceptBackup, effect: kernel.Change, op: kernel.Operation{
+var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, op: model.Operation{
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
-	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
+	Listing: model.Listing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
 	Detail: "Only an approver can accept a backup, and only if its small size is the only reason why it is suspect.\n" +
 		"The backup then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
 		"The audit log records who accepted the backup.",
 	Example: "backups accept k3v9t2",
-	Params:  []kernel.Param{{Name: "ID", Kind: kernel.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
+	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
 }}
 
 // acceptBackup makes a verified backup of one that is suspect only because of its size.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	if c.req.Group != "" {
-		return reply.Answer{}, &kernel.Refusal{Text: "Nothing changed: a backup belongs to one cluster, and @" + c.req.Group + " is a group",
-			Next: kernel.Advise("Leave out @%s", c.req.Group)}
+		return reply.Answer{}, &model.Refusal{Text: "Nothing changed: a backup belongs to one cluster, and @" + c.req.Group + " is a group",
+			Next: model.Advise("Leave out @%s", c.req.Group)}
 	}
 	maker, err := c.makerOf(ctx, id)
 	if err == nil {
@@ -60,8 +60,8 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 		if b.File == "" { // The run was an export, and this archive was its only result.
-			r.Next = kernel.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
-				kernel.Typed("backups @"+cluster))
+			r.Next = model.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
+				model.Typed("backups @"+cluster))
 		}
 		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(b.Size))
 		if c.req.Reason != "" {
@@ -102,8 +102,8 @@ func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 }
 
 func noSuchBackup(id string) error {
-	return &kernel.Refusal{Text: "There is no backup " + kernel.Code(id) + " to accept",
-		Next: kernel.Advise("To see the backups, type %s", kernel.Typed("backups"))}
+	return &model.Refusal{Text: "There is no backup " + model.Code(id) + " to accept",
+		Next: model.Advise("To see the backups, type %s", model.Typed("backups"))}
 }
 
 // acceptable returns a backup of a cluster, or the refusal that says why nobody can accept it now.
@@ -118,10 +118,10 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
 	})
 	// Retention follows, which a freeze may forbid.
-	prune, err := c.Queues.Forecast(tx, runs.Run{By: c.By, Effect: kernel.Change, State: runs.Planned,
-		Request: kernel.Request{Operation: "backups prune", Cluster: cluster}})
+	prune, err := c.Queues.Forecast(tx, runs.Run{By: c.By, Effect: model.Change, State: runs.Planned,
+		Request: model.Request{Operation: "backups prune", Cluster: cluster}})
 	var why string
-	next := kernel.Advise("To see the backups, type %s", kernel.Typed("backups @"+cluster))
+	next := model.Advise("To see the backups, type %s", model.Typed("backups @"+cluster))
 	switch {
 	case err != nil:
 		return b, err
@@ -131,16 +131,16 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		why = "backup " + id + " is already verified"
 	case !b.OnlySmall:
 		why = "only a backup whose sole doubt is its size can be accepted"
-		next = kernel.Advise("To see what is wrong with this one, type %s", kernel.Typed("run "+cmp.Or(b.Of, id)))
+		next = model.Advise("To see what is wrong with this one, type %s", model.Typed("run "+cmp.Or(b.Of, id)))
 	case !slices.ContainsFunc(b.Places(), backups.Copy.Good):
 		why = "the file of backup " + id + " is gone or has changed"
 	case later >= 0:
 		why = "a later backup, " + all[later].Run + ", is verified"
 	case prune.Ends():
 		why = prune.Why
-		next = kernel.Advise("Accept the backup after the freeze")
+		next = model.Advise("Accept the backup after the freeze")
 	default:
 		return b, nil
 	}
-	return b, &kernel.Refusal{Text: "Nothing changed: " + why, Next: next}
+	return b, &model.Refusal{Text: "Nothing changed: " + why, Next: next}
 }

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/output"
 	"alsbot/jobs/internal/queue"
@@ -23,7 +23,7 @@ import (
 
 // RecordRefused writes to the audit log a command that was understood and refused, or a decision that was typed. It doesn't record
 // typing mistakes.
-func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req kernel.Request, ans reply.Answer) {
+func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req model.Request, ans reply.Answer) {
 	if !ans.Bad {
 		return
 	}
@@ -50,7 +50,7 @@ type Handler struct {
 	Store    store.Store
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
 	Outputs  *output.Reader
@@ -63,8 +63,8 @@ type Handler struct {
 // definition is a built-in command: its grammar, its help and its answer. reply answers at once, and instead returns another
 // command to request in its place. A command with neither becomes a run.
 type definition struct {
-	op      kernel.Operation
-	effect  kernel.Effect
+	op      model.Operation
+	effect  model.Effect
 	reply   func(call, context.Context) (reply.Answer, error)
 	instead func(call, context.Context) (command string, err error)
 	// takesRemoved is true for a command that may name a cluster which has left the config. It calls resolve itself.
@@ -75,7 +75,7 @@ type definition struct {
 type call struct {
 	*Handler
 	reply.Ask
-	req kernel.Request
+	req model.Request
 }
 
 // definitions lists the built-in commands in the order of help.
@@ -89,8 +89,8 @@ var definitions = []definition{
 // Operations lists the operations of als and the built-in commands, in the order of help.
 var Operations = catalogue(definitions)
 
-func catalogue(own []definition) kernel.Catalogue {
-	var all kernel.Catalogue
+func catalogue(own []definition) model.Catalogue {
+	var all model.Catalogue
 	for _, op := range als.Operations {
 		all = append(all, op.WithCommonFlags())
 	}
@@ -99,9 +99,9 @@ func catalogue(own []definition) kernel.Catalogue {
 		if _, known := all.Find(op.Name); known {
 			continue // The parser defines this command itself.
 		}
-		op.Family = kernel.FamilyBuiltin
+		op.Family = model.FamilyBuiltin
 		op.Builtin = b.reply != nil || b.instead != nil
-		op.Effect = func(kernel.Request) kernel.Effect { return b.effect }
+		op.Effect = func(model.Request) model.Effect { return b.effect }
 		all = append(all, op)
 	}
 	return all
@@ -118,9 +118,9 @@ var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // by the key
 
 // Answer answers a built-in command, or returns the command to request in its place. A command that changes something stores its
 // answer, so that a repeated delivery has no second effect.
-func (h *Handler) Answer(ctx context.Context, a reply.Ask, req kernel.Request) (ans reply.Answer, instead string, err error) {
+func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (ans reply.Answer, instead string, err error) {
 	command := h.find(req.Operation)
-	changes := command.effect != kernel.Read
+	changes := command.effect != model.Read
 	if changes {
 		var done storedAnswer
 		var again bool
@@ -167,9 +167,9 @@ func (h *Handler) call(ctx context.Context, command definition, c call) (ans rep
 
 // insteadOf returns a request as the command to request in place of the call. A reason that was typed with the call replaces the
 // request's.
-func (c call) insteadOf(req kernel.Request) string {
+func (c call) insteadOf(req model.Request) string {
 	req.Reason = cmp.Or(c.req.Reason, req.Reason)
-	return kernel.Command(req)
+	return model.Command(req)
 }
 
 // ForgetAnswers removes stored answers that are older than limit. It removes no more than most.

@@ -3,7 +3,7 @@ package builtin
 import (
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Each command that only alsbot can answer has an answer, and no other has.
@@ -17,7 +17,7 @@ func TestEveryBuiltinHasAnAnswer(t *testing.T) {
 		if op.Builtin != answered[op.Name] {
 			t.Errorf("%s: builtin %t, answered %t", op.Name, op.Builtin, answered[op.Name])
 		}
-		if op.Builtin && (op.Summary == "" || op.Example == "" || op.Family != kernel.FamilyBuiltin) {
+		if op.Builtin && (op.Summary == "" || op.Example == "" || op.Family != model.FamilyBuiltin) {
 			t.Errorf("%s has no help: %+v", op.Name, op)
 		}
 	}

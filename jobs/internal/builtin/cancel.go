@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
@@ -15,22 +15,22 @@ import (
 	"alsbot/store"
 )
 
-var cancelCommand = definition{reply: call.cancel, effect: kernel.Change, op: kernel.Operation{
+var cancelCommand = definition{reply: call.cancel, effect: model.Change, op: model.Operation{
 	Name:    "cancel",
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
 	Detail: "alsbot ends the command and its child processes on the node. Clean-up steps still run. " +
 		"A process that started its own session, such as a daemon, keeps running, so check the cluster afterwards.\n" +
 		"If you cancel a change on a group, the remaining clusters stay untouched.",
 	Example: "cancel k3v9t2",
-	Params:  []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
+	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
 }}
 
-var retryCommand = definition{instead: call.retry, effect: kernel.Change, op: kernel.Operation{
+var retryCommand = definition{instead: call.retry, effect: model.Change, op: model.Operation{
 	Name:    "retry",
 	Summary: "request a finished run's command again",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 70, Text: "request a run again"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 70, Text: "request a run again"},
 	Detail: "This makes a new request, with new checks and, if needed, a new approval. " +
 		"A time from --at is kept if it is still in the future.\n" +
 		"A change on a group continues at the cluster where it stopped. " +
@@ -56,8 +56,8 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", err
 	}
 	if !r.State.Final() {
-		return "", &kernel.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
-			Next: kernel.Advise("Wait for it to end, or type %s.", kernel.Typed("cancel "+r.ID))}
+		return "", &model.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
+			Next: model.Advise("Wait for it to end, or type %s.", model.Typed("cancel "+r.ID))}
 	}
 	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.
 	req := r.Request.Plain()
@@ -67,8 +67,8 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour && !hadItsTurn {
 		// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
 		req.Reason = ""
-		return "", &kernel.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(kernel.FlagAt),
-			Next: kernel.Offer("To start it now, type %s. For another time, add --at.", kernel.Typed(kernel.Command(req)))}
+		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(model.FlagAt),
+			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(model.Command(req)))}
 	}
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
 		req.Reason = "" // Don't reuse another person's reason.

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/changes"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
@@ -17,19 +17,19 @@ import (
 	"alsbot/store"
 )
 
-var changesCommand = definition{reply: call.orderChanges, effect: kernel.Read, takesRemoved: true, op: kernel.Operation{
+var changesCommand = definition{reply: call.orderChanges, effect: model.Read, takesRemoved: true, op: model.Operation{
 	Name: changes.Command, Overridable: true,
 	Summary: "list the changes of a period, as a summary and a CSV file",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
 	Detail: "The list covers the clusters on which you have approver or operator access. You get it by direct message.\n" +
 		"The list comes from the audit log, so it can go back to the log's first entry. " +
 		"Dates are in the clusters' time zone, or in UTC if their zones differ.",
 	Example: "changes last quarter @prod",
-	Params: []kernel.Param{{Name: "PERIOD", Kind: kernel.KindName, Optional: true, Many: true,
+	Params: []model.Param{{Name: "PERIOD", Kind: model.KindName, Optional: true, Many: true,
 		Help: "such as `last quarter`, `this month`, `2026-Q3`, `November` or `yesterday`; default: the whole audit log"}},
-	Flags: []kernel.Flag{
-		{Name: changes.FlagSince, Kind: kernel.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
-		{Name: changes.FlagUntil, Kind: kernel.KindTime, Help: "the end of the period; a date includes that whole day"},
+	Flags: []model.Flag{
+		{Name: changes.FlagSince, Kind: model.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
+		{Name: changes.FlagUntil, Kind: model.KindTime, Help: "the end of the period; a date includes that whole day"},
 		{Name: changes.FlagAll, Help: "also list the routine backups that have succeeded"},
 		{Name: changes.FlagHosts, Help: "list each package that `os patch` has installed on each host, with its CVEs and its age"},
 	},
@@ -44,8 +44,8 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		return reply.Answer{Text: "To list the changes, run `alsbot changes` with the bot's own version.", Changes: &c.req}, nil
 	}
 	if c.By.Source != runs.FromSlack {
-		return ans, &kernel.Refusal{Text: "`changes` sends a file to a person in Slack",
-			Next: kernel.Advise("On the alsbot host, run `alsbot changes`")}
+		return ans, &model.Refusal{Text: "`changes` sends a file to a person in Slack",
+			Next: model.Advise("On the alsbot host, run `alsbot changes`")}
 	}
 	reads, err := c.readableClusters(ctx)
 	if err != nil {
@@ -81,8 +81,8 @@ func (c call) addOrder(tx store.Tx, q changes.Query) error {
 		}
 	})
 	if waiting >= maxOrders {
-		return &kernel.Refusal{Text: "alsbot is still working on " + prose.Count(waiting, "list") + " of changes for you",
-			Next: kernel.Advise("Ask again when they have arrived")}
+		return &model.Refusal{Text: "alsbot is still working on " + prose.Count(waiting, "list") + " of changes for you",
+			Next: model.Advise("Ask again when they have arrived")}
 	}
 	order, bad := json.Marshal(changes.Order{By: c.By, Query: q})
 	return errors.Join(err, bad, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChanges, Origin: c.Origin, Text: string(order)}))

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/queue"
@@ -19,10 +19,10 @@ import (
 	"alsbot/store"
 )
 
-var clustersCommand = definition{reply: call.listClusters, effect: kernel.Read, op: kernel.Operation{
+var clustersCommand = definition{reply: call.listClusters, effect: model.Read, op: model.Operation{
 	Name:    "clusters",
 	Summary: "list the clusters with their health, their queues and the age of their last verified backups",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 40, Text: "the health of all clusters"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 40, Text: "the health of all clusters"},
 	Detail:  "The cluster in the worst health comes first. The answer also lists the groups. Add a group to see only its clusters.",
 	Example: "clusters",
 }}
@@ -185,10 +185,10 @@ func queueState(tx store.Tx, cluster string) (says, next string, err error) {
 	return says, next, nil
 }
 
-var dailyCommand = definition{effect: kernel.Read, op: kernel.Operation{
+var dailyCommand = definition{effect: model.Read, op: model.Operation{
 	Name:    reply.Daily,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 30, Text: "the daily report"},
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 30, Text: "the daily report"},
 	Detail: "Without a cluster, the report covers all clusters that you can see. " +
 		"alsbot checks each cluster for up to 30 seconds, and lists those that don't answer.\n" +
 		"Problems come first, with buttons. " +
@@ -197,7 +197,7 @@ var dailyCommand = definition{effect: kernel.Read, op: kernel.Operation{
 		"To get the report every morning, add a schedule with `command: daily` and a channel. " +
 		"The details are then in the report's thread.",
 	Example: "daily",
-	AdaptToHosts: func(op *kernel.Operation) {
+	AdaptToHosts: func(op *model.Operation) {
 		op.Summary = "report on the last day: backups, updates, health, runs, and what comes next"
 		op.Detail = strings.Replace(op.Detail, ", kato's commands that others ran,", "", 1)
 	},

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/access"
@@ -109,7 +109,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
 	}
 	for i, s := range r.Steps {
 		state := stepState(s)
-		if r.Effect == kernel.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
+		if r.Effect == model.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
 			state = "no result yet"
 		} else if r.MayHaveRun && !s.OnNode() { // A restore of the store may have lost the record of this step.
 			state = "not known"

@@ -11,7 +11,7 @@ import (
 	"alsbot/als/when"
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -20,10 +20,10 @@ import (
 	"alsbot/store"
 )
 
-var freezeCommand = definition{reply: call.freeze, effect: kernel.Change, op: kernel.Operation{
+var freezeCommand = definition{reply: call.freeze, effect: model.Change, op: model.Operation{
 	Name:        "freeze",
 	Summary:     "block all changes until a given time",
-	Listing:     kernel.Listing{Topic: kernel.TopicSchedules, Rank: 50, Text: "block changes until a time"},
+	Listing:     model.Listing{Topic: model.TopicSchedules, Rank: 50, Text: "block changes until a time"},
 	Overridable: true,
 	Detail: "During a freeze, no change starts. Changes that are already running finish, and reads still work. " +
 		"Scheduled changes are skipped. A waiting run is no longer valid if its turn comes during the freeze.\n" +
@@ -33,8 +33,8 @@ var freezeCommand = definition{reply: call.freeze, effect: kernel.Change, op: ke
 		"To extend your own freeze or to change --allow-backups, repeat the command with the same reason or the same end.",
 	Example:  `freeze --until Monday --reason "year-end closing" @prod`,
 	Reasoned: true,
-	Flags: []kernel.Flag{
-		{Name: "until", Kind: kernel.KindTime, Required: true, Help: `when the freeze ends: "Monday", "Mon 08:00", "in 2h"`},
+	Flags: []model.Flag{
+		{Name: "until", Kind: model.KindTime, Required: true, Help: `when the freeze ends: "Monday", "Mon 08:00", "in 2h"`},
 		{Name: "allow-backups", Help: "allow backups during the freeze"},
 	},
 }}
@@ -147,7 +147,7 @@ func whatHolds(cluster string, f report.Freeze, others []report.Freeze) string {
 
 // freezeWords identifies a freeze among others. The text follows the words "the freeze".
 func freezeWords(f report.Freeze) string {
-	return fmt.Sprintf("by %s until %s: %s", f.By, when.Full(f.Until), kernel.Code(f.Reason))
+	return fmt.Sprintf("by %s until %s: %s", f.By, when.Full(f.Until), model.Code(f.Reason))
 }
 
 // freezesOn returns the freezes that hold on a cluster now, the longest first. The config may list the cluster under several

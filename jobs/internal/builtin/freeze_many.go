@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -45,9 +45,9 @@ func (c call) operated(ctx context.Context) (access.Clusters, error) {
 	}
 	one := c.req
 	one.Cluster, one.Group = mine[0].Name, ""
-	return nil, &kernel.Refusal{
+	return nil, &model.Refusal{
 		Text: fmt.Sprintf("Nothing changed: of @%s, you operate only %s", c.req.Group, report.NameClusters(namesOf(mine))),
-		Next: kernel.Advise("For one cluster, type %s", kernel.Typed(kernel.Command(one)))}
+		Next: model.Advise("For one cluster, type %s", model.Typed(model.Command(one)))}
 }
 
 func namesOf(clusters access.Clusters) (names []string) {
@@ -138,14 +138,14 @@ func (c call) sumOfFreeze(all []freezeNews) string {
 	if some := where(all, outlasted); len(some) > 0 {
 		holds += " Another freeze lasts longer on " + c.part(some) + "."
 	}
-	end := kernel.Request{Operation: "unfreeze", Group: c.req.Group}
+	end := model.Request{Operation: "unfreeze", Group: c.req.Group}
 	if _, ok := c.Config.Group(config.GroupAll); ok { // Without a name, `unfreeze` would mean only the clusters of its channel.
 		end.Group = cmp.Or(end.Group, config.GroupAll)
 	}
 	if end.Group == config.GroupAll || slices.ContainsFunc(all, func(n freezeNews) bool { return len(n.others) > 0 }) {
 		end.Flags = map[string][]string{"id": {f.ID}}
 	}
-	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, kernel.Command(end))), "\n")
+	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, model.Command(end))), "\n")
 }
 
 // sumOfUnfreeze says which freezes have ended on several clusters, in a line for each freeze, and where another one still holds.

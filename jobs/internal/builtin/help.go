@@ -9,7 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -17,12 +17,12 @@ import (
 )
 
 // helpCommand answers `help`, whose grammar the parser knows.
-var helpCommand = definition{reply: call.help, effect: kernel.Read, op: kernel.Operation{Name: "help"}}
+var helpCommand = definition{reply: call.help, effect: model.Read, op: model.Operation{Name: "help"}}
 
-var whoamiCommand = definition{reply: call.whoami, effect: kernel.Read, op: kernel.Operation{
+var whoamiCommand = definition{reply: call.whoami, effect: model.Read, op: model.Operation{
 	Name:    "whoami",
 	Summary: "show what you may do, and on which clusters",
-	Listing: kernel.Listing{Topic: kernel.TopicHelp, Rank: 20, Text: "what you may do"},
+	Listing: model.Listing{Topic: model.TopicHelp, Rank: 20, Text: "what you may do"},
 	Example: "whoami",
 }}
 
@@ -58,7 +58,7 @@ var commonTasks = []reply.Filled{
 }
 
 // helpByTask answers `help` in Slack, with a button for each common task.
-func (c call) helpByTask(ctx context.Context, all kernel.Catalogue, offered func(kernel.Operation) bool) reply.Answer {
+func (c call) helpByTask(ctx context.Context, all model.Catalogue, offered func(model.Operation) bool) reply.Answer {
 	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
 	if may := c.accessSentence(ctx); may != "" {
 		text += "\n" + may
@@ -68,12 +68,12 @@ func (c call) helpByTask(ctx context.Context, all kernel.Catalogue, offered func
 		return !ok || !offered(op)
 	})
 	for i, f := range forms {
-		forms[i].Command = kernel.Command(kernel.Request{Operation: f.Command, Cluster: c.named()})
+		forms[i].Command = model.Command(model.Request{Operation: f.Command, Cluster: c.named()})
 		if f.Command == "restart" && all.IsForHosts() {
 			forms[i].Label = "Restart a service"
 		}
 	}
-	yours := slices.DeleteFunc(slices.Clone(all), func(op kernel.Operation) bool { return !offered(op) })
+	yours := slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool { return !offered(op) })
 	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: grammar.Overview(yours)}
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
@@ -97,20 +97,20 @@ func (t tally) String() string {
 	return strings.Join(says, ", ") + "."
 }
 
-var runsCommand = definition{reply: call.listRuns, effect: kernel.Read, op: kernel.Operation{
+var runsCommand = definition{reply: call.listRuns, effect: model.Read, op: model.Operation{
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
 	Summary: "list the most recent runs",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 10, Text: "list the last runs"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 10, Text: "list the last runs"},
 	Detail: "`failed` includes runs whose outcome is unknown or not confirmed. " +
 		"It leaves out runs that failed only because of a typing mistake.",
 	Example: "runs failed --by schedules --since Monday @prod",
-	Params: []kernel.Param{{Name: "STATE", Kind: kernel.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
+	Params: []model.Param{{Name: "STATE", Kind: model.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
 		OneOf: RunStates}},
-	Flags: []kernel.Flag{
-		{Name: "by", Label: "Requested by", Kind: kernel.KindPerson,
+	Flags: []model.Flag{
+		{Name: "by", Label: "Requested by", Kind: model.KindPerson,
 			Help: "only runs requested by a person, `me`, `schedules`, or the schedule with this name"},
-		{Name: "since", Kind: kernel.KindTime, Help: `only runs that were active since this time: "yesterday", "Monday", "2h"`},
+		{Name: "since", Kind: model.KindTime, Help: `only runs that were active since this time: "yesterday", "Monday", "2h"`},
 	},
 }}
 
@@ -129,8 +129,8 @@ type RunList struct {
 
 // FindRuns returns up to n runs that match a request for `runs`. It serves the alsbot host, so it checks no access and searches all
 // runs.
-func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req kernel.Request, n int) (RunList, error) {
-	if _, err := grammar.Parse(kernel.Command(kernel.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
+func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req model.Request, n int) (RunList, error) {
+	if _, err := grammar.Parse(model.Command(model.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
 	if _, isGroup := h.Config.Group(req.Cluster); isGroup {

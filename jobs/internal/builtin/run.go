@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/reply"
@@ -14,21 +14,21 @@ import (
 )
 
 // runParam is the parameter of commands that name a run.
-var runParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesRun, Help: "the ID of a run, as `runs` shows it"}}
+var runParam = []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesRun, Help: "the ID of a run, as `runs` shows it"}}
 
-var runCommand = definition{reply: call.showRun, effect: kernel.Read, op: kernel.Operation{
+var runCommand = definition{reply: call.showRun, effect: model.Read, op: model.Operation{
 	Name:    "run",
 	Summary: "show one run: its requester, approvers, plan, steps and outcome",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 20, Text: "show one run"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 20, Text: "show one run"},
 	Example: "run k3v9t2",
 	Params:  runParam,
-	Flags:   []kernel.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
+	Flags:   []model.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
 }}
 
-var outputCommand = definition{reply: call.showOutput, effect: kernel.Read, op: kernel.Operation{
+var outputCommand = definition{reply: call.showOutput, effect: model.Read, op: model.Operation{
 	Name:    "output",
 	Summary: "show a run's output",
-	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 30, Text: "what a run printed"},
+	Listing: model.Listing{Topic: model.TopicRuns, Rank: 30, Text: "what a run printed"},
 	Example: "output k3v9t2",
 	Params:  runParam,
 }}
@@ -64,8 +64,8 @@ func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	r, a, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
 	own := cmp.Or(r.Request.Cluster, r.Request.Group)
 	if named := c.named(); err == nil && named != "" && named != own && (r.OnGroup() || !c.filter()(r)) {
-		err = &kernel.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, own, named),
-			Next: kernel.Advise("If you mean this run, leave out @%s", named)}
+		err = &model.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, own, named),
+			Next: model.Advise("If you mean this run, leave out @%s", named)}
 	}
 	return r, a, err
 }
@@ -100,7 +100,7 @@ const maxOutputShown = 6000
 // mayRead refuses the output of a read to a person who may not request that read. Local users are exempt, because `alsbot output`
 // prints it for them anyway.
 func (h *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
-	if r.Effect != kernel.Read || by.Source == runs.FromLocal || h.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
+	if r.Effect != model.Read || by.Source == runs.FromLocal || h.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
 		return nil
 	}
 	if r.OnGroup() { // The person sees all its clusters, so only a procedure's list `who` can be in the way.

@@ -10,7 +10,7 @@ import (
 	"alsbot/als/when"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/reply"
@@ -19,40 +19,40 @@ import (
 	"alsbot/store"
 )
 
-var scheduleListCommand = definition{reply: call.listSchedules, effect: kernel.Read, op: kernel.Operation{
+var scheduleListCommand = definition{reply: call.listSchedules, effect: model.Read, op: model.Operation{
 	Name:    "schedule list",
 	Also:    "schedules cron crontab",
 	Summary: "list the schedules: last run, next run, paused or not",
-	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 10, Text: "last and next runs"},
+	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 10, Text: "last and next runs"},
 	Example: "schedule list",
 }}
 
-var scheduleParam = []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Names: kernel.NamesSchedule,
+var scheduleParam = []model.Param{{Name: "NAME", Kind: model.KindName, Names: model.NamesSchedule,
 	Help: "the name of a schedule, as `schedule list` shows it"}}
 
-var scheduleRunCommand = definition{instead: call.runSchedule, effect: kernel.Change, op: kernel.Operation{
+var scheduleRunCommand = definition{instead: call.runSchedule, effect: model.Change, op: model.Operation{
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
 	Detail:  "If the schedule is for a group, this requests the command on that group. To run it on only one cluster, add @cluster.",
-	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 20, Text: "run a schedule now"},
+	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 20, Text: "run a schedule now"},
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
 }}
 
-var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: kernel.Change, op: kernel.Operation{
+var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: model.Change, op: model.Operation{
 	Name:    "schedule pause",
 	Summary: "pause a schedule",
 	Detail: "If the schedule is for a group, this pauses it on all clusters of the group. " +
 		"To pause it on only one cluster, add @cluster.",
-	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 30, Text: "pause a schedule"},
+	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 30, Text: "pause a schedule"},
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,
 }}
 
-var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: kernel.Change, op: kernel.Operation{
+var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: model.Change, op: model.Operation{
 	Name:    "schedule resume",
 	Summary: "resume a paused schedule",
-	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 40, Text: "resume a schedule"},
+	Listing: model.Listing{Topic: model.TopicSchedules, Rank: 40, Text: "resume a schedule"},
 	Example: "schedule resume nightly-backup",
 	Params:  scheduleParam,
 }}
@@ -204,7 +204,7 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 			r.Request, _ = grammar.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
 		r.Request.Reason = ""
-		found = r.By.Source != runs.FromSchedule && kernel.Command(r.Request) == kernel.Command(own.Request)
+		found = r.By.Source != runs.FromSchedule && model.Command(r.Request) == model.Command(own.Request)
 		return !found
 	})
 	return last, found, err
@@ -254,6 +254,6 @@ func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, er
 	if c.named() != "" {
 		where = " of @" + c.named()
 	}
-	next := kernel.Advice{Text: grammar.DidYouMean(name, names)}.Or(kernel.Advise("To see them, type %s", kernel.Typed("schedule list")))
-	return nil, &kernel.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", kernel.Code(name), where), Next: next}
+	next := model.Advice{Text: grammar.DidYouMean(name, names)}.Or(model.Advise("To see them, type %s", model.Typed("schedule list")))
+	return nil, &model.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", model.Code(name), where), Next: next}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -54,7 +54,7 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 			case err != nil:
 				return err
 			case !ok:
-				return &kernel.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: kernel.Advise("Try again in a moment")}
+				return &model.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: model.Advise("Try again in a moment")}
 			case isPaused == wantPaused:
 				ans = reply.Answer{Text: unchangedText(c.typedName(meant), st.Paused)}
 				continue
@@ -89,10 +89,10 @@ func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) er
 	case len(own) == 0:
 		return access.MissingRole(reply.Operator, cmp.Or(meant[0].Cluster, meant[0].Group))
 	}
-	return &kernel.Refusal{
+	return &model.Refusal{
 		Text: fmt.Sprintf("Nothing changed: of the clusters of schedule %s, you operate only %s", own[0].Name,
 			report.NameClusters(clustersOfSchedules(own))),
-		Next: kernel.Advise("For one cluster, type %s", kernel.Typed(c.req.Operation+" "+own[0].Key()))}
+		Next: model.Advise("For one cluster, type %s", model.Typed(c.req.Operation+" "+own[0].Key()))}
 }
 
 // storePause stores a schedule's record with its new pause, and writes that to the audit log.

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 )
 
 // resolve returns the call's request with the present name of its cluster. If the name is that of a group, it moves to Group. A
 // name that the person may not see is refused like an unknown one.
-func (c call) resolve(ctx context.Context) (req kernel.Request, err error) {
+func (c call) resolve(ctx context.Context) (req model.Request, err error) {
 	req = c.req
 	if req.Cluster == "" {
 		return req, nil

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -17,17 +17,17 @@ import (
 	"alsbot/store"
 )
 
-var unfreezeCommand = definition{reply: call.unfreeze, effect: kernel.Change, op: kernel.Operation{
+var unfreezeCommand = definition{reply: call.unfreeze, effect: model.Change, op: model.Operation{
 	Name: "unfreeze", Also: "thaw",
 	Summary:     "end a freeze now",
-	Listing:     kernel.Listing{Topic: kernel.TopicSchedules, Rank: 60, Text: "end a freeze"},
+	Listing:     model.Listing{Topic: model.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
 	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster, and offers a button for those that stay frozen. " +
 		"In other channels it unfreezes all clusters that you operate. To unfreeze a group, you must operate all its clusters.\n" +
 		"If there are several freezes, Slack shows a button for each. The command line ends them all, and lists them.\n" +
 		"A yearly freeze from the config applies again next year.",
 	Example: "unfreeze @prod",
-	Flags:   []kernel.Flag{{Name: "id", Label: "Freeze", Kind: kernel.KindName, Help: "end only the freeze with this ID"}},
+	Flags:   []model.Flag{{Name: "id", Label: "Freeze", Kind: model.KindName, Help: "end only the freeze with this ID"}},
 }}
 
 // spreadFreeze is one freeze with the clusters on which it holds.
@@ -48,8 +48,8 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 		case err != nil:
 			return err
 		case len(found) == 0 && c.req.Has("id"):
-			return &kernel.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
-				Next: kernel.Advise("To see what is frozen, type %s", kernel.Typed("clusters"))}
+			return &model.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
+				Next: model.Advise("To see what is frozen, type %s", model.Typed("clusters"))}
 		case len(found) > 1 && c.By.Source == runs.FromSlack:
 			ans = c.chooseFreeze(found)
 			return nil
@@ -99,8 +99,8 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 		}
 	}
 	if len(meant) == 0 {
-		return nil, nil, &kernel.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
-			Next: kernel.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
+		return nil, nil, &model.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
+			Next: model.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
 	}
 	return meant, beside, nil
 }
@@ -206,8 +206,8 @@ func (c call) endButtons(freezes []spreadFreeze) (buttons []reply.Filled) {
 			if len(freezes) > 1 {
 				label += ": " + f.Reason
 			}
-			req := kernel.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
-			buttons = append(buttons, reply.Filled{Label: label, Command: kernel.Command(req)})
+			req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
+			buttons = append(buttons, reply.Filled{Label: label, Command: model.Command(req)})
 		}
 		if len(f.on) > 1 && hasGroupAll {
 			add(namesOf(f.on), config.GroupAll)
@@ -229,11 +229,11 @@ func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 			backups = " It allows backups."
 		}
 		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.part(namesOf(f.on)), f.Freeze, backups)
-		req := kernel.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
+		req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
 		if len(f.on) == 1 {
 			req.Cluster = f.on[0].Name
 		}
-		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: kernel.Command(req)})
+		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: model.Command(req)})
 	}
 	if more := len(found) - freezesListed; more > 0 {
 		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)

@@ -12,9 +12,9 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/changelog"
 	"alsbot/internal/changelogstore"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/reach"
 	"alsbot/store"
 )
@@ -30,7 +30,7 @@ const (
 	atOnce = 4
 )
 
-var stepRead = kernel.StepID{Key: "os-changelog", Label: "read a changelog"}
+var stepRead = model.StepID{Key: "os-changelog", Label: "read a changelog"}
 
 // Library answers from the store, and reads in the background what the store lacks.
 type Library struct {
@@ -47,7 +47,7 @@ type Library struct {
 // download is one attempt to read a span.
 type download struct {
 	order    changelog.Order
-	cluster  kernel.Cluster
+	cluster  model.Cluster
 	failures int // failures counts the earlier attempts.
 	done     chan struct{}
 }
@@ -62,7 +62,7 @@ func New(st store.Store, prober *reach.Prober, log *slog.Logger) *Library {
 
 // Consult puts into a cluster's history what an operation needs to know about the updates in some results: what their changelogs
 // name, and since when each machine's fixes have been waiting. If waiting ends, it no longer waits for downloads.
-func (l *Library) Consult(ctx, waiting context.Context, op kernel.Operation, r kernel.Request, c *kernel.Cluster, rs kernel.Results) error {
+func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r model.Request, c *model.Cluster, rs model.Results) error {
 	if op.Changelogs == nil {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (l *Library) Consult(ctx, waiting context.Context, op kernel.Operation, r k
 }
 
 // load reads the store's answers into a cluster's history.
-func (l *Library) load(ctx context.Context, orders []changelog.Order, c *kernel.Cluster) error {
+func (l *Library) load(ctx context.Context, orders []changelog.Order, c *model.Cluster) error {
 	c.History.Changelogs = map[changelog.Span]changelog.Fixes{}
 	c.History.Clocks = map[string][]machine.Fix{}
 	return l.store.View(ctx, func(tx store.Tx) error {
@@ -111,7 +111,7 @@ func (l *Library) load(ctx context.Context, orders []changelog.Order, c *kernel.
 }
 
 // order returns the download of a span, and orders one unless it is open already.
-func (l *Library) order(order changelog.Order, c kernel.Cluster, failures int) *download {
+func (l *Library) order(order changelog.Order, c model.Cluster, failures int) *download {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if d, isOpen := l.open[order.Span]; isOpen {
@@ -183,7 +183,7 @@ func (l *Library) read(ctx context.Context, d *download) error {
 		return err
 	}
 	step := stepRead.Probe(d.node(), apt.ChangelogCommand(d.order)).Tolerated().WithLimit(downloadLimit)
-	seen, _ := l.prober.Probe(ctx, d.cluster, []kernel.Step{step}) // The result of a tolerated step has its failure.
+	seen, _ := l.prober.Probe(ctx, d.cluster, []model.Step{step}) // The result of a tolerated step has its failure.
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -16,7 +16,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/openitem"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
@@ -42,7 +42,7 @@ type Reporter struct {
 	Config   *config.Config
 	Store    store.Store
 	Ledger   *runs.Ledger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
 	Reader   *reader.Reader
@@ -120,7 +120,7 @@ func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.
 	id := run + "-1"
 	now := time.Now().UTC().Round(0)
 	done := 0
-	step := kernel.Step{Key: "report", Name: "write the report", Node: kernel.Here, Repeatable: true}
+	step := model.Step{Key: "report", Name: "write the report", Node: model.Here, Repeatable: true}
 	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}},
 		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
 }
@@ -153,7 +153,7 @@ func commandsFor(c config.Cluster) []string {
 
 // reading is the result of one of the commands.
 type reading struct {
-	verdict kernel.Verdict
+	verdict model.Verdict
 	history report.Day // what noteOthers has found
 	err     error
 	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
@@ -196,7 +196,7 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 	var g errgroup.Group
 	for i, command := range commands {
 		g.Go(func() error {
-			got, err := rp.Reader.Read(ctx, r, kernel.Request{Operation: command, Cluster: cluster})
+			got, err := rp.Reader.Read(ctx, r, model.Request{Operation: command, Cluster: cluster})
 			v := got.Verdict
 			if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
 				all[i].history.Name = cluster
@@ -228,16 +228,16 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 	if len(some) == 0 {
 		return nil
 	}
-	clocks := []kernel.Step{probe.Clock(kernel.Core)}
+	clocks := []model.Step{probe.Clock(model.Core)}
 	for _, a := range some {
-		if a.Node != "" && !slices.ContainsFunc(clocks, func(s kernel.Step) bool { return s.Node == a.Node }) {
+		if a.Node != "" && !slices.ContainsFunc(clocks, func(s model.Step) bool { return s.Node == a.Node }) {
 			clocks = append(clocks, probe.Clock(a.Node))
 		}
 	}
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
-	seen, _ := rp.Prober.Probe(ctx, kernel.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
+	seen, _ := rp.Prober.Probe(ctx, model.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
 	off := map[string]time.Duration{}
 	now := time.Now()
 	for _, clock := range clocks {
@@ -249,7 +249,7 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 				fmt.Sprintf("the clock of %s is %s off", clock.Node, prose.Duration(off[clock.Node].Round(time.Minute))))
 		}
 	}
-	apart := func(node string) time.Duration { return max(off[kernel.Core], off[node]) } // The core or the node may have dated the entry.
+	apart := func(node string) time.Duration { return max(off[model.Core], off[node]) } // The core or the node may have dated the entry.
 	c.Others = report.ByOthers(all, ours, since, apart)
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/report"
@@ -126,7 +126,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		case r.Request.Dry:
 		case rp.isUserMistake(r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
-		case r.Effect == kernel.Read && told.Good:
+		case r.Effect == model.Read && told.Good:
 			d.Looks++
 		default:
 			d.Runs = append(d.Runs, told)
@@ -147,7 +147,7 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
 	// Reword says that the same command would be refused again. Otherwise a built-in read counts if its node has answered and it had
 	// arguments, unless it reads archives.
-	return r.State == runs.Failed && r.Effect == kernel.Read &&
+	return r.State == runs.Failed && r.Effect == model.Read &&
 		(r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
 }
 

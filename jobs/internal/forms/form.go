@@ -14,7 +14,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -30,7 +30,7 @@ import (
 type Builder struct {
 	Config   *config.Config
 	Store    store.Store
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rules    policy.Rules
 	Rights   *access.Rights
 	Queues   *queue.Manager
@@ -42,13 +42,13 @@ const maxRunsRead = 300
 
 // Form returns what a form offers a person, from the store alone. req is what the person has entered so far, and may be empty. A
 // person without any access gets a refusal.
-func (b *Builder) Form(ctx context.Context, by runs.Principal, req kernel.Request, channel string) (reply.Form, error) {
+func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
 	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
 		return reply.Form{}, err
 	}
 	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
-		Names: reply.Names{Named: map[kernel.Named][]reply.Choice{}}}
+		Names: reply.Names{Named: map[model.Named][]reply.Choice{}}}
 	groups := b.groupsOf(seen)
 	within := seen
 	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })
@@ -68,9 +68,9 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req kernel.Reques
 	offered := b.Rights.Offered(ctx, by, seen)
 	commands := b.commandsOf(&f, seen, within)
 	for _, op := range commands {
-		if words := len(op.Params) > 0 && op.Params[0].Kind == kernel.KindWords; !words && offered(op) {
-			if !slices.Contains(rules.BreakGlass, string(op.Effect(kernel.Request{Operation: op.Name}))) {
-				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl kernel.Flag) bool { return fl.Name == kernel.FlagBreakGlass })
+		if words := len(op.Params) > 0 && op.Params[0].Kind == model.KindWords; !words && offered(op) {
+			if !slices.Contains(rules.BreakGlass, string(op.Effect(model.Request{Operation: op.Name}))) {
+				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return fl.Name == model.FlagBreakGlass })
 			}
 			f.Operations = append(f.Operations, op)
 		}
@@ -98,7 +98,7 @@ func (b *Builder) rulesOf(cluster string, seen access.Clusters) config.Approval 
 
 // commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form. within
 // has the clusters of the form's group, or else all that the person may see.
-func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) kernel.Catalogue {
+func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) model.Catalogue {
 	commands := within.Catalogue(policy.CommandsOn(b.Config, b.Commands, f.Request.Cluster))
 	if op, ok := grammar.Meant(commands, f.Request.Operation); ok {
 		f.Request.Operation = op.Name
@@ -119,7 +119,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		if cfg.ScheduleWithin(s, rs.Showing(seen)) && !offered[s.Name] {
 			offered[s.Name] = true
 			s.Cluster = cmp.Or(s.Group, s.Cluster)
-			addChoice(f, kernel.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
+			addChoice(f, model.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
 		}
 	}
 	const noPrefix = ""
@@ -136,9 +136,9 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		read++
 		if seen.Has(r.Request.Cluster) {
 			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
-			addChoice(f, kernel.NamesRun, r.ID, label)
+			addChoice(f, model.NamesRun, r.ID, label)
 			if !r.State.Final() {
-				addChoice(f, kernel.NamesOpenRun, r.ID, label)
+				addChoice(f, model.NamesOpenRun, r.ID, label)
 			}
 		}
 		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
@@ -147,9 +147,9 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		if f.Nodes == nil && !r.Cluster.IsHosts() {
 			addSurvey(f, r.Cluster)
 		}
-		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[kernel.NamesPatch] == nil {
+		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[model.NamesPatch] == nil {
 			for _, name := range r.Verdict.Data.Patches.Names {
-				addChoice(f, kernel.NamesPatch, name, name)
+				addChoice(f, model.NamesPatch, name, name)
 			}
 		}
 		return read < reply.MaxChoices
@@ -168,22 +168,22 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 			label += ", was missing"
 		}
 		if b.Good() {
-			addChoice(f, kernel.NamesBackup, b.Run, prefix+label)
+			addChoice(f, model.NamesBackup, b.Run, prefix+label)
 		}
 	}
 	return err
 }
 
-func addChoice(f *reply.Form, what kernel.Named, value, label string) {
+func addChoice(f *reply.Form, what model.Named, value, label string) {
 	if len(f.Named[what]) < reply.MaxChoices {
 		f.Named[what] = append(f.Named[what], reply.Choice{Value: value, Label: label})
 	}
 }
 
 // addSurvey offers the nodes, the roles and kato's flags of a cluster as it was surveyed.
-func addSurvey(f *reply.Form, c kernel.Cluster) {
+func addSurvey(f *reply.Form, c model.Cluster) {
 	for i, op := range f.Operations {
-		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl kernel.Flag) bool { return !c.HasFlag(fl) })
+		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return !c.HasFlag(fl) })
 	}
 	var roles []string
 	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
@@ -216,23 +216,23 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 		return reply.Preview{}, err
 	}
 	now := time.Now().UTC().Round(0)
-	r := runs.Run{ID: planner.PreviewID(by, now), Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
+	r := runs.Run{ID: planner.PreviewID(by, now), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
 	if err := b.Queues.Admit(ctx, &r); err != nil {
 		return reply.Preview{}, err
 	}
-	var c kernel.Cluster
-	var plan kernel.Plan
+	var c model.Cluster
+	var plan model.Plan
 	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
 		c, plan, err = b.Planner.Build(ctx, r)
 	}
 	if ctx.Err() != nil {
-		return reply.Preview{}, &kernel.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
-			Next: kernel.Advise("To request it, type %s. Approvers see the plan", kernel.Typed(r.Text))}
+		return reply.Preview{}, &model.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
+			Next: model.Advise("To request it, type %s. Approvers see the plan", model.Typed(r.Text))}
 	}
 	if err != nil {
 		why, next := reach.Explain(err)
-		return reply.Preview{}, &kernel.Refusal{Text: why, Next: next}
+		return reply.Preview{}, &model.Refusal{Text: why, Next: next}
 	}
 	r.Cluster = c
 	r.Plan = &plan

@@ -5,7 +5,7 @@ import (
 
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -28,7 +28,7 @@ func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, h *reply.Home) (
 		catalogue := policy.CommandsOn(b.Config, b.Commands, cluster)
 		req, bad := grammar.Parse(command, catalogue)
 		op, known := catalogue.Find(req.Operation)
-		if bad != nil || !known || op.Builtin || cluster == "" || req.Has(kernel.FlagAt) {
+		if bad != nil || !known || op.Builtin || cluster == "" || req.Has(model.FlagAt) {
 			return
 		}
 		req.Cluster = cluster

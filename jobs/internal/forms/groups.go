@@ -5,7 +5,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
@@ -38,26 +38,26 @@ func (b *Builder) offerGroups(f *reply.Form, groups []access.Group) {
 func (b *Builder) fitToGroup(f *reply.Form, members access.Clusters) {
 	f.NeedReason = slices.ContainsFunc(members, func(c config.Cluster) bool { return b.rulesOf(c.Name, access.Clusters{c}).Reason })
 	for i, op := range f.Operations {
-		if op.Effect(kernel.Request{Operation: op.Name}) != kernel.Read && !needsOneCluster(op) {
-			f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl kernel.Flag) bool { return isNode(fl.Kind) })
+		if op.Effect(model.Request{Operation: op.Name}) != model.Read && !needsOneCluster(op) {
+			f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return isNode(fl.Kind) })
 		}
 	}
 }
 
-func isNode(k kernel.Kind) bool {
-	return k == kernel.KindIP || k == kernel.KindHost || k == kernel.KindHosts
+func isNode(k model.Kind) bool {
+	return k == model.KindIP || k == model.KindHost || k == model.KindHosts
 }
 
 // canTake reports whether a group is worth offering for an operation. The engine still checks the command that is sent.
-func (b *Builder) canTake(g access.Group, op kernel.Operation, req kernel.Request) bool {
+func (b *Builder) canTake(g access.Group, op model.Operation, req model.Request) bool {
 	if op.Builtin {
 		return true
 	}
 	// A group is Partial if it has clusters that the person may not see. Only a read may leave those out.
-	if effect := op.Effect(req); effect == kernel.Destroy || effect != kernel.Read && (g.Partial || needsOneCluster(op)) {
+	if effect := op.Effect(req); effect == model.Destroy || effect != model.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}
-	kindHasCommand := map[kernel.ClusterKind]bool{} // The catalogue of each kind of cluster is built only once.
+	kindHasCommand := map[model.ClusterKind]bool{} // The catalogue of each kind of cluster is built only once.
 	for _, c := range g.Clusters {
 		kind := reach.KindOf(c)
 		if _, known := kindHasCommand[kind]; !known {
@@ -72,9 +72,9 @@ func (b *Builder) canTake(g access.Group, op kernel.Operation, req kernel.Reques
 }
 
 // needsOneCluster reports whether an operation can't be requested without naming a node or a backup, which belongs to one cluster.
-func needsOneCluster(op kernel.Operation) bool {
-	return slices.ContainsFunc(op.Flags, func(f kernel.Flag) bool { return f.Required && isNode(f.Kind) }) ||
-		slices.ContainsFunc(op.Params, func(p kernel.Param) bool {
-			return !p.Optional && (isNode(p.Kind) || p.Names == kernel.NamesBackup || p.Files != "")
+func needsOneCluster(op model.Operation) bool {
+	return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Required && isNode(f.Kind) }) ||
+		slices.ContainsFunc(op.Params, func(p model.Param) bool {
+			return !p.Optional && (isNode(p.Kind) || p.Names == model.NamesBackup || p.Files != "")
 		})
 }

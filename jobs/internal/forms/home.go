@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/reply"
@@ -94,7 +94,7 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 			frozen, unread := b.Frozen(tx, r)
 			err = errors.Join(err, unread)
 			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may, Frozen: frozen})
-		case r.Effect != kernel.Read && !r.Request.Dry:
+		case r.Effect != model.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)
 		}
 		return err

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/planner"
@@ -30,8 +30,8 @@ const (
 
 // answer is all that one cluster has answered.
 type answer struct {
-	verdict   kernel.Verdict
-	results   kernel.Results
+	verdict   model.Verdict
+	results   model.Results
 	installed []string // see runs.Member.Installed
 	guarded   bool     // Only some people may read the output, so it stays out of the row.
 }
@@ -79,8 +79,8 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 	defer func() {
 		if cause := recover(); cause != nil {
 			p.Log.Error("panic", "run", r.ID, "cluster", m.Cluster, "panic", cause, "stack", string(debug.Stack()))
-			got, err = answer{}, &kernel.Refusal{Text: "alsbot stopped this read because of an internal error",
-				Next: kernel.Advise("Report it with the log lines that name run %s", r.ID)}
+			got, err = answer{}, &model.Refusal{Text: "alsbot stopped this read because of an internal error",
+				Next: model.Advise("Report it with the log lines that name run %s", r.ID)}
 		}
 	}()
 	req, op, err := p.requestOf(r, m)
@@ -97,10 +97,10 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 }
 
 // requestOf returns a member's request. The config may have been reloaded since the run was requested.
-func (p *Poller) requestOf(r runs.Run, m runs.Member) (kernel.Request, kernel.Operation, error) {
+func (p *Poller) requestOf(r runs.Run, m runs.Member) (model.Request, model.Operation, error) {
 	c, ok := p.Config.Cluster(m.Cluster)
 	if !ok {
-		return kernel.Request{}, kernel.Operation{}, &kernel.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
+		return model.Request{}, model.Operation{}, &model.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
 	}
 	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, c.Name), m.Command)
 	req.Cluster = c.Name
@@ -109,8 +109,8 @@ func (p *Poller) requestOf(r runs.Run, m runs.Member) (kernel.Request, kernel.Op
 }
 
 // failure returns the verdict on a cluster that gave no answer to judge.
-func failure(run string, err error) kernel.Verdict {
-	v := kernel.Verdict{Outcome: kernel.Failed, Whole: true}
+func failure(run string, err error) model.Verdict {
+	v := model.Verdict{Outcome: model.Failed, Whole: true}
 	v.Summary, v.Next = reach.Explain(err)
 	if away, ok := errors.AsType[*reach.UnreachableError](err); ok {
 		v.Summary, v.Next = away.Sentence, away.NextStep(run)
@@ -126,21 +126,21 @@ func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
 
 // row returns the part of a verdict that the run's record keeps, which has to hold those of all clusters. Whole is true if the row
 // answers the question without the details.
-func (a answer) row() *kernel.Verdict {
+func (a answer) row() *model.Verdict {
 	v := a.verdict
 	d := v.Data
 	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
 	d.OS = nil // It has an entry for each node.
 	if d.CVE != nil {
 		hasFigures = namesEachNode(*d.CVE, printed.Printable(v.Summary, maxRow))
-		d.CVE = &kernel.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts}
+		d.CVE = &model.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts}
 	}
-	row := &kernel.Verdict{Outcome: kernel.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
+	row := &model.Verdict{Outcome: model.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
 		Data: d, Whole: true}
-	if v.Outcome != kernel.Succeeded {
+	if v.Outcome != model.Succeeded {
 		return row
 	}
-	row.Outcome = kernel.Succeeded
+	row.Outcome = model.Succeeded
 	row.Whole = hasFigures || v.Whole && v.Report == ""
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
@@ -151,7 +151,7 @@ func (a answer) row() *kernel.Verdict {
 }
 
 // namesEachNode reports whether a summary leaves no doubt about any node's answer: it names the nodes of all answers but one.
-func namesEachNode(reading kernel.CVEReading, summary string) bool {
+func namesEachNode(reading model.CVEReading, summary string) bool {
 	counted := 0
 	for _, nodes := range reading.Nodes {
 		if slices.ContainsFunc(nodes, func(node string) bool { return !strings.Contains(summary, node) }) {
@@ -182,10 +182,10 @@ func (a answer) details() []byte {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}
 	}
-	if v.Whole && v.Outcome == kernel.Succeeded { // The verdict has all that the output says.
+	if v.Whole && v.Outcome == model.Succeeded { // The verdict has all that the output says.
 		return text.Bytes()
 	}
-	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res kernel.Result) bool { return len(res.Output) == 0 }) {
+	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res model.Result) bool { return len(res.Output) == 0 }) {
 		output := res.Output
 		if res.Cut { // The first line is incomplete, and masking wouldn't recognize half a secret.
 			_, output, _ = bytes.Cut(output, []byte("\n"))

@@ -5,14 +5,14 @@ import (
 	"strings"
 
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/queue"
 	"alsbot/runs"
 )
 
 // forecast plans a dry run on one cluster. Its row says what the command would do, when, and which approval it needs.
-func (p *Poller) forecast(ctx context.Context, r runs.Run, req kernel.Request, op kernel.Operation) (answer, error) {
-	one := runs.Run{ID: r.ID, Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
+func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op model.Operation) (answer, error) {
+	one := runs.Run{ID: r.ID, Text: model.Command(req), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
 	err := p.Queues.Admit(ctx, &one)
 	if err == nil {
 		one, err = p.Planner.WithBackupID(ctx, one)
@@ -25,9 +25,9 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req kernel.Request, o
 		return answer{}, err
 	}
 	if f, stopped := plan.Stopped(); stopped {
-		return answer{}, &kernel.Refusal{Text: f.Text, Next: f.Fix}
+		return answer{}, &model.Refusal{Text: f.Text, Next: f.Fix}
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
 	if plan.Nothing != "" {
 		return answer{verdict: v}, nil
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
@@ -32,7 +32,7 @@ type Poller struct {
 	Store    store.Store
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rules    policy.Rules
 	Queues   *queue.Manager
 	Planner  *planner.Planner
@@ -42,7 +42,7 @@ type Poller struct {
 
 // Prepare refuses a read whose answer can't be a row. Otherwise it gives the new run a step for each cluster, whose output will be
 // the details of that cluster's answer.
-func Prepare(r *runs.Run, op kernel.Operation) error {
+func Prepare(r *runs.Run, op model.Operation) error {
 	single := r.Request
 	single.Cluster, single.Group = r.Members[0].Cluster, ""
 	why := ""
@@ -50,16 +50,16 @@ func Prepare(r *runs.Run, op kernel.Operation) error {
 	case r.Request.Dry:
 	case op.Private:
 		why = "sends you a file"
-	case slices.ContainsFunc(op.Params, func(p kernel.Param) bool { return p.Names == kernel.NamesBackup || p.Files != "" }):
+	case slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesBackup || p.Files != "" }):
 		why = "reads one backup"
 	}
 	if why != "" {
-		return &kernel.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group. Nothing started", op.Name, why),
-			Next: kernel.Advise("Name one cluster, as in %s", kernel.Typed(kernel.Command(single)))}
+		return &model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group. Nothing started", op.Name, why),
+			Next: model.Advise("Name one cluster, as in %s", model.Typed(model.Command(single)))}
 	}
 	for i, m := range r.Members {
 		id := fmt.Sprintf("%s-%d", r.ID, i+1)
-		step := kernel.Step{Key: "cluster", Name: op.Name, Node: "@" + m.Cluster, Repeatable: true}
+		step := model.Step{Key: "cluster", Name: op.Name, Node: "@" + m.Cluster, Repeatable: true}
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step, ID: id, Blob: id})
 	}
 	return nil
@@ -159,7 +159,7 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 		r.State = runs.Succeeded
 		r.Verdict = &v
 		r.Next = v.Next
-		if v.Outcome != kernel.Succeeded {
+		if v.Outcome != model.Succeeded {
 			r.State = runs.Failed
 		}
 		if !r.Request.Dry { // A dry run with a start would count as a change.

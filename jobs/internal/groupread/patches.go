@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/reader"
@@ -17,7 +17,7 @@ import (
 
 // WithoutTableFlags returns a group's request as its clusters get it. The only flag of `patch status`, --all, concerns the table of
 // patches, and plain hosts would refuse it.
-func WithoutTableFlags(req kernel.Request) kernel.Request {
+func WithoutTableFlags(req model.Request) model.Request {
 	if req.Operation == rollcall.PatchStatus {
 		req.Flags = nil
 	}
@@ -26,7 +26,7 @@ func WithoutTableFlags(req kernel.Request) kernel.Request {
 
 // readPatches reads the waiting patches of a cluster and, at the same time, all that it knows. It takes both lists, because older
 // versions of kato don't say in the list of all patches which are installed.
-func (p *Poller) readPatches(ctx context.Context, r runs.Run, req kernel.Request) (answer, error) {
+func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request) (answer, error) {
 	var known kato.PatchList
 	var listed bool
 	var both errgroup.Group
@@ -53,9 +53,9 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req kernel.Request
 
 // knownPatches returns the list of `patch status --all`. A failure isn't recorded, because the cluster's health depends only on the
 // list of waiting patches.
-func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req kernel.Request) (list kato.PatchList, ok bool) {
+func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request) (list kato.PatchList, ok bool) {
 	req.Flags = map[string][]string{"all": {""}}
-	c, plan, err := p.Planner.Build(ctx, runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: kernel.Read})
+	c, plan, err := p.Planner.Build(ctx, runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: model.Read})
 	if err != nil {
 		return list, false
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 func TestOnlyANewNameForTheSameMachinesIsARename(t *testing.T) {
@@ -41,14 +41,14 @@ func TestLimitsHoldOnTheSharedMachinesOnly(t *testing.T) {
 	fleet := hostsAt("fleet", "a", "b", "10.0.0.10")
 	fleet.Hosts[2].Name = "head"
 	cfg := &config.Config{Clusters: []config.Cluster{prod, db, fleet}}
-	want := kernel.OS{NeverReboot: []string{"head"}, ExcludeOn: map[string][]string{"b": {"postgresql*"}, "head": {"ruby"}},
+	want := model.OS{NeverReboot: []string{"head"}, ExcludeOn: map[string][]string{"b": {"postgresql*"}, "head": {"ruby"}},
 		NeverRestartOn: map[string][]string{"head": {"*"}}}
 	if got := OSOf(cfg, fleet); !reflect.DeepEqual(got, want) {
 		t.Errorf("the limits of fleet are %+v", got)
 	}
 	cfg.Clusters[0].OS = config.OS{}
 	cfg.Clusters[2].OS.NeverReboot = []string{"head"}
-	if got := OSOf(cfg, cfg.Clusters[0]); !reflect.DeepEqual(got, kernel.OS{NeverReboot: []string{kernel.Core}}) {
+	if got := OSOf(cfg, cfg.Clusters[0]); !reflect.DeepEqual(got, model.OS{NeverReboot: []string{model.Core}}) {
 		t.Errorf("the limits of prod are %+v", got)
 	}
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
+	"alsbot/internal/model"
 )
 
 // OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
-func OSOf(cfg *config.Config, c config.Cluster) kernel.OS {
-	limits := kernel.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
+func OSOf(cfg *config.Config, c config.Cluster) model.OS {
+	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
 		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs}
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -33,8 +33,8 @@ func TestPeopleGetNoMarkers(t *testing.T) {
 		{"procedure", "", []string{"cat", "file"}, "reboot=no\napt:end\n", "reboot=no\napt:end\n"},
 		{"group", "all", nil, "web2 is unreachable.\n  apt:end\n", "web2 is unreachable.\n"},
 	} {
-		step := runs.StepRecord{Step: kernel.Step{Node: "web1", Argv: tt.argv}, Blob: tt.name + "-1", Size: int64(len(tt.printed))}
-		r := runs.Run{ID: tt.name, Request: kernel.Request{Operation: "os status", Group: tt.group}, Effect: kernel.Read,
+		step := runs.StepRecord{Step: model.Step{Node: "web1", Argv: tt.argv}, Blob: tt.name + "-1", Size: int64(len(tt.printed))}
+		r := runs.Run{ID: tt.name, Request: model.Request{Operation: "os status", Group: tt.group}, Effect: model.Read,
 			State: runs.Running, Steps: []runs.StepRecord{step}}
 		if err := errors.Join(rd.Ledger.Begin(t.Context(), r), st.WriteBlob(t.Context(), step.Blob, 0, []byte(tt.printed))); err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/impact"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/report"
@@ -122,7 +122,7 @@ func appsOf(tx store.Tx, cluster string) (a apps, err error) {
 		a.lack = append(a.lack, "no one can deploy or change apps")
 	}
 	unfinished, unread := runs.Unfinished(tx, cluster, now)
-	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == kernel.Destroy }) {
+	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == model.Destroy }) {
 		a.lack = append(a.lack, "apps may lack some of their data")
 	}
 	return a, errors.Join(err, unread)

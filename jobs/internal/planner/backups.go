@@ -9,7 +9,7 @@ import (
 	"alsbot/backups"
 	"alsbot/copies"
 	"alsbot/internal/archives"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
@@ -37,7 +37,7 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 		return r, err
 	}
 	r.Typed = r.Text
-	r.Text = kernel.Command(req)
+	r.Text = model.Command(req)
 	r.Request = req
 	return r, nil
 }
@@ -63,7 +63,7 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 
 // addForeignBackups adds to a history the backup of another cluster that a request names, and for a rehearsal the last good backup
 // of each cluster. It adds only backups of clusters that the requester operates.
-func (p *Planner) addForeignBackups(ctx context.Context, op kernel.Operation, r runs.Run, h *kernel.History) error {
+func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r runs.Run, h *model.History) error {
 	var found []runs.Backup
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		found, err = runs.BackupsElsewhere(tx, r.Request.Cluster, r.Request.Args)
@@ -97,7 +97,7 @@ func (p *Planner) addForeignBackups(ctx context.Context, op kernel.Operation, r 
 
 // addBackupsAtPath adds to a history the records of the archive that an import has found at a path. It refuses an archive of
 // another cluster that the requester doesn't operate.
-func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *kernel.History) error {
+func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *model.History) error {
 	if sum == "" {
 		return nil
 	}
@@ -123,15 +123,15 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 		}
 	}
 	if foreign && !own {
-		return &kernel.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
-			Next: kernel.Advise("Ask one of its operators to run the import.")}
+		return &model.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
+			Next: model.Advise("Ask one of its operators to run the import.")}
 	}
 	return nil
 }
 
 // mayImport refuses an import from the core of another cluster that the requester doesn't operate. That core has the same data as
 // its backups.
-func (p *Planner) mayImport(ctx context.Context, op kernel.Operation, r runs.Run) error {
+func (p *Planner) mayImport(ctx context.Context, op model.Operation, r runs.Run) error {
 	host := op.OldCore(r.Request)
 	if host == "" {
 		return nil
@@ -145,8 +145,8 @@ func (p *Planner) mayImport(ctx context.Context, op kernel.Operation, r runs.Run
 			return p.Rights.LookupFailed(r.By, err)
 		}
 		if !ok {
-			return &kernel.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
-				Next: kernel.Advise("Ask one of its operators to run the import.")}
+			return &model.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
+				Next: model.Advise("Ask one of its operators to run the import.")}
 		}
 	}
 	return nil
@@ -154,7 +154,7 @@ func (p *Planner) mayImport(ctx context.Context, op kernel.Operation, r runs.Run
 
 // recordArchives records what the checks have found out about archives. If the operation needs the last verified backup, it checks
 // that the backup still exists, and otherwise falls back to an earlier one.
-func (p *Planner) recordArchives(ctx context.Context, op kernel.Operation, r runs.Run, seen kernel.Results, cluster *kernel.Cluster) error {
+func (p *Planner) recordArchives(ctx context.Context, op model.Operation, r runs.Run, seen model.Results, cluster *model.Cluster) error {
 	now, news := backup.WithReadings(r.Request, *cluster, seen)
 	if !op.Relies { // The operation doesn't need the last verified backup.
 		return p.recordBackups(ctx, cluster, news)
@@ -177,7 +177,7 @@ func (p *Planner) recordArchives(ctx context.Context, op kernel.Operation, r run
 
 // findMissing searches again for missing backups that a request may use. Someone may have moved them back, or mounted their
 // filesystem again.
-func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.Run) error {
+func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Run) error {
 	if !op.Archives { // The operation uses no backups.
 		return nil
 	}
@@ -186,7 +186,7 @@ func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.R
 		if c.Name != r.Request.Cluster && !op.AnyCluster {
 			continue
 		}
-		cluster := kernel.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
+		cluster := model.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
 			Now: time.Now().UTC().Round(0)}
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, c.Name)
@@ -202,7 +202,7 @@ func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.R
 		if err != nil {
 			return err
 		}
-		_, news := backup.WithReadings(kernel.Request{}, cluster, seen)
+		_, news := backup.WithReadings(model.Request{}, cluster, seen)
 		if err := p.recordBackups(ctx, &cluster, news); err != nil {
 			return err
 		}
@@ -210,7 +210,7 @@ func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.R
 	return nil
 }
 
-func (p *Planner) recordBackups(ctx context.Context, cluster *kernel.Cluster, news []backups.Archive) error {
+func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, news []backups.Archive) error {
 	if len(news) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -222,17 +222,17 @@ const diskLimit = 5 * time.Second
 
 // copyDirectory reads a directory for copies of archives on the alsbot host. It marks the result Silent if the disk doesn't answer
 // in time, as with a file server that is down.
-func (p *Planner) copyDirectory(dir string) kernel.Host {
+func (p *Planner) copyDirectory(dir string) model.Host {
 	select {
 	case r := <-p.disks.DoChan(dir, func() (any, error) { return readCopyDirectory(dir), nil }):
-		return r.Val.(kernel.Host)
+		return r.Val.(model.Host)
 	case <-time.After(diskLimit):
-		return kernel.Host{Dir: dir, Free: -1, Silent: true}
+		return model.Host{Dir: dir, Free: -1, Silent: true}
 	}
 }
 
-func readCopyDirectory(dir string) kernel.Host {
-	h := kernel.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
+func readCopyDirectory(dir string) model.Host {
+	h := model.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return h // The fetch will report what is wrong with the directory.

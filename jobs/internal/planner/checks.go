@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/restore"
 	"alsbot/internal/probe"
@@ -16,13 +16,13 @@ import (
 
 // answered are checks that have run, and what Probe has returned for them.
 type answered struct {
-	steps   []kernel.Step
-	results kernel.Results
+	steps   []model.Step
+	results model.Results
 	err     error
 }
 
 // runChecks runs those of the operation's checks that early doesn't answer, and returns the results of all.
-func (p *Planner) runChecks(ctx context.Context, op kernel.Operation, r runs.Run, cluster *kernel.Cluster, early answered) (kernel.Results, error) {
+func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster, early answered) (model.Results, error) {
 	if op.Checks == nil {
 		return nil, nil
 	}
@@ -49,8 +49,8 @@ func (p *Planner) runChecks(ctx context.Context, op kernel.Operation, r runs.Run
 }
 
 // withChangelogs adds the changelogs of the updates that the checks have found, and runs the checks again that those affect.
-func (p *Planner) withChangelogs(ctx context.Context, op kernel.Operation, req kernel.Request, cluster *kernel.Cluster,
-	seen kernel.Results) (kernel.Results, error) {
+func (p *Planner) withChangelogs(ctx context.Context, op model.Operation, req model.Request, cluster *model.Cluster,
+	seen model.Results) (model.Results, error) {
 	if err := p.Changelogs.Consult(ctx, ctx, op, req, cluster, seen); err != nil || op.Rechecks == nil {
 		return seen, err
 	}
@@ -60,7 +60,7 @@ func (p *Planner) withChangelogs(ctx context.Context, op kernel.Operation, req k
 
 // checksOf returns the checks of a run. kato's history waits for the other checks only if one of them may take long. Otherwise the
 // clock, which is read after all of them, tells which entries are older than the run.
-func (p *Planner) checksOf(op kernel.Operation, r runs.Run, c kernel.Cluster) ([]kernel.Step, error) {
+func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]model.Step, error) {
 	if op.Checks == nil {
 		return nil, nil
 	}
@@ -69,7 +69,7 @@ func (p *Planner) checksOf(op kernel.Operation, r runs.Run, c kernel.Cluster) ([
 		return nil, err
 	}
 	checks = slices.Clone(checks)
-	if r.Effect == kernel.Restart && !c.IsHosts() {
+	if r.Effect == model.Restart && !c.IsHosts() {
 		checks = oldcode.WithProbe(c, checks)
 	}
 	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {
@@ -86,23 +86,23 @@ func (p *Planner) mayStartOnThisReading(r runs.Run) bool {
 	return !r.Request.Dry && (r.State != runs.Planned || !p.Rules.NeedsApproval(r))
 }
 
-func isLong(s kernel.Step) bool { return s.Limit > reach.ProbeLimit }
+func isLong(s model.Step) bool { return s.Limit > reach.ProbeLimit }
 
 // probeRest runs the checks that early lacks. It returns the results of all checks in their order, and then those of second
 // sources. If early has a step that isn't among the checks, all of them run.
-func (p *Planner) probeRest(ctx context.Context, c kernel.Cluster, checks []kernel.Step, early answered) (kernel.Results, error) {
-	if slices.ContainsFunc(early.steps, func(s kernel.Step) bool { return indexOf(checks, s) < 0 }) {
+func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model.Step, early answered) (model.Results, error) {
+	if slices.ContainsFunc(early.steps, func(s model.Step) bool { return indexOf(checks, s) < 0 }) {
 		early = answered{}
 	}
 	if early.err != nil {
 		return nil, early.err
 	}
-	rest := slices.DeleteFunc(slices.Clone(checks), func(s kernel.Step) bool { return indexOf(early.steps, s) >= 0 })
+	rest := slices.DeleteFunc(slices.Clone(checks), func(s model.Step) bool { return indexOf(early.steps, s) >= 0 })
 	results, err := p.Prober.Probe(ctx, c, rest)
 	if err != nil {
 		return nil, err
 	}
-	var seen kernel.Results
+	var seen model.Results
 	for _, s := range checks {
 		if i := indexOf(early.steps, s); i >= 0 {
 			seen = append(seen, early.results[i])
@@ -115,20 +115,20 @@ func (p *Planner) probeRest(ctx context.Context, c kernel.Cluster, checks []kern
 }
 
 // indexOf finds a step that reads the same as s, in the same way and at the same time. It returns -1 if there is none.
-func indexOf(steps []kernel.Step, s kernel.Step) int {
-	return slices.IndexFunc(steps, func(o kernel.Step) bool {
+func indexOf(steps []model.Step, s model.Step) int {
+	return slices.IndexFunc(steps, func(o model.Step) bool {
 		return o.Key == s.Key && o.Node == s.Node && o.Tolerate == s.Tolerate && o.Last == s.Last && slices.Equal(o.Command(), s.Command())
 	})
 }
 
 // renewHistory reads kato's history again if it was read beside other checks, and the clock can't make up for that. The checks that
 // have to be the newest follow it again.
-func (p *Planner) renewHistory(ctx context.Context, c kernel.Cluster, checks []kernel.Step, seen kernel.Results) (kernel.Results, error) {
+func (p *Planner) renewHistory(ctx context.Context, c model.Cluster, checks []model.Step, seen model.Results) (model.Results, error) {
 	history, undated := probe.UndatedHistory(checks, seen)
 	if !undated || history.Last {
 		return seen, nil
 	}
-	again := append(slices.DeleteFunc(slices.Clone(checks), func(s kernel.Step) bool { return !s.Last }), history)
+	again := append(slices.DeleteFunc(slices.Clone(checks), func(s model.Step) bool { return !s.Last }), history)
 	newer, err := p.Prober.Probe(ctx, c, again)
 	return append(seen, newer...), err
 }

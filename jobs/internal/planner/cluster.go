@@ -10,7 +10,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/promotion"
@@ -21,16 +21,16 @@ import (
 )
 
 // clusterOf returns what the config and the store know of a run's cluster.
-func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run) (cluster kernel.Cluster, err error) {
+func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run) (cluster model.Cluster, err error) {
 	c, ok := p.Config.Cluster(r.Request.Cluster)
 	if !ok {
-		return cluster, &kernel.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
-			Next: kernel.Advise("To see the clusters, type %s", kernel.Typed("clusters"))}
+		return cluster, &model.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
+			Next: model.Advise("To see the clusters, type %s", model.Typed("clusters"))}
 	}
 	if err := RequireOperation(op, c); err != nil {
 		return cluster, err
 	}
-	cluster = kernel.Cluster{
+	cluster = model.Cluster{
 		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
 		Asked: r.Asked,
 		Now:   time.Now().UTC().Round(0), Starts: expectedStart(r),
@@ -124,8 +124,8 @@ func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error)
 }
 
 // agent returns the config's settings for New Relic, without the license key itself.
-func agent(n config.NewRelic) kernel.Agent {
-	return kernel.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile,
+func agent(n config.NewRelic) model.Agent {
+	return model.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile,
 		Start:   n.Start,
 		Process: n.Process}
 }

@@ -9,15 +9,15 @@ import (
 	"sync"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/internal/roll"
 	"alsbot/jobs/internal/reach"
 )
 
 // rollOf converts the roll of a cluster in the config to the type that operations use.
-func rollOf(cfg *config.Config, c config.Cluster) kernel.Roll {
-	tasks := func(steps []config.Step) (out []kernel.Task) {
+func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
+	tasks := func(steps []config.Step) (out []model.Task) {
 		for _, s := range steps {
 			t := task(s, c.SecretOf(s))
 			t.On = delegateOf(cfg, c, s)
@@ -26,7 +26,7 @@ func rollOf(cfg *config.Config, c config.Cluster) kernel.Roll {
 		}
 		return out
 	}
-	out := kernel.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
+	out := model.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
 	if c.Budget() > 1 {
 		out.MaxUnavailable = c.Budget()
 	}
@@ -53,16 +53,16 @@ func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	case found[0].Cluster == c.Name:
 		return found[0].Node
 	}
-	return kernel.OfCluster(found[0].Node, found[0].Cluster)
+	return model.OfCluster(found[0].Node, found[0].Cluster)
 }
 
 // offerSkip lets a plan that unreachable hosts have stopped offer the command that goes on without them.
-func offerSkip(op kernel.Operation, req kernel.Request, c kernel.Cluster, plan *kernel.Plan) {
+func offerSkip(op model.Operation, req model.Request, c model.Cluster, plan *model.Plan) {
 	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
 		return
 	}
-	forHosts, _ := kernel.Catalogue{op}.For(kernel.HostsCluster).Find(op.Name)
-	if slices.ContainsFunc(forHosts.Flags, func(f kernel.Flag) bool { return f.Name == kernel.FlagSkip }) {
+	forHosts, _ := model.Catalogue{op}.For(model.HostsCluster).Find(op.Name)
+	if slices.ContainsFunc(forHosts.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip }) {
 		roll.OfferSkip(&plan.Findings[0], req, c)
 	}
 }
@@ -74,34 +74,34 @@ var ownBootID = sync.OnceValue(func() string {
 })
 
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
-func RequireOperation(op kernel.Operation, c config.Cluster) error {
+func RequireOperation(op model.Operation, c config.Cluster) error {
 	if op.AvailableOn(reach.KindOf(c)) && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
 		return nil
 	}
-	return &kernel.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",
-		Next: kernel.Advise("To see the commands that it has, type %s.", kernel.Typed("help"))}
+	return &model.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",
+		Next: model.Advise("To see the commands that it has, type %s.", model.Typed("help"))}
 }
 
 // checkContact stops a procedure that would change plain hosts if one of them doesn't answer. Its own checks may not reach every
 // host, and the gate can wait only for a host that planning has missed. A roll checks the hosts itself.
 // It returns seen with the new results.
-func (p *Planner) checkContact(ctx context.Context, op kernel.Operation, c kernel.Cluster, plan *kernel.Plan,
-	seen kernel.Results) (kernel.Results, error) {
+func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.Cluster, plan *model.Plan,
+	seen model.Results) (model.Results, error) {
 	isProcedure := op.Definition != ""
 	checksHealthItself := len(plan.Health) > 0
-	if !c.IsHosts() || !isProcedure || plan.Effect == kernel.Read || IsStopped(*plan) || checksHealthItself {
+	if !c.IsHosts() || !isProcedure || plan.Effect == model.Read || IsStopped(*plan) || checksHealthItself {
 		return seen, nil
 	}
-	var probes []kernel.Step
+	var probes []model.Step
 	for _, host := range c.NodeNames() {
-		if slices.ContainsFunc(plan.Steps, func(s kernel.Step) bool { return s.Node == host && !s.Tolerate }) {
+		if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Node == host && !s.Tolerate }) {
 			probes = append(probes, probe.Contact(host))
 		}
 	}
 	answers, err := p.Prober.Probe(ctx, c, probes)
 	for _, a := range answers {
 		if a.Trouble != "" {
-			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Stop, Key: "no-contact", Subjects: []string{a.Node},
+			plan.Findings = append(plan.Findings, model.Finding{Level: model.Stop, Key: "no-contact", Subjects: []string{a.Node},
 				Text: a.Node + ": " + a.Trouble, Fix: a.Fix.AsSentence()})
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
+	"alsbot/internal/model"
 	"alsbot/internal/procedure"
 	"alsbot/internal/roll"
 	"alsbot/jobs/internal/access"
@@ -36,7 +36,7 @@ type Planner struct {
 	Config   *config.Config
 	Store    store.Store
 	Ledger   *runs.Ledger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rules    policy.Rules
 	Rights   *access.Rights
 	Queues   *queue.Manager
@@ -51,11 +51,11 @@ type Planner struct {
 
 // OperationOf returns the operation of a stored run. It returns a refusal if this version of alsbot or its config no longer has the
 // operation.
-func OperationOf(all kernel.Catalogue, r runs.Run) (kernel.Operation, error) {
+func OperationOf(all model.Catalogue, r runs.Run) (model.Operation, error) {
 	op, ok := all.Find(r.Request.Operation)
 	if !ok || op.Builtin {
-		return op, &kernel.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
-			Next: kernel.Advise("To see all commands, type %s", kernel.Typed("help"))}
+		return op, &model.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
+			Next: model.Advise("To see all commands, type %s", model.Typed("help"))}
 	}
 	return op, nil
 }
@@ -69,7 +69,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.Is(err, store.ErrTooLong) { // The driver ends the run.
 		return err
 	}
-	var ref *kernel.Refusal
+	var ref *model.Refusal
 	if errors.As(err, &ref) {
 		return ledger.Fail(ctx, id, ref.Text, ref.Next)
 	}
@@ -78,7 +78,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 		return ledger.Fail(ctx, id, away.Sentence+". Nothing changed", away.NextStep(id))
 	}
 	what := err.Error()
-	fix := kernel.Advice{}
+	fix := model.Advice{}
 	var node *executor.Error
 	if errors.As(err, &node) {
 		bare, advice := reach.SplitAdvice(node)
@@ -91,12 +91,12 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 		}
 	}
 	return ledger.Fail(ctx, id, what+". Nothing changed",
-		fix.And(kernel.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", kernel.Typed("retry "+id),
-			kernel.Typed("alsbot check --connect"))))
+		fix.And(model.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", model.Typed("retry "+id),
+			model.Typed("alsbot check --connect"))))
 }
 
 // BuildUntilCancelled is Build that returns driver.ErrInterrupted as soon as a person cancels or ends the run.
-func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (kernel.Cluster, kernel.Plan, error) {
+func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (model.Cluster, model.Plan, error) {
 	probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 	defer stop()
 	cluster, plan, err := p.Build(probing, r)
@@ -108,27 +108,27 @@ func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r r
 
 // Build surveys the cluster, runs the operation's checks and plans. It
 // changes nothing, so it may be called again at any time.
-func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel.Plan, error) {
+func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.Plan, error) {
 	op, err := OperationOf(p.Commands, r)
 	if err != nil {
-		return kernel.Cluster{}, kernel.Plan{}, err
+		return model.Cluster{}, model.Plan{}, err
 	}
 	if op.Definition != r.Request.Definition {
-		return kernel.Cluster{}, kernel.Plan{},
-			&kernel.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
-				Next: kernel.Advise("To see what it does now, type %s.", kernel.Typed("help "+op.Name))}
+		return model.Cluster{}, model.Plan{},
+			&model.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
+				Next: model.Advise("To see what it does now, type %s.", model.Typed("help "+op.Name))}
 	}
 	cluster, err := p.clusterOf(ctx, op, r)
 	if err != nil {
-		return cluster, kernel.Plan{}, err
+		return cluster, model.Plan{}, err
 	}
 	cluster.Planned = r.Plan
-	var found kernel.Plan
+	var found model.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)
 	if op.Survey || procedure.HooksSurvey(hooks) {
 		if found, early, err = p.survey(ctx, op, r, &cluster); err != nil {
-			return cluster, kernel.Plan{}, err
+			return cluster, model.Plan{}, err
 		}
 		if IsStopped(found) {
 			found.Operation = op.Name
@@ -145,11 +145,11 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 		err = p.closeRoleItems(ctx, &cluster, seen)
 	}
 	if err != nil {
-		return cluster, kernel.Plan{}, err
+		return cluster, model.Plan{}, err
 	}
 	if op.Archives {
 		if err := p.recordArchives(ctx, op, r, seen, &cluster); err != nil {
-			return cluster, kernel.Plan{}, err
+			return cluster, model.Plan{}, err
 		}
 	}
 	plan, err := op.Plan(r.Request, cluster, seen)
@@ -173,7 +173,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
 		return cluster, plan, err
 	}
-	if slices.ContainsFunc(plan.Steps, func(s kernel.Step) bool { return s.Produces != "" }) {
+	if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
 		if cluster.History.Files, err = p.Ledger.Files(ctx, r.Request); err != nil {
 			return cluster, plan, err
 		}
@@ -181,7 +181,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	plan.Findings = append(found.Findings, plan.Findings...)
 	plan.Version = p.Version
 	if cluster.IsLarge() {
-		plan.Format = kernel.CondensedFormat
+		plan.Format = model.CondensedFormat
 	}
 	if err := p.addBindings(ctx, r, cluster, &plan); err != nil {
 		return cluster, plan, err
@@ -191,7 +191,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 }
 
 // addBindings adds to a plan the other things that an approval covers: how each node is reached, and when the run may start.
-func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) error {
+func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
 	seen := map[string]bool{}
 	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
 		if seen[s.Node] || s.Copy != nil { // A step that reads a copy runs on the alsbot host.
@@ -213,10 +213,10 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cl
 		for _, w := range rules.Cluster.Windows {
 			windows = append(windows, w.String())
 		}
-		plan.Facts = append(plan.Facts, kernel.Fact{Key: policy.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
+		plan.Facts = append(plan.Facts, model.Fact{Key: policy.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
 	}
 	if !r.At.IsZero() {
-		plan.Facts = append(plan.Facts, kernel.Fact{Key: kernel.FlagAt, Name: "start", Value: r.Request.Flag(kernel.FlagAt)})
+		plan.Facts = append(plan.Facts, model.Fact{Key: model.FlagAt, Name: "start", Value: r.Request.Flag(model.FlagAt)})
 	}
 	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
 		return err
@@ -226,12 +226,12 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cl
 
 // settleWithMachines records what the checks of a plan have read of the machines. It stops a retry that would call its work done
 // although their records say otherwise.
-func (p *Planner) settleWithMachines(ctx context.Context, cluster *kernel.Cluster, plan *kernel.Plan) error {
+func (p *Planner) settleWithMachines(ctx context.Context, cluster *model.Cluster, plan *model.Plan) error {
 	roll.RefuseIfOwed(plan, *cluster)
 	if plan.Roll != nil {
 		cluster.History.Rolls.Drained = plan.Roll.Drained
 	}
-	seen := kernel.Data{OS: plan.OS}
+	seen := model.Data{OS: plan.OS}
 	plan.OS = nil
 	if seen.OS == nil {
 		return nil
@@ -241,39 +241,39 @@ func (p *Planner) settleWithMachines(ctx context.Context, cluster *kernel.Cluste
 
 // addWarnings adds to a plan what approvers need to know about other runs. If the run destroys data, it also adds the last good
 // backup. It doesn't warn about the run that the plan continues.
-func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string, plan *kernel.Plan) error {
+func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string, plan *model.Plan) error {
 	return p.Store.View(ctx, func(tx store.Tx) error {
 		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
-		if len(lost) > 0 && r.Effect != kernel.Read {
-			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "blocked", Volatile: true,
+		if len(lost) > 0 && r.Effect != model.Read {
+			plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "blocked", Volatile: true,
 				Text: fmt.Sprintf("this run must wait, because the outcome of run %s is unknown", lost[0]),
-				Fix:  kernel.Advise("Find out how that run ended, then type %s.", kernel.Typed("acknowledge "+lost[0]))})
+				Fix:  model.Advise("Find out how that run ended, then type %s.", model.Typed("acknowledge "+lost[0]))})
 		}
-		if err == nil && plan.Nothing == "" && (r.Effect == kernel.Restart || r.Effect == kernel.Destroy) {
+		if err == nil && plan.Nothing == "" && (r.Effect == model.Restart || r.Effect == model.Destroy) {
 			var half report.Concern
 			half, err = report.HalfChangedBesides(tx, r.Request.Cluster, continued, time.Now())
 			if half.Text != "" {
-				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
-					Fix: kernel.Advise("To see what it did, type %s.", half.Do)})
+				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
+					Fix: model.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
 		if r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
 			meant := r
 			meant.Request.Dry = false
 			if ans, _ := p.Queues.Forecast(tx, meant); ans.Ends() {
-				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Text: ans.Why})
+				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Text: ans.Why})
 			}
 		}
 		if r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
 			p.Rules.NeedsApproval(r) {
-			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "unlinked", Volatile: true,
+			plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
 		}
 		// If only a backup can undo the run, or the run reports that backup (Relies), the plan says how long a restore took.
-		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == kernel.Destroy || op.Relies) {
+		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == model.Destroy || op.Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
 		}
-		if err != nil || r.Effect != kernel.Destroy {
+		if err != nil || r.Effect != model.Destroy {
 			return err
 		}
 		last, ok, err := runs.LastBackup(tx, r.Request.Cluster)
@@ -285,7 +285,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 }
 
 // IsStopped reports whether a plan has a finding that stops the run.
-func IsStopped(p kernel.Plan) bool {
+func IsStopped(p model.Plan) bool {
 	_, stopped := p.Stopped()
 	return stopped
 }
@@ -296,15 +296,15 @@ func PreviewID(by runs.Principal, at time.Time) string {
 }
 
 // Parse reads a command, and returns its request and its operation.
-func Parse(all kernel.Catalogue, text string) (kernel.Request, kernel.Operation, error) {
+func Parse(all model.Catalogue, text string) (model.Request, model.Operation, error) {
 	req, err := grammar.Parse(text, all)
 	if err != nil {
-		return req, kernel.Operation{}, err // The request is empty, unless only an argument is missing.
+		return req, model.Operation{}, err // The request is empty, unless only an argument is missing.
 	}
 	op, ok := all.Find(req.Operation)
 	if !ok {
-		return req, op, &kernel.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", kernel.Code(req.Operation)),
-			Next: kernel.Advise("Type %s", kernel.Typed("help"))}
+		return req, op, &model.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", model.Code(req.Operation)),
+			Next: model.Advise("Type %s", model.Typed("help"))}
 	}
 	return req, op, nil
 }

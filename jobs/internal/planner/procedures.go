@@ -5,49 +5,49 @@ import (
 	"slices"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/procedure"
 )
 
 // Procedure converts a procedure of the config to the type that operations use.
 func Procedure(p config.Procedure) procedure.Procedure {
-	out := procedure.Procedure{Name: p.Name, Summary: p.Summary, Effect: kernel.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
+	out := procedure.Procedure{Name: p.Name, Summary: p.Summary, Effect: model.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
 		Parallel: p.Parallel, Roll: p.Roll}
 	for _, param := range p.Params {
 		out.Params = append(out.Params, parameter(param))
 	}
 	for _, c := range p.Checks {
-		out.Checks = append(out.Checks, kernel.Task{
-			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: kernel.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
-			Level: kernel.Level(c.Level), Why: c.Why, Fix: c.Mend,
+		out.Checks = append(out.Checks, model.Task{
+			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: model.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
+			Level: model.Level(c.Level), Why: c.Why, Fix: c.Mend,
 		})
 	}
 	for _, s := range p.Steps {
 		out.Steps = append(out.Steps, task(s, p.SecretOf(s)))
 	}
 	for _, v := range p.Verify {
-		out.Verify = append(out.Verify, kernel.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
-			Expect: kernel.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
+		out.Verify = append(out.Verify, model.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
+			Expect: model.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
 	}
 	return out
 }
 
-func parameter(p config.Param) kernel.Param {
-	out := kernel.Param{Name: p.Name, Kind: kernel.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
+func parameter(p config.Param) model.Param {
+	out := model.Param{Name: p.Name, Kind: model.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
 	if len(p.Values) > 0 {
-		out.Kind = kernel.KindName
+		out.Kind = model.KindName
 	}
 	if p.Files != "" {
-		out.Kind = kernel.KindName
-		out.Names = kernel.NamesBackup
+		out.Kind = model.KindName
+		out.Names = model.NamesBackup
 		out.Help = cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
 	}
 	return out
 }
 
-func task(s config.Step, secret string) kernel.Task {
-	return kernel.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
-		Produces: s.Produces, Reboots: s.Reboots, Expect: kernel.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
+func task(s config.Step, secret string) model.Task {
+	return model.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
+		Produces: s.Produces, Reboots: s.Reboots, Expect: model.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
 }
 
 // HookApplies reports whether a hook is meant for a cluster. `restart` means roles on ALS and a service on plain hosts, so a hook
@@ -59,18 +59,18 @@ func HookApplies(cfg *config.Config, h config.Hook, c config.Cluster) bool {
 // MeansRoles reports whether a cluster of plain hosts is no target of an operation on roles, because ALS clusters are meant too.
 func MeansRoles(cfg *config.Config, operation string, c config.Cluster, isMeant func(cluster string) bool) bool {
 	isALS := func(other config.Cluster) bool { return !other.IsHosts() && isMeant(other.Name) }
-	return c.IsHosts() && kernel.Lookup(operation).RoleAction != "" && slices.ContainsFunc(cfg.Clusters, isALS)
+	return c.IsHosts() && model.Lookup(operation).RoleAction != "" && slices.ContainsFunc(cfg.Clusters, isALS)
 }
 
 // hooksOf returns the config's hooks around an operation.
-func hooksOf(cfg *config.Config, operation, cluster string) []kernel.Hook {
-	var out []kernel.Hook
+func hooksOf(cfg *config.Config, operation, cluster string) []model.Hook {
+	var out []model.Hook
 	c, _ := cfg.Cluster(cluster)
 	for _, h := range cfg.Hooks {
 		if h.Around != operation || !HookApplies(cfg, h, c) {
 			continue
 		}
-		hook := kernel.Hook{Stops: h.OnFailure == config.HookStops}
+		hook := model.Hook{Stops: h.OnFailure == config.HookStops}
 		for _, s := range h.Before {
 			hook.Before = append(hook.Before, task(s, h.SecretOf(s)))
 		}

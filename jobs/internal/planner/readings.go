@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
@@ -17,26 +17,26 @@ import (
 
 // CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It creates no run
 // and no audit entry. A cluster that can't be read gives a failed verdict. An error comes from the store or from ctx.
-func (p *Planner) CheckRoles(ctx context.Context, cluster string) (kernel.Verdict, error) {
+func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict, error) {
 	began := time.Now().UTC().Round(0)
-	r := runs.Run{Asked: began, Request: kernel.Request{Operation: "status", Cluster: cluster}, Effect: kernel.Read}
+	r := runs.Run{Asked: began, Request: model.Request{Operation: "status", Cluster: cluster}, Effect: model.Read}
 	op, err := OperationOf(p.Commands, r)
 	if err != nil {
-		return kernel.Verdict{}, err
+		return model.Verdict{}, err
 	}
 	c, err := p.clusterOf(ctx, op, r)
 	if err != nil {
-		return kernel.Verdict{}, err
+		return model.Verdict{}, err
 	}
 	plan, err := op.Plan(r.Request, c, nil)
 	if err != nil {
-		return kernel.Verdict{}, err
+		return model.Verdict{}, err
 	}
 	seen, err := p.Prober.Probe(ctx, c, plan.Steps)
 	if ctx.Err() != nil {
-		return kernel.Verdict{}, ctx.Err()
+		return model.Verdict{}, ctx.Err()
 	}
-	v := kernel.Verdict{Outcome: kernel.Failed}
+	v := model.Verdict{Outcome: model.Failed}
 	if err != nil {
 		v.Summary, v.Next = reach.Explain(err)
 	} else {
@@ -52,7 +52,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (kernel.Verdic
 
 // RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's
 // history.
-func (p *Planner) RecordReading(ctx context.Context, run string, c kernel.Cluster, d kernel.Data, seen kernel.Results) error {
+func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster, d model.Data, seen model.Results) error {
 	if d.Roles == nil && d.OS == nil && d.Patches == nil && d.PackageInventory == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c kernel.Cluste
 }
 
 // recordUnwell records the plain hosts that the checks of a plan have found unhealthy or unreachable.
-func (p *Planner) recordUnwell(ctx context.Context, c kernel.Cluster, seen kernel.Results) error {
+func (p *Planner) recordUnwell(ctx context.Context, c model.Cluster, seen model.Results) error {
 	if !c.IsHosts() {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"
@@ -20,7 +20,7 @@ const rejectionMemory = 24 * time.Hour
 
 // BuildForApprovers is BuildUntilCancelled with a warning if a similar command was rejected and not approved since. Without the
 // warning, a person could ask again until an approver agrees who doesn't know of the rejection.
-func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r runs.Run) (kernel.Cluster, kernel.Plan, error) {
+func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r runs.Run) (model.Cluster, model.Plan, error) {
 	cluster, plan, err := p.BuildUntilCancelled(ctx, d, r)
 	if err != nil || plan.Nothing != "" || IsStopped(plan) || !p.Rules.NeedsApproval(r) {
 		return cluster, plan, err
@@ -76,7 +76,7 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 // rejectionWarning warns of the last decision on an identical request, or else of the last of all decisions, if that was
 // a rejection. votes are the approvals that the run has. They become invalid only by a warning that their approvers
 // haven't seen, and only if the rejected request is identical and somebody else rejected it.
-func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []kernel.Finding {
+func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []model.Finding {
 	identical := slices.IndexFunc(newestFirst, func(d otherDecision) bool { return d.identical })
 	for _, i := range []int{identical, 0} {
 		if i < 0 || i >= len(newestFirst) || newestFirst[i].run.State != runs.Rejected {
@@ -85,7 +85,7 @@ func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []kern
 		d := newestFirst[i]
 		// A Volatile finding leaves the approvals valid.
 		known := len(votes) == 1 && votes[0].By.ID == d.By.ID
-		return []kernel.Finding{{Level: kernel.Warn, Key: "rejected", Subjects: []string{d.run.ID}, Volatile: !d.identical || known,
+		return []model.Finding{{Level: model.Warn, Key: "rejected", Subjects: []string{d.run.ID}, Volatile: !d.identical || known,
 			Text: fmt.Sprintf("run %s (`%s`) was %s, at %s", d.run.ID, d.run.Brief(), d.run.Trouble, d.At.UTC().Format(reply.TimeLayout))}}
 	}
 	return nil

@@ -4,15 +4,15 @@ import (
 	"context"
 	"errors"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // closeRoleItems closes the open items about ALS roles whose cause a plan's checks have found gone. The cluster gets the new records.
-func (p *Planner) closeRoleItems(ctx context.Context, c *kernel.Cluster, seen kernel.Results) error {
+func (p *Planner) closeRoleItems(ctx context.Context, c *model.Cluster, seen model.Results) error {
 	if len(seen) == 0 || !leftroles.Any(c.History.Machines) {
 		return nil
 	}

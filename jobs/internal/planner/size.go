@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
-	"alsbot/internal/turn"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -18,8 +18,8 @@ import (
 const usualBootID = "00000000-0000-0000-0000-000000000000"
 
 // stopIfTooLarge stops the plan of a change whose record can't hold the results of all its steps. Such a run would end halfway.
-func (p *Planner) stopIfTooLarge(op kernel.Operation, r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) error {
-	if r.Effect == kernel.Read || r.State == runs.Running || len(plan.Steps) == 0 || IsStopped(*plan) {
+func (p *Planner) stopIfTooLarge(op model.Operation, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
+	if r.Effect == model.Read || r.State == runs.Running || len(plan.Steps) == 0 || IsStopped(*plan) {
 		return nil
 	}
 	size, err := p.afterLastStep(r, cluster, plan).RecordSize()
@@ -28,28 +28,28 @@ func (p *Planner) stopIfTooLarge(op kernel.Operation, r runs.Run, cluster kernel
 	}
 	nodes := max(len(plan.Targets), 1)
 	fitting := nodes * (store.MaxValue * 9 / 10) / size // A tenth is left for what the estimate lacks.
-	plan.Findings.Add(kernel.Finding{Level: kernel.Stop, Key: "too-large", Fix: howToShrink(op, cluster, fitting),
+	plan.Findings.Add(model.Finding{Level: model.Stop, Key: "too-large", Fix: howToShrink(op, cluster, fitting),
 		Text: fmt.Sprintf("The record of %s on %s would exceed the %d MiB that alsbot can store for a run",
 			prose.Count(len(plan.Steps), "step"), prose.Count(nodes, "node"), store.MaxValue>>20)})
 	return nil
 }
 
 // howToShrink returns the advice that leads to a smaller plan. fitting is how many nodes the plan could have.
-func howToShrink(op kernel.Operation, cluster kernel.Cluster, fitting int) kernel.Advice {
-	takesNodes := slices.ContainsFunc(op.Params, func(param kernel.Param) bool { return param.Name == "node" })
+func howToShrink(op model.Operation, cluster model.Cluster, fitting int) model.Advice {
+	takesNodes := slices.ContainsFunc(op.Params, func(param model.Param) bool { return param.Name == "node" })
 	nodes := prose.Count(fitting, "node")
 	switch {
 	case fitting > 0 && cluster.IsHosts():
-		return kernel.Advise("In the config, divide @%s into clusters of up to %s, and put them into a group.", cluster.Name, nodes)
+		return model.Advise("In the config, divide @%s into clusters of up to %s, and put them into a group.", cluster.Name, nodes)
 	case fitting > 0 && takesNodes:
-		return kernel.Advise("Choose up to %s with --node.", nodes)
+		return model.Advise("Choose up to %s with --node.", nodes)
 	}
-	return kernel.Advise("Divide the work into several commands with fewer steps.")
+	return model.Advise("Divide the work into several commands with fewer steps.")
 }
 
 // afterLastStep returns the smallest record that a run can have when all steps of a plan have succeeded. It has no output and no
 // verdict, so that no plan is stopped that could be completed.
-func (p *Planner) afterLastStep(r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) runs.Run {
+func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.Plan) runs.Run {
 	r.Cluster = cluster
 	r.Plan = plan
 	queue.MarkRunning(&r)

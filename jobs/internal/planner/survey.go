@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/als/kato"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -23,18 +23,18 @@ const runsSearched = 50
 
 // surveyed is what a survey has found.
 type surveyed struct {
-	generation kernel.Generation
+	generation model.Generation
 	version    string
 	nodes      []kato.Node
 }
 
-func surveyOf(c kernel.Cluster) surveyed { return surveyed{c.Generation, c.Version, c.Nodes} }
+func surveyOf(c model.Cluster) surveyed { return surveyed{c.Generation, c.Version, c.Nodes} }
 
 // survey reads the version and the nodes into cluster. It returns a plan that has only the survey's findings, and the answers to
 // the checks that ran beside the survey.
-func (p *Planner) survey(ctx context.Context, op kernel.Operation, r runs.Run, cluster *kernel.Cluster) (kernel.Plan, answered, error) {
+func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster) (model.Plan, answered, error) {
 	if cluster.IsHosts() { // The config has already named the nodes.
-		return kernel.Plan{}, answered{}, nil
+		return model.Plan{}, answered{}, nil
 	}
 	assumed, early := p.earlyChecks(ctx, op, r, *cluster)
 	beside, cancel := context.WithCancel(ctx)
@@ -55,7 +55,7 @@ func (p *Planner) survey(ctx context.Context, op kernel.Operation, r runs.Run, c
 	return found, early, err
 }
 
-func (p *Planner) readSurvey(ctx context.Context, cluster *kernel.Cluster) (found kernel.Plan, err error) {
+func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found model.Plan, err error) {
 	seen, err := p.Prober.Probe(ctx, *cluster, probe.SurveySteps(cluster.Kato))
 	if err != nil {
 		return found, err
@@ -73,7 +73,7 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *kernel.Cluster) (foun
 }
 
 // earlyChecks returns the cluster as it was last surveyed, and the checks that may run before a new survey has confirmed that.
-func (p *Planner) earlyChecks(ctx context.Context, op kernel.Operation, r runs.Run, c kernel.Cluster) (kernel.Cluster, answered) {
+func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster) (model.Cluster, answered) {
 	last := p.lastSurvey(ctx, r)
 	if len(last.nodes) == 0 {
 		return c, answered{}
@@ -87,13 +87,13 @@ func (p *Planner) earlyChecks(ctx context.Context, op kernel.Operation, r runs.R
 	if err != nil { // Only the new survey can be a reason to refuse the request.
 		return c, answered{}
 	}
-	return c, answered{steps: slices.DeleteFunc(checks, func(s kernel.Step) bool { return !mayRunEarly(c, s) })}
+	return c, answered{steps: slices.DeleteFunc(checks, func(s model.Step) bool { return !mayRunEarly(c, s) })}
 }
 
 // mayRunEarly reports whether a check is a short call of kato on the core that names no node. Any other check might reach a machine
 // that has left the cluster.
-func mayRunEarly(c kernel.Cluster, s kernel.Step) bool {
-	if s.Node != kernel.Core || s.Last || isLong(s) || len(s.Argv) == 0 || s.Argv[0] != c.KatoArgv()[0] {
+func mayRunEarly(c model.Cluster, s model.Step) bool {
+	if s.Node != model.Core || s.Last || isLong(s) || len(s.Argv) == 0 || s.Argv[0] != c.KatoArgv()[0] {
 		return false
 	}
 	line := strings.Join(s.Argv, " ")

@@ -8,7 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -30,7 +30,7 @@ func (p Rules) KeepRules(r *runs.Run) {
 func (p Rules) DescribeNeeds(r runs.Run) string {
 	on := "On @" + r.Request.Cluster
 	switch {
-	case r.Effect == kernel.Read || !p.Guards(r.Request, r.Effect):
+	case r.Effect == model.Read || !p.Guards(r.Request, r.Effect):
 		return on + " it needs no approval."
 	case p.breaksGlass(r):
 		return on + " it starts without approval, because of --break-glass."
@@ -40,9 +40,9 @@ func (p Rules) DescribeNeeds(r runs.Run) string {
 
 // commandsWith names the commands that have an effect. Reads are left out, because no read waits for approval.
 var commandsWith = []struct {
-	effect kernel.Effect
+	effect model.Effect
 	noun   string
-}{{kernel.Change, "ordinary changes"}, {kernel.Restart, "restarts"}, {kernel.Destroy, "destructive commands"}}
+}{{model.Change, "ordinary changes"}, {model.Restart, "restarts"}, {model.Destroy, "destructive commands"}}
 
 func describeEffects(effects []string) string {
 	var nouns []string

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -15,31 +15,31 @@ import (
 // has had to ask for approval breaks no glass any more.
 func (p Rules) breaksGlass(r runs.Run) bool {
 	neverNeededApproval := r.Quorum == 0
-	return r.Request.Has(kernel.FlagBreakGlass) && neverNeededApproval && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
+	return r.Request.Has(model.FlagBreakGlass) && neverNeededApproval && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
 }
 
 // CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.
 func (p Rules) CheckGlassNeeded(r runs.Run) error {
 	usual := r
 	usual.Request = r.Request.Plain()
-	if !r.Request.Has(kernel.FlagBreakGlass) || p.Guards(r.Request, r.Effect) || p.GatePolicy(usual).Windowed(usual) {
+	if !r.Request.Has(model.FlagBreakGlass) || p.Guards(r.Request, r.Effect) || p.GatePolicy(usual).Windowed(usual) {
 		return nil
 	}
-	return &kernel.Refusal{Text: "This needs no approval, so there is no glass to break", Next: requestAsUsual(r)}
+	return &model.Refusal{Text: "This needs no approval, so there is no glass to break", Next: requestAsUsual(r)}
 }
 
-func requestAsUsual(r runs.Run) kernel.Advice {
-	return kernel.Offer("To request it as usual, type %s.", kernel.Typed(kernel.Command(r.Request.Plain())))
+func requestAsUsual(r runs.Run) model.Advice {
+	return model.Offer("To request it as usual, type %s.", model.Typed(model.Command(r.Request.Plain())))
 }
 
 // CheckGlassRequest refuses --break-glass together with --at, or without a reason.
 func CheckGlassRequest(r runs.Run) error {
 	switch {
-	case !r.Request.Has(kernel.FlagBreakGlass):
-	case r.Request.Has(kernel.FlagAt):
-		return &kernel.Refusal{Text: "What starts later can wait for an approver", Next: kernel.Advise("Leave out --break-glass or --at.")}
+	case !r.Request.Has(model.FlagBreakGlass):
+	case r.Request.Has(model.FlagAt):
+		return &model.Refusal{Text: "What starts later can wait for an approver", Next: model.Advise("Leave out --break-glass or --at.")}
 	case r.Request.Reason == "":
-		return &kernel.Refusal{Text: "Starting alone needs a reason, which everybody will read", Next: kernel.Advise(`Add --reason "…".`)}
+		return &model.Refusal{Text: "Starting alone needs a reason, which everybody will read", Next: model.Advise(`Add --reason "…".`)}
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 		return nil
 	}
 	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
-		r.By.Name(), r.Brief(), kernel.Code(r.Request.Reason), r.ID)
+		r.By.Name(), r.Brief(), model.Code(r.Request.Reason), r.ID)
 	const anyEvent = ""
 	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
 		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)),

@@ -2,16 +2,16 @@ package policy
 
 import (
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // CommandsOn returns the commands that a cluster has. If the config has no such cluster, it returns all.
-func CommandsOn(cfg *config.Config, all kernel.Catalogue, cluster string) kernel.Catalogue {
+func CommandsOn(cfg *config.Config, all model.Catalogue, cluster string) model.Catalogue {
 	switch c, ok := cfg.Cluster(cluster); {
 	case !ok:
 		return all
 	case c.IsHosts():
-		return all.For(kernel.HostsCluster)
+		return all.For(model.HostsCluster)
 	}
-	return all.For(kernel.ALSCluster)
+	return all.For(model.ALSCluster)
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
 )
@@ -28,7 +28,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op, _ := p.Commands.Find(r.Request.Operation)
 	out := gate.Policy{
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
-		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == kernel.Destroy,
+		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
 	}
 	out.Cluster = p.WithWindows(r.Request.Cluster)
 	if i := p.ScheduleOf(r); i >= 0 {
@@ -66,13 +66,13 @@ func (p Rules) TakesBackup(r runs.Run) bool {
 // does more than take a backup.
 func (p Rules) producesBackup(r runs.Run) bool {
 	produces := func(s config.Step) bool { return s.Produces != "" }
-	return r.Effect == kernel.Change && slices.ContainsFunc(p.Config.Procedures, func(one config.Procedure) bool {
+	return r.Effect == model.Change && slices.ContainsFunc(p.Config.Procedures, func(one config.Procedure) bool {
 		return one.Name == r.Request.Operation && slices.ContainsFunc(one.Steps, produces)
 	})
 }
 
 // ScheduledRun returns the run that a schedule requests, without an ID or a time. It refuses a command that can't be scheduled.
-func ScheduledRun(cfg *config.Config, all kernel.Catalogue, s config.Schedule) (runs.Run, error) {
+func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (runs.Run, error) {
 	catalogue := CommandsOn(cfg, all, s.Cluster)
 	req, err := grammar.Parse(s.Command, catalogue)
 	if err != nil {
@@ -85,11 +85,11 @@ func ScheduledRun(cfg *config.Config, all kernel.Catalogue, s config.Schedule) (
 	case op.Private && !req.Dry:
 		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
 			"remove the schedule and request it in Slack", s.Command)
-	case als.InstallsSoftware(req) && req.Has(kernel.FlagLike):
+	case als.InstallsSoftware(req) && req.Has(model.FlagLike):
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"or request it once with --at", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
-		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", kernel.Command(req.Plain()))
+		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", model.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
 			cmp.Or(s.Group, s.Cluster), req.Cluster)
@@ -99,17 +99,17 @@ func ScheduledRun(cfg *config.Config, all kernel.Catalogue, s config.Schedule) (
 	if s.Group != "" && !s.IsMember() { // The daily report on a group is one run.
 		req.Group = s.Group
 		for _, name := range cfg.ClustersOf(s) {
-			members = append(members, runs.Member{Cluster: name, Command: kernel.Command(kernel.Request{Operation: req.Operation, Cluster: name})})
+			members = append(members, runs.Member{Cluster: name, Command: model.Command(model.Request{Operation: req.Operation, Cluster: name})})
 		}
 	}
 	effect := op.Effect(req)
 	// An operation that runs only on a scratch cluster destroys nothing of value.
-	if effect == kernel.Destroy && !op.Scratch && !req.Dry {
+	if effect == model.Destroy && !op.Scratch && !req.Dry {
 		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
 			s.Command)
 	}
 	return runs.Run{
-		Text: kernel.Command(req), Request: req, Effect: effect, State: runs.Planned, Members: members,
+		Text: model.Command(req), Request: req, Effect: effect, State: runs.Planned, Members: members,
 		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},
 	}, nil
 }

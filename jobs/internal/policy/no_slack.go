@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -14,21 +14,21 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 		return nil
 	}
 	const connect = "Connect Slack, as docs/slack.md shows"
-	refusal := &kernel.Refusal{Text: "Nothing started: `" + r.Request.Operation + "` needs approval, and approvals need Slack",
-		Next: kernel.Advise(connect)}
+	refusal := &model.Refusal{Text: "Nothing started: `" + r.Request.Operation + "` needs approval, and approvals need Slack",
+		Next: model.Advise(connect)}
 	// No line of the config lifts an approval that is needed for another reason than the effect.
 	const noEffect = ""
 	if p.Guards(r.Request, noEffect) {
 		return refusal
 	}
-	stronger := slices.Index(kernel.Effects, r.Effect) + 1
+	stronger := slices.Index(model.Effects, r.Effect) + 1
 	var kept []string
-	for _, effect := range kernel.Effects[stronger:] {
+	for _, effect := range model.Effects[stronger:] {
 		if slices.Contains(p.Config.ApprovalOf(r.Request.Cluster).Effects, string(effect)) {
 			kept = append(kept, string(effect))
 		}
 	}
-	refusal.Next = kernel.Advise(connect+". Or let it run without approval: uncomment or add the line `approval: {effects: [%s]}` in %s, "+
+	refusal.Next = model.Advise(connect+". Or let it run without approval: uncomment or add the line `approval: {effects: [%s]}` in %s, "+
 		"and run `alsbot reload`", strings.Join(kept, ", "), p.Config.Path)
 	return refusal
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -19,12 +19,12 @@ import (
 // Rules answers from the config and the catalogue which runs need approval and when they may start.
 type Rules struct {
 	Config   *config.Config
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 }
 
 // Guards reports whether a request with this effect needs approval, whoever makes it. An operation that only wipes a scratch
 // cluster needs none.
-func (p Rules) Guards(req kernel.Request, effect kernel.Effect) bool {
+func (p Rules) Guards(req model.Request, effect model.Effect) bool {
 	op, _ := als.Operations.Find(req.Operation) // Procedures aren't needed here: none is limited to scratch clusters.
 	c, _ := p.Config.Cluster(req.Cluster)
 	// Some operations need approval whatever the config says: always, or with the flag that GuardedWith names.
@@ -43,7 +43,7 @@ func (p Rules) Guards(req kernel.Request, effect kernel.Effect) bool {
 // claim as its own.
 func SendsSecret(cfg *config.Config, operation string) bool {
 	sends := func(steps []config.Step) bool {
-		return slices.ContainsFunc(steps, func(s config.Step) bool { return s.Secret != "" && s.On != kernel.Core })
+		return slices.ContainsFunc(steps, func(s config.Step) bool { return s.Secret != "" && s.On != model.Core })
 	}
 	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return p.Name == operation && sends(p.Steps) }) ||
 		slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool { return h.Around == operation && (sends(h.Before) || sends(h.After)) })
@@ -112,21 +112,21 @@ func (p Rules) RequestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
 func asRequested(r runs.Run) string { return cmp.Or(r.Typed, r.Text) }
 
 // ReadOnly reports whether a run changes nothing.
-func ReadOnly(r runs.Run) bool { return r.Effect == kernel.Read || r.Request.Dry }
+func ReadOnly(r runs.Run) bool { return r.Effect == model.Read || r.Request.Dry }
 
 // sendsBackup reports whether a procedure may bring a backup to another node than the core. As with
 // `backups put --node`, an approver has to see where the backup goes.
 func sendsBackup(cfg *config.Config, operation string) bool {
 	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool {
 		return p.Name == operation && slices.ContainsFunc(p.Params, func(param config.Param) bool { return param.Files != "" }) &&
-			slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.On != kernel.Core })
+			slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.On != model.Core })
 	})
 }
 
 // AnswersPrivately reports whether the result of a read is shown only to the person who typed it.
-func (p Rules) AnswersPrivately(a reply.Ask, req kernel.Request, effect kernel.Effect) bool {
+func (p Rules) AnswersPrivately(a reply.Ask, req model.Request, effect model.Effect) bool {
 	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
-	if effect != kernel.Read && !req.Dry || !person || a.Origin.Thread != "" { // A mention is answered in its thread, which others see.
+	if effect != model.Read && !req.Dry || !person || a.Origin.Thread != "" { // A mention is answered in its thread, which others see.
 		return false
 	}
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {

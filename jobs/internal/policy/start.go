@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -17,61 +17,61 @@ import (
 const maxAhead = 31 * 24 * time.Hour
 
 // Refusal adds the next step to the gate's refusal of a request.
-func (p Rules) Refusal(r runs.Run, ans gate.Answer) *kernel.Refusal {
+func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
 	switch c := p.WithWindows(r.Request.Cluster); {
 	case ans.Rule == gate.GlassAllowed:
-		return &kernel.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
+		return &model.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
 	case ans.Rule == gate.TimeInWindow:
-		next := withTime(r.Request, kernel.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
-		return &kernel.Refusal{Text: ans.Why, Next: kernel.Offer("For the next one, type %s.", kernel.Typed(kernel.Command(next)))}
+		next := withTime(r.Request, model.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
+		return &model.Refusal{Text: ans.Why, Next: model.Offer("For the next one, type %s.", model.Typed(model.Command(next)))}
 	case p.StartsIn(r) > 0:
-		return &kernel.Refusal{Text: "When this would start, " + ans.Why, Next: kernel.Advise("Choose another time with --at.")}
+		return &model.Refusal{Text: "When this would start, " + ans.Why, Next: model.Advise("Choose another time with --at.")}
 	}
-	return &kernel.Refusal{Text: "Nothing started: " + ans.Why,
-		Next: kernel.Offer("If it can't wait, type %s.", kernel.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))}
+	return &model.Refusal{Text: "Nothing started: " + ans.Why,
+		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))}
 }
 
 // SetStart reads --at into the start time of a run, and writes that time in full into the run's command.
 func (p Rules) SetStart(r *runs.Run) error {
-	if !r.Request.Has(kernel.FlagAt) {
+	if !r.Request.Has(model.FlagAt) {
 		return nil
 	}
 	c, _ := p.Config.Cluster(r.Request.Cluster)
-	at, err := FlagTime(r.Request, kernel.FlagAt, when.Start, c.Now())
+	at, err := FlagTime(r.Request, model.FlagAt, when.Start, c.Now())
 	switch {
 	case err != nil:
 		return err
 	case time.Until(at) > maxAhead:
-		return &kernel.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: kernel.Advise("Request it nearer to that day.")}
+		return &model.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: model.Advise("Request it nearer to that day.")}
 	}
 	r.At = at.UTC()
-	r.Request = withTime(r.Request, kernel.FlagAt, at)
-	r.Text = kernel.Command(r.Request)
+	r.Request = withTime(r.Request, model.FlagAt, at)
+	r.Text = model.Command(r.Request)
 	return nil
 }
 
 // FlagTime reads the time in a flag. If the time is ambiguous, the refusal offers the command with each meaning that lies in the
 // future.
-func FlagTime(req kernel.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
+func FlagTime(req model.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
 	at, err := read(req.Flag(flag), now)
 	if err == nil {
 		return at, nil
 	}
-	no := &kernel.Refusal{Text: kernel.Code(req.Flag(flag)) + " " + err.Error(),
-		Next: kernel.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
+	no := &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(),
+		Next: model.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
 	if doubt, ok := errors.AsType[*when.DoubtError](err); ok {
-		var commands []kernel.Typed
+		var commands []model.Typed
 		for _, t := range doubt.Readings {
 			if t.After(now) {
-				commands = append(commands, kernel.Typed(kernel.Command(withTime(req, flag, t))))
-				no.Next = kernel.Offer("Type it in full: %s.", commands...)
+				commands = append(commands, model.Typed(model.Command(withTime(req, flag, t))))
+				no.Next = model.Offer("Type it in full: %s.", commands...)
 			}
 		}
 	}
 	return at, no
 }
 
-func withTime(req kernel.Request, flag string, t time.Time) kernel.Request {
+func withTime(req model.Request, flag string, t time.Time) model.Request {
 	req.Flags = maps.Clone(req.Flags)
 	req.Flags[flag] = []string{when.Full(t)}
 	return req
@@ -91,7 +91,7 @@ func (p Rules) StartClause(r runs.Run) string {
 	now := time.Now()
 	switch at := gate.StartsAt(r, now, p.GatePolicy(r)); {
 	case now.Before(r.At):
-		return " on " + r.Request.Flag(kernel.FlagAt)
+		return " on " + r.Request.Flag(model.FlagAt)
 	case at.After(now):
 		return " when its window opens, at " + FormatOpening(at)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -51,7 +51,7 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 }
 
 // elsewhere leaves out the clusters that some reader of the request may not see. It returns "" if that leaves none.
-func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clusters, list []kernel.Software) (text string, err error) {
+func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clusters, list []model.Software) (text string, err error) {
 	peers, err = f.Rights.SeenByViewersOf(ctx, cluster, peers)
 	if err != nil || len(peers) == 0 {
 		return "", err
@@ -64,8 +64,8 @@ func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clus
 }
 
 // offer suggests the first cluster that isn't known to have everything, or else the first of all.
-func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, list []kernel.Software) (p reply.Promotion, err error) {
-	p.Command = kernel.Command(kernel.Request{Operation: r.Request.Operation, Flags: map[string][]string{kernel.FlagLike: {r.ID}}})
+func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, list []model.Software) (p reply.Promotion, err error) {
+	p.Command = model.Command(model.Request{Operation: r.Request.Operation, Flags: map[string][]string{model.FlagLike: {r.ID}}})
 	p.Next = peers[0].Name
 	err = f.Store.View(ctx, func(tx store.Tx) error {
 		for _, c := range peers {
@@ -82,7 +82,7 @@ func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, li
 // Narrow makes a form the choice of where to do the same as the run that its request names with --like. It leaves only the other
 // clusters of that run's kind which the person may operate, and the groups that consist of those. Any other form loses the flag.
 func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form) error {
-	id := form.Request.Flag(kernel.FlagLike)
+	id := form.Request.Flag(model.FlagLike)
 	for i, op := range form.Operations {
 		form.Operations[i] = inputsOf(op, id != "")
 	}
@@ -105,7 +105,7 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 	unfit := func(name string) bool { return !peers.Has(name) || !operated.Has(name) }
 	form.Clusters = slices.DeleteFunc(form.Clusters, unfit)
 	if len(form.Clusters) == 0 {
-		return refuse(kernel.Advise("To see your access, type %s", kernel.Typed("whoami")), "You can't patch any other cluster of this kind")
+		return refuse(model.Advise("To see your access, type %s", model.Typed("whoami")), "You can't patch any other cluster of this kind")
 	}
 	form.Groups = slices.DeleteFunc(form.Groups, func(g reply.Choice) bool {
 		members, _ := f.Config.Group(g.Value)
@@ -122,8 +122,8 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 }
 
 // inputsOf returns an operation with either --like, or the arguments and flags that choose patches in another way.
-func inputsOf(op kernel.Operation, like bool) kernel.Operation {
-	at := slices.IndexFunc(op.Flags, func(fl kernel.Flag) bool { return fl.Name == kernel.FlagLike })
+func inputsOf(op model.Operation, like bool) model.Operation {
+	at := slices.IndexFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == model.FlagLike })
 	if at < 0 {
 		return op
 	}
@@ -135,6 +135,6 @@ func inputsOf(op kernel.Operation, like bool) kernel.Operation {
 	op.Flags[at].Required = true
 	op.Summary = "install exactly what an earlier run has installed"
 	op.Params = nil
-	op.Flags = slices.DeleteFunc(op.Flags, func(fl kernel.Flag) bool { return fl.Name == "all" })
+	op.Flags = slices.DeleteFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == "all" })
 	return op
 }

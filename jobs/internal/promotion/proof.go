@@ -11,7 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/report"
@@ -27,8 +27,8 @@ type Finder struct {
 }
 
 // Check refuses a new run whose --like can't work, on its cluster or on a member of its group.
-func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) kernel.Catalogue) error {
-	if !r.OnGroup() || !r.Request.Has(kernel.FlagLike) {
+func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) model.Catalogue) error {
+	if !r.OnGroup() || !r.Request.Has(model.FlagLike) {
 		_, err := f.Proof(ctx, r)
 		return err
 	}
@@ -47,13 +47,13 @@ func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster str
 // Proof returns what the run that a request names with --like has proved; nil without that flag. A run that is planned again keeps
 // its proof, even after retention has removed the earlier run. No refusal names the earlier run's cluster, because the readers of
 // the request's channel may not be allowed to see it.
-func (f Finder) Proof(ctx context.Context, r runs.Run) (*kernel.Proof, error) {
-	if !als.InstallsSoftware(r.Request) || !r.Request.Has(kernel.FlagLike) {
+func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
+	if !als.InstallsSoftware(r.Request) || !r.Request.Has(model.FlagLike) {
 		return nil, nil
 	}
-	id := r.Request.Flag(kernel.FlagLike)
+	id := r.Request.Flag(model.FlagLike)
 	if len(r.Request.Args) > 0 || r.Request.Has("all") {
-		return nil, refuse(kernel.Advise("Leave out either --like, or the names and --all"), "--like takes exactly what run %s installed", id)
+		return nil, refuse(model.Advise("Leave out either --like, or the names and --all"), "--like takes exactly what run %s installed", id)
 	}
 	var earlier runs.Run
 	var kept bool
@@ -114,24 +114,24 @@ func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string
 	if err != nil || kept && f.Rights.ShowsRun(seen, earlier) {
 		return err
 	}
-	return refuse(kernel.Advise("Old runs are removed. To see the latest, type %s", kernel.Typed("runs")), "There is no run %s", kernel.Code(id))
+	return refuse(model.Advise("Old runs are removed. To see the latest, type %s", model.Typed("runs")), "There is no run %s", model.Code(id))
 }
 
 // provedFor returns what an earlier run has proved, or says why a request can't use it.
-func provedFor(req kernel.Request, earlier runs.Run) (kernel.Proof, error) {
+func provedFor(req model.Request, earlier runs.Run) (model.Proof, error) {
 	proof, ok := report.Proved(earlier)
 	id := earlier.ID
-	show := kernel.Typed("run " + earlier.ID)
-	other := kernel.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", kernel.Code(req.Operation), kernel.Typed("runs"))
+	show := model.Typed("run " + earlier.ID)
+	other := model.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", model.Code(req.Operation), model.Typed("runs"))
 	switch {
 	case earlier.OnGroup():
-		return proof, refuse(kernel.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
+		return proof, refuse(model.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
 	case earlier.Request.Operation != req.Operation || earlier.Request.Definition != "": // Only a procedure has a definition.
-		return proof, refuse(other, "Run %s was %s, and this is %s", id, kernel.Code(earlier.Request.Operation), kernel.Code(req.Operation))
+		return proof, refuse(other, "Run %s was %s, and this is %s", id, model.Code(earlier.Request.Operation), model.Code(req.Operation))
 	case !earlier.State.Final():
-		return proof, refuse(kernel.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
+		return proof, refuse(model.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
 	case earlier.State != runs.Succeeded:
-		return proof, refuse(kernel.Advise("Name a run that has. To see how this one ended, type %s", show), "Run %s hasn't succeeded", id)
+		return proof, refuse(model.Advise("Name a run that has. To see how this one ended, type %s", show), "Run %s hasn't succeeded", id)
 	case !ok:
 		return proof, refuse(other, "Run %s installed nothing", id)
 	}
@@ -139,17 +139,17 @@ func provedFor(req kernel.Request, earlier runs.Run) (kernel.Proof, error) {
 }
 
 // requireStillInstalled refuses a proof that somebody has taken back, because they may have had a reason.
-func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof kernel.Proof) error {
+func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof model.Proof) error {
 	return f.Store.View(ctx, func(tx store.Tx) error {
 		gone, err := report.Reverted(tx, earlier, proof)
 		if err != nil || len(gone) == 0 {
 			return err
 		}
-		return refuse(kernel.Advise("Find out why. Then install it there again, or leave out --like"),
+		return refuse(model.Advise("Find out why. Then install it there again, or leave out --like"),
 			"Since run %s, %s has been reverted or is missing on a node of that run's cluster", earlier.ID, prose.UpToThree(gone))
 	})
 }
 
-func refuse(next kernel.Advice, format string, args ...any) error {
-	return &kernel.Refusal{Text: fmt.Sprintf(format, args...), Next: next}
+func refuse(next model.Advice, format string, args ...any) error {
+	return &model.Refusal{Text: fmt.Sprintf(format, args...), Next: next}
 }

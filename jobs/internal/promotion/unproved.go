@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/report"
 	"alsbot/runs"
@@ -19,13 +19,13 @@ const attemptsWithin = 14 * 24 * time.Hour
 
 // unproved is what a cluster got around the time of a successful run, and what is no part of that run's proof.
 type unproved struct {
-	software []kernel.Software
+	software []model.Software
 	origin   string // origin says where the software came from, as the end of a sentence.
 }
 
 // WarnOfUnproved adds to the plan of a request with --like what it leaves out although people may expect it: what an attempt before
 // the proof's run has installed, and what was installed beside that run's plan. proof is nil for a request without the flag.
-func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *kernel.Proof, plan *kernel.Plan) error {
+func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model.Proof, plan *model.Plan) error {
 	if proof == nil {
 		return nil
 	}
@@ -40,8 +40,8 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *kerne
 			names, unread := onlyOn(tx, earlier.Request.Cluster, cluster, u.software)
 			err = errors.Join(err, unread)
 			if len(names) > 0 {
-				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "like-unproved", Volatile: true,
-					Text: "Left out: " + prose.UpToThree(names) + ", " + u.origin, Fix: kernel.Advise("To get that too, request it by name.")})
+				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "like-unproved", Volatile: true,
+					Text: "Left out: " + prose.UpToThree(names) + ", " + u.origin, Fix: model.Advise("To get that too, request it by name.")})
 			}
 		}
 		return err
@@ -50,7 +50,7 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *kerne
 
 // attemptsBefore returns what the unsuccessful runs of the same command before a run had planned, the newest first. It leaves out what
 // is proved, and what a later run had planned too.
-func attemptsBefore(tx store.Tx, r runs.Run, proved []kernel.Software) (attempts []unproved, err error) {
+func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts []unproved, err error) {
 	var ids []string
 	err = runs.LatestSince(tx, r.Request.Cluster, r.Started.Add(-attemptsWithin), runs.Head, func(h runs.Run) bool {
 		if h.Request.Operation == r.Request.Operation && !h.Request.Dry && !h.Started.IsZero() && h.Started.Before(r.Started) {
@@ -64,8 +64,8 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []kernel.Software) (attempts
 		if before.Plan == nil {
 			continue
 		}
-		own := slices.DeleteFunc(als.SoftwareOf(*before.Plan), func(one kernel.Software) bool {
-			return slices.ContainsFunc(proved, func(later kernel.Software) bool { return later.Name == one.Name })
+		own := slices.DeleteFunc(als.SoftwareOf(*before.Plan), func(one model.Software) bool {
+			return slices.ContainsFunc(proved, func(later model.Software) bool { return later.Name == one.Name })
 		})
 		proved = append(proved, own...)
 		if before.State != runs.Succeeded {
@@ -76,10 +76,10 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []kernel.Software) (attempts
 }
 
 // onlyOn names the software that one cluster has, and that another isn't known to have.
-func onlyOn(tx store.Tx, cluster, other string, list []kernel.Software) (names []string, err error) {
+func onlyOn(tx store.Tx, cluster, other string, list []model.Software) (names []string, err error) {
 	for _, one := range list {
-		here, err := report.HoldingOf(tx, cluster, []kernel.Software{one})
-		there, unread := report.HoldingOf(tx, other, []kernel.Software{one})
+		here, err := report.HoldingOf(tx, cluster, []model.Software{one})
+		there, unread := report.HoldingOf(tx, other, []model.Software{one})
 		if err = errors.Join(err, unread); err != nil {
 			return nil, err
 		}

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/owners"
 	"alsbot/jobs/internal/policy"
@@ -27,7 +27,7 @@ type Manager struct {
 	Store    store.Store
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rules    policy.Rules
 	Kick     func(run string) // wakes the driver of a run
 }

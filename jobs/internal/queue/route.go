@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -68,7 +68,7 @@ func (q *Manager) routeRead(r *runs.Run) {
 		endWithNothingToDo(r)
 	case r.Request.Dry:
 		r.State = runs.Succeeded
-		r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded,
+		r.Verdict = &model.Verdict{Outcome: model.Succeeded,
 			Summary: "This is what would happen. Nothing ran. " + q.Rules.DescribeNeeds(*r),
 			Report:  DescribePlan(*r.Plan), Whole: true}
 	default:
@@ -89,7 +89,7 @@ func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 }
 
 func endWithNothingToDo(r *runs.Run) {
-	v := WithWorstFinding(kernel.Verdict{Outcome: kernel.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
+	v := WithWorstFinding(model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
 	r.State = runs.Succeeded
@@ -98,8 +98,8 @@ func endWithNothingToDo(r *runs.Run) {
 }
 
 // WithWorstFinding adds the worst finding of the plan to a successful verdict, for example that the list of nodes was unreadable.
-func WithWorstFinding(v kernel.Verdict, p kernel.Plan) kernel.Verdict {
-	if found := p.WorstFirst(); v.Outcome == kernel.Succeeded && len(found) > 0 {
+func WithWorstFinding(v model.Verdict, p model.Plan) model.Verdict {
+	if found := p.WorstFirst(); v.Outcome == model.Succeeded && len(found) > 0 {
 		return v.WithFinding(found[0])
 	}
 	return v
@@ -118,7 +118,7 @@ func MarkRunning(r *runs.Run) {
 }
 
 // DescribePlan shows the findings and the plan as text.
-func DescribePlan(p kernel.Plan) string {
+func DescribePlan(p model.Plan) string {
 	var b strings.Builder
 	for _, f := range p.Findings {
 		fmt.Fprintf(&b, "%s: %s\n", f.Level, strings.TrimSuffix(f.Text+". "+f.Fix.Text, ". "))
@@ -131,7 +131,7 @@ func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
 	if err := cmp.Or(q.Rules.CheckApprovable(*r), q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
 		return err
 	}
-	if policy.ReadOnly(*r) && !r.Request.Has(kernel.FlagAt) && !r.Request.Has(kernel.FlagBreakGlass) {
+	if policy.ReadOnly(*r) && !r.Request.Has(model.FlagAt) && !r.Request.Has(model.FlagBreakGlass) {
 		return nil
 	}
 	switch ans, err := q.ConsultGate(ctx, *r, gate.Request, gate.Found{}); {

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -26,7 +26,7 @@ func (q *Manager) isTwin(other, r runs.Run) bool {
 		return false
 	case restoreSameData(other, r):
 		return true
-	case r.Effect != kernel.Destroy && q.triedEarlier(other, r):
+	case r.Effect != model.Destroy && q.triedEarlier(other, r):
 		return false
 	}
 	return SameAction(other, r)
@@ -37,7 +37,7 @@ func (q *Manager) isTwin(other, r runs.Run) bool {
 func restoreSameData(a, b runs.Run) bool {
 	op := als.OperationOf(b.Request)
 	restoresArchive := op.AnyCluster // Such an operation takes an archive, even one of another cluster.
-	if b.Effect != kernel.Destroy || !restoresArchive {
+	if b.Effect != model.Destroy || !restoresArchive {
 		return false
 	}
 	one, other := a.Request.Flag("node"), b.Request.Flag("node")
@@ -133,11 +133,11 @@ func SameAction(a, b runs.Run) bool {
 	case a.Request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
 		return false
 	}
-	return slices.Equal(factsWithoutTime(*a.Plan), factsWithoutTime(*b.Plan)) && kernel.SameCommands(*a.Plan, *b.Plan)
+	return slices.Equal(factsWithoutTime(*a.Plan), factsWithoutTime(*b.Plan)) && model.SameCommands(*a.Plan, *b.Plan)
 }
 
 // nodesOf returns the sorted nodes on which a plan works. In a roll, those are the nodes that have a turn.
-func nodesOf(p kernel.Plan) (nodes []string) {
+func nodesOf(p model.Plan) (nodes []string) {
 	for _, s := range p.Steps {
 		nodes = append(nodes, cmp.Or(s.Turn.Node, s.Node))
 	}
@@ -146,13 +146,13 @@ func nodesOf(p kernel.Plan) (nodes []string) {
 }
 
 // typedAlike reports whether two requests differ at most in their reasons and in how they start.
-func typedAlike(a, b kernel.Request) bool {
+func typedAlike(a, b model.Request) bool {
 	a.Reason = b.Reason
 	a.Dry = b.Dry
-	return kernel.Command(a.Plain()) == kernel.Command(b.Plain())
+	return model.Command(a.Plain()) == model.Command(b.Plain())
 }
 
 // factsWithoutTime returns the facts of a plan, apart from those that say when it starts.
-func factsWithoutTime(p kernel.Plan) []kernel.Fact {
-	return slices.DeleteFunc(slices.Clone(p.Facts), func(f kernel.Fact) bool { return f.Key == kernel.FlagAt || f.Key == policy.FactWindow })
+func factsWithoutTime(p model.Plan) []model.Fact {
+	return slices.DeleteFunc(slices.Clone(p.Facts), func(f model.Fact) bool { return f.Key == model.FlagAt || f.Key == policy.FactWindow })
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/queue"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
@@ -59,8 +59,8 @@ const procedures = `procedures:
 // Only runs that restart or destroy can make each other needless. A rehearsal needs no approval, so it has no twins.
 func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 	for _, op := range als.Operations {
-		effect := op.Effect(kernel.Request{Operation: op.Name})
-		if (effect == kernel.Restart || effect == kernel.Destroy) && !op.Scratch && len(acts[op.Name]) < 2 {
+		effect := op.Effect(model.Request{Operation: op.Name})
+		if (effect == model.Restart || effect == model.Destroy) && !op.Scratch && len(acts[op.Name]) < 2 {
 			t.Errorf("the table needs two acts of `%s`", op.Name)
 		}
 	}

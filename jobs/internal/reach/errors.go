@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/store"
 )
 
@@ -15,7 +15,7 @@ import (
 type UnreachableError struct {
 	error
 	Sentence string // "@prod is unreachable: 10.0.0.10 refuses connections"
-	Fix      kernel.Advice
+	Fix      model.Advice
 }
 
 // Unwrap returns the executor's error.
@@ -35,16 +35,16 @@ func AsUnreachable(cfg *config.Config, cluster string, t executor.Target, err er
 }
 
 // NextStep returns the advice for a run that has failed with this error.
-func (u *UnreachableError) NextStep(run string) kernel.Advice {
+func (u *UnreachableError) NextStep(run string) model.Advice {
 	fix := u.Fix
 	fix.Text = strings.ToUpper(fix.Text[:1]) + fix.Text[1:] // SplitAdvice gives every unreachable node a fix.
-	return kernel.Advise("%s, then type %s.", fix, kernel.Typed("retry "+run))
+	return model.Advise("%s, then type %s.", fix, model.Typed("retry "+run))
 }
 
 // Explain splits an error into what happened and how to fix it. It leaves out the node, because the caller shows the step and the
 // node.
-func Explain(err error) (what string, fix kernel.Advice) {
-	var refused *kernel.Refusal
+func Explain(err error) (what string, fix model.Advice) {
+	var refused *model.Refusal
 	var node *executor.Error
 	switch {
 	case errors.As(err, &refused):
@@ -54,18 +54,18 @@ func Explain(err error) (what string, fix kernel.Advice) {
 		bare.Node = ""
 		return bare.Error(), fix
 	case errors.Is(err, store.ErrTooLong):
-		return "the answer is more than alsbot can store", kernel.Advise("divide the cluster into smaller ones in the config")
+		return "the answer is more than alsbot can store", model.Advise("divide the cluster into smaller ones in the config")
 	}
-	return err.Error(), kernel.Advice{}
+	return err.Error(), model.Advice{}
 }
 
 // SplitAdvice returns an error of the executor without its advice, and the advice separately.
-func SplitAdvice(err *executor.Error) (bare executor.Error, fix kernel.Advice) {
+func SplitAdvice(err *executor.Error) (bare executor.Error, fix model.Advice) {
 	bare = *err
-	fix = kernel.Advice{Text: err.Next, Commands: err.Commands}
+	fix = model.Advice{Text: err.Next, Commands: err.Commands}
 	bare.Next, bare.Commands = "", nil
 	if fix.Empty() && (err.Kind == executor.Unreachable || err.Kind == executor.Interrupted) {
-		fix = kernel.Advise("check that the node is up and reachable")
+		fix = model.Advise("check that the node is up and reachable")
 	}
 	return bare, fix
 }

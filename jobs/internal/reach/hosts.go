@@ -6,16 +6,16 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 )
 
 // KindOf returns the kind of a configured cluster.
-func KindOf(c config.Cluster) kernel.ClusterKind {
+func KindOf(c config.Cluster) model.ClusterKind {
 	if c.IsHosts() {
-		return kernel.HostsCluster
+		return model.HostsCluster
 	}
-	return kernel.ALSCluster
+	return model.ALSCluster
 }
 
 // Hosts returns the plain hosts of a cluster as nodes, in the order of the config. An ALS cluster has none.
@@ -26,7 +26,7 @@ func Hosts(c config.Cluster) (nodes []kato.Node) {
 	return nodes
 }
 
-// hostTarget returns how a plain host is reached. A name that the config doesn't have is an error, of type *kernel.Refusal.
+// hostTarget returns how a plain host is reached. A name that the config doesn't have is an error, of type *model.Refusal.
 func hostTarget(c config.Cluster, name string) (executor.Target, error) {
 	h, ok := c.Host(name)
 	t := CoreTarget(c)
@@ -34,8 +34,8 @@ func hostTarget(c config.Cluster, name string) (executor.Target, error) {
 	t.User = cmp.Or(h.User, c.User)
 	t.IdentityFile = cmp.Or(h.IdentityFile, c.IdentityFile)
 	if !ok {
-		return t, &kernel.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
-			Next: kernel.Advise("Its hosts are %s.", prose.List(c.HostNames()))}
+		return t, &model.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
+			Next: model.Advise("Its hosts are %s.", prose.List(c.HostNames()))}
 	}
 	return t, nil
 }

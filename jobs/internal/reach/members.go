@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // This file decides which machines the config counts among a cluster's nodes.
@@ -20,9 +20,9 @@ func checkNode(c config.Cluster, node string) error {
 	if len(c.Nodes) == 0 || containsHost(c.Nodes, node) {
 		return nil
 	}
-	return &kernel.Refusal{Text: "alsbot's config doesn't allow " + node + " as a node of @" + c.Name,
-		Next: kernel.Advise("If it is one, add it to %s of that cluster in the config. If not, find out why its core lists it.",
-			kernel.Typed("nodes"))}
+	return &model.Refusal{Text: "alsbot's config doesn't allow " + node + " as a node of @" + c.Name,
+		Next: model.Advise("If it is one, add it to %s of that cluster in the config. If not, find out why its core lists it.",
+			model.Typed("nodes"))}
 }
 
 // BelongsTo reports whether the config counts a host among the machines of a cluster.

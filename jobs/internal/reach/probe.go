@@ -12,7 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/probe"
 	"alsbot/jobs/internal/driver"
 )
@@ -42,28 +42,28 @@ func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
 // package fanout, and steps marked Last run after all others.
 // An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results
 // of its second sources are appended.
-func (p *Prober) Probe(ctx context.Context, cluster kernel.Cluster, steps []kernel.Step) (kernel.Results, error) {
-	results := make(kernel.Results, len(steps))
-	read := func(which func(kernel.Step) bool) error { return p.round(ctx, cluster, steps, which, results) }
-	err := read(func(s kernel.Step) bool { return !s.Last })
+func (p *Prober) Probe(ctx context.Context, cluster model.Cluster, steps []model.Step) (model.Results, error) {
+	results := make(model.Results, len(steps))
+	read := func(which func(model.Step) bool) error { return p.round(ctx, cluster, steps, which, results) }
+	err := read(func(s model.Step) bool { return !s.Last })
 	if err != nil {
 		return results, err
 	}
 	second := p.SecondSources(ctx, cluster, steps, results)
-	if err = read(func(s kernel.Step) bool { return s.Last && !s.VeryLast }); err == nil {
-		err = read(func(s kernel.Step) bool { return s.Last && s.VeryLast })
+	if err = read(func(s model.Step) bool { return s.Last && !s.VeryLast }); err == nil {
+		err = read(func(s model.Step) bool { return s.Last && s.VeryLast })
 	}
 	return append(results, second...), err
 }
 
 // round runs the chosen steps together, and puts each result at the index of its step. The first failure that isn't tolerated ends
 // the other steps, and is returned.
-func (p *Prober) round(ctx context.Context, c kernel.Cluster, steps []kernel.Step, which func(kernel.Step) bool, results kernel.Results) error {
+func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step, which func(model.Step) bool, results model.Results) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var first sync.Once
 	var failure error
-	fanout.Each(steps, func(s kernel.Step) string { return c.StepNode(s.Node) }, func(i int, s kernel.Step) {
+	fanout.Each(steps, func(s model.Step) string { return c.StepNode(s.Node) }, func(i int, s model.Step) {
 		if !which(s) {
 			return
 		}
@@ -79,7 +79,7 @@ func (p *Prober) round(ctx context.Context, c kernel.Cluster, steps []kernel.Ste
 }
 
 // SecondSources runs the alternative probes that the cluster offers for results that are unreadable.
-func (p *Prober) SecondSources(ctx context.Context, cluster kernel.Cluster, steps []kernel.Step, results kernel.Results) kernel.Results {
+func (p *Prober) SecondSources(ctx context.Context, cluster model.Cluster, steps []model.Step, results model.Results) model.Results {
 	more := cluster.SecondSources(steps, results)
 	if len(more) == 0 {
 		return nil
@@ -89,7 +89,7 @@ func (p *Prober) SecondSources(ctx context.Context, cluster kernel.Cluster, step
 }
 
 // probe runs one read-only step over a plain exec, and repeats it once if the connection breaks.
-func (p *Prober) probe(ctx context.Context, cluster kernel.Cluster, s kernel.Step) (kernel.Result, error) {
+func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step) (model.Result, error) {
 	limit := s.Limit
 	if limit == 0 {
 		limit = ProbeLimit
@@ -127,9 +127,9 @@ func (p *Prober) probe(ctx context.Context, cluster kernel.Cluster, s kernel.Ste
 	}
 	res.Trouble, res.Fix = Explain(err)
 	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
-	var slow *kernel.Refusal
+	var slow *model.Refusal
 	if errors.As(err, &slow) {
-		err = &kernel.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}
+		err = &model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}
 	}
 	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
 }
@@ -140,7 +140,7 @@ func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, erro
 		return Hosts(c), nil
 	}
 	generation := ConfiguredGeneration(c)
-	seen, err := p.Probe(ctx, kernel.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, probe.SurveySteps(c.Kato))
+	seen, err := p.Probe(ctx, model.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, probe.SurveySteps(c.Kato))
 	if err != nil {
 		return nil, err
 	}
@@ -165,14 +165,14 @@ func AtPrompt(out []byte) bool {
 // prompt.
 func TooSlow(limit time.Duration, out []byte) error {
 	if q, ok := kato.Prompt(out); ok {
-		return &kernel.Refusal{
+		return &model.Refusal{
 			Text: fmt.Sprintf("it waited at a prompt (%s), and alsbot never answers prompts", q),
-			Next: kernel.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
+			Next: model.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
 		}
 	}
-	return &kernel.Refusal{
+	return &model.Refusal{
 		Text: fmt.Sprintf("it didn't end within %s", limit),
-		Next: kernel.Advise("Check whether the node is overloaded or the command hangs there, then try again"),
+		Next: model.Advise("Check whether the node is overloaded or the command hangs there, then try again"),
 	}
 }
 
@@ -182,9 +182,9 @@ func NewRecordingProber(exec executor.Runner, contacts *ContactLog) *Prober {
 }
 
 // ConfiguredGeneration returns the generation of kato that the config sets for a cluster, or "" if alsbot is to detect it.
-func ConfiguredGeneration(c config.Cluster) kernel.Generation {
+func ConfiguredGeneration(c config.Cluster) model.Generation {
 	if c.Generation == "auto" {
 		return ""
 	}
-	return kernel.Generation(c.Generation)
+	return model.Generation(c.Generation)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // MaxReadSize limits the output of a read. A node may print without end, and no real answer comes near this size.
@@ -14,9 +14,9 @@ const MaxReadSize = 64 << 20
 
 // TooMuchOutput returns the error for a command that printed more than alsbot keeps.
 func TooMuchOutput(most int64) error {
-	return &kernel.Refusal{
+	return &model.Refusal{
 		Text: fmt.Sprintf("it printed more than the %s that alsbot keeps", humanize.IBytes(uint64(most))),
-		Next: kernel.Advise("Find out on the node what prints so much"),
+		Next: model.Advise("Find out on the node what prints so much"),
 	}
 }
 

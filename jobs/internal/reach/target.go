@@ -12,14 +12,14 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // Target returns how a node of a cluster is reached. It looks the cluster up in the config, and calls the function Target.
-// The node may be a host of another cluster, as kernel.OfCluster names it.
-func (p *Prober) Target(cluster kernel.Cluster, node string) (executor.Target, error) {
+// The node may be a host of another cluster, as model.OfCluster names it.
+func (p *Prober) Target(cluster model.Cluster, node string) (executor.Target, error) {
 	if host, other, foreign := strings.Cut(node, "@"); foreign && runsStepsOn(cluster.Roll, node) {
-		cluster = kernel.Cluster{Name: other}
+		cluster = model.Cluster{Name: other}
 		node = host
 	}
 	c, ok := p.cfg.Cluster(cluster.Name)
@@ -30,14 +30,14 @@ func (p *Prober) Target(cluster kernel.Cluster, node string) (executor.Target, e
 }
 
 // runsStepsOn reports whether the config has chosen a host for steps of a roll. No other name may lead to another cluster.
-func runsStepsOn(roll kernel.Roll, host string) bool {
-	return slices.ContainsFunc(slices.Concat(roll.Drain, roll.Healthy, roll.Undrain), func(t kernel.Task) bool { return t.On == host })
+func runsStepsOn(roll model.Roll, host string) bool {
+	return slices.ContainsFunc(slices.Concat(roll.Drain, roll.Healthy, roll.Undrain), func(t model.Task) bool { return t.On == host })
 }
 
 // Target returns how a node of a configured cluster is reached. Everything that
 // alsbot dials goes through here. The core is dialled at its own address;
 // another node at the address configured for it, else at its IP on the core's
-// port. A node that the config doesn't allow is an error, of type *kernel.Refusal.
+// port. A node that the config doesn't allow is an error, of type *model.Refusal.
 func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
 	if c.IsHosts() {
 		return hostTarget(c, node)
@@ -49,7 +49,7 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 	t := CoreTarget(c)
 	host := CoreHost(c)
 	t.Name = node + " (@" + c.Name + ")"
-	if node == kernel.Core || node == host || kato.IsLoopback(node) || node == kernel.CoreOf(nodes, host) {
+	if node == model.Core || node == host || kato.IsLoopback(node) || node == model.CoreOf(nodes, host) {
 		return t, nil
 	}
 	t.Addr = net.JoinHostPort(node, port)
@@ -85,7 +85,7 @@ func CoreHost(c config.Cluster) string {
 
 // Machines merges the nodes that alsbot dials at the same address, so that nothing runs twice on one machine. It returns a warning
 // for each merged node, and the findings of ForeignNodes.
-func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []kernel.Finding) {
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []model.Finding) {
 	at := map[string]int{} // the index in machines, by address
 	for _, n := range nodes {
 		t, _ := Target(c, nodes, n.IP)
@@ -97,25 +97,25 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 		}
 		kept := machines[i]
 		other := n
-		if other.IP == kernel.CoreOf(nodes, CoreHost(c)) {
+		if other.IP == model.CoreOf(nodes, CoreHost(c)) {
 			kept, other = other, kept
 		}
 		machines[i] = kept.Merge(other)
-		found = append(found, kernel.Finding{Level: kernel.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
+		found = append(found, model.Finding{Level: model.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
 			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
-			Fix:  kernel.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", kernel.Typed("addresses"))})
+			Fix:  model.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", model.Typed("addresses"))})
 	}
 	return machines, append(found, ForeignNodes(c, nodes)...)
 }
 
 // ForeignNodes returns a stopping finding for each node that the config doesn't allow. The core of a cloned cluster still lists the
 // nodes of the original.
-func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []kernel.Finding) {
+func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []model.Finding) {
 	for _, n := range nodes {
-		var refusal *kernel.Refusal
+		var refusal *model.Refusal
 		if _, err := Target(c, nodes, n.IP); errors.As(err, &refusal) {
-			found = append(found, kernel.Finding{
-				Level: kernel.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
+			found = append(found, model.Finding{
+				Level: model.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
 			})
 		}
 	}
@@ -123,8 +123,8 @@ func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []kernel.Finding) 
 }
 
 // TargetOf returns the machine and the account that a target leads to.
-func TargetOf(node string, t executor.Target) kernel.Target {
-	return kernel.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
+func TargetOf(node string, t executor.Target) model.Target {
+	return model.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
 }
 
 // RunsDirID identifies the directory in which a target keeps its commands.

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // With `nodes`, alsbot dials no other machine, whatever a core names.
@@ -17,7 +17,7 @@ func TestNodesOfTheConfig(t *testing.T) {
 		nodes := []kato.Node{{IP: "10.9.0.10", Roles: []string{"base", "primary"}}, {IP: node, Roles: []string{"base", "dea"}}}
 		_, err := Target(c, nodes, node)
 		findings := ForeignNodes(c, nodes)
-		if _, stopped := (kernel.Plan{Findings: findings}).Stopped(); (err == nil) != allowed || stopped == allowed {
+		if _, stopped := (model.Plan{Findings: findings}).Stopped(); (err == nil) != allowed || stopped == allowed {
 			t.Errorf("%s: %v %+v", node, err, findings)
 		}
 	}
@@ -31,7 +31,7 @@ func TestNodesOfTheConfig(t *testing.T) {
 func TestLoopbackIsTheCore(t *testing.T) {
 	t.Parallel()
 	cfg := &config.Config{Clusters: []config.Cluster{{Name: "prod", Core: "10.0.0.10:22"}}}
-	for _, name := range []string{"127.0.0.1", "127.0.1.1", "::1", "0:0::1", "::ffff:127.0.0.1", "localhost", "LOCALHOST.", kernel.Core} {
+	for _, name := range []string{"127.0.0.1", "127.0.1.1", "::1", "0:0::1", "::ffff:127.0.0.1", "localhost", "LOCALHOST.", model.Core} {
 		got, err := Target(cfg.Clusters[0], nil, name)
 		if err != nil || got.Addr != "10.0.0.10:22" {
 			t.Errorf("%s: %v %v", name, got, err)
@@ -44,7 +44,7 @@ func TestNodesAtOneAddressAreOneMachine(t *testing.T) {
 	c := config.Cluster{Name: "prod", Core: "10.0.0.10:22", Addresses: map[string]string{"10.0.0.12": "192.0.2.1:22", "10.1.0.12": "192.0.2.1:22"}}
 	nodes, findings := Machines(c, []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary"}},
 		{IP: "10.0.0.12", Roles: []string{"base", "dea"}}, {IP: "10.1.0.12", Roles: []string{"base", "router"}}})
-	if len(nodes) != 2 || strings.Join(nodes[1].Roles, " ") != "base dea router" || len(findings) != 1 || findings[0].Level != kernel.Warn {
+	if len(nodes) != 2 || strings.Join(nodes[1].Roles, " ") != "base dea router" || len(findings) != 1 || findings[0].Level != model.Warn {
 		t.Errorf("%+v %+v", nodes, findings)
 	}
 }

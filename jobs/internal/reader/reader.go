@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
@@ -19,7 +19,7 @@ import (
 // Reader reads clusters without creating runs.
 type Reader struct {
 	Store    store.Store
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Planner  *planner.Planner
 	Prober   *reach.Prober
 }
@@ -27,20 +27,20 @@ type Reader struct {
 // Reading is what a read has found on one cluster.
 type Reading struct {
 	// Verdict has no outcome if the read ended before there was anything to judge.
-	Verdict kernel.Verdict
+	Verdict model.Verdict
 	// Results has what the read's commands have printed.
-	Results kernel.Results
+	Results model.Results
 }
 
 // Read runs a request on its cluster, as a part of the run `of`. Any failure is an error, and that includes a verdict that isn't a
 // success. A failure is recorded too, unless ctx was cancelled.
-func (rd *Reader) Read(ctx context.Context, of runs.Run, req kernel.Request) (Reading, error) {
-	one := runs.Run{ID: of.ID, By: of.By, Asked: of.Asked, Request: req, Effect: kernel.Read, Started: time.Now().UTC().Round(0)}
+func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Reading, error) {
+	one := runs.Run{ID: of.ID, By: of.By, Asked: of.Asked, Request: req, Effect: model.Read, Started: time.Now().UTC().Round(0)}
 	got, failure := rd.read(ctx, &one)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return got, ctx.Err()
 	}
-	if failure == nil && got.Verdict.Outcome != kernel.Succeeded {
+	if failure == nil && got.Verdict.Outcome != model.Succeeded {
 		failure = errors.New(got.Verdict.Summary)
 	}
 	if err := rd.record(context.WithoutCancel(ctx), one, got, failure != nil); err != nil {
@@ -55,18 +55,18 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err err
 	if err != nil {
 		return got, err
 	}
-	var plan kernel.Plan
+	var plan model.Plan
 	if one.Cluster, plan, err = rd.Planner.Build(ctx, *one); err != nil {
 		return got, err
 	}
 	if f, stopped := plan.Stopped(); stopped {
-		return got, &kernel.Refusal{Text: f.Text, Next: f.Fix}
+		return got, &model.Refusal{Text: f.Text, Next: f.Fix}
 	}
-	if plan.Effect != kernel.Read {
-		return got, &kernel.Refusal{Text: "`" + op.Name + "` is no longer a read, so it didn't run"}
+	if plan.Effect != model.Read {
+		return got, &model.Refusal{Text: "`" + op.Name + "` is no longer a read, so it didn't run"}
 	}
 	if plan.Nothing != "" {
-		return Reading{Verdict: kernel.Verdict{Outcome: kernel.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
+		return Reading{Verdict: model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
 	}
 	if got.Results, err = rd.runSteps(ctx, one.Cluster, plan.Steps); err != nil {
 		return got, err

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/roll"
 	"alsbot/runs"
 )
@@ -18,7 +18,7 @@ const askAgainAfter = 3 * time.Second
 
 // runSteps runs together the steps that may, and the others in order. After a failure only clean-up steps run. The error is that of
 // the first step that had to answer and didn't.
-func (rd *Reader) runSteps(ctx context.Context, c kernel.Cluster, steps []kernel.Step) (all kernel.Results, failure error) {
+func (rd *Reader) runSteps(ctx context.Context, c model.Cluster, steps []model.Step) (all model.Results, failure error) {
 	broken := false
 	for len(steps) > 0 {
 		n := 1
@@ -42,7 +42,7 @@ func (rd *Reader) runSteps(ctx context.Context, c kernel.Cluster, steps []kernel
 }
 
 // runRound runs steps together. It repeats them while one that has patience left doesn't answer as expected.
-func (rd *Reader) runRound(ctx context.Context, c kernel.Cluster, round []kernel.Step) (kernel.Results, error) {
+func (rd *Reader) runRound(ctx context.Context, c model.Cluster, round []model.Step) (model.Results, error) {
 	for began := time.Now(); ; {
 		seen, err := rd.Prober.Probe(ctx, c, round)
 		waits := false
@@ -63,8 +63,8 @@ func (rd *Reader) runRound(ctx context.Context, c kernel.Cluster, round []kernel
 }
 
 // judge verifies a read until its verdict is clear, or the plan's patience is over.
-func (rd *Reader) judge(ctx context.Context, op kernel.Operation, one runs.Run, plan kernel.Plan,
-	results kernel.Results) (kernel.Verdict, error) {
+func (rd *Reader) judge(ctx context.Context, op model.Operation, one runs.Run, plan model.Plan,
+	results model.Results) (model.Verdict, error) {
 	probes := slices.Clone(plan.Verify)
 	for i := range probes {
 		probes[i].Tolerate = true
@@ -73,10 +73,10 @@ func (rd *Reader) judge(ctx context.Context, op kernel.Operation, one runs.Run, 
 		seen, _ := rd.Prober.Probe(ctx, one.Cluster, probes) // These probes report a failure in their results.
 		seen = slices.Concat(results, seen)
 		if err := rd.Planner.Changelogs.Consult(ctx, ctx, op, one.Request, &one.Cluster, seen); err != nil {
-			return kernel.Verdict{}, err
+			return model.Verdict{}, err
 		}
 		v := op.Conclude(one.Request, one.Cluster, plan, seen)
-		if v.Outcome != kernel.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
+		if v.Outcome != model.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
 			return v, nil
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/go-co-op/gocron/v2"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
@@ -30,7 +30,7 @@ type Scheduler struct {
 	Config   *config.Config
 	Store    store.Store
 	Log      *slog.Logger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Queues   *queue.Manager
 	Kick     func(run string) // wakes the driver of a run
 	// CaughtUp is closed once the slots that passed while alsbot was down are recorded.

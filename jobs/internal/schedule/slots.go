@@ -12,7 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
@@ -159,7 +159,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 			why = func(time.Time, time.Time) string {
 				return "alsbot's store was restored since, so it may have run all the same"
 			}
-			if r, err := policy.ScheduledRun(sc.Config, sc.Commands, s); err != nil || r.Effect != kernel.Read {
+			if r, err := policy.ScheduledRun(sc.Config, sc.Commands, s); err != nil || r.Effect != model.Read {
 				s.CatchUp = 0 // Don't catch up on a change that may already have run.
 			}
 		}

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -27,13 +27,13 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			return err
 		}
 		if what := forOneCluster(*seq, op, r.Request); what != "" {
-			return &kernel.Refusal{Text: what + ", so it takes no group. Nothing started",
-				Next: kernel.Advise("Name one cluster, such as @%s", m.Cluster)}
+			return &model.Refusal{Text: what + ", so it takes no group. Nothing started",
+				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)}
 		}
 		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
-			return &kernel.Refusal{
+			return &model.Refusal{
 				Text: fmt.Sprintf("Nothing started: `%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
-				Next: kernel.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}
+				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}
 		}
 		if err := c.Queues.Rules.CheckApprovable(r); err != nil {
 			return err
@@ -44,14 +44,14 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			}
 			seq.At = r.At
 			if !r.At.IsZero() { // The time is now written in full, in the zone of the first cluster.
-				seq.Request = withStart(seq.Request, r.Request.Flag(kernel.FlagAt))
+				seq.Request = withStart(seq.Request, r.Request.Flag(model.FlagAt))
 			}
 		}
 		m.Command = actOf(r.Request)
 		m.Note = untouched
 	}
 	seq.State = runs.Running
-	seq.Text = kernel.Command(seq.Request)
+	seq.Text = model.Command(seq.Request)
 	return c.Store.View(ctx, func(tx store.Tx) (err error) {
 		seq.Remark, err = c.frozenLater(tx, *seq)
 		return err
@@ -59,20 +59,20 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 }
 
 // isNeverConfirmed reports whether an operation is a procedure without `verify`. Its runs end as not confirmed at best.
-func (c *Conductor) isNeverConfirmed(op kernel.Operation) bool {
+func (c *Conductor) isNeverConfirmed(op model.Operation) bool {
 	return slices.ContainsFunc(c.Config.Procedures, func(p config.Procedure) bool { return p.Name == op.Name && len(p.Verify) == 0 })
 }
 
 // forOneCluster says which part of a member's request makes sense on one cluster only. It returns "" if there is none.
-func forOneCluster(seq runs.Run, op kernel.Operation, req kernel.Request) string {
-	if seq.Request.Has(kernel.FlagBreakGlass) {
-		return "--" + kernel.FlagBreakGlass + " is for an emergency on one cluster"
+func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
+	if seq.Request.Has(model.FlagBreakGlass) {
+		return "--" + model.FlagBreakGlass + " is for an emergency on one cluster"
 	}
-	isNode := func(k kernel.Kind) bool { return k == kernel.KindIP || k == kernel.KindHost }
+	isNode := func(k model.Kind) bool { return k == model.KindIP || k == model.KindHost }
 	for _, f := range op.Flags {
 		// A role may exist in every cluster of a group.
-		namesHost := f.Kind == kernel.KindHosts && slices.ContainsFunc(strings.Split(req.Flag(f.Name), ","), func(word string) bool {
-			return !strings.HasPrefix(word, kernel.RolePrefix)
+		namesHost := f.Kind == model.KindHosts && slices.ContainsFunc(strings.Split(req.Flag(f.Name), ","), func(word string) bool {
+			return !strings.HasPrefix(word, model.RolePrefix)
 		})
 		if req.Has(f.Name) && (isNode(f.Kind) || namesHost) {
 			return "--" + f.Name + " names a node of one cluster"
@@ -82,7 +82,7 @@ func forOneCluster(seq runs.Run, op kernel.Operation, req kernel.Request) string
 		switch {
 		case isNode(p.Kind):
 			return "`" + op.Name + "` names a node of one cluster"
-		case p.Names == kernel.NamesBackup || p.Files != "":
+		case p.Names == model.NamesBackup || p.Files != "":
 			return "`" + op.Name + "` names a backup of one cluster"
 		}
 	}
@@ -90,11 +90,11 @@ func forOneCluster(seq runs.Run, op kernel.Operation, req kernel.Request) string
 }
 
 // actOf returns what a request does, without its cluster, its time and its reason.
-func actOf(req kernel.Request) string {
+func actOf(req model.Request) string {
 	req.Cluster = ""
 	req.Group = ""
 	req.Reason = ""
-	return kernel.Command(req.Plain())
+	return model.Command(req.Plain())
 }
 
 // Create stores a new sequence. It refuses one that would repeat what an open sequence has yet to do on some cluster.
@@ -121,8 +121,8 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 
 // underWay returns the refusal of a member's command because another run is going to do the same.
 func underWay(run string, m runs.Member) error {
-	return &kernel.Refusal{Text: fmt.Sprintf("Nothing started: run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
-		Next: kernel.Advise("To see where it stands, type %s", kernel.Typed("run "+run))}
+	return &model.Refusal{Text: fmt.Sprintf("Nothing started: run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
+		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))}
 }
 
 // frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.

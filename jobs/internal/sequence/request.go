@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/planner"
@@ -35,7 +35,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 		waiting := seq.Members[i]
 		waiting.Note = "waiting: " + err.Error()
 		return lookUpAgain, c.show(ctx, seq, i, waiting)
-	} else if no, refused := errors.AsType[*kernel.Refusal](err); refused {
+	} else if no, refused := errors.AsType[*model.Refusal](err); refused {
 		return 0, c.refuse(ctx, seq, i, clause(no.Text))
 	} else if err != nil {
 		return 0, err
@@ -71,7 +71,7 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 	case err != nil || unknown != nil:
 		return r, errNoLookup
 	case !operator:
-		return r, &kernel.Refusal{Text: fmt.Sprintf("%s no longer has operator access on @%s", seq.By.Name(), r.Request.Cluster)}
+		return r, &model.Refusal{Text: fmt.Sprintf("%s no longer has operator access on @%s", seq.By.Name(), r.Request.Cluster)}
 	}
 	if err := c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request); err != nil {
 		return r, err
@@ -86,7 +86,7 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 	if restored, err := runs.RestoredSince(tx, seq.Asked); err != nil {
 		return err
 	} else if restored {
-		return &kernel.Refusal{Text: "alsbot's store was restored since this was requested"}
+		return &model.Refusal{Text: "alsbot's store was restored since this was requested"}
 	}
 	came := seq.Asked
 	if !isFirst(seq, i) {
@@ -102,7 +102,7 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 		return nil
 	}
 	if time.Since(came) > requestBy {
-		return &kernel.Refusal{Text: "its turn came more than an hour ago, while alsbot was stopped or couldn't reach Slack"}
+		return &model.Refusal{Text: "its turn came more than an hour ago, while alsbot was stopped or couldn't reach Slack"}
 	}
 	return nil
 }
@@ -125,25 +125,25 @@ func lastRequested(seq runs.Run, i int) runs.Member {
 func isFirst(seq runs.Run, i int) bool { return i == seq.Turn() && lastRequested(seq, i).Run == "" }
 
 // runOf returns the new run of member i, with its operation. The error is a refusal if the config no longer allows that run.
-func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, error) {
+func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error) {
 	m := seq.Members[i]
 	in, known := identity.Listed(c.Config, m.Cluster)
 	if !known {
-		return runs.Run{}, kernel.Operation{}, &kernel.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
+		return runs.Run{}, model.Operation{}, &model.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
 	}
 	req, op, err := planner.Parse(policy.CommandsOn(c.Config, c.Commands, in.Name), m.Command)
 	switch {
 	case err != nil:
-		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("@%s no longer accepts `%s`", in.Name, seq.Request.Operation)}
+		return runs.Run{}, op, &model.Refusal{Text: fmt.Sprintf("@%s no longer accepts `%s`", in.Name, seq.Request.Operation)}
 	// A procedure's definition has changed, or the command now destroys data, which no command on a group may do.
-	case req.Operation == seq.Request.Operation && req.Definition != seq.Request.Definition, op.Effect(req) == kernel.Destroy:
-		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
+	case req.Operation == seq.Request.Operation && req.Definition != seq.Request.Definition, op.Effect(req) == model.Destroy:
+		return runs.Run{}, op, &model.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
 	}
 	req = req.Plain()
 	req.Cluster = in.Name
 	req.Reason = seq.Request.Reason
-	if seq.Request.Has(kernel.FlagAt) && isFirst(seq, i) {
-		req = withStart(req, seq.Request.Flag(kernel.FlagAt))
+	if seq.Request.Has(model.FlagAt) && isFirst(seq, i) {
+		req = withStart(req, seq.Request.Flag(model.FlagAt))
 	}
 	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked}
 	origin := seq.Origin
@@ -151,16 +151,16 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, erro
 		origin = runs.Origin{}
 	}
 	return runs.Run{
-		ID: memberID(seq, i), Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
+		ID: memberID(seq, i), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
 		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, RetryOf: m.RetryOf, Sequence: place,
 	}, op, nil
 }
 
 // withStart returns a request with the flag --at.
-func withStart(req kernel.Request, at string) kernel.Request {
+func withStart(req model.Request, at string) model.Request {
 	flags := map[string][]string{}
 	maps.Copy(flags, req.Flags)
-	flags[kernel.FlagAt] = []string{at}
+	flags[model.FlagAt] = []string{at}
 	req.Flags = flags
 	return req
 }

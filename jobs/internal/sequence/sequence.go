@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
@@ -27,7 +27,7 @@ type Conductor struct {
 	Config   *config.Config
 	Store    store.Store
 	Ledger   *runs.Ledger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
 	Kick     func(run string)                                             // wakes the driver of a run
@@ -131,7 +131,7 @@ func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string)
 func succeed(_ store.Tx, seq *runs.Run) error {
 	seq.State = runs.Succeeded
 	seq.Remark = ""
-	seq.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
+	seq.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Warned }); i >= 0 {
 		seq.Verdict.Concern = true
 		seq.Verdict.Summary += fmt.Sprintf(" @%s is %s.", seq.Members[i].Cluster, seq.Members[i].Note)
@@ -157,9 +157,9 @@ func stop(tx store.Tx, seq *runs.Run) error {
 	case m.State == runs.Unconfirmed && i == len(seq.Members)-1: // With clusters left untouched, it would promise too much.
 		seq.State = runs.Unconfirmed
 	}
-	seq.Verdict = &kernel.Verdict{Outcome: kernel.Failed, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
+	seq.Verdict = &model.Verdict{Outcome: model.Failed, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 	if seq.State == runs.Unconfirmed {
-		seq.Verdict.Outcome = kernel.Unconfirmed
+		seq.Verdict.Outcome = model.Unconfirmed
 	}
 	restored, err := runs.RestoredSince(tx, seq.Asked)
 	if restored { // The ledger then advises to reconcile, because the lost records may have shown further runs.

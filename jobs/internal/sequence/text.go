@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -69,17 +69,17 @@ func aboutMember(why, cluster string) string {
 }
 
 // wayOn returns the next step after a sequence has stopped at a member.
-func wayOn(seq runs.Run, m runs.Member) kernel.Advice {
-	retry := kernel.Typed("retry " + seq.ID)
+func wayOn(seq runs.Run, m runs.Member) model.Advice {
+	retry := model.Typed("retry " + seq.ID)
 	switch {
 	case m.State == runs.Lost:
-		return kernel.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
-			kernel.Typed("acknowledge "+m.Run), retry)
+		return model.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
+			model.Typed("acknowledge "+m.Run), retry)
 	case m.Began || m.State == runs.Failed:
-		return kernel.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
-			kernel.Typed("run "+m.Run), retry)
+		return model.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
+			model.Typed("run "+m.Run), retry)
 	}
-	return kernel.Advise("To go on where it stopped, type %s.", retry)
+	return model.Advise("To go on where it stopped, type %s.", retry)
 }
 
 // Progress says on how many clusters a sequence is done.
@@ -115,7 +115,7 @@ func Accepted(seq runs.Run) reply.Answer {
 	if seq.Changed != "" {
 		text += " " + seq.Changed + "."
 	}
-	if als.OperationOf(seq.Request).RoleAction == kernel.StopsRoles && len(seq.Request.Args) == 0 {
+	if als.OperationOf(seq.Request).RoleAction == model.StopsRoles && len(seq.Request.Args) == 0 {
 		text += " This will stop all roles on each cluster. To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + seq.ID + "`."
 	}
 	if seq.Remark != "" {
@@ -137,7 +137,7 @@ func order(seq runs.Run) string {
 		text = "goes on with " + left[0]
 	}
 	if !seq.At.IsZero() {
-		text += " on " + seq.Request.Flag(kernel.FlagAt)
+		text += " on " + seq.Request.Flag(model.FlagAt)
 	}
 	switch later := left[1:]; {
 	case len(later) == 1:

@@ -13,7 +13,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
@@ -42,7 +42,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		plan = *r.Plan
 		plan.Version = rc.Planner.Version
 	}
-	diff := kernel.Differences(*r.Plan, plan)
+	diff := model.Differences(*r.Plan, plan)
 	_, err = rc.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if now.State != r.State || now.Digest != r.Digest {
 			return runs.ErrUnchanged
@@ -62,7 +62,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 			a.Filed = false
 		}
 		// No approval is lost, and approvers see the present plan.
-		if len(diff) == 0 || len(a.Votes) == 0 && kernel.SameCommands(*r.Plan, plan) {
+		if len(diff) == 0 || len(a.Votes) == 0 && model.SameCommands(*r.Plan, plan) {
 			return runs.PutApproval(tx, a)
 		}
 		now.Changed = "alsbot was updated: " + strings.Join(diff, "; ")
@@ -76,7 +76,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 type Rechecker struct {
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands kernel.Catalogue
+	Commands model.Catalogue
 	Rules    policy.Rules
 	Rights   *access.Rights
 	Queues   *queue.Manager
@@ -229,9 +229,9 @@ func (rc *Rechecker) movedNode(r runs.Run) string {
 }
 
 // Reading puts the result of planning a run into the gate's terms.
-func Reading(r runs.Run, cluster kernel.Cluster, plan kernel.Plan, err error) *gate.Reading {
+func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Reading {
 	out := &gate.Reading{Cluster: cluster, Plan: plan}
-	var refusal *kernel.Refusal
+	var refusal *model.Refusal
 	var away *reach.UnreachableError
 	var node *executor.Error
 	switch {
@@ -258,15 +258,15 @@ func Reading(r runs.Run, cluster kernel.Cluster, plan kernel.Plan, err error) *g
 
 // missingNodes names a node that didn't answer the checks of a plan, if that may be why the plan stops or differs from the run's
 // plan. It ignores nodes that didn't answer for the run's plan either.
-func missingNodes(r runs.Run, plan kernel.Plan) (says string, core bool) {
+func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 	missing := plan.Unreached
 	if r.Plan != nil {
 		missing = slices.DeleteFunc(slices.Clone(missing), func(node string) bool { return slices.Contains(r.Plan.Unreached, node) })
 	}
-	switch differs := planner.IsStopped(plan) || r.Plan != nil && len(kernel.Differences(*r.Plan, plan)) > 0; {
+	switch differs := planner.IsStopped(plan) || r.Plan != nil && len(model.Differences(*r.Plan, plan)) > 0; {
 	case !differs || len(missing) == 0:
 		return "", false
-	case slices.Contains(missing, kernel.Core):
+	case slices.Contains(missing, model.Core):
 		return "@" + r.Request.Cluster + " is unreachable", true
 	}
 	return missing[0] + " is unreachable", false

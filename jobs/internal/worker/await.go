@@ -8,8 +8,8 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"

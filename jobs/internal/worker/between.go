@@ -8,9 +8,9 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/probe"
-	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/starter"
 	"alsbot/runs"
@@ -49,7 +49,7 @@ func (w *Worker) withhold(ctx context.Context, r *runs.Run, i int, why error) er
 
 // mayBegin is maySend, and also checks the cluster where the plan wants that before step i. If the step may not begin, only clean-up
 // steps follow. r must be the whole run.
-func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, i int) (bool, error) {
+func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, i int) (bool, error) {
 	if r.Steps[i].Sent {
 		return true, nil
 	}
@@ -127,7 +127,7 @@ const betweenProbeLimit = 30 * time.Second
 
 // checkBetweenSteps waits until the run may continue after step i. It returns true if the step has to count as failed instead, so
 // that no further change follows.
-func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, i int) (bool, error) {
+func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, i int) (bool, error) {
 	results, err := w.results(ctx, *r)
 	if err != nil {
 		return false, err

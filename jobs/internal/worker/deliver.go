@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // NotThereError says that a run's file is no longer on its node as it was.
@@ -59,13 +59,13 @@ func (co Courier) Delivered(ctx context.Context, id string) {
 }
 
 // fileOf returns the file that a run's verdict names, and how its node is reached.
-func (co Courier) fileOf(ctx context.Context, id string) (kernel.File, executor.Target, error) {
+func (co Courier) fileOf(ctx context.Context, id string) (model.File, executor.Target, error) {
 	r, _, err := co.Ledger.Load(ctx, id)
 	if err != nil {
-		return kernel.File{}, executor.Target{}, err
+		return model.File{}, executor.Target{}, err
 	}
 	if r.Verdict == nil || r.Verdict.File == nil {
-		return kernel.File{}, executor.Target{}, fmt.Errorf("run %s has no file", id)
+		return model.File{}, executor.Target{}, fmt.Errorf("run %s has no file", id)
 	}
 	t, err := co.Prober.Target(r.Cluster, r.Verdict.File.Node)
 	return *r.Verdict.File, t, err

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
@@ -157,7 +157,7 @@ func (all *lanes) finish() {
 const downloadsAtOnce = 32
 
 // isDownload reports whether a step of a run prepares its host without disturbing it, and may run beside those of other hosts.
-func isDownload(r *runs.Run, i int) bool { return r.Effect != kernel.Read && r.Steps[i].Step.Parallel }
+func isDownload(r *runs.Run, i int) bool { return r.Effect != model.Read && r.Steps[i].Step.Parallel }
 
 // download runs the steps from first up to end on many hosts at once. After a failure or a cancel, no further one begins.
 func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {

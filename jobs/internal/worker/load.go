@@ -14,7 +14,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/internal/printed"
 	"alsbot/jobs/internal/reach"
 )
@@ -32,7 +32,7 @@ type location struct {
 // load sends an archive to a step's node, from the first location where the archive is intact. It continues an interrupted call:
 // the node keeps what has arrived, and gives the file its name only when it is complete. The step's output says which locations
 // were missing or changed.
-func (co Courier) load(ctx context.Context, recorder *stepRecorder, l kernel.Load) (int, error) {
+func (co Courier) load(ctx context.Context, recorder *stepRecorder, l model.Load) (int, error) {
 	var unread error
 	for _, from := range co.locations(l) {
 		recorder.line("from=%s", from.name)
@@ -55,7 +55,7 @@ func (co Courier) load(ctx context.Context, recorder *stepRecorder, l kernel.Loa
 }
 
 // locations lists where an archive can be read, the best location first.
-func (co Courier) locations(l kernel.Load) []location {
+func (co Courier) locations(l model.Load) []location {
 	c, ok := co.Config.Cluster(l.Cluster)
 	if !ok {
 		c = config.Cluster{Name: l.Cluster} // The cluster has left the config, but its copies still exist.
@@ -66,7 +66,7 @@ func (co Courier) locations(l kernel.Load) []location {
 	}
 	if l.Node != "" {
 		all = append(all, location{"node", l.Node + " (@" + l.Cluster + ")", func(ctx context.Context, offset int64, to io.Writer) error {
-			t, err := co.Prober.Target(kernel.Cluster{Name: l.Cluster}, l.Node)
+			t, err := co.Prober.Target(model.Cluster{Name: l.Cluster}, l.Node)
 			if err != nil {
 				return err
 			}
@@ -77,7 +77,7 @@ func (co Courier) locations(l kernel.Load) []location {
 }
 
 // loadFrom sends the archive from one location, and retries when a connection is lost.
-func (co Courier) loadFrom(ctx context.Context, recorder *stepRecorder, l kernel.Load, from location) (status int, err error) {
+func (co Courier) loadFrom(ctx context.Context, recorder *stepRecorder, l model.Load, from location) (status int, err error) {
 	t := newTransfer(nil, l.Size)
 	t.report = recorder.line
 	err = retryTransfer(ctx, recorder.remark, func() (int64, error) {
@@ -88,7 +88,7 @@ func (co Courier) loadFrom(ctx context.Context, recorder *stepRecorder, l kernel
 }
 
 // loadOnce sends what the node still lacks, and has the node verify the checksum.
-func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l kernel.Load, from location, t *transfer) (status int, err error) {
+func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer) (status int, err error) {
 	for {
 		said, status, err := co.askLoad(ctx, recorder, "look")
 		if err != nil || status != 0 || said["state"] == "there" {
@@ -121,7 +121,7 @@ func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l kernel
 }
 
 // send sends the archive, starting at a block. It fails with a locationError if the location has a different archive, or none.
-func (co Courier) send(ctx context.Context, recorder *stepRecorder, l kernel.Load, from location, t *transfer, block int64) (int, error) {
+func (co Courier) send(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer, block int64) (int, error) {
 	in, to := io.Pipe()
 	t.to = to
 	t.written = block * loadBlock

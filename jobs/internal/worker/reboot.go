@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/reach"
@@ -186,11 +186,11 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 	case b.r.Cancel != nil && !s.Step.Always: // A cancel doesn't end a clean-up step.
 		return driver.ErrCancelled, false
 	case hasOtherHostKey(err):
-		return &kernel.Refusal{Text: "the node's host key has changed", Next: kernel.Advise(
-			"find out why, and if the new key is the node's own, run %s on the alsbot host", kernel.Typed("alsbot trust"))}, false
+		return &model.Refusal{Text: "the node's host key has changed", Next: model.Advise(
+			"find out why, and if the new key is the node's own, run %s on the alsbot host", model.Typed("alsbot trust"))}, false
 	case err != nil:
-		return &kernel.Refusal{Text: "the node didn't come back within " + prose.Duration(s.Step.Patience),
-			Next: kernel.Advise("look at the console of %s", kernel.NodeName(s.Step.Node))}, true
+		return &model.Refusal{Text: "the node didn't come back within " + prose.Duration(s.Step.Patience),
+			Next: model.Advise("look at the console of %s", model.NodeName(s.Step.Node))}, true
 	case b.refusal != nil: // The node is still up, so the order hasn't just been cut off by the shutdown.
 		s.Reboot.State = turn.Refused
 		return b.refusal, false

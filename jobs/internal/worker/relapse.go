@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
@@ -70,7 +70,7 @@ func (ro *rolling) passedAmong(hosts []string) (passed []passedHost) {
 	return passed
 }
 
-func looksAt(hosts []passedHost) (probes []kernel.Step) {
+func looksAt(hosts []passedHost) (probes []model.Step) {
 	for _, h := range hosts {
 		probes = append(probes, roll.LookProbe(h.name, baseline.LookCommand(h.baseline.Names()...)))
 	}
@@ -78,7 +78,7 @@ func looksAt(hosts []passedHost) (probes []kernel.Step) {
 }
 
 // relapsedAmong returns those of some hosts that have lost something, with their losses. seen has the results of looksAt.
-func (ro *rolling) relapsedAmong(hosts []passedHost, seen kernel.Results) (relapsed []passedHost) {
+func (ro *rolling) relapsedAmong(hosts []passedHost, seen model.Results) (relapsed []passedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
 		h.lost = h.baseline.Recheck(roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster))

@@ -11,9 +11,9 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
@@ -261,7 +261,7 @@ func (ro *rolling) dueForCheck() (nodes []string) {
 		blocked = false
 	}
 	recent := ro.finished[max(0, len(ro.finished)-recentHosts):]
-	checksAll := len(ro.fleet.Hosts) <= kernel.FewHosts || !ro.run.Cluster.IsHosts()
+	checksAll := len(ro.fleet.Hosts) <= model.FewHosts || !ro.run.Cluster.IsHosts()
 	for i, h := range ro.fleet.Hosts {
 		countsForNothing := h.Skipped && len(h.Roles) == 0
 		if h.Stage == roll.AtWork || countsForNothing {

@@ -10,12 +10,12 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 )
 
 // save writes the file that a step prints into a copy. It continues after a lost connection, and for an unencrypted file on this
 // host also after a crash. The copy gets its name only when it has the expected length and SHA-256, and is on disk.
-func (co Courier) save(ctx context.Context, recorder *stepRecorder, s kernel.Save) (int, error) {
+func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save) (int, error) {
 	to, err := copies.Create(ctx, co.Config, s)
 	if err != nil {
 		return 0, err
@@ -54,7 +54,7 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s kernel.Sav
 }
 
 // keepCopy gives a copy that has the right SHA-256 its name.
-func (co Courier) keepCopy(recorder *stepRecorder, s kernel.Save, to *copies.Writer) error {
+func (co Courier) keepCopy(recorder *stepRecorder, s model.Save, to *copies.Writer) error {
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err

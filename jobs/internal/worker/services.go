@@ -10,12 +10,12 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/baseline"
-	"alsbot/internal/kernel"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/printed"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -47,10 +47,10 @@ func (ro *rolling) runOwnStep(ctx context.Context, l *lane, i int, work ownWork)
 }
 
 // ask runs a command of package baseline on a host of a run. The result says what has gone wrong, if anything.
-func (w *Worker) ask(ctx context.Context, r *runs.Run, host string, argv []string) kernel.Result {
-	probes := []kernel.Step{roll.LookProbe(host, argv)}
+func (w *Worker) ask(ctx context.Context, r *runs.Run, host string, argv []string) model.Result {
+	probes := []model.Step{roll.LookProbe(host, argv)}
 	if moved := w.movedNode(*r, probes); moved != "" {
-		return kernel.Result{Key: probes[0].Key, Trouble: "the config has changed: " + moved}
+		return model.Result{Key: probes[0].Key, Trouble: "the config has changed: " + moved}
 	}
 	seen, _ := w.Prober.Probe(ctx, r.Cluster, probes) // The probe tolerates every failure.
 	return seen[0]

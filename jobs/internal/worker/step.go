@@ -10,7 +10,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -58,7 +58,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	target, err := w.target(r.Cluster, record.Step)
 	target = TargetAsSent(target, *record)
 	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, rec: record, target: target,
-		maybeSent: sentBefore, claimed: record.Begun, stale: r.Remark != "", onlyReads: r.Effect == kernel.Read, attempted: time.Now()}
+		maybeSent: sentBefore, claimed: record.Begun, stale: r.Remark != "", onlyReads: r.Effect == model.Read, attempted: time.Now()}
 	if err == nil {
 		err = checkTarget(r, *record, target)
 	}
@@ -72,7 +72,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	// The step of a change is stored as sent before it is sent, so that alsbot looks for its command after a crash.
 	record.Sent = true
 	record.Place = RunsDirID(target)
-	if r.Effect != kernel.Read {
+	if r.Effect != model.Read {
 		if err := w.putStep(ctx, r.ID, *record); err != nil {
 			return executor.Exit{}, err
 		}
@@ -170,7 +170,7 @@ func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
 // one machine only. If an earlier start has reached the old machine, the command would also run twice.
 func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 	// The node has already claimed a step that has begun, and a step that reads a copy runs on the alsbot host.
-	if s.Begun || s.Step.Copy != nil || r.Effect == kernel.Read {
+	if s.Begun || s.Step.Copy != nil || r.Effect == model.Read {
 		return nil
 	}
 	if moved := r.Plan.Moved(reach.TargetOf(s.Step.Node, t)); moved != "" {
@@ -187,7 +187,7 @@ func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, recorder *ste
 }
 
 // untilDecision returns a context that ends when a person cancels or ends the run of a step.
-func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s kernel.Step) (reading context.Context, stop func()) {
+func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s model.Step) (reading context.Context, stop func()) {
 	r := runs.Run{ID: run}
 	if s.Always { // A cancel doesn't end a clean-up step.
 		r.Cancel = &runs.Decision{}
@@ -264,7 +264,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	if trouble != nil {
 		s.Trouble, s.Fix = reach.Explain(trouble)
 	}
-	if r.Effect == kernel.Read {
+	if r.Effect == model.Read {
 		return nil // The steps of a read are stored only with its verdict.
 	}
 	if err := w.putStep(ctx, r.ID, *s); err != nil {
@@ -275,9 +275,9 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 }
 
 // target returns how the node of a step is reached. A step that reads a copy runs on the alsbot host.
-func (w *Worker) target(cluster kernel.Cluster, s kernel.Step) (executor.Target, error) {
+func (w *Worker) target(cluster model.Cluster, s model.Step) (executor.Target, error) {
 	if s.Copy != nil {
-		return executor.Target{Name: kernel.Here}, nil
+		return executor.Target{Name: model.Here}, nil
 	}
 	return w.Prober.Target(cluster, s.Node)
 }
@@ -300,7 +300,7 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 func (w *Worker) needsCore(r runs.Run, i int) bool {
 	op, _ := w.Commands.Find(r.Request.Operation)
 	goesOn := func(s runs.StepRecord) bool { return s.Step.Always }
-	return r.Effect == kernel.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
+	return r.Effect == model.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
 }
 
 // endUnreachable ends a read whose first step couldn't reach the core. It returns driver.ErrEnded once the end is on record.
@@ -313,7 +313,7 @@ func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.Un
 			return runs.ErrUnchanged
 		}
 		now.Steps = r.Steps
-		conclude(now, kernel.Verdict{Outcome: kernel.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
+		conclude(now, model.Verdict{Outcome: model.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
 		return nil
 	})
 	return cmp.Or(err, driver.ErrEnded)

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
-	"alsbot/internal/turn"
+	"alsbot/internal/model/turn"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 )

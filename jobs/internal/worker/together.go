@@ -7,7 +7,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/fanout"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
@@ -17,7 +17,7 @@ import (
 // together returns how many steps run together from step i on. Only reads do: a change works on several hosts in lanes.
 func together(r runs.Run, i int) int {
 	n := 1
-	for r.Effect == kernel.Read && i+n < len(r.Steps) && !r.Steps[i+n].Sent && r.Steps[i+n].Step.RunsWith(r.Steps[i].Step) {
+	for r.Effect == model.Read && i+n < len(r.Steps) && !r.Steps[i+n].Sent && r.Steps[i+n].Step.RunsWith(r.Steps[i].Step) {
 		n++
 	}
 	return n

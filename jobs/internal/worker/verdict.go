@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
@@ -19,7 +19,7 @@ import (
 const verifyPause = 3 * time.Second
 
 // judge verifies the effect of a run on the cluster, and ends the run.
-func (w *Worker) judge(ctx context.Context, d *driver.Driver, op kernel.Operation, r runs.Run) error {
+func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation, r runs.Run) error {
 	results, err := w.results(ctx, r)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op kernel.Operatio
 // verify probes the cluster until the verdict is clear, the plan's patience is
 // over, or probing ends: then the last verdict stands. It returns no verdict
 // when ctx has ended.
-func (w *Worker) verify(ctx, probing context.Context, op kernel.Operation, r runs.Run, results kernel.Results) (kernel.Verdict, error) {
+func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs.Run, results model.Results) (model.Verdict, error) {
 	if moved := w.resultsIfMoved(r); moved != nil {
 		return op.Conclude(r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
@@ -56,14 +56,14 @@ func (w *Worker) verify(ctx, probing context.Context, op kernel.Operation, r run
 	for {
 		seen, err := w.Prober.Probe(probing, r.Cluster, tolerant(r.Plan.Verify))
 		if err != nil || ctx.Err() != nil {
-			return kernel.Verdict{}, ignoreIfDone(ctx, err)
+			return model.Verdict{}, ignoreIfDone(ctx, err)
 		}
 		seen = slices.Concat(results, seen)
 		if err := w.Changelogs.Consult(ctx, probing, op, r.Request, &r.Cluster, seen); err != nil {
-			return kernel.Verdict{}, ignoreIfDone(ctx, err)
+			return model.Verdict{}, ignoreIfDone(ctx, err)
 		}
 		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, seen)
-		if verdict.Outcome != kernel.Waiting || r.Cancel != nil || time.Now().After(until) {
+		if verdict.Outcome != model.Waiting || r.Cancel != nil || time.Now().After(until) {
 			if probes := verdict.LogProbes(r.Cluster); len(probes) > 0 {
 				logs, _ := w.Prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
 				verdict = op.Conclude(r.Request, r.Cluster, *r.Plan, append(seen, logs...))
@@ -80,23 +80,23 @@ func (w *Worker) verify(ctx, probing context.Context, op kernel.Operation, r run
 
 // resultsIfMoved returns failed results for the verification if the config now leads to other machines than the steps ran on.
 // Otherwise it returns nil.
-func (w *Worker) resultsIfMoved(r runs.Run) kernel.Results {
+func (w *Worker) resultsIfMoved(r runs.Run) model.Results {
 	moved := w.movedNode(r, r.Plan.Verify)
 	if moved == "" {
 		return nil
 	}
-	var out kernel.Results
+	var out model.Results
 	for _, s := range r.Plan.Verify {
-		out = append(out, kernel.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
+		out = append(out, model.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
 	}
 	return out
 }
 
 // movedNode says, as a clause, how the config now leads one of some probes to another machine than a change's plan names.
-func (w *Worker) movedNode(r runs.Run, probes []kernel.Step) (moved string) {
+func (w *Worker) movedNode(r runs.Run, probes []model.Step) (moved string) {
 	for _, s := range probes {
 		t, err := w.target(r.Cluster, s)
-		if err == nil && r.Effect != kernel.Read && s.Copy == nil {
+		if err == nil && r.Effect != model.Read && s.Copy == nil {
 			moved = cmp.Or(moved, r.Plan.Moved(reach.TargetOf(s.Node, t)))
 		}
 	}
@@ -112,8 +112,8 @@ func ignoreIfDone(ctx context.Context, err error) error {
 
 // tolerant returns copies of probes that report a failure in their result and not as an error, because a verdict is needed in any
 // case.
-func tolerant(steps []kernel.Step) []kernel.Step {
-	out := make([]kernel.Step, len(steps))
+func tolerant(steps []model.Step) []model.Step {
+	out := make([]model.Step, len(steps))
 	for i, s := range steps {
 		s.Tolerate = true
 		out[i] = s
@@ -123,26 +123,26 @@ func tolerant(steps []kernel.Step) []kernel.Step {
 
 // conclude turns a verdict into the run's final state. The verdict says what
 // became of the steps.
-func conclude(r *runs.Run, v kernel.Verdict) {
-	if r.Effect == kernel.Read && r.Plan != nil {
+func conclude(r *runs.Run, v model.Verdict) {
+	if r.Effect == model.Read && r.Plan != nil {
 		v = queue.WithWorstFinding(v, *r.Plan)
 	}
 	r.Verdict = &v
 	r.Next = v.Next
-	decided := v.Outcome == kernel.Failed || v.Outcome == kernel.Succeeded
+	decided := v.Outcome == model.Failed || v.Outcome == model.Succeeded
 	switch {
 	case r.Cancel != nil && (!decided || cutShort(*r)):
 		r.State = runs.Cancelled
 		r.Trouble = "cancelled by " + r.Cancel.By.Name()
-		if r.Effect != kernel.Read {
+		if r.Effect != model.Read {
 			r.Trouble += "; steps already done aren't undone"
 		}
-	case v.Outcome == kernel.Succeeded:
+	case v.Outcome == model.Succeeded:
 		r.State = runs.Succeeded
 	// Unseen means that the verdict waits for a node that can't be asked.
-	case (v.Outcome == kernel.Unconfirmed || v.Outcome == kernel.Waiting && v.Unseen) && r.Effect != kernel.Read:
+	case (v.Outcome == model.Unconfirmed || v.Outcome == model.Waiting && v.Unseen) && r.Effect != model.Read:
 		r.State = runs.Unconfirmed
-	case v.Outcome == kernel.Waiting:
+	case v.Outcome == model.Waiting:
 		r.State = runs.Failed
 		r.Trouble = "the change didn't take effect in time"
 	default:
@@ -168,8 +168,8 @@ func cutShort(r runs.Run) bool {
 const readPatience = time.Minute
 
 // results returns what the steps printed, read back from the store.
-func (w *Worker) results(ctx context.Context, r runs.Run) (kernel.Results, error) {
-	rs := make(kernel.Results, 0, len(r.Steps))
+func (w *Worker) results(ctx context.Context, r runs.Run) (model.Results, error) {
+	rs := make(model.Results, 0, len(r.Steps))
 	for _, s := range r.Steps {
 		if s.Ended.IsZero() {
 			continue
@@ -182,7 +182,7 @@ func (w *Worker) results(ctx context.Context, r runs.Run) (kernel.Results, error
 				return nil, err
 			}
 			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(),
-				kernel.Advise("check the alsbot host's disk")
+				model.Advise("check the alsbot host's disk")
 		}
 		rs = append(rs, res)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/state"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -17,7 +17,7 @@ func TestACancelHidesNoFailure(t *testing.T) {
 	t.Parallel()
 	cancelled := time.Now()
 	step := func(exit int, ended time.Duration, always bool) runs.StepRecord {
-		return runs.StepRecord{Step: kernel.Step{Always: always}, Sent: true, Begun: true, Exit: &exit, Started: cancelled.Add(-time.Hour), Ended: cancelled.Add(ended)}
+		return runs.StepRecord{Step: model.Step{Always: always}, Sent: true, Begun: true, Exit: &exit, Started: cancelled.Add(-time.Hour), Ended: cancelled.Add(ended)}
 	}
 	cleanup := step(0, time.Minute, true)
 	for name, tt := range map[string]struct {
@@ -29,15 +29,15 @@ func TestACancelHidesNoFailure(t *testing.T) {
 		"during the command":                  {[]runs.StepRecord{step(143, time.Second, false), {}, cleanup}, runs.Cancelled},
 		"between two commands":                {[]runs.StepRecord{step(0, -time.Second, false), {}, cleanup}, runs.Cancelled},
 	} {
-		r := runs.Run{State: runs.Running, Effect: kernel.Restart, Steps: tt.steps, Cancel: &runs.Decision{At: cancelled}}
-		conclude(&r, kernel.Verdict{Outcome: kernel.Failed, Summary: "The containers weren't moved."})
+		r := runs.Run{State: runs.Running, Effect: model.Restart, Steps: tt.steps, Cancel: &runs.Decision{At: cancelled}}
+		conclude(&r, model.Verdict{Outcome: model.Failed, Summary: "The containers weren't moved."})
 		if r.State != tt.want {
 			t.Errorf("%s: %s, %s", name, r.State, r.Why())
 		}
 		if r.State == runs.Cancelled {
 			continue
 		}
-		conclude(&r, kernel.Verdict{Outcome: kernel.Succeeded, Summary: "All roles are running."})
+		conclude(&r, model.Verdict{Outcome: model.Succeeded, Summary: "All roles are running."})
 		if r.State != runs.Succeeded {
 			t.Errorf("%s, and it worked: %s, %s", name, r.State, r.Why())
 		}
@@ -48,12 +48,12 @@ func TestACancelHidesNoFailure(t *testing.T) {
 func TestWhatStaysUnseenIsUnconfirmed(t *testing.T) {
 	t.Parallel()
 	op, _ := als.Operations.Find("upgrade node")
-	req := kernel.Request{Operation: op.Name}
-	plan := kernel.Plan{Operation: op.Name, Steps: []kernel.Step{{Key: "upgrade", Node: kernel.Core, Argv: []string{"kato"}}},
+	req := model.Request{Operation: op.Name}
+	plan := model.Plan{Operation: op.Name, Steps: []model.Step{{Key: "upgrade", Node: model.Core, Argv: []string{"kato"}}},
 		Wants: []state.Want{{Subject: state.Subject{Kind: "version", Node: "10.0.0.12"}, Relation: state.Above, Value: "3.4.1"}}}
 	for status, want := range map[int]runs.State{0: runs.Unconfirmed, 1: runs.Failed} {
-		r := runs.Run{Effect: kernel.Restart, Plan: &plan}
-		conclude(&r, op.Judge(req, kernel.Cluster{}, plan, kernel.Results{{Key: "upgrade", Node: kernel.Core, Exit: status}, {Key: "version-after:10.0.0.12", Node: kernel.Core, Trouble: "connection refused"}}))
+		r := runs.Run{Effect: model.Restart, Plan: &plan}
+		conclude(&r, op.Judge(req, model.Cluster{}, plan, model.Results{{Key: "upgrade", Node: model.Core, Exit: status}, {Key: "version-after:10.0.0.12", Node: model.Core, Trouble: "connection refused"}}))
 		if r.State != want || status == 0 && !strings.Contains(r.Why(), "connection refused") {
 			t.Errorf("status %d: %s: %s", status, r.State, r.Why())
 		}

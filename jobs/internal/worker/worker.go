@@ -14,7 +14,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/kernel"
+	"alsbot/internal/model"
 	"alsbot/jobs/internal/changelogs"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/output"
@@ -38,7 +38,7 @@ func (w *Worker) Written(ctx context.Context, id string) (int64, error) {
 	if !writes {
 		return 0, nil
 	}
-	seen, err := w.Prober.Probe(ctx, r.Cluster, []kernel.Step{probe})
+	seen, err := w.Prober.Probe(ctx, r.Cluster, []model.Step{probe})
 	if err != nil || !seen[0].OK() {
 		return 0, err
 	}
@@ -58,7 +58,7 @@ type Worker struct {
 	Store      store.Store
 	Ledger     *runs.Ledger
 	Log        *slog.Logger
-	Commands   kernel.Catalogue
+	Commands   model.Catalogue
 	Rules      policy.Rules
 	Runner     executor.Runner
 	Prober     *reach.Prober
@@ -106,7 +106,7 @@ func endOfPart(r *runs.Run, first int) int {
 }
 
 // runPart runs what is left of the steps from first up to end. It returns a step whose outcome is unknown, if there is one.
-func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, first, end int) (*lostStep, error) {
+func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, first, end int) (*lostStep, error) {
 	if !isTurn(r, first) && !isDownload(r, first) {
 		if !r.Steps[first].Ended.IsZero() || !isLeft(r.Steps[first], r.Skips(first)) {
 			return nil, nil

@@ -1,0 +1,78 @@
+package model
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/prose"
+)
+
+// Account is the content of a verdict as data. Judges and Conclude add to it, and WithSummary turns it into a summary. A failure
+// has three parts: what is wrong now, what was and wasn't touched, and one next step, which is Verdict.Next. All texts are
+// clauses or whole sentences.
+type Account struct {
+	Result  string   // what a run has done or found, if nothing is wrong
+	Wrong   []string // the worst first
+	Claimed bool     // kato reported success, although Wrong[0] is proven
+	Touched []string
+	Cause   string   // how the failed step ended
+	Log     string   // the last error in the log of a role that went down
+	Remarks []string // what else people should know, whatever the outcome
+}
+
+// MaxProblems is how many problems a summary names. The verdict's report has a table of more.
+const MaxProblems = 3
+
+// WithSummary returns the verdict with the summary of its account.
+func (v Verdict) WithSummary() Verdict {
+	a := v.Account
+	wrong := slices.Clone(a.Wrong[:min(len(a.Wrong), MaxProblems)])
+	switch {
+	case len(wrong) == 0:
+		wrong = []string{a.Result}
+	// Unseen means that the run waits for a node that can't be asked, so nothing is proven yet.
+	case v.Outcome == Unconfirmed, v.Outcome == Waiting && v.Unseen:
+		wrong[0] = "Not confirmed: " + prose.Uncapitalized(wrong[0])
+	case a.Claimed:
+		wrong[0] = "kato reported success, but " + prose.Uncapitalized(wrong[0])
+	}
+	var sentences []string
+	for _, text := range slices.Concat(wrong, a.Touched, []string{a.Cause, a.Log}, a.Remarks) {
+		text = strings.TrimSpace(text)
+		if text != "" && !strings.ContainsAny(text[len(text)-1:], ".?!") {
+			text += "."
+		}
+		if text != "" && !slices.Contains(sentences, text) {
+			sentences = append(sentences, text)
+		}
+	}
+	v.Summary = strings.Join(sentences, " ")
+	return v
+}
+
+// WithAccount returns the verdict with an account, if its judge has only written a summary.
+func (v Verdict) WithAccount() Verdict {
+	if v.Account.Result == "" && len(v.Account.Wrong) == 0 {
+		v.Account.Result = v.Summary
+	}
+	return v
+}
+
+// AddRemark adds something that people should know to the account, and marks the verdict as a Concern.
+func (v *Verdict) AddRemark(text string, next Advice) {
+	v.Account.Remarks = append(v.Account.Remarks, text)
+	v.Concern = true
+	if v.Outcome == Succeeded {
+		v.Next = v.Next.And(next)
+	}
+}
+
+// WithFinding returns a successful verdict with a warning of the checks added to its summary.
+func (v Verdict) WithFinding(f Finding) Verdict {
+	v.Account = Account{Result: v.Summary}
+	v.Next = f.Fix.Or(v.Next)
+	v.AddRemark(prose.Capitalized(f.Text), Advice{})
+	v = v.WithSummary()
+	v.Account = Account{}
+	return v
+}

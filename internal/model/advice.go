@@ -1,0 +1,165 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/internal/prose"
+)
+
+// Advice is what a person can do next. It has a text for people, and the commands of that text as data, so that no code has to
+// parse the text.
+type Advice struct {
+	Text string `json:"text,omitempty"` // for people; it has the commands in back-ticks
+	// Commands are the commands in Text, without back-ticks. They are for alsbot or for a node's shell.
+	Commands []string `json:"commands,omitempty"`
+	// Offers are commands of Commands that get a button: at most MaxOffers. The offers of a run are complete commands,
+	// and never have the effect Destroy. The offers of a refusal fill a form. An offered command is checked and approved
+	// as if it was typed.
+	Offers []string `json:"offers,omitempty"`
+	// Reword is true if the same command would be refused again, so the person has to change it.
+	Reword bool `json:"reword,omitempty"`
+	// Undo is true if the offers only undo the run.
+	Undo bool `json:"undo,omitempty"`
+	// Generic is true if nothing better was known than to read the output. Text
+	// begins with that advice then; Specific is the rest.
+	Generic bool `json:"generic,omitempty"`
+}
+
+// MaxOffers limits the commands that an advice offers. If there are more, Text
+// names them all.
+const MaxOffers = 3
+
+// Typed is a command as a person types it. In a text it stands in back-ticks.
+type Typed string
+
+func (c Typed) String() string { return "`" + string(c) + "`" }
+
+// Advise returns an advice. Of the arguments, a Typed, each Typed of a list
+// and the commands of another Advice become commands of this one. All others
+// are text and nothing more, also if they contain back-ticks.
+func Advise(format string, args ...any) Advice {
+	var a Advice
+	words := make([]any, len(args))
+	for i, arg := range args {
+		words[i] = arg
+		switch arg := arg.(type) {
+		case Typed:
+			a.Commands = append(a.Commands, string(arg))
+		case []Typed:
+			a.Commands = append(a.Commands, plain(arg[:min(len(arg), prose.MaxListed)])...)
+			words[i] = listCommands(arg)
+		case Advice:
+			a.Commands = append(a.Commands, arg.Commands...)
+		}
+	}
+	a.Text = fmt.Sprintf(format, words...)
+	return a
+}
+
+// Offer returns an advice to continue with certain commands, which are offered.
+// words says what to do; its %s becomes the commands.
+func Offer(words string, commands ...Typed) Advice {
+	return Advise(words, commands).WithOffers(commands...)
+}
+
+// WithOffers returns the advice with those of its commands that get a button.
+func (a Advice) WithOffers(commands ...Typed) Advice {
+	a.Offers = plain(commands[:min(len(commands), MaxOffers)])
+	return a
+}
+
+// ReadOutput is the advice if there is no better one. This package does not
+// know the run's ID, so the engine replaces it with a command.
+var ReadOutput = Advice{Text: readOutput, Generic: true}
+
+const readOutput = "Read the output of this run."
+
+// String returns the text.
+func (a Advice) String() string { return a.Text }
+
+// Empty reports whether there is nothing to do, or nothing is known.
+func (a Advice) Empty() bool { return a.Text == "" }
+
+// Or returns the advice, or the other one if it is empty.
+func (a Advice) Or(other Advice) Advice {
+	if a.Empty() {
+		return other
+	}
+	return a
+}
+
+// And returns the advice followed by another one.
+func (a Advice) And(next Advice) Advice {
+	switch {
+	case a.Empty():
+		return next
+	case next.Empty():
+		return a
+	}
+	offers := slices.Concat(a.Offers, next.Offers)
+	return Advice{
+		Text:     a.Text + " " + next.Text,
+		Commands: slices.Concat(a.Commands, next.Commands),
+		Offers:   offers[:min(len(offers), MaxOffers)],
+		Reword:   a.Reword || next.Reword,
+		Generic:  a.Generic,
+	}
+}
+
+// Specific returns the advice without the generic sentence of ReadOutput.
+func (a Advice) Specific() Advice {
+	if a.Generic {
+		a.Text = strings.TrimSpace(strings.TrimPrefix(a.Text, readOutput))
+		a.Generic = false
+	}
+	return a
+}
+
+// NeedingOtherWords returns the advice with Reword set: only a different command can succeed.
+func (a Advice) NeedingOtherWords() Advice {
+	a.Reword = true
+	return a
+}
+
+// AsSentence turns an advice that is a clause into one that is a sentence.
+func (a Advice) AsSentence() Advice {
+	a.Text = prose.Sentence(a.Text)
+	return a
+}
+
+// Ended returns the advice with a full stop at its end, so that a sentence can follow.
+func (a Advice) Ended() Advice {
+	if a.Text != "" && !strings.HasSuffix(a.Text, ".") && !strings.HasSuffix(a.Text, "?") {
+		a.Text += "."
+	}
+	return a
+}
+
+// Filled returns the advice with its placeholders filled in.
+func (a Advice) Filled(places *strings.Replacer) Advice {
+	a.Text = places.Replace(a.Text)
+	a.Commands = slices.Clone(a.Commands)
+	for i, command := range a.Commands {
+		a.Commands[i] = places.Replace(command)
+	}
+	return a
+}
+
+func plain(commands []Typed) []string {
+	var out []string
+	for _, c := range commands {
+		out = append(out, string(c))
+	}
+	return out
+}
+
+// listCommands lists commands in a sentence.
+func listCommands(commands []Typed) string {
+	out := make([]string, len(commands))
+	for i, c := range commands {
+		out[i] = c.String()
+	}
+	return prose.List(out)
+}

@@ -1,0 +1,309 @@
+package model
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/internal/prose"
+)
+
+// Generation names a group of kato versions that behave alike.
+type Generation string
+
+// Generations that alsbot knows.
+const (
+	ALS10 Generation = "als10" // ALS 1.0, Stackato 2.x and 3.0: exit status is always 0
+	ALS11 Generation = "als11" // ALS 1.1, Stackato 3.2 and 3.4
+	ALS13 Generation = "als13" // ALS 1.2 and 1.3, Stackato 3.6
+)
+
+// Core names the cluster's core where its IP does not matter, or is not known.
+const Core = kato.Core
+
+// Here is the Node of a step that alsbot does itself: see Step.Copy.
+const Here = "alsbot's host"
+
+// Cluster is what alsbot knows of a cluster when it plans an operation.
+type Cluster struct {
+	Name       string       `json:"name"`
+	Kato       string       `json:"kato"`                 // path of kato on the nodes
+	Host       string       `json:"host,omitempty"`       // the core's host, as configured
+	Core       []string     `json:"core,omitempty"`       // the core's address and host keys
+	Generation Generation   `json:"generation,omitempty"` // "" before a survey unless configured
+	Version    string       `json:"version,omitempty"`    // The text is what kato prints.
+	Nodes      []kato.Node  `json:"nodes,omitempty"`      // empty without a survey
+	BackupDir  string       `json:"backup_dir,omitempty"` // "" is the login user's home
+	Keep       backups.Keep `json:"keep,omitzero"`        // what retention keeps
+	MaxSize    int64        `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
+	Scratch    bool         `json:"scratch,omitempty"`    // The cluster holds nothing of value.
+	Zone       string       `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
+	Band       float64      `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
+	CopyTo     []Host       `json:"copy_to,omitempty"`    // where copies of archives go
+	Recipients []string     `json:"recipients,omitempty"` // age recipients of copies; empty without encryption
+
+	// Kind is empty for ALS. Plain hosts have no core. Their Nodes come from the config, in its order and without a survey,
+	// and the field IP has the host's name.
+	Kind ClusterKind `json:"kind,omitempty"`
+	Roll Roll        `json:"roll,omitzero"`
+	OS   OS          `json:"os,omitzero"`
+	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. A node with that ID must not be rebooted.
+	OwnBootID string `json:"own_boot_id,omitempty"`
+
+	// MaxAge limits the age of the last verified backup; 0 is no limit.
+	MaxAge time.Duration `json:"max_age,omitempty"`
+
+	// Config and Socket are the absolute paths of alsbot's own config and
+	// socket. A program that calls alsbot has another working directory and
+	// environment.
+	Config string `json:"config,omitempty"`
+	Socket string `json:"socket,omitempty"`
+
+	// Agent is what `monitor newrelic install` installs, for an operation that
+	// asks for it.
+	Agent Agent `json:"agent,omitzero"`
+
+	// Busy names a run of alsbot that is, or may be, at work on the cluster; ""
+	// is none. Whatever is planned in the meantime waits for it and is planned
+	// again.
+	Busy string `json:"busy,omitempty"`
+
+	// Changed names the run of alsbot that was the last to change the cluster
+	// before it was read; "" is none. A plan is valid only until another run changes the cluster.
+	Changed string `json:"changed,omitempty"`
+
+	// Run and Asked make names unique. They stay the same when a request is
+	// planned again.
+	Run   string    `json:"run"`
+	Asked time.Time `json:"asked"`
+	// Starts is when the run starts, as far as that is known when it is planned; zero stands for Asked. Archives are named by it.
+	Starts time.Time `json:"starts,omitzero"`
+	// Scheduled is true if a schedule requested the run.
+	Scheduled bool `json:"scheduled,omitempty"`
+	// Now is when it is planned, which may be days later; zero stands for Asked.
+	Now time.Time `json:"now,omitzero"`
+	// Planned is the plan that the run already has, if it is planned again; else nil. It is no part of a record.
+	Planned *Plan `json:"-"`
+	// Like is what the run that --like names has proved; nil without that flag.
+	Like *Proof `json:"like,omitempty"`
+	// Covered has the nodes on which the run's sequence has already done the same work, through another cluster.
+	Covered []string `json:"covered,omitempty"`
+	// History is what the store knows of this operation on this cluster.
+	History History `json:"history"`
+}
+
+const clockForm = "2006-01-02 15:04 MST"
+
+// FormatTime returns a time as the cluster's people read it.
+func (c Cluster) FormatTime(t time.Time) string { return t.In(c.location()).Format(clockForm) }
+
+// location returns the cluster's time zone.
+func (c Cluster) location() *time.Location {
+	zone, err := time.LoadLocation(c.Zone)
+	if err != nil { // The record may come from a host that knew more zones.
+		return time.UTC
+	}
+	return zone
+}
+
+// PlannedAt returns when the cluster was read for the plan.
+func (c Cluster) PlannedAt() time.Time {
+	if c.Now.IsZero() {
+		return c.Asked
+	}
+	return c.Now
+}
+
+// NodesWith returns the nodes that have a role, in the cluster's order.
+func (c Cluster) NodesWith(role string) []kato.Node {
+	var out []kato.Node
+	for _, n := range c.Nodes {
+		if slices.Contains(n.Roles, role) {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+// NodeWith returns the first node that has a role.
+func (c Cluster) NodeWith(role string) (kato.Node, bool) {
+	if nodes := c.NodesWith(role); len(nodes) > 0 {
+		return nodes[0], true
+	}
+	return kato.Node{}, false
+}
+
+// Node returns the node with this name, which for an ALS node is its address.
+func (c Cluster) Node(name string) (kato.Node, bool) {
+	for _, n := range c.Nodes {
+		if n.Name() == name {
+			return n, true
+		}
+	}
+	return kato.Node{}, false
+}
+
+// RequireNode refuses a node that the cluster does not have.
+func (c Cluster) RequireNode(name string) error {
+	if name == "" || !c.HasNodeList() {
+		return nil
+	}
+	if _, ok := c.Node(name); !ok {
+		return Refuse(Advise("Its nodes are %s.", prose.List(c.NodeNames())), "the cluster has no node %s", name)
+	}
+	return nil
+}
+
+// RequireListedNode refuses a node unless the cluster has listed it. Use it where alsbot itself logs in to the node. RequireNode
+// is enough where the address is only passed to kato.
+func (c Cluster) RequireListedNode(name string) error {
+	if !c.HasNodeList() {
+		return Refuse(Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
+	}
+	return c.RequireNode(name)
+}
+
+// HasNodeList reports whether the cluster's list of nodes could be read. If it couldn't, the survey leaves one node named Core.
+func (c Cluster) HasNodeList() bool { return len(c.Nodes) > 0 && c.Nodes[0].Name() != Core }
+
+// CoreIP returns the core as kato names it, or Core if it is not known.
+func (c Cluster) CoreIP() string {
+	if c.IsHosts() { // No host is the core, not even the only one.
+		return Core
+	}
+	return CoreOf(c.Nodes, c.Host)
+}
+
+// CoreOf returns the core's address as kato names it. It prefers the node that matches the configured host, then the first with
+// the role primary, then one with a loopback address, then the only node. It returns Core if there is none. A configured
+// loopback host is the end of a tunnel, and is ignored.
+func CoreOf(nodes []kato.Node, host string) string {
+	named := func(n kato.Node) bool { return !kato.IsLoopback(host) && kato.SameName(n.IP, host) }
+	own := func(n kato.Node) bool { return kato.IsLoopback(n.IP) }
+	primary := func(n kato.Node) bool { return slices.Contains(n.Roles, "primary") }
+	for _, is := range []func(kato.Node) bool{named, primary, own, func(kato.Node) bool { return len(nodes) == 1 }} {
+		if i := slices.IndexFunc(nodes, is); i >= 0 {
+			return nodes[i].IP
+		}
+	}
+	return Core
+}
+
+// CanonicalName returns the one name that alsbot uses for a node that kato knows under several.
+func (c Cluster) CanonicalName(name string) string {
+	for _, n := range c.Nodes {
+		if slices.Contains(n.Also, name) {
+			return n.Name()
+		}
+	}
+	if kato.IsLoopback(name) && c.CoreIP() != Core {
+		return c.CoreIP()
+	}
+	return name
+}
+
+// Micro reports whether the cluster is a micro cloud: a single node that knows
+// itself as 127.0.0.1.
+func (c Cluster) Micro() bool {
+	return !c.IsHosts() && len(c.Nodes) == 1 && kato.IsLoopback(c.Nodes[0].IP)
+}
+
+// StepNode returns where a step for a node runs. For the core that is Core, so that
+// the step uses the connection in the config. It is never a loopback address,
+// which would be the alsbot host.
+func (c Cluster) StepNode(name string) string {
+	if !c.IsHosts() && (name == c.CoreIP() || kato.IsLoopback(name)) {
+		return Core
+	}
+	return name
+}
+
+// KatoArgv returns a kato command line.
+func (c Cluster) KatoArgv(args ...string) []string {
+	path := c.Kato
+	if path == "" {
+		path = "kato"
+	}
+	return append([]string{path}, args...)
+}
+
+// NodeNames returns the names of all nodes: those of plain hosts, or the addresses of ALS nodes.
+func (c Cluster) NodeNames() []string {
+	var names []string
+	for _, n := range c.Nodes {
+		names = append(names, n.Name())
+	}
+	return names
+}
+
+// IPs returns the names of all nodes.
+//
+// Deprecated: Use NodeNames. Plain hosts have names, not addresses.
+func (c Cluster) IPs() []string { return c.NodeNames() }
+
+// KatoName names the cluster's kato for people: "kato 3.4.2 (als11)".
+func (c Cluster) KatoName() string {
+	return strings.TrimSpace("kato " + c.Version + " (" + string(c.Generation) + ")")
+}
+
+// Command returns a whole command, with the cluster.
+func (c Cluster) Command(words ...string) Typed {
+	s := strings.Join(words, " ")
+	if c.Name != "" {
+		s += " @" + c.Name
+	}
+	return Typed(s)
+}
+
+// Answer says whether alsbot can read the output of one command or file on a cluster's core.
+type Answer struct {
+	Source string // a command, or a file
+	// Problem says why alsbot can't read the answer; "" if it can.
+	Problem string
+	// Consequence says, as a sentence, what follows if alsbot can't read it.
+	Consequence string
+	Output      []byte
+}
+
+// IsALSVersion reports whether a version is a number of ALS (1.x), and not one of Stackato.
+func IsALSVersion(version string) bool { return strings.HasPrefix(version+".", "1.") }
+
+// TitleTime returns a start time for a title, in the cluster's zone: "Sat 2 Jan 02:00 CET".
+func (c Cluster) TitleTime(t time.Time) string {
+	return t.In(c.location()).Format("Mon 2 Jan 15:04 MST")
+}
+
+// Agent is the monitoring agent that the config describes.
+type Agent struct {
+	Key     bool     `json:"key"` // whether the config has a licence key; the key itself is never here
+	Package string   `json:"package,omitempty"`
+	Source  string   `json:"source,omitempty"`
+	Install []string `json:"install,omitempty"` // commands, run as root
+	Config  string   `json:"config,omitempty"`  // the file on the node that gets the key
+	Start   string   `json:"start,omitempty"`
+	Process string   `json:"process,omitempty"`
+}
+
+// NamedNode returns the node that a request is about. It must name one if there are
+// several.
+func NamedNode(r Request, c Cluster) (string, error) {
+	switch {
+	case r.Has(FlagNode):
+		if err := c.RequireListedNode(r.Flag(FlagNode)); err != nil {
+			return "", err
+		}
+		return r.Flag(FlagNode), nil
+	case len(c.Nodes) > 1:
+		return "", Refuse(Advise("Which node? Add --node: %s.", prose.List(c.NodeNames())), "the cluster has %d nodes", len(c.Nodes))
+	}
+	if c.IsHosts() && len(c.Nodes) == 1 {
+		return c.Nodes[0].Name(), nil
+	}
+	return c.CoreIP(), nil
+}
+
+// NodeName returns how a sentence names a node: by its name or address, or as "the core".
+var NodeName = kato.NodeName

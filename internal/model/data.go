@@ -1,0 +1,66 @@
+package model
+
+import (
+	"encoding/json"
+	"time"
+
+	"alsbot/internal/machine"
+)
+
+// Data holds the values of a verdict that monitoring and the check of maintenance mode use. A field is set only if the run could
+// read it.
+type Data struct {
+	Roles       *RoleCount  `json:"role_count,omitempty"`
+	Patches     *PatchCount `json:"patch_count,omitempty"`
+	OS          *OSReading  `json:"os,omitempty"`
+	CVE         *CVEReading `json:"cve,omitempty"`
+	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
+	Version     string      `json:"version,omitempty"`     // kato's version
+	Files       string      `json:"files,omitempty"`       // the number of files in an archive
+	// OpenItems has what the machines still need, the most urgent first. `status` and `nodes` set it.
+	OpenItems []machine.Shown `json:"open_items,omitempty"`
+	// Night has the facts of a daily report.
+	Night  json.RawMessage `json:"night,omitempty"`
+	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen
+	// PatchInventory and PackageInventory are large, so they have one record for each cluster and aren't stored with a run.
+	PatchInventory   *Inventory `json:"-"`
+	PackageInventory *Inventory `json:"-"`
+}
+
+// RoleCount is how many roles do not run.
+type RoleCount struct {
+	Down int    `json:"down"`
+	Text string `json:"text"` // one sentence that names the roles
+	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
+	Outage string `json:"outage,omitempty"`
+	// Healthy has the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
+	// As a pointer, it keeps counts comparable.
+	Healthy *[]string `json:"-"`
+	// At is when alsbot began to read them; the zero time if an earlier version did.
+	At time.Time `json:"at,omitzero"`
+	// Running has the roles that run, if others don't. It isn't stored. As a pointer, it keeps counts comparable.
+	Running *RolePairs `json:"-"`
+}
+
+// PatchCount is how many patches are not installed.
+type PatchCount struct {
+	Waiting int `json:"waiting"`
+	Urgent  int `json:"urgent"` // of these, the patches that are not Mild
+	// Severities counts those of each severity. The severities that kato uses
+	// are there even when no patch has them.
+	Severities map[string]int `json:"severities"`
+	Names      []string       `json:"names,omitempty"` // at most 100
+	// Mild has those of Names that can wait.
+	Mild []string `json:"mild,omitempty"`
+	// Doubt says, as a clause, that kato's own count differs from its list; "" if it
+	// doesn't.
+	Doubt string    `json:"doubt,omitempty"`
+	At    time.Time `json:"at,omitzero"` // See RoleCount.At.
+}
+
+// UnknownSeverity is used if kato reports no severity for a patch, or one that is not a plain word. ALS 1.1 never reports any.
+const UnknownSeverity = "unknown"
+
+// Mild reports whether a patch of this severity can wait. All other patches are urgent, because an unknown severity may mean
+// "required".
+func Mild(severity string) bool { return severity == "recommended" || severity == "optional" }

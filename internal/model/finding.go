@@ -1,0 +1,89 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Level says what a finding does to a request.
+type Level string
+
+// The levels of findings.
+const (
+	Stop Level = "stop" // Nothing is posted for approval, and nothing runs.
+	Warn Level = "warn" // The approver sees the finding.
+)
+
+// Finding is something that a check found and that people should know.
+type Finding struct {
+	Level Level  `json:"level"`
+	Text  string `json:"text"`          // what was found
+	Fix   Advice `json:"mend,omitzero"` // what to do about it
+	// Key names the kind of finding and Subjects what it is about: nodes, roles,
+	// patches. An approval holds only while no finding has another key or
+	// subject, or a worse level, than those that the approvers saw. Without a
+	// key, the text is the key.
+	Key      string   `json:"key,omitempty"`
+	Subjects []string `json:"subjects,omitempty"`
+	// Volatile is true of what changes by itself, such as free space. Approvals
+	// don't depend on it unless it becomes a Stop.
+	Volatile bool `json:"volatile,omitempty"`
+	// Stops is true if the plan's Impact says the same, so that requests don't repeat it.
+	Stops bool `json:"stops,omitempty"`
+}
+
+// Findings are what the checks of a plan have found.
+type Findings []Finding
+
+// WorstFirst returns the plan's findings, those that stop it first, otherwise
+// in their order.
+func (p Plan) WorstFirst() []Finding {
+	found := slices.Clone(p.Findings)
+	slices.SortStableFunc(found, func(a, b Finding) int { return a.Level.weight() - b.Level.weight() })
+	return found
+}
+
+// Warnings returns what approvers have to know besides the Impact, the worst first.
+func (p Plan) Warnings() []Finding {
+	// Stops marks a finding that only repeats what the Impact says. It has nothing to do with the level Stop.
+	return slices.DeleteFunc(p.WorstFirst(), func(f Finding) bool { return f.Stops })
+}
+
+// weight sorts levels, the worst first. A level that this version doesn't know
+// comes first.
+func (l Level) weight() int {
+	switch l {
+	case Stop:
+		return 1
+	case Warn:
+		return 2
+	default:
+		return 0
+	}
+}
+
+// Add appends findings.
+func (all *Findings) Add(more ...Finding) { *all = append(*all, more...) }
+
+// Stop adds a finding that stops the plan.
+func (all *Findings) Stop(text string, fix Advice) {
+	all.Add(Finding{Level: Stop, Text: text, Fix: fix})
+}
+
+// Warn adds a warning for the approvers.
+func (all *Findings) Warn(text string, fix Advice) {
+	all.Add(Finding{Level: Warn, Text: text, Fix: fix})
+}
+
+// key returns what identifies the kind of a finding.
+func (f Finding) key() string { return cmp.Or(f.Key, f.Text) }
+
+// Stopped returns the first finding that stops the plan.
+func (p Plan) Stopped() (Finding, bool) {
+	for _, f := range p.Findings {
+		if f.Level == Stop {
+			return f, true
+		}
+	}
+	return Finding{}, false
+}

@@ -1,0 +1,81 @@
+package model
+
+import (
+	"maps"
+	"slices"
+)
+
+// FlagNode names the node that a request is about. Several families take it.
+const FlagNode = "node"
+
+// FlagSkip names the plain hosts that a request leaves out.
+const FlagSkip = "skip"
+
+// Flags that every change takes.
+const (
+	FlagAt         = "at"
+	FlagBreakGlass = "break-glass"
+)
+
+// FlagReason gives the reason for a request. Every command takes it.
+const FlagReason = "reason"
+
+// CommonFlags are the flags that every change takes. They say how a run starts, not what it does.
+var CommonFlags = []Flag{
+	{Name: FlagAt, Kind: KindTime, Common: true, Label: "Start later",
+		Help: `start later, in the cluster's time zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
+	{Name: FlagBreakGlass, Common: true, Label: "break glass: in an emergency, start without approval and notify everybody",
+		Help: "in an emergency, start without approval and notify everybody; works only if approval.break_glass in the config allows it"},
+}
+
+// WithCommonFlags returns the operation with the flags of every change, if it is one.
+func (op Operation) WithCommonFlags() Operation {
+	if !op.Builtin && op.Effect(Request{Operation: op.Name}) != Read {
+		op.Flags = slices.Concat(op.Flags, CommonFlags)
+	}
+	return op
+}
+
+// Plain returns the request without the flags that say how it starts.
+func (r Request) Plain() Request {
+	r.Flags = maps.Clone(r.Flags)
+	for _, f := range CommonFlags {
+		delete(r.Flags, f.Name)
+	}
+	return r
+}
+
+// NodeFlag returns the --node flag of an operation that only reads.
+func NodeFlag(help string) []Flag { return []Flag{{Name: FlagNode, Kind: KindIP, Help: help}} }
+
+// WithNode adds the --node of a request to a kato command. Without it, kato would act on another node.
+func WithNode(r Request, argv ...string) []string {
+	if r.Has(FlagNode) {
+		argv = append(argv, "--node", r.Flag(FlagNode))
+	}
+	return argv
+}
+
+// RequireFlags refuses the first of these flags that a request has and the cluster's
+// kato doesn't.
+func (c Cluster) RequireFlags(r Request, flags []Flag) error {
+	for _, f := range flags {
+		if r.Has(f.Name) && !c.HasFlag(f) {
+			return Refuse(Advise("Leave it out."), "%s has no --%s", c.KatoName(), f.Name)
+		}
+	}
+	return nil
+}
+
+// HasFlag reports whether the cluster's kato has a flag.
+func (c Cluster) HasFlag(f Flag) bool {
+	version := c.Version
+	switch {
+	case c.Generation == ALS10:
+		version = "3.0"
+	case version == "" || IsALSVersion(version): // since ALS 1.1
+		version = "3.4.2"
+	}
+	// Since is the first version of Stackato that has the flag, or "" if all have it.
+	return version >= f.Since // no part of these has two digits
+}

@@ -1,0 +1,104 @@
+package model
+
+import (
+	"slices"
+	"strings"
+)
+
+// Kinds of values that only commands for plain hosts take.
+const (
+	KindHost     Kind = "host"      // the name of a host in the config
+	KindHosts    Kind = "hosts"     // names of hosts and role:NAME, with commas between them
+	KindHostRole Kind = "host-role" // a role that the config gives to hosts
+	KindUnit     Kind = "unit"      // a unit of systemd
+)
+
+// For returns the operations that a kind of cluster has, with the grammar and the help of that kind. alsbot's own commands belong
+// to every kind. The caller must not change the result.
+func (c Catalogue) For(kind ClusterKind) Catalogue {
+	lacks := func(op Operation) bool { return !op.AvailableOn(kind) }
+	if kind == HostsCluster && c.IsForHosts() {
+		return c
+	}
+	if kind != HostsCluster && !slices.ContainsFunc(c, lacks) {
+		return c
+	}
+	own := slices.DeleteFunc(slices.Clone(c), lacks)
+	if kind != HostsCluster {
+		return own
+	}
+	for i, op := range own {
+		own[i] = op.forHosts()
+		for _, other := range c {
+			if other.HostsCommand == op.Name && op.Definition == "" { // No command of alsbot leads to a procedure.
+				own[i].Shell = append(slices.Clip(own[i].Shell), other.Name)
+			}
+		}
+	}
+	return own
+}
+
+// IsForHosts reports whether For has made the catalogue for plain hosts.
+func (c Catalogue) IsForHosts() bool {
+	// For marks every operation as OnHosts, even alsbot's own commands, which otherwise never have that mark.
+	return slices.ContainsFunc(c, func(op Operation) bool { return op.Family == FamilyBuiltin && op.Kinds == OnHosts })
+}
+
+// AvailableOn reports whether clusters of a kind have the operation.
+func (op Operation) AvailableOn(kind ClusterKind) bool {
+	return op.Family == FamilyBuiltin || op.Kinds.Has(kind)
+}
+
+// forHosts returns the operation as plain hosts have it: --node takes a name.
+func (op Operation) forHosts() Operation {
+	op.Kinds = OnHosts
+	op.Flags = slices.Clone(op.Flags)
+	op.Params = slices.Clone(op.Params)
+	for i, f := range op.Flags {
+		if f.Name == FlagNode {
+			op.Flags[i].Kind = KindHost
+			op.Example = strings.ReplaceAll(op.Example, exampleOf[KindIP], exampleOf[KindHost])
+		}
+	}
+	if op.AdaptToHosts != nil {
+		op.AdaptToHosts(&op)
+	}
+	return op
+}
+
+// Registered returns alsbot's operations for all kinds of cluster, without procedures.
+func Registered() Catalogue { return *platform.Operations }
+
+// ChoosesHosts gives an operation for plain hosts the flags --node and --skip, which take several hosts.
+func ChoosesHosts(op *Operation) {
+	at := slices.IndexFunc(op.Flags, func(f Flag) bool { return f.Name == FlagNode })
+	if at >= 0 {
+		op.Flags = slices.Delete(op.Flags, at, at+1)
+	}
+	op.Flags = slices.Insert(op.Flags, max(at, 0),
+		Flag{Name: FlagNode, Kind: KindHosts, Label: "Only these hosts", Help: "only these hosts, such as web1,web2 or role:web"},
+		Flag{Name: FlagSkip, Kind: KindHosts, Label: "Leave out", Help: "leave these hosts out, such as one that is switched off"})
+}
+
+// RolePrefix makes a word of a list of hosts stand for all hosts with a role.
+const RolePrefix = "role:"
+
+// checkHosts accepts a list of hosts and roles.
+func checkHosts(name, list string) error {
+	for word := range strings.SplitSeq(list, ",") {
+		role, isRole := strings.CutPrefix(word, RolePrefix)
+		var err error
+		switch {
+		case role == "":
+			err = Refuse(Advise("Type %s.", DescribeKind(KindHosts)), "%s lacks a name: %q", name, list)
+		case isRole:
+			err = CheckForm(name, KindHostRole, role)
+		default:
+			err = CheckForm(name, KindHost, word)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,316 @@
+// Package model defines what is requested, planned, run and stored: Request, Operation, Cluster, Step, Plan, Result, Verdict
+// and Advice.
+//
+// It knows no operation by name. What differs between operations is a field of Operation, and what needs kato's output is
+// reached through Platform.
+package model
+
+import (
+	"alsbot/als/state"
+	"alsbot/internal/changelog"
+)
+
+// Effect says how much an operation disturbs a cluster. Policy, approval and
+// schedules depend on it.
+type Effect string
+
+// Effects, the weakest first.
+const (
+	Read    Effect = "read"    // changes nothing
+	Change  Effect = "change"  // changes something, no role restarts
+	Restart Effect = "restart" // roles restart or stop
+	Destroy Effect = "destroy" // data is overwritten or lost
+)
+
+// Effects lists the effects, the weakest first.
+var Effects = []Effect{Read, Change, Restart, Destroy}
+
+// Subject is a part of a cluster's state that monitoring reads and that operations change.
+type Subject string
+
+// Subjects: the patches that are installed, and which roles run.
+const (
+	SubjectPatches Subject = "patches"
+	SubjectRoles   Subject = "roles"
+)
+
+// Kind is the type of an argument or flag value. It decides which values are
+// accepted.
+type Kind string
+
+// Kinds of values. None of them accepts a leading dash, or a character outside
+// ASCII.
+const (
+	KindName    Kind = "name"    // [A-Za-z0-9][A-Za-z0-9._-]{0,63}: patches, schedules, runs
+	KindRole    Kind = "role"    // a role or role group
+	KindIP      Kind = "ip"      // a node, as kato names it
+	KindPath    Kind = "path"    // a clean absolute path
+	KindArchive Kind = "archive" // a clean absolute path that ends in .tgz
+	KindFile    Kind = "file"    // a clean absolute path whose last part doesn't begin with a dot
+	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
+	KindVersion Kind = "version" // digits and dots
+	KindPackage Kind = "package" // a Debian package, with its architecture if that is a foreign one
+	KindRun     Kind = "run"     // the ID of a run, which is checked as a name
+	KindSeconds Kind = "seconds" // a whole number, at most six digits
+	KindPerson  Kind = "person"  // a name or a mention
+	KindTime    Kind = "time"    // as package when reads it
+	KindWords   Kind = "words"   // the rest of the line: a command
+
+	KindPackageOrCVE Kind = "package or CVE" // as KindPackage, or an ID such as CVE-2026-1234
+)
+
+// Named says what an argument names, so that a form can offer what there is.
+type Named string
+
+// What arguments name besides nodes and roles, which their kinds say.
+const (
+	NamesPatch    Named = "patch" // a patch that is not installed
+	NamesBackup   Named = "backup"
+	NamesRun      Named = "run"
+	NamesOpenRun  Named = "open run" // a run that hasn't ended
+	NamesSchedule Named = "schedule"
+	NamesCluster  Named = "cluster"
+)
+
+// Param is one positional argument of an operation.
+type Param struct {
+	Name     string // in capitals, as the usage shows it
+	Kind     Kind
+	Names    Named // "" for anything else
+	Optional bool
+	Many     bool // takes all remaining words; only the last parameter may
+	Help     string
+	// OneOf lists the values that are accepted; none stands for all of the kind.
+	OneOf []string
+	// Pattern is a regular expression that the whole value has to match; "" is none.
+	Pattern string
+	// Files makes a procedure's parameter the ID of a produced file whose name matches this pattern of
+	// path.Match. In the steps, the parameter then stands for the file's path. An empty value
+	// is left out of the JSON, so that it doesn't change a procedure's Definition.
+	Files string `json:",omitempty"`
+}
+
+// Flag is one --flag of an operation.
+type Flag struct {
+	Name   string // without the dashes
+	Kind   Kind   // "" for a flag without a value
+	Repeat bool
+	// Required is true if the operation can't do without it.
+	Required bool
+	// Group names flags that belong together. The usage shows the group instead
+	// of the flags.
+	Group string
+	Help  string
+	// Label is what a form calls it; "" if its name, or the help of a switch, will do.
+	Label string
+	// Common is true of a flag that every change takes. It says how the run starts, not what it does.
+	Common bool
+	// Since is the first Stackato whose kato has the flag; "" if all have it.
+	Since string
+}
+
+// Operation is one thing that people can request. Parsing, help, suggestions,
+// policy, planning, schedules, metrics and the table in the docs all read this
+// value. A new operation is written in its family's package and listed in the
+// catalogue.
+//
+// Every operation is one literal of this type, and three functions do its work: Checks reads the cluster, Plan turns the
+// readings into steps, and Judge says how the run went. Write each by hand, or take a ready-made one and combine them freely:
+//
+//	one kato command that reads   Plan: probe.PlanKatoRead, Judge: probe.JudgeAnswer
+//	one read on every node        Plan: probe.PlanOnEveryNode, Judge: probe.JudgeEveryNode
+//	a change to a wanted state    Judge: judge.ByWants, with a Plan that calls judge.SetWants
+//	a list of commands            Checks: procedure.Checks, Plan: procedure.Plan, Judge: procedure.Judge
+type Operation struct {
+	Name string // the words to type, e.g. "patch install"
+	Also string // other words that people type for it, separated by blanks
+	// Alias is one word that stands for Name; "" if there is none.
+	Alias string
+	// Shell has the command lines of a node that do the same, where more than "kato" is in front of Name.
+	Shell   []string
+	Family  string // its heading in help
+	Summary string // one sentence, lower case, no full stop
+	Detail  string // what people should know before using it; may be empty
+	Asks    string // what approvers are asked, with the placeholders of Question; "" is the command
+	Loses   string // what approvers have to know first if that isn't which roles stop
+	Proof   string // what has to be seen after a run so that it has worked, one or more sentences; "" for reads
+	Example string // one whole command
+	Params  []Param
+	Flags   []Flag
+
+	// Kinds says which kinds of cluster have the operation. The zero value is ALS only.
+	Kinds Kinds
+	// AdaptToHosts changes the grammar and the help of a copy of the operation for plain hosts. It may be nil. Checks, Plan and
+	// Judge are the same for all kinds of cluster.
+	AdaptToHosts func(*Operation)
+	// HostsCommand names the operation that this one's name stands for on plain hosts; "" if there is none.
+	HostsCommand string
+	// Clusters are the only ones that have the operation; none stands for all.
+	Clusters []string
+	// Who has the Slack IDs of the people and user groups who may request it, if their
+	// access allows it at all; none stands for everyone.
+	Who []string
+	// Definition identifies what the config says of a procedure; "" for alsbot's own
+	// operations.
+	Definition string
+	// Effect returns the effect of a request. Flags may change it.
+	Effect func(Request) Effect
+	// Changes lists what a run of the operation may have changed, unless its
+	// effect is Read, besides the roles that its effect tells. What monitoring knew
+	// of it before is then out of date.
+	Changes []Subject
+	// Listing is the operation's line in the overview of help. Procedures have none.
+	Listing Listing
+	// Overridable lets a procedure of the same name replace the operation. Every new operation sets it, because an
+	// existing config may already use the name.
+	Overridable bool
+	// Automatic is true if alsbot also starts the operation by itself, without approval.
+	Automatic bool
+	// PostsOnlyNews is true if a schedule posts the operation's answer only when the answer has changed.
+	PostsOnlyNews bool
+	// RoleAction is what the operation does to the roles that a request names; "" if it names none.
+	RoleAction RoleAction
+	// SetsMode is the maintenance mode, "on" or "off", that the operation exists to set; "" for all other operations.
+	SetsMode string
+	// PatchAction is what the operation does to patches; "" if it is about none.
+	PatchAction PatchAction
+	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.
+	Restores string
+
+	// Builtin is true for the commands of alsbot itself (help, runs, cancel, …).
+	// The engine answers them from the store. They run nothing on a node, and
+	// have only grammar and effect here.
+	Builtin bool
+	// Reasoned is true if the operation needs a --reason.
+	Reasoned bool
+	// Guarded is true if the operation needs approval whatever the config says.
+	Guarded bool
+	// GuardedWith names a flag that makes the operation need approval whatever the config says; "" if none.
+	GuardedWith string
+	// Private is true if the file that the operation makes is for the person who
+	// asks. It then needs an operator even if it only reads, and cannot be
+	// scheduled.
+	Private bool
+	// Leaves reports whether the checks of a request leave the cluster, for a
+	// machine that the request names; nil stands for no. Such a request needs an
+	// operator even if it only runs the checks.
+	Leaves func(Request) bool
+	// Survey is true if Checks and Plan need the cluster's generation and nodes.
+	// Without it Cluster has only what the config says.
+	Survey bool
+	// Archives is true if Checks and Plan need the cluster's archives and last
+	// good backup in History.
+	Archives bool
+	// Relies is true if only the last verified backup can undo the operation, or if the operation reports that backup.
+	// alsbot then checks that History.Backup still exists.
+	Relies bool
+	// AnyCluster is true if the archive that a request names may be that of
+	// another cluster. History.Archives then has it, if the person is an operator
+	// there too.
+	AnyCluster bool
+	// Holds says why a run must not continue after a step that ended with status 0. It gets the results of the steps and
+	// of probe.RoleProbes. waits is true if the obstacle may soon go away. A nil Holds never stops a run.
+	Holds func(c Cluster, p Plan, after Step, rs Results) (why string, waits bool)
+	// Scratch is true for an operation that runs only on a scratch cluster. What
+	// it destroys there is worth nothing, so it needs no approval and can be
+	// scheduled. History.Archives also has the last good backup of every other
+	// cluster of which the person is an operator.
+	Scratch bool
+	// Wide is true for an operation that takes the whole cluster unless the request
+	// names a role or a node.
+	Wide bool
+	// Resumes is true for an operation that brings service back. It may start late, and after another run has failed.
+	Resumes bool
+	// Aside is true for an operation that leaves the cluster as it is, although it
+	// changes something. It and the changes of the cluster don't wait for each
+	// other.
+	Aside bool
+	// Earlier is true if the operation needs the cluster's earlier archives in
+	// History, to compare a new one with. The operations that make an archive set it, and no others.
+	Earlier bool
+	// Agent is true if the operation needs the cluster's Agent.
+	Agent bool
+
+	// Shows returns the commands, without the cluster, that show people what
+	// this request has changed; nil stands for `status`. alsbot names them when
+	// a run's outcome is unknown.
+	Shows func(Request) []string
+
+	// Undo returns the words of the command that takes back a successful run, without the node and the cluster. It is nil,
+	// or returns nil, if there is no such command.
+	Undo func(Request, Cluster, Plan) []string
+	// LeavesPartialChange reports whether an interrupted step may leave the cluster half changed; nil stands for yes.
+	LeavesPartialChange func(Step) bool
+	// ComputeFigures returns the Figures of a step that has Weigh set, from the results of the steps before it.
+	ComputeFigures func(Request, Cluster, Results) []int64
+	// ChooseLatest replaces `latest` in a request by the ID of a backup; nil stands for the cluster's last verified backup.
+	ChooseLatest func(Request, Cluster) (Request, error)
+	// AlignPlan returns the plan that approvers saw, with those details of a later plan that may differ without a new
+	// approval; nil if there are none.
+	AlignPlan func(shown, later Plan) Plan
+	// NotRestarted returns Unturned and Untouched for the verdict on a run; nil if the operation leaves no role with old code.
+	NotRestarted func(Request, Cluster, Plan, Results, Outcome) (unturned, untouched RolePairs)
+	// EarlierWants derives the wants of a plan that a release before 1.0.0 stored without any. It may add to the plan's
+	// Before. A new operation has no such plans, and leaves it nil.
+	EarlierWants func(Request, Cluster, Plan) []state.Want
+
+	// Checks returns the read-only probes that Plan needs; nil stands for none.
+	Checks func(Request, Cluster) ([]Step, error)
+	// Changelogs says which changelogs Plan and Judge need in History, after some results; nil stands for none.
+	Changelogs func(Request, Cluster, Results) changelog.Needs
+	// Rechecks returns the checks that have to run again, now that History has those changelogs; nil stands for none.
+	Rechecks func(Request, Cluster, Results) []Step
+	// Plan turns the request and the results of Checks into steps, facts and
+	// findings. For the same state of the cluster it returns the same digest. An
+	// error is a refusal in words (see Refusal).
+	Plan func(Request, Cluster, Results) (Plan, error)
+	// Judge decides from the results of the steps and of the verification
+	// whether the run worked. It is called after the last step, even if a step
+	// failed.
+	Judge func(Request, Cluster, Plan, Results) Verdict
+}
+
+// FamilyBuiltin is the family of alsbot's own commands. They are answered from
+// the store and run nothing on a node. Package grammar has the two that the
+// parser itself knows; package jobs has the others, with their answers.
+const FamilyBuiltin = "alsbot"
+
+// FamilyProcedures is the family of the operations that the config defines.
+const FamilyProcedures = "procedures"
+
+// FixedShows returns the Shows of an operation whose request does not matter.
+func FixedShows(commands ...string) func(Request) []string {
+	return func(Request) []string { return commands }
+}
+
+// FixedEffect returns the Effect of an operation whose flags don't change its effect.
+func FixedEffect(e Effect) func(Request) Effect { return func(Request) Effect { return e } }
+
+// WithAlias returns the operation with one word that stands for its name.
+func (op Operation) WithAlias(alias string) Operation {
+	op.Alias = alias
+	return op
+}
+
+// NeedsName reports whether whoever approves a request should type the cluster's
+// name: it destroys data, or takes the whole cluster.
+func (op Operation) NeedsName(r Request) bool {
+	// A Scratch operation runs only on a cluster that holds nothing of value.
+	destroysData := op.Effect(r) == Destroy && !op.Scratch
+	// A Wide operation works on everything unless the request names a role or a node.
+	takesWholeCluster := op.Wide && len(r.Args) == 0 && !r.Has(FlagNode)
+	return destroysData || takesWholeCluster
+}
+
+// Catalogue is a list of operations.
+type Catalogue []Operation
+
+// Find returns the operation with this name.
+func (c Catalogue) Find(name string) (Operation, bool) {
+	for _, op := range c {
+		if op.Name == name {
+			return op, true
+		}
+	}
+	return Operation{}, false
+}

@@ -1,0 +1,167 @@
+package model
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Request is a parsed command.
+type Request struct {
+	Operation string              `json:"operation"`
+	Args      []string            `json:"args,omitempty"`
+	Flags     map[string][]string `json:"flags,omitempty"`  // a flag without a value has one ""
+	Reason    string              `json:"reason,omitempty"` // --reason
+	Cluster   string              `json:"cluster,omitempty"`
+	// Group names a group of clusters, and Cluster is then empty. The parser never sets it, because it doesn't know the config.
+	Group string `json:"group,omitempty"`
+	// Dry is true for `plan COMMAND…`: the checks run, the steps do not.
+	Dry bool `json:"dry,omitempty"`
+	// Definition is the operation's Definition at the time of the request. If it changes, the same command may do
+	// something else.
+	Definition string `json:"definition,omitempty"`
+}
+
+// Has reports whether a flag was given.
+func (r Request) Has(flag string) bool { _, ok := r.Flags[flag]; return ok }
+
+// Flag returns the last value of a flag, or "".
+func (r Request) Flag(flag string) string {
+	v := r.Flags[flag]
+	if len(v) == 0 {
+		return ""
+	}
+	return v[len(v)-1]
+}
+
+// Arg returns the i-th argument, or "".
+func (r Request) Arg(i int) string {
+	if i >= len(r.Args) {
+		return ""
+	}
+	return r.Args[i]
+}
+
+// Command returns a request in normalised words. Parse reads them back to the
+// same request.
+func Command(r Request) string {
+	var b strings.Builder
+	if r.Dry {
+		b.WriteString("plan ")
+	}
+	b.WriteString(r.Operation)
+	for _, a := range r.Args {
+		b.WriteString(" " + Quote(a))
+	}
+	var names []string
+	for name := range r.Flags {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		for _, v := range r.Flags[name] {
+			b.WriteString(" --" + name)
+			if v != "" {
+				b.WriteString(" " + Quote(v))
+			}
+		}
+	}
+	if r.Reason != "" {
+		b.WriteString(" --" + FlagReason + " " + AlwaysQuote(r.Reason))
+	}
+	if where := cmp.Or(r.Cluster, r.Group); where != "" {
+		b.WriteString(" @" + where)
+	}
+	return b.String()
+}
+
+// AlwaysQuote is like Quote, but always adds quotes.
+func AlwaysQuote(s string) string {
+	if q := Quote(s); q != s {
+		return q
+	}
+	return `"` + s + `"`
+}
+
+// Latest stands for the ID of the last verified backup, wherever a command names a backup.
+const Latest = "latest"
+
+// NamesLatest reports whether a request names its backup as `latest`.
+func (op Operation) NamesLatest(r Request) bool { return op.LatestArg(r) >= 0 }
+
+// LatestArg returns the index of the argument that names a backup as `latest`, or -1.
+func (op Operation) LatestArg(r Request) int {
+	i := slices.IndexFunc(op.Params, func(p Param) bool { return p.Names == NamesBackup })
+	if i < 0 || r.Arg(i) != Latest {
+		return -1
+	}
+	return i
+}
+
+// OldCore returns the host of the old core from which a request imports; "" if it names
+// none.
+func (op Operation) OldCore(r Request) string {
+	// The source of an import is an archive, a backup or a host. It is a host if it has none of the other forms.
+	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || FromArchive(r) || FromBackup(r) || r.Arg(0) == Latest {
+		return ""
+	}
+	return r.Arg(0)
+}
+
+// FromArchive reports whether the first argument of a request is the path of an archive.
+func FromArchive(r Request) bool { return strings.HasPrefix(r.Arg(0), "/") }
+
+// IDPattern matches the ID of a run. A host name doesn't match if it is written with its domain.
+var IDPattern = regexp.MustCompile(`^[a-z0-9]{10}$`)
+
+// FromBackup reports whether the first argument of a request is the ID of a backup.
+func FromBackup(r Request) bool { return IDPattern.MatchString(r.Arg(0)) }
+
+// The size limit of a command, and the characters that the parser treats as quotes or markup.
+const (
+	MaxText      = 4000 // bytes of a whole command
+	DoubleQuotes = "\"“”„‟"
+	SingleQuotes = "'‘’‚‛"
+	CodeMark     = "ˋ"
+	marks        = CodeMark + "*"
+)
+
+// RestoreDashes turns the en and em dashes that chat clients write at the
+// beginning of a word back into two hyphens.
+func RestoreDashes(s string) string {
+	rest := s
+	dashes := 0
+	typographic := false
+	for dashes < 2 {
+		r, size := utf8.DecodeRuneInString(rest)
+		if r != '-' && r != '–' && r != '—' {
+			break
+		}
+		typographic = typographic || r != '-'
+		rest = rest[size:]
+		dashes++
+	}
+	if !typographic {
+		return s
+	}
+	return "--" + rest
+}
+
+// Quote writes a word so that the parser reads it back unchanged.
+func Quote(s string) string {
+	if s != "" && !strings.ContainsAny(s, " \t"+marks+DoubleQuotes+SingleQuotes) && !strings.ContainsAny(s[:1], "-@") &&
+		RestoreDashes(s) == s {
+		return s
+	}
+	if !strings.Contains(s, `"`) {
+		return `"` + s + `"`
+	}
+	if !strings.Contains(s, `'`) {
+		return `'` + s + `'`
+	}
+	// It has both kinds of quotes: quote the pieces between double quotes, and
+	// each double quote in single ones.
+	return `"` + strings.ReplaceAll(s, `"`, `"'"'"`) + `"`
+}

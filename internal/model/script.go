@@ -1,0 +1,67 @@
+package model
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/printed"
+)
+
+// Scripts are embedded from the directory node/ of the package that uses them. They run on nodes and print key=value lines.
+
+// ProbeLimit is the time limit of a script that only probes or cleans up.
+const ProbeLimit = 2 * time.Minute
+
+// Script returns an argv that runs a POSIX sh script with arguments. Arguments
+// never become part of the script.
+func Script(text, name string, args ...string) []string {
+	return append([]string{"sh", "-c", text, name}, args...)
+}
+
+// KeyValues reads the key=value lines of a script. If a key comes twice the
+// last one counts, since a login shell may print first.
+func KeyValues(out []byte) map[string]string {
+	kv := map[string]string{}
+	for _, l := range printed.Lines(out) {
+		if k, v, ok := strings.Cut(l, "="); ok && k != "" && len(k) <= 20 && strings.Trim(k, "abcdefghijklmnopqrstuvwxyz0123456789") == "" {
+			kv[k] = v
+		}
+	}
+	return kv
+}
+
+var (
+	// AptMarker matches the start of a line that a script of the package apt prints for alsbot.
+	AptMarker = regexp.MustCompile(`^apt:[a-z]`)
+	// valueMarker matches the start of a line that KeyValues reads.
+	valueMarker = regexp.MustCompile(`^[a-z0-9]{1,20}=`)
+	// valueForPeople matches the values that say why a script has stopped, and how far it had come.
+	valueForPeople = regexp.MustCompile(`^(why|done)=`)
+
+	aptScripts = []string{"apt-read", "apt-install", "apt-restart", "apt-search"}
+	// valueScripts are the scripts that are steps of plans and print key=value lines. A script that prints a log must not be here.
+	valueScripts = []string{"reboot-needed", "alsbot-boot-id", "alsbot-look", "alsbot-prepare", "alsbot-settle", "alsbot-keep",
+		"alsbot-put", "alsbot-same", "alsbot-read", "alsbot-file", "alsbot-backups", "alsbot-prune", "alsbot-report", "alsbot-agents",
+		"alsbot-newrelic", "alsbot-quota", "alsbot-storage", "alsbot-data"}
+)
+
+// MarkerTest returns a function that recognizes the lines which the step prints for alsbot, and which people aren't shown. The
+// function needs only the start of a line. MarkerTest returns nil for a step without such lines, such as a procedure's command.
+func (s Step) MarkerTest() func(line []byte) bool {
+	script := ""
+	if s.IsScript() {
+		script = s.Argv[3]
+	}
+	switch {
+	case slices.Contains(aptScripts, script):
+		return AptMarker.Match
+	case slices.Contains(valueScripts, script), s.Save != nil, s.Copy != nil:
+		return func(line []byte) bool { return valueMarker.Match(line) && !valueForPeople.Match(line) }
+	}
+	return nil
+}
+
+// ReadLimit is the time limit of a step that reads a whole archive.
+const ReadLimit = 6 * time.Hour

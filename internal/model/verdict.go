@@ -1,0 +1,127 @@
+package model
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"alsbot/als/state"
+	"alsbot/backups"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// Outcome is the result that a verdict states.
+type Outcome string
+
+// Outcomes.
+const (
+	Succeeded Outcome = "succeeded"
+	Failed    Outcome = "failed"
+	Waiting   Outcome = "waiting" // probe again: a role is still starting
+	// Unconfirmed is the outcome of steps that ended, and whose effect could not
+	// be seen. A read is never unconfirmed: it has failed.
+	Unconfirmed Outcome = "unconfirmed"
+)
+
+// Verdict is the result of a run, judged by effect.
+type Verdict struct {
+	Outcome Outcome `json:"outcome"`
+	Summary string  `json:"summary"` // one sentence; of a read it is what was found
+	// Found is the verdict as data, of an operation that says what it wants.
+	Found state.Verdict `json:"found,omitzero"`
+	// Unseen is true while Waiting for a node that can't be asked: if that lasts, the effect
+	// is Unconfirmed.
+	Unseen bool `json:"unseen,omitempty"`
+	// Concern is true if the run succeeded but found something that needs attention.
+	Concern bool `json:"concern,omitempty"`
+	// Idle is true of a success that found nothing to change.
+	Idle bool `json:"idle,omitempty"`
+	// News is true if a reading of a backup found another state than is on
+	// record. The cluster's channel is told then, and not again.
+	News   bool   `json:"news,omitempty"`
+	Report string `json:"report,omitempty"` // plain text, several lines, monospace; may be empty
+	// Table has the rows of a table in Report, the first with the heads, for a place
+	// that shows tables; nil if there is none.
+	Table [][]string `json:"table,omitempty"`
+	Next  Advice     `json:"next,omitzero"` // what to type or do next
+	// Sheet is a table with a row for each host of a large cluster, as plain text. Report then counts the hosts that are alike.
+	// Slack gets it as a file.
+	Sheet string `json:"sheet,omitempty"`
+	// Whole is true if Report has all that the output says. The output need not
+	// be shown then.
+	Whole bool `json:"whole,omitempty"`
+	// Data is kept with the run, for monitoring.
+	Data Data `json:"data,omitzero"`
+	// Archives are news of archives, by Run; the archive that this run made has
+	// no Run. The caller sets run, operation, cluster, contents and times of a
+	// new archive, and the times of news.
+	Archives []backups.Archive `json:"archives,omitempty"`
+	// Unturned are the roles that kato patch has changed and not restarted.
+	Unturned RolePairs `json:"unturned,omitempty"`
+	// File is for the person who made the request. alsbot posts it in the run's
+	// thread.
+	File *File `json:"file,omitempty"`
+	// Lines are a message of their own, what is wrong first; nil if Summary and Report are
+	// the answer.
+	Lines []Line `json:"lines,omitempty"`
+	// Charts are shown below the report.
+	Charts []Chart `json:"charts,omitempty"`
+	// Untouched are the roles that a patch run was to restart, and that still run as they did before.
+	Untouched RolePairs `json:"untouched,omitempty"`
+
+	// Account is the data from which Summary is written. It is never stored.
+	Account Account `json:"-"`
+}
+
+// Line is a line of a message. At is shown in the reader's time zone where that is known.
+type Line struct {
+	At    time.Time `json:"at,omitzero"`
+	Text  string    `json:"text"`
+	Wrong bool      `json:"wrong,omitempty"`
+	// Urgent is true if what is wrong needs somebody now, such as a role that is down.
+	Urgent bool `json:"urgent,omitempty"`
+}
+
+// Chart has a value for each label.
+type Chart struct {
+	Title  string    `json:"title"`
+	Unit   string    `json:"unit"`
+	Labels []string  `json:"labels"`
+	Values []float64 `json:"values"`
+}
+
+// File is a file on a node.
+type File struct {
+	Name   string   `json:"name"`
+	Place  string   `json:"place"` // where it is, for people
+	Node   string   `json:"node"`
+	Size   int64    `json:"size"` // bytes
+	SHA256 string   `json:"sha256"`
+	Send   []string `json:"send"`   // argv that prints its bytes and nothing else; its status is not 0 if the file has changed or is gone
+	Remove []string `json:"remove"` // argv that removes it once it was posted, unless it has changed
+}
+
+// A verdict is stored, and its size depends on what a node prints, so it needs limits.
+const (
+	maxSummaryBytes = 2000
+	maxReportBytes  = 200 << 10
+	maxTableRows    = 100
+)
+
+// Truncated returns the verdict with its summary, report and table cut to the limits.
+func (v Verdict) Truncated() Verdict {
+	if len(v.Summary) > maxSummaryBytes {
+		v.Summary = printed.Printable(v.Summary, maxSummaryBytes)
+	}
+	if len(v.Table) > maxTableRows || len(v.Report) > maxReportBytes {
+		v.Table = nil
+	}
+	if len(v.Report) > maxReportBytes {
+		keep := v.Report[:maxReportBytes]
+		keep = keep[:strings.LastIndexByte(keep, '\n')+1]
+		v.Whole = false
+		v.Report = fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(keep, ""), prose.Size(int64(len(v.Report)-len(keep))))
+	}
+	return v
+}
