@@ -61,7 +61,7 @@ compile: simnode
 # would take an hour, so it gets what -short leaves. Of the random weeks it gets two.
 ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
-OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% internal/probe
+OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% internal/planning/probe
 PLAIN = $(call only,als als/% config deploy report test test/bench test/crowds test/hosts test/releases test/truth test/week $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults $(MODULE)/test/systemd,$(ALL))

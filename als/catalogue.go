@@ -5,10 +5,7 @@
 package als
 
 import (
-	"alsbot/internal/archives"
 	"alsbot/internal/grammar"
-	"alsbot/internal/impact"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/katopatch"
@@ -22,8 +19,11 @@ import (
 	"alsbot/internal/ops/storage"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/ops/upgrade"
-	"alsbot/internal/probe"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/procedure"
 )
 
 // Operations is everything that can be asked, in the order of help. The list

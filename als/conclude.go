@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
-	"alsbot/internal/judge"
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
-	"alsbot/internal/probe"
-	"alsbot/internal/procedure"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/procedure"
+	"alsbot/internal/text/prose"
 )
 
 // conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also

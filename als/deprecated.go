@@ -6,20 +6,20 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/apt"
-	"alsbot/internal/archives"
 	"alsbot/internal/grammar"
-	"alsbot/internal/impact"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/restore"
-	"alsbot/internal/probe"
-	"alsbot/internal/procedure"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/procedure"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // alsbot itself calls none of these functions. Add none.

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/katopatch"
 )
 

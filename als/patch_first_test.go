@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/sim/node"
 )
 

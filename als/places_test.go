@@ -8,10 +8,10 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/planning/archives"
 )
 
 const copyDir = "/var/backups/als"

@@ -8,7 +8,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/procedure"
 )
 
 func dump() procedure.Procedure {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/procedure"
 )
 
 // A file that is too large to be a backup is none, and people are told.

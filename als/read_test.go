@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/internal/katotest"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 )
 
 func FuzzReaders(f *testing.F) {

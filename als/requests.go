@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/upgrade"
-	"alsbot/internal/precheck"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/precheck"
 )
 
 // BacksUp reports whether a request only makes or maintains backups.

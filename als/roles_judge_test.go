@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 )
 
 // kato's status is held against its list of nodes, also where there is only

@@ -13,7 +13,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/executor"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"
 )

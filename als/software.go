@@ -1,10 +1,10 @@
 package als
 
 import (
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/judge"
 )
 
 // SoftwareOf returns the patches or package versions that a plan installs, installs again, reverts or forgets, sorted. It returns nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
+	"alsbot/internal/planning/precheck"
 )
 
 // waitsForAll is an ssh that gets in only if all 40 tries are under way at once.

@@ -2,14 +2,14 @@ package als
 
 import (
 	"alsbot/internal/grammar"
-	"alsbot/internal/impact"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/monitor"
-	"alsbot/internal/precheck"
-	"alsbot/internal/procedure"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/procedure"
+	"alsbot/internal/planning/roll"
 )
 
 // This file names the types that the released packages use in their signatures, and the constants of those types, for programs

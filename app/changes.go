@@ -7,8 +7,8 @@ import (
 
 	"alsbot/bot"
 	"alsbot/config"
-	"alsbot/internal/changes"
 	"alsbot/internal/model"
+	"alsbot/internal/present/changes"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -22,7 +22,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/notify"
 	"alsbot/report"
 	"alsbot/store"

@@ -12,7 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // KatoAnswers is the end of the What of the check that says which of kato's answers alsbot understands.

@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // hostNeeds prints a word for each thing that a plain host has of what the os commands need. It changes nothing.

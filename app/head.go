@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/changes"
+	"alsbot/internal/present/changes"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -17,7 +17,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -3,7 +3,7 @@ package config
 import (
 	"reflect"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 )
 
 // defaults are the values of keys that aren't set. Until access is set, no

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 )
 
 // userInfo is the user and password in a URL.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"alsbot/config/internal/freeze"
-	"alsbot/internal/calendar"
+	"alsbot/internal/text/calendar"
 )
 
 // Freeze is a span of days on which no change starts.

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // ComingWithin is how far a daily report looks ahead for schedules and windows.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // details returns the cluster's line in the details, which has the backup's age, all patches, and the roles.

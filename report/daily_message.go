@@ -8,7 +8,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // concerns returns the problems of the cluster's health, and then what only the daily report finds out. Without contact,

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Text returns the whole report, with the worst clusters first.

@@ -11,7 +11,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 	"alsbot/store"
 )
 

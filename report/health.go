@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // State is the condition of a cluster, or of one part of its health. The zero value is Unknown.

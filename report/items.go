@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"alsbot/config"
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
-	"alsbot/internal/openitem"
 	"alsbot/runs"
 	"alsbot/store"
 )

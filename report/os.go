@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/openitem"
-	"alsbot/internal/pieces"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/records/pieces"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )

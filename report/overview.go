@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Row is the health of a cluster in one line, for screens that list many clusters.

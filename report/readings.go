@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/runs"
 	"alsbot/store"
 )

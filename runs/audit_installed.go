@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"alsbot/internal/changelog"
-	"alsbot/internal/changelogstore"
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )

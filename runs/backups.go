@@ -10,9 +10,9 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/planning/archives"
 	"alsbot/store"
 )
 

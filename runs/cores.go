@@ -11,7 +11,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/pieces"
+	"alsbot/internal/records/pieces"
 	"alsbot/store"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/leftroles"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/alsroles/leftroles"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/store"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/pieces"
+	"alsbot/internal/records/pieces"
 	"alsbot/store"
 )
 

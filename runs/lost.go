@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Lose ends a run because the outcome of step i is unknown. So is that of every other step in flight, since nothing follows those

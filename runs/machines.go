@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/baseline"
-	"alsbot/internal/leftroles"
+	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model/turn"
 	"alsbot/store"
 )

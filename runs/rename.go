@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )

@@ -11,7 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"alsbot/config"
-	"alsbot/internal/leftroles"
+	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"slices"
 
-	"alsbot/internal/leftroles"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/alsroles/leftroles"
+	"alsbot/internal/alsroles/oldcode"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/store"
 )

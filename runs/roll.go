@@ -4,7 +4,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 )
 
 // RollProgress says what the run's roll has done to each node so far. It returns nil for a run that is no roll.

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 )
 
 // State is the stage that a run has reached.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/store"
 )
 

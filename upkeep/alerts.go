@@ -11,10 +11,10 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/openitem"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"

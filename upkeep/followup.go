@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/config"
-	"alsbot/internal/followup"
+	"alsbot/internal/records/followup"
 	"alsbot/runs"
 	"alsbot/store"
 )

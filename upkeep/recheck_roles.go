@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"

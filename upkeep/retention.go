@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/changelogstore"
+	"alsbot/internal/apt/changelogstore"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"

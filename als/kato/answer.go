@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // readLines calls understand for each line of an answer. Its error shows the lines that it

@@ -1,6 +1,6 @@
 package kato
 
-import "alsbot/internal/printed"
+import "alsbot/internal/text/printed"
 
 // alsbot itself calls none of these functions.
 

@@ -3,7 +3,7 @@ package kato
 import (
 	"regexp"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 var (

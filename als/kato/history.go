@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Mark returns the time and the status of an entry, by which a later reading of the history recognizes it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Imported is what `kato data import` reports.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Tests is what `kato inspect` prints.

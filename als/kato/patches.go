@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Patch is one patch as `kato patch status` lists it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Progress is how far one node's upgrade has come.

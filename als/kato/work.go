@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // This file parses what kato prints while it changes something.

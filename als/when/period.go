@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/calendar"
+	"alsbot/internal/text/calendar"
 )
 
 var (

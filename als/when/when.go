@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/calendar"
+	"alsbot/internal/text/calendar"
 )
 
 // Full writes a time with its day and its zone. Start, End and Since read it back in that zone.

@@ -14,8 +14,8 @@ import (
 
 	"alsbot/app"
 	"alsbot/config"
-	"alsbot/internal/changes"
 	"alsbot/internal/model"
+	"alsbot/internal/present/changes"
 	"alsbot/store"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/internal/changes"
 	"alsbot/internal/grammar"
+	"alsbot/internal/present/changes"
 	"alsbot/jobs"
 	"alsbot/runs"
 )

@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"time"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/prose"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -18,25 +18,25 @@ type earlyRows struct {
 
 // print prints the whole table once the first answers have waited for a moment. After that it prints each new answer.
 func (e *earlyRows) print(out io.Writer, r runs.Run, now time.Time) {
-	if !rollcall.Covers(r) || rollcall.Answered(r) == 0 {
+	if !groupresult.Covers(r) || groupresult.Answered(r) == 0 {
 		return
 	}
 	if e.first.IsZero() {
 		e.first = now
 	}
-	if now.Sub(e.first) < rollcall.ShowAfter {
+	if now.Sub(e.first) < groupresult.ShowAfter {
 		return
 	}
-	rows := rollcall.Rows(r)
+	rows := groupresult.Rows(r)
 	skip := 0
 	if e.printed == nil {
 		e.printed = map[string]bool{}
 	} else {
-		rows = slices.DeleteFunc(rows, func(row rollcall.Row) bool { return row.State == rollcall.Pending || e.printed[row.Cluster] })
+		rows = slices.DeleteFunc(rows, func(row groupresult.Row) bool { return row.State == groupresult.Pending || e.printed[row.Cluster] })
 		skip = 1 // The heads are already printed.
 	}
 	for _, row := range rows {
-		e.printed[row.Cluster] = row.State != rollcall.Pending
+		e.printed[row.Cluster] = row.State != groupresult.Pending
 	}
-	showRaw(out, prose.Table(rollcall.Table(rows)[skip:]))
+	showRaw(out, prose.Table(groupresult.Table(rows)[skip:]))
 }

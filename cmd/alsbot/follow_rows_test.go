@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
 	"alsbot/runs"
 )
 
@@ -25,7 +25,7 @@ func TestEarlyRowsArePrintedOnceAfterAMoment(t *testing.T) {
 		}
 	}
 	after(0, "")
-	after(rollcall.ShowAfter, "CLUSTER STATE ANSWER @b unknown No answer yet. @c unknown No answer yet. @a ok Fine.")
+	after(groupresult.ShowAfter, "CLUSTER STATE ANSWER @b unknown No answer yet. @c unknown No answer yet. @a ok Fine.")
 	after(time.Second, "")
 	r.Members[2].Verdict = fine
 	after(time.Second, "@c ok Fine.")

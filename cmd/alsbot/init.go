@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/config"
-	"alsbot/internal/firstconfig"
-	"alsbot/internal/hostform"
-	"alsbot/internal/prose"
+	"alsbot/internal/setup/firstconfig"
+	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/prose"
 )
 
 // initOptions are the flags of `alsbot init`.

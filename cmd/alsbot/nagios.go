@@ -18,7 +18,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/monitor"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/report"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 

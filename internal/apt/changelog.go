@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // This file reads the changelog of an update, and searches those of the installed packages.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
 	"alsbot/test/hostbed"
 )

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // This file finds the processes that still run files which an update has replaced, and restarts their services.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Problem is something that keeps a node from being read or patched.

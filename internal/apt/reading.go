@@ -9,11 +9,11 @@ import (
 	"time"
 	"unique"
 
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Package is a version to install. A package of a foreign architecture has that in its name, as in libm:i386.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Release is the release of a node's operating system.

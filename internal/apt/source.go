@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // FailedSource is a source of packages whose lists apt couldn't refresh.

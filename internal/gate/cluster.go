@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 

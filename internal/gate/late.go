@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/runs"
 )
 

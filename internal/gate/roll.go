@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Usage returns the usage line of an operation: its words, arguments and

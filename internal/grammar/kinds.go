@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // This file has what the parser needs because the kind of a cluster decides which commands it has.

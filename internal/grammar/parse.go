@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // flagCluster means the same as @cluster, which Slack may turn into a mention. Every command takes it.

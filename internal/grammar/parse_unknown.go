@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // unknown refuses words that no operation's name begins with.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 //go:embed reference_intro.md

@@ -8,7 +8,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // unseen are characters that people don't see in a text, or that change what

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // withoutBold removes the stars of bold text: those before a word, together with as many after the same word or a

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 )
 
 // ID identifies a machine by its address, its port and its bastions.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Account is the content of a verdict as data. Judges and Conclude add to it, and WithSummary turns it into a summary. A failure

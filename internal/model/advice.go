@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Advice is what a person can do next. It has a text for people, and the commands of that text as data, so that no code has to

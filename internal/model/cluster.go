@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Generation names a group of kato versions that behave alike.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Loopback in kato's list is the core, and counts once.

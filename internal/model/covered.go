@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Covers reports whether the run's sequence has already done its work on a node, through another cluster.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // OSReading is what a run has read of the operating system's updates.

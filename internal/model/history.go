@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
 	"alsbot/internal/model/turn"
 )

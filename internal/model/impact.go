@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Impact is what an approver has to know first: what stops, for whom, on which nodes, and how long it took last time. It is

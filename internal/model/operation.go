@@ -7,7 +7,7 @@ package model
 
 import (
 	"alsbot/als/state"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 )
 
 // Effect says how much an operation disturbs a cluster. Policy, approval and

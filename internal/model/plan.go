@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/als/state"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model/turn"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Differences lists, as clauses, the changes from the shown plan to the present one that need a new approval: other commands,

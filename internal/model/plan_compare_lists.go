@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file compares facts that are lists. People see what was added and removed, never both lists.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Whole returns the complete text of a plan: every finding, fact, step, script and note, with nothing shortened. It must include

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Refusal is a request that cannot be carried out as it stands. alsbot tells

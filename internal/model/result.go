@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model/turn"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // RoleOnNode is a role on a node.

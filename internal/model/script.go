@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // Scripts are embedded from the directory node/ of the package that uses them. They run on nodes and print key=value lines.

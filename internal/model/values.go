@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"alsbot/als/kato"
-	"alsbot/internal/changelog"
-	"alsbot/internal/prose"
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/text/prose"
 )
 
 // Patterns of values. Go's ^ and $ match the whole text only.

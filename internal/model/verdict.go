@@ -7,8 +7,8 @@ import (
 
 	"alsbot/als/state"
 	"alsbot/backups"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Outcome is the result that a verdict states.

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/report"
 	"alsbot/runs"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 	"alsbot/runs"
 	"alsbot/test/hostbed"
 	"alsbot/test/hostbot"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"alsbot/internal/changes"
+	"alsbot/internal/present/changes"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/store"

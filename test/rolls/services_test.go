@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/runs"
 	"alsbot/sim/node"
 )

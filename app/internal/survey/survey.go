@@ -14,7 +14,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs"
 )
 

@@ -17,7 +17,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/jobs"
 )
 

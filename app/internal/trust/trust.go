@@ -16,7 +16,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
 )

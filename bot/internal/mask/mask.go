@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 
 	"alsbot/config"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Cleaner makes text from nodes and people safe to show. The result can't control a terminal, change the direction of writing,

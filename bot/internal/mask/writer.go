@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 )
 
 // writer cleans output that is too long to hold in memory. It cleans whole lines, and splits a line only if it is very long.

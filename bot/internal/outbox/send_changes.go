@@ -13,7 +13,7 @@ import (
 
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/changes"
+	"alsbot/internal/present/changes"
 	"alsbot/runs"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
 	"alsbot/runs"
 )
 
@@ -20,7 +20,7 @@ func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (
 	if err != nil {
 		return true, err
 	}
-	if !rollcall.Covers(r) || (r.State.Final() && at.TS == "") {
+	if !groupresult.Covers(r) || (r.State.Final() && at.TS == "") {
 		return false, nil
 	}
 	if r.State.Final() && r.Origin.Channel != "" {

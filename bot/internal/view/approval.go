@@ -11,8 +11,8 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/impact"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )

@@ -8,8 +8,8 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/prose"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -21,18 +21,18 @@ const (
 	roomForTheEnd  = 1500 // is kept free for the advice and the small print
 )
 
-var rowIcons = map[rollcall.State]string{
-	rollcall.Failed: "❌", rollcall.Unwell: concernIcon, rollcall.Pending: "⏳", rollcall.Fine: "✅",
+var rowIcons = map[groupresult.State]string{
+	groupresult.Failed: "❌", groupresult.Unwell: concernIcon, groupresult.Pending: "⏳", groupresult.Fine: "✅",
 }
 
 // groupRead renders a read or a dry run on a group: a row for each cluster, the worst first. Until the run ends, it shows the
 // answers that have arrived.
 func groupRead(card *card, r runs.Run) Message {
 	icon, words := runLabel(r)
-	summary := rollcall.Summary(r)
-	rows := rollcall.Rows(r)
+	summary := groupresult.Summary(r)
+	rows := groupresult.Rows(r)
 	switch {
-	case !r.State.Final() && rollcall.Answered(r) == 0:
+	case !r.State.Final() && groupresult.Answered(r) == 0:
 		summary = "Checking " + prose.Count(len(r.Members), "cluster") + "…"
 		rows = nil
 	case r.State.Final() && r.Verdict == nil:
@@ -59,21 +59,21 @@ func groupRead(card *card, r runs.Run) Message {
 }
 
 // openRows returns how many rows aren't folded. A short answer shows all, and a long one only the first that aren't fine.
-func openRows(rows []rollcall.Row) int {
+func openRows(rows []groupresult.Row) int {
 	if len(rows) <= maxOpenRows {
 		return len(rows)
 	}
-	if fine := slices.IndexFunc(rows, func(row rollcall.Row) bool { return row.State == rollcall.Fine }); fine >= 0 {
+	if fine := slices.IndexFunc(rows, func(row groupresult.Row) bool { return row.State == groupresult.Fine }); fine >= 0 {
 		return min(fine, maxOpenRows)
 	}
 	return maxOpenRows
 }
 
 // foldedTitle says what a fold hides, so that no problem passes for a good row.
-func foldedTitle(rows []rollcall.Row) string {
+func foldedTitle(rows []groupresult.Row) string {
 	fine := 0
 	for _, row := range rows {
-		if row.State == rollcall.Fine {
+		if row.State == groupresult.Fine {
 			fine++
 		}
 	}
@@ -89,7 +89,7 @@ func foldedTitle(rows []rollcall.Row) string {
 }
 
 // addRows adds a line for each row, as far as the message has room.
-func addRows(card *card, r runs.Run, rows []rollcall.Row) {
+func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 	var lines [][]span
 	for i, row := range rows {
 		if card.remaining < roomForTheEnd {
@@ -103,7 +103,7 @@ func addRows(card *card, r runs.Run, rows []rollcall.Row) {
 
 // addPatchTable adds the table of patches and clusters, if the run has one. The patches that don't fit on the screen are folded.
 func addPatchTable(card *card, r runs.Run) {
-	patches := rollcall.PatchesOf(r)
+	patches := groupresult.PatchesOf(r)
 	table := patches.Table(patchColumns)
 	shown := table[:min(len(table), 1+maxOpenPatches)]
 	switch {

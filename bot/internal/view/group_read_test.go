@@ -8,7 +8,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/internal/model"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
 	"alsbot/runs"
 )
 
@@ -29,7 +29,7 @@ func patchStatusOf(n int) runs.Run {
 		}
 		r.Members = append(r.Members, m)
 	}
-	v := rollcall.Verdict(r)
+	v := groupresult.Verdict(r)
 	r.Verdict, r.Next = &v, v.Next
 	return r
 }

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/impact"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
 	"alsbot/runs"
 )
 

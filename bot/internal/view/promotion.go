@@ -8,9 +8,9 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
-	"alsbot/internal/impact"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )

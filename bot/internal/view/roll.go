@@ -10,7 +10,7 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/present/groupresult"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -55,7 +55,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
 	card := rd.newCard()
-	if rollcall.Covers(r) {
+	if groupresult.Covers(r) {
 		return groupRead(card, r)
 	}
 	hasShortReport := r.Verdict != nil && r.Verdict.Lines != nil

@@ -9,7 +9,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Slack's limits of a table. A message has at most one.

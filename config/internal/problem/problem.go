@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/spelling"
+	"alsbot/internal/text/spelling"
 )
 
 // Problem is one mistake in the configuration.

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"slices"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 )
 
 // Phase is a part of a node's turn.

@@ -11,11 +11,11 @@ import (
 
 	"alsbot/als/state"
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
 )
 
 // In an export, kato writes the archive into a private directory beside the target,

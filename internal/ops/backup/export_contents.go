@@ -10,10 +10,10 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file reads what kato and the node report about a new archive, and finds the parts that it lacks.

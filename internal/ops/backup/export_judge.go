@@ -11,12 +11,12 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // An export must produce an archive that its node has read to the end and that nothing casts doubt on. The archive's

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"regexp"
 
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 )
 
 // The name that alsbot gives to an archive has the time at which its export starts. That time is only known at the start, so

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/text/prose"
 )
 
 // This file checks an export's destination: whether it is allowed, which file is there now, and how much space is free.

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // SpareRoom is the disk space, in bytes, that a copy leaves free on the

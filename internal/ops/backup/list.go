@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
 )
 
 var probeArchivesAfter = model.StepID{Key: "archives-after", Label: "look for the archives again"}

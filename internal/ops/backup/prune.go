@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // maxPruned limits the archives that one run removes. The next run

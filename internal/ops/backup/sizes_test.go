@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
 )
 
 // A size that a node claims is never added up to something small.

@@ -8,12 +8,12 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 var (

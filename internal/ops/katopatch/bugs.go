@@ -6,7 +6,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 )
 
 // bug describes a known bug of kato: where it occurs, how to recognize it, and how to work around it.

@@ -6,10 +6,10 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/grammar"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // This file chooses the patches that a request is about, and finds the roles and nodes that they affect.

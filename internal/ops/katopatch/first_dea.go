@@ -11,12 +11,12 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/impact"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // With --first, one DEA gets the patches before all other nodes, which follow only once it is healthy again.

@@ -8,11 +8,11 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/failure"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // This file judges patch commands. A new list of patches shows where each is installed, and new processes show that its

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // With --like, kato is called once for each patch that an earlier run has proved. Without a name, kato would also install a patch

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 )
 
 // notRestartedBy returns the roles that a patch run has changed without a restart, and those that it hasn't touched.

@@ -4,9 +4,9 @@ package katopatch
 import (
 	"slices"
 
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
 )
 
 const familyPatch = "patch"

@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file checks and plans the commands that change patches or their record.

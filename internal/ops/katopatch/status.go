@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/judge"
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // Status is `patch status`, which lists the patches that aren't installed, or all of them.

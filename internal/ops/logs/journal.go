@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file has `logs` for plain hosts, which reads systemd's journal.

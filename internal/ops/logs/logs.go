@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 var stepLogs = model.StepID{Key: "logs", Label: "read the end of the logs"}

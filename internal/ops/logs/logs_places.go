@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 )
 
 // logPlace is a node on which a role or a process has its log.

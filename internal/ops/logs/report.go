@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 const (

@@ -7,11 +7,11 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 const familyMaintenance = "maintenance"

@@ -7,9 +7,9 @@ import (
 	"fmt"
 
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 const familyMonitor = "monitor"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/procedure"
 )
 
 // The ALS handbook installs New Relic's server agent on every node. The vendor

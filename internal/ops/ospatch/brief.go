@@ -5,11 +5,11 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // This file has what approvers read. Its first lines have the same length for 200 packages on 50 nodes as for three on three.

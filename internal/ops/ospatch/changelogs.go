@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // This file adds to a node's updates what their changelogs name. An update that names a CVE is a security update.

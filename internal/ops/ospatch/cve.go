@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // This file answers `os status CVE-…`. A changelog that doesn't name an ID proves nothing, so no answer says "not affected".

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 var stepExclude = model.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}

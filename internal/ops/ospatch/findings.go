@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // keptPrefix begins the keys of the facts and findings that only a run's first plan can make. Later plans take them over.

@@ -7,7 +7,7 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // This file keeps alsbot from rebooting a node again for a reason against which a reboot hasn't helped.

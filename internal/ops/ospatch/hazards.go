@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/baseline"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // This file keeps out of a plan the updates, restarts and reboots after which a service wouldn't start.

@@ -6,9 +6,9 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // judgePatch compares dpkg's list of each node whose installation has run with the versions of the plan.

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // With --like, the first plan has the versions that an earlier run has proved, in place of the newest ones.

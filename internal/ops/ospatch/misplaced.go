@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // People type `os patch web2` and mean `os patch --node web2`. A host may also be named like a package, such as nginx, so only the

@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // This file restarts the services that still run files which an update has replaced, and reports what remains.

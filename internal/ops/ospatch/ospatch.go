@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/baseline"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 )
 
 const family = "operating system"

@@ -7,8 +7,8 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // nodeHelp describes --node, which takes an IP address on ALS.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
 )
 

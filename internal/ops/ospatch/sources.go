@@ -5,7 +5,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // This file has what a node's sources leave in doubt, although its updates could be listed. None of it stops an installation.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // Status is `os status`, which lists the updates of each node.

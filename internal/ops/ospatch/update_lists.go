@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/changelog"
+	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // This file lists the updates below the table of `os status`, by source package.

@@ -9,10 +9,10 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // To import a backup by its ID, the plan brings the archive to the node

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // To import from a running old core, kato logs in there from the new core by SSH. Nobody could answer a prompt from ssh or

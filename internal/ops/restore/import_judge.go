@@ -7,13 +7,13 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/failure"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file judges imports. alsbot can see only kato's report and the roles; the applications' owners must check the rest.

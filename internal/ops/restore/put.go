@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"alsbot/backups"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // A backup goes back to a node from its best copy, by way of the alsbot host:

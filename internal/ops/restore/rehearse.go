@@ -9,11 +9,11 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/backups"
-	"alsbot/internal/archives"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // A rehearsal imports a backup into a scratch cluster, which holds nothing of

@@ -8,12 +8,12 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/grammar"
-	"alsbot/internal/impact"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // `kato role add` and `kato role remove` change which roles a node has.

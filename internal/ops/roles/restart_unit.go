@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/baseline"
 	"alsbot/internal/grammar"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/openitem"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file has `restart` for plain hosts, which restarts one service of systemd in a roll.

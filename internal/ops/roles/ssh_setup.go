@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/printed"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/procedure"
+	"alsbot/internal/text/printed"
 )
 
 // Exports and upgrades of a cluster need SSH from the core to the other nodes without a password. The handbook leaves its

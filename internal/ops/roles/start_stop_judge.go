@@ -5,11 +5,11 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/failure"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // This file judges start, stop and restart. The roles' state proves a start or a stop. It doesn't prove a

@@ -7,9 +7,9 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 var stepHistory = probe.KatoStepID("history")

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/openitem"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // This file adds the open items of a cluster's machines to the answers of `status` and `nodes`.

@@ -7,9 +7,9 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/openitem"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 )
 
 func item(node string, kind machine.Kind, subjects ...string) machine.Shown {

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // family is the heading in help, which these operations share with those that start and stop roles.

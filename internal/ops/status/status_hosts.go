@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/failure"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // This file has `status` for plain hosts: contact with each host, and the checks of the config's roll.healthy.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/procedure"
 )
 
 //go:embed node/storage_probe.sh

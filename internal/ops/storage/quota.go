@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"alsbot/internal/failure"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/procedure"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/procedure"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 //go:embed node/quota_enable.sh

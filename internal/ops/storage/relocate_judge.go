@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"alsbot/als/state"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file checks that the data fits at the new place, and that all of it has arrived. The data is measured before and after the

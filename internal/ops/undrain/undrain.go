@@ -3,9 +3,9 @@ package undrain
 
 import (
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/openitem"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 )
 
 // Undrain is `undrain`. It ends the turn of a node that a roll has left drained.

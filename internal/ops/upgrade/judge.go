@@ -6,9 +6,9 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/text/prose"
 )
 
 // upgradeWants wants every node to be above the lowest earlier version, or within the requested version, and all nodes to agree.

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 // Status is the operation `upgrade status`.

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/archives"
-	"alsbot/internal/impact"
-	"alsbot/internal/judge"
 	"alsbot/internal/model"
-	"alsbot/internal/precheck"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 )
 
 const (

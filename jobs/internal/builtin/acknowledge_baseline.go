@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
-	"alsbot/internal/prose"
+	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )

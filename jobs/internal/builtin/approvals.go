@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/report"

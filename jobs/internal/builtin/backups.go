@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/followup"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/records/followup"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"

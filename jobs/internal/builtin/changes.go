@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/changes"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/present/changes"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"

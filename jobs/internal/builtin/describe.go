@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -101,8 +101,8 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
 	}
 	d.add("elsewhere", elsewhere)
 	d.add("digest", r.Digest)
-	if rollcall.Covers(r) { // Its steps only hold the details of the rows.
-		for _, row := range rollcall.Rows(r) {
+	if groupresult.Covers(r) { // Its steps only hold the details of the rows.
+		for _, row := range groupresult.Rows(r) {
 			d.add(row.State.String(), row.Cluster+": "+row.Text)
 		}
 		r.Steps = nil

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/sequence"
 	"alsbot/jobs/reply"
 	"alsbot/runs"

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/changelog"
-	"alsbot/internal/changelogstore"
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/jobs/internal/reach"
 	"alsbot/store"

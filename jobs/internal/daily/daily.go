@@ -16,10 +16,10 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/openitem"
-	"alsbot/internal/probe"
-	"alsbot/internal/prose"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"

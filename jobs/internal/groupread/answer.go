@@ -12,8 +12,8 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
+	"alsbot/internal/text/printed"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
@@ -89,7 +89,7 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 		return got, err
 	case req.Dry:
 		return p.forecast(ctx, r, req, op)
-	case req.Operation == rollcall.PatchStatus:
+	case req.Operation == groupresult.PatchStatus:
 		return p.readPatches(ctx, r, req)
 	}
 	reading, err := p.Reader.Read(ctx, r, req)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"alsbot/internal/impact"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
 	"alsbot/jobs/internal/queue"
 	"alsbot/runs"
 )

@@ -13,7 +13,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -118,8 +118,8 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival) (err error) {
 	var overdue <-chan time.Time
 	for !r.State.Final() && err == nil && ctx.Err() == nil {
-		if overdue == nil && r.Private && rollcall.Answered(r) > 0 {
-			overdue = time.After(rollcall.ShowAfter)
+		if overdue == nil && r.Private && groupresult.Answered(r) > 0 {
+			overdue = time.After(groupresult.ShowAfter)
 		}
 		select {
 		case <-ctx.Done():
@@ -152,10 +152,10 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 			r.Members[a.index] = a.member
 			r.Steps[a.index] = a.step
 		}
-		if rollcall.Answered(*r) < len(r.Members) {
+		if groupresult.Answered(*r) < len(r.Members) {
 			return nil
 		}
-		v := rollcall.Verdict(*r)
+		v := groupresult.Verdict(*r)
 		r.State = runs.Succeeded
 		r.Verdict = &v
 		r.Next = v.Next

@@ -9,8 +9,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
-	"alsbot/internal/rollcall"
+	"alsbot/internal/present/groupresult"
+	"alsbot/internal/text/printed"
 	"alsbot/jobs/internal/reader"
 	"alsbot/runs"
 )
@@ -18,7 +18,7 @@ import (
 // WithoutTableFlags returns a group's request as its clusters get it. The only flag of `patch status`, --all, concerns the table of
 // patches, and plain hosts would refuse it.
 func WithoutTableFlags(req model.Request) model.Request {
-	if req.Operation == rollcall.PatchStatus {
+	if req.Operation == groupresult.PatchStatus {
 		req.Flags = nil
 	}
 	return req

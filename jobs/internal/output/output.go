@@ -11,7 +11,7 @@ import (
 	"io"
 	"slices"
 
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -8,9 +8,9 @@ import (
 
 	"alsbot/backups"
 	"alsbot/copies"
-	"alsbot/internal/archives"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/planning/archives"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"

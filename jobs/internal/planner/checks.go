@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
-	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/restore"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 )

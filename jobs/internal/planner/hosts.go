@@ -10,8 +10,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/reach"
 )
 

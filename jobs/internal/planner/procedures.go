@@ -6,7 +6,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
-	"alsbot/internal/procedure"
+	"alsbot/internal/planning/procedure"
 )
 
 // Procedure converts a procedure of the config to the type that operations use.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"

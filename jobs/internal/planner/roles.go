@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"alsbot/internal/leftroles"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/alsroles/leftroles"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"

@@ -9,7 +9,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 	"alsbot/store"

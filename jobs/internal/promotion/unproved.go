@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"

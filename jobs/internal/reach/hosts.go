@@ -7,7 +7,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 )
 
 // KindOf returns the kind of a configured cluster.

@@ -13,7 +13,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/driver"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/runs"
 )
 

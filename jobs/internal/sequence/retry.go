@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )

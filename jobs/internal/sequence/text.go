@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/internal/prose"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )

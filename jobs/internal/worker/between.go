@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/probe"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/starter"
 	"alsbot/runs"

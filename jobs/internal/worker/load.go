@@ -15,7 +15,7 @@ import (
 	"alsbot/copies"
 	"alsbot/executor"
 	"alsbot/internal/model"
-	"alsbot/internal/printed"
+	"alsbot/internal/text/printed"
 	"alsbot/jobs/internal/reach"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/baseline"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/runs"
 )
 

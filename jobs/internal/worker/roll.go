@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )

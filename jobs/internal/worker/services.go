@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/internal/baseline"
 	"alsbot/internal/machine"
-	"alsbot/internal/machinestore"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/printed"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/printed"
 	"alsbot/runs"
 	"alsbot/store"
 )

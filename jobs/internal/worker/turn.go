@@ -9,7 +9,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/roll"
+	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )

@@ -1,0 +1,316 @@
+// Package openitem puts the open items of machines into words, and names the next step for each. Every screen uses it, so all say
+// the same. The package is pure.
+package openitem
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/internal/alsroles/oldcode"
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// maxCommand is how many characters of a run's command a statement quotes.
+const maxCommand = 60
+
+// List has the open items of one cluster.
+type List struct {
+	Cluster string
+	Hosts   bool // Hosts is true for plain hosts, and false for ALS.
+	Items   []machine.Shown
+}
+
+// Statement is what a screen says of the nodes that have the same open item.
+type Statement struct {
+	Kind  machine.Kind
+	Nodes []string
+	Since time.Time // Since is the age of the oldest item.
+	// Label names the item in a few words, for a table that has the node in another column.
+	Label string
+	// Text is a clause that names the nodes. It has no age in it, so it stays true on a page that is open for hours.
+	Text string
+	// Do is the command to type next, and Advice is a sentence that offers it.
+	Do     model.Typed
+	Advice model.Advice
+	// AtWork is true for work in progress.
+	AtWork bool
+	// Problem is true if the item affects the cluster's health. Work in progress and the operating system of ALS nodes don't.
+	Problem bool
+
+	beginsWithName bool
+}
+
+// Statements returns a statement for each set of nodes that have the same item. The most urgent is first, and work in progress is last.
+func (l List) Statements() []Statement {
+	type sameness struct {
+		kind                   machine.Kind
+		run, blockers          string
+		atWork, byHand, futile bool
+		unread                 bool
+		remedy                 machine.Remedy
+	}
+	var order []sameness
+	groups := map[sameness][]machine.Shown{}
+	for _, item := range l.sorted() {
+		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
+			blockers: prose.JoinAll(item.Blockers)}
+		switch {
+		case item.AtWork:
+			key = sameness{run: item.Run, atWork: true}
+		case item.Kind == machine.Unfinished, item.ALS != nil:
+			key.run = item.Run
+		}
+		if groups[key] == nil {
+			order = append(order, key)
+		}
+		groups[key] = append(groups[key], item)
+	}
+	var all []Statement
+	for _, key := range order {
+		all = append(all, l.word(groups[key]))
+	}
+	return all
+}
+
+// HasProblem reports whether an item affects the cluster's health.
+func (l List) HasProblem() bool {
+	return slices.ContainsFunc(l.Statements(), func(s Statement) bool { return s.Problem })
+}
+
+// sorted returns the items in the order of their statements.
+func (l List) sorted() []machine.Shown {
+	urgency := func(item machine.Shown) int {
+		rank := slices.Index(machine.Kinds, item.Kind)
+		if item.AtWork {
+			rank += len(machine.Kinds)
+		}
+		return rank
+	}
+	return slices.SortedStableFunc(slices.Values(l.Items), func(a, b machine.Shown) int { return cmp.Compare(urgency(a), urgency(b)) })
+}
+
+// Where returns the list with only the items for which keep is true.
+func (l List) Where(keep func(machine.Shown) bool) List {
+	l.Items = slices.DeleteFunc(slices.Clone(l.Items), func(item machine.Shown) bool { return !keep(item) })
+	return l
+}
+
+// Of returns the list with only the items of one node.
+func (l List) Of(node string) List {
+	return l.Where(func(item machine.Shown) bool { return item.Node == node })
+}
+
+// Nodes returns the nodes that have items, each once.
+func (l List) Nodes() (nodes []string) {
+	for _, item := range l.sorted() {
+		nodes = append(nodes, item.Node)
+	}
+	return prose.Unique(nodes)
+}
+
+// WithNext returns the items, the most urgent first, each with its next step.
+func (l List) WithNext() []machine.Shown {
+	items := l.sorted()
+	for i := range items {
+		items[i].Next = string(l.word(items[i : i+1]).Do)
+	}
+	return items
+}
+
+// word is the one place that words an item and names its next step. The items are of one kind, or of one run that is at work.
+func (l List) word(items []machine.Shown) Statement {
+	first := items[0]
+	s := Statement{Kind: first.Kind, Since: first.Since, AtWork: first.AtWork, Problem: !first.AtWork}
+	var names, subjects []string
+	count := 0
+	for _, item := range items {
+		s.Nodes = append(s.Nodes, item.Node)
+		names = append(names, nameOf(item))
+		subjects = append(subjects, item.Subjects...)
+		count = max(count, item.Count)
+		if item.Since.Before(s.Since) {
+			s.Since = item.Since
+		}
+	}
+	s.Nodes = prose.Unique(s.Nodes)
+	names = prose.Unique(names)
+	subjects = prose.Unique(subjects)
+	nodes := prose.UpToThree(names)
+	next := func(purpose string, command model.Typed) {
+		s.Do = command
+		s.Advice = model.Offer(purpose+", type %s.", command)
+	}
+	onCluster := model.Cluster{Name: l.Cluster}.Command
+
+	switch {
+	case first.AtWork:
+		s.Label = "in progress"
+		s.Text = fmt.Sprintf("%s is at work on %s", runWords(first), nodes)
+		if drained := (List{Items: items}).Where(isDrained).Nodes(); len(drained) > 0 {
+			s.Label = "drained, in progress"
+			s.beginsWithName = drained[0] != model.Core
+			s.Text = fmt.Sprintf("%s %s drained while %s is at work", prose.UpToThree(nodeNames(drained)), prose.IsOrAre(len(drained)),
+				runWords(first))
+		}
+		next("To follow it", model.Typed("run "+first.Run))
+
+	case first.Kind == machine.Drained:
+		s.Label = "drained"
+		s.beginsWithName = first.Node != model.Core
+		s.Text = fmt.Sprintf("%s %s still drained", nodes, prose.IsOrAre(len(names)))
+		// A retry also finishes the change that has drained the node, so it comes first until somebody has acknowledged that run.
+		if first.ByHand || l.awaitsRetry(first) {
+			next("When "+names[0]+" is healthy", model.Typed("retry "+first.Run))
+		} else {
+			next("To put "+names[0]+" back in service", onCluster("undrain", first.Node))
+		}
+
+	case first.Kind == machine.Unfinished:
+		s.Label = "unfinished change"
+		s.Text = fmt.Sprintf("%s %s on %s", runWords(first), HowItEnded(first.RunState), nodes)
+		switch {
+		case first.Acknowledged:
+			next("When "+names[0]+" is repaired", onCluster("status"))
+		case first.ALS != nil, first.RunState == "lost":
+			next("To see what it did", model.Typed("run "+first.Run))
+		default:
+			next("To finish it", model.Typed("retry "+first.Run))
+		}
+
+	case first.Kind == machine.NeedsReboot:
+		s.Label = "needs a reboot"
+		s.Text = "a reboot is needed on " + nodes
+		s.Problem = l.Hosts
+		switch {
+		case first.Futile:
+			s.Label = "a reboot didn't help"
+			s.Text = "a reboot didn't help on " + nodes + ", and is still needed"
+			next("Check which kernel the boot loader starts. Afterwards", onCluster("os", "status"))
+		case first.ByHand:
+			s.Label = "needs a reboot by hand"
+			s.Text += " (os.never_reboot leaves that to you)"
+			next("After you have rebooted "+nodes, onCluster("os", "status"))
+		case len(first.Blockers) > 0:
+			s.Label = "reboot left out"
+			s.Text += " (left out, because " + prose.Series(first.Blockers) + " wouldn't start again)"
+			next("To see the cure, or to go on after it", onCluster("os", "patch"))
+		default:
+			next("To reboot", onCluster("os", "reboot"))
+		}
+
+	case first.Kind == machine.OldCode && first.ALS != nil:
+		s.Label = "old code in " + prose.UpToThree(subjects)
+		s.beginsWithName = true
+		s.Text = oldcode.Describe(oldRoles(items))
+		next("To see what was patched", model.Typed("run "+first.Run))
+
+	case first.Kind == machine.OldCode:
+		services := cmp.Or(printed.Printable(prose.UpToThree(subjects), 2*maxCommand), "services")
+		s.Label = "old code in " + services
+		s.Text = fmt.Sprintf("old code still runs in %s on %s", services, nodes)
+		s.Problem = l.Hosts
+		switch {
+		case first.Remedy == machine.ByReboot && !first.ByHand:
+			next("To reboot", onCluster("os", "reboot"))
+		case first.Remedy != "":
+			s.Text += " (alsbot leaves that to you)"
+			next("After you have restarted "+services, onCluster("os", "status"))
+		default:
+			next("To run the new code", onCluster("os", "patch"))
+		}
+
+	case first.Unread:
+		s.Label = "left out of os patch"
+		s.beginsWithName = true
+		s.Text = fmt.Sprintf("%s may lack security updates, because os patch has left %s out", nodes, itOrThem(len(names)))
+		s.Problem = l.Hosts
+		next("To find out", onCluster("os", "status"))
+
+	case first.ByHand:
+		s.Label = "security updates held back"
+		s.Text = "security updates are held back on " + nodes
+		s.Problem = l.Hosts
+		next("To see why", onCluster("os", "status"))
+
+	default:
+		missing := "security updates"
+		if count > 0 {
+			missing = prose.Count(count, "security update")
+		}
+		s.Label = missing + " missing"
+		s.Text = s.Label + " on " + nodes
+		s.Problem = l.Hosts
+		next("To install the updates", onCluster("os", "patch"))
+	}
+	return s
+}
+
+func itOrThem(count int) string {
+	if count == 1 {
+		return "it"
+	}
+	return "them"
+}
+
+// HowItEnded says, as a predicate, what became of a change that has ended in a state.
+func HowItEnded(state string) string {
+	became := map[string]string{"failed": "failed", "cancelled": "was cancelled after it had begun", "unconfirmed": "isn't confirmed"}
+	return cmp.Or(became[state], "didn't finish")
+}
+
+// nameOf returns the name of an item's node for a sentence.
+func nameOf(item machine.Shown) string {
+	if item.ALS != nil {
+		return model.NodeName(item.ALS.Node)
+	}
+	return model.NodeName(item.Node)
+}
+
+// oldRoles joins the items of ALS roles that one run has patched and not restarted.
+func oldRoles(items []machine.Shown) model.OldCode {
+	old := model.OldCode{Run: items[0].Run, What: items[0].Command, Unsure: items[0].ALS.Unsure}
+	for _, item := range items {
+		for _, role := range item.Subjects {
+			old.Roles = append(old.Roles, model.RoleOnNode{Role: role, Node: item.ALS.Node})
+		}
+	}
+	return old
+}
+
+func isDrained(item machine.Shown) bool { return item.Kind == machine.Drained }
+
+// awaitsRetry reports whether the run that has drained a node is also unfinished there, and nobody has acknowledged it.
+func (l List) awaitsRetry(drained machine.Shown) bool {
+	return slices.ContainsFunc(l.Items, func(item machine.Shown) bool {
+		return item.Kind == machine.Unfinished && item.Node == drained.Node && item.Run == drained.Run && !item.Acknowledged
+	})
+}
+
+// runWords names the run of an item, with its command.
+func runWords(item machine.Shown) string {
+	command := cmp.Or(item.RunText, item.Command)
+	if command == "" {
+		return "run " + item.Run
+	}
+	return fmt.Sprintf("run %s (%s)", item.Run, printed.Printable(command, maxCommand))
+}
+
+func nodeNames(nodes []string) (names []string) {
+	for _, node := range nodes {
+		names = append(names, model.NodeName(node))
+	}
+	return names
+}
+
+// Sentence returns the statement as a sentence. The name of a node or a role keeps its spelling at the beginning.
+func (s Statement) Sentence() string {
+	if s.beginsWithName {
+		return s.Text + "."
+	}
+	return prose.Sentence(s.Text)
+}

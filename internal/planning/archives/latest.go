@@ -1,0 +1,95 @@
+package archives
+
+import (
+	"path"
+	"slices"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+)
+
+// WithBackupID returns the request with the ID of the backup that `latest` stands for. The caller stores that request, so
+// that a newer backup can't take the place of the one that was planned and approved. An error is a refusal.
+func WithBackupID(op model.Operation, r model.Request, c model.Cluster) (model.Request, error) {
+	i := op.LatestArg(r)
+	if i < 0 {
+		return r, nil
+	}
+	if op.ChooseLatest != nil {
+		return op.ChooseLatest(r, c)
+	}
+	id, err := LatestBackup(r, c, op.AnyCluster)
+	// A procedure's parameter takes a produced file, and not one of kato's archives.
+	if op.Params[i].TakesBackup() {
+		id, err = latestFile(op.Params[i], c)
+	}
+	if err != nil {
+		return r, err
+	}
+	r.Args = slices.Clone(r.Args)
+	r.Args[i] = id
+	return r, nil
+}
+
+// LatestBackup returns the ID of the cluster's last verified backup of the whole cluster. It never chooses a backup of
+// another cluster, or of a former core: people have to name those.
+// takesOthers is true if the command accepts the ID of another cluster's backup, which only changes the advice.
+func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, error) {
+	if a, ok := formerBackup(c); ok {
+		byID := r.Plain()
+		byID.Args = []string{a.Run}
+		byID.Reason = ""
+		return "", model.Refuse(model.Advise("To use that backup, type %s.", model.Typed(model.Command(byID))),
+			"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
+	}
+	if last := LastGood(c); last != nil {
+		return last.Run, nil
+	}
+	if c.IsHosts() {
+		return "", model.Refuse(TakeOneOnHosts, "@%s has no verified backup yet", c.Name)
+	}
+	next := model.Advise("To take one, type %s.", c.Command("export", "cluster"))
+	if takesOthers {
+		next = model.Advise("To use a backup of another cluster, give its ID. %s lists the IDs.", model.Typed("backups @CLUSTER"))
+	}
+	return "", model.Refuse(next, "@%s has no verified backup of the whole cluster yet", c.Name)
+}
+
+// latestFile returns the ID of the newest verified file that fits a procedure's parameter. If its run has produced several
+// that fit, it refuses to choose.
+func latestFile(p model.Param, c model.Cluster) (string, error) {
+	for _, a := range Listed(c) {
+		if fits, _ := path.Match(p.Files, path.Base(a.Path)); fits && a.File != "" && a.Good() && !a.At.After(c.PlannedAt()) {
+			_, err := NamedBackup(p, c, a.Of)
+			return a.Run, err
+		}
+	}
+	return "", model.Refuse(SeeBackups(c), "@%s has no verified backup named %s yet", c.Name, p.Files)
+}
+
+// NamedBackup returns the file that a parameter's value names: by its own ID, or by that of the run that produced it.
+func NamedBackup(p model.Param, c model.Cluster, id string) (backups.Archive, error) {
+	var named, fitting []string
+	for _, a := range c.History.Archives {
+		// A produced file has its own ID in Run, and that of its run in Of. A record without a path has no file.
+		if a.Run != id && a.Of != id || a.Path == "" {
+			continue
+		}
+		named = append(named, path.Base(a.Path))
+		if fits, _ := path.Match(p.Files, path.Base(a.Path)); fits && a.File != "" {
+			fitting = append(fitting, a.Run)
+		}
+	}
+	switch {
+	case len(fitting) == 1:
+		return Usable(c, fitting[0])
+	case len(fitting) > 1:
+		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of one of them: %s.", prose.List(fitting)),
+			"run %s produced %s", id, prose.Count(len(fitting), "file"))
+	case len(named) > 0:
+		return backups.Archive{}, model.Refuse(SeeBackups(c),
+			"backup %s is %s, but %s must be a produced file named %s", id, named[0], p.Name, p.Files)
+	}
+	return backups.Archive{}, model.Refuse(SeeBackups(c), "@%s has no backup with the ID %s", c.Name, id)
+}

@@ -1,0 +1,71 @@
+package probe
+
+import (
+	_ "embed" // the scripts that run on a node
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/model"
+	"alsbot/internal/text/printed"
+)
+
+// This file uses kato.log as evidence. kato logs the result of each command on the node where it runs. A real
+// sample of that line exists, and none of `kato history`, so the log alone is enough if the history can't be read.
+// A line is newer than a step if it stands behind the place at which the log ended just before.
+// That a line is missing proves nothing: the log may have been rotated.
+
+//go:embed node/kato_log.sh
+var katoLogScript string
+
+var (
+	probeLog      = model.StepID{Key: "log", Label: "find the end of kato's log"}
+	probeLogAfter = model.StepID{Key: "log-after", Label: "read what kato has logged"}
+
+	logMark = regexp.MustCompile(`^\d{1,20}:\d{1,18}$`)
+)
+
+// logProbe returns the probe of the end of the log on the node where kato will run.
+func logProbe(node string) model.Step {
+	probe := probeLog.Probe(node, model.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
+	// The probe runs after all other checks, so that its mark is as close to the run as it can be.
+	probe.Last = true
+	probe.VeryLast = true
+	return probe
+}
+
+// logAfter returns the probe of what kato has logged about a command since logProbe ran, or none if that failed.
+func logAfter(rs model.Results, command string) []model.Step {
+	r, _ := rs.Of(probeLog, model.AnyNode)
+	mark := model.KeyValues(r.Output)["mark"]
+	if !r.OK() || !logMark.MatchString(mark) {
+		return nil
+	}
+	return []model.Step{probeLogAfter.Probe(r.Node, model.Script(katoLogScript, "alsbot-kato-log", mark, command)).Tolerated()}
+}
+
+// loggedOf returns what kato's log says of one of the steps that run a command.
+func loggedOf(c model.Cluster, rs model.Results, steps []model.Step, step int, command string) evidence {
+	r, _ := rs.Of(probeLogAfter, model.AnyNode)
+	if !r.OK() || r.Cut {
+		return evidenceNone
+	}
+	lines := slices.DeleteFunc(printed.Lines(r.Output), func(l string) bool { return !strings.Contains(l, "INVOKE-ADMIN-ACTION") })
+	fresh, err := kato.ReadHistory([]byte(strings.Join(lines, "\n") + "\n"))
+	if err != nil {
+		return evidenceNone
+	}
+	for i := range fresh {
+		fresh[i].Node = r.Node
+		if r.Node == model.Core {
+			fresh[i].Node = c.CoreIP()
+		}
+	}
+	return evidenceOf(matchEntries(c, fresh, steps, command, recordsArguments(fresh, command))[step])
+}
+
+// LogTailScript prints the last lines of logs on a node.
+//
+//go:embed node/logs_end.sh
+var LogTailScript string

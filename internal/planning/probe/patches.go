@@ -1,0 +1,36 @@
+package probe
+
+import (
+	"alsbot/als/kato"
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+)
+
+// ReadPatches reads a list of patches. It gives each node its canonical name, because kato may list the core as 127.0.0.1.
+func ReadPatches(c model.Cluster, rs model.Results, id model.StepID) (kato.PatchList, error) {
+	list, err := IfComplete(PatchesIn(rs, id))
+	for i, p := range list.Patches {
+		for _, nodes := range []*[]string{&p.InstalledOn, &p.MissingOn} {
+			var named []string
+			for _, n := range *nodes {
+				named = append(named, c.CanonicalName(n))
+			}
+			*nodes = prose.Unique(named)
+		}
+		list.Patches[i] = p
+	}
+	return list, err
+}
+
+// FlagOnlyThis is the flag that limits a patch command to one node.
+const FlagOnlyThis = "only-this-node"
+
+// The IDs of the probes that list patches, before and after a change.
+var (
+	PatchesID         = model.StepID{Key: "patches", Label: "list the patches"}
+	AllPatchesID      = model.StepID{Key: "patches-all", Label: "list all patches"}
+	AllPatchesAfterID = model.StepID{Key: "patches-all-after", Label: "list all patches again"}
+	PatchNodesID      = model.StepID{Key: "patches-by-node", Label: "see on which nodes the patches are"}
+	PatchNodesAfterID = model.StepID{Key: "patches-by-node-after", Label: "see again on which nodes the patches are"}
+	PatchesAfterID    = model.StepID{Key: "patches-after", Label: "list the patches again"}
+)

@@ -1,0 +1,128 @@
+package procedure
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/prose"
+)
+
+// Hooks are a team's own commands before and after an operation, as alsbot's
+// config defines them, such as the dump of a database that kato's export leaves
+// out. They are steps of the plan, so approvers see them and the digest covers
+// them.
+
+// HooksSurvey reports whether hooks need the cluster's list of nodes.
+func HooksSurvey(hooks []model.Hook) bool {
+	return slices.ContainsFunc(hooks, func(h model.Hook) bool { return needsSurvey(h.Before, h.After) })
+}
+
+// WithHooks returns the plan with the steps of hooks around its own. A plan without steps gets no hooks.
+func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, error) {
+	if len(p.Steps) == 0 {
+		return p, nil
+	}
+	values := model.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
+	var before, after []model.Step
+	for _, h := range hooks {
+		first, err := hookSteps(c, "before", h.Before, h, values)
+		if err != nil {
+			return p, err
+		}
+		last, err := hookSteps(c, "after", h.After, h, values)
+		if err != nil {
+			return p, err
+		}
+		for i := range last {
+			// The hooks after an operation run even if it has failed.
+			last[i].Always = true
+		}
+		before = append(before, first...)
+		after = append(after, last...)
+	}
+	p.Steps = slices.Concat(before, p.Steps, after)
+	p.Facts = append(p.Facts, hookFailureFacts(slices.Concat(before, after))...)
+	return p, nil
+}
+
+// hookFailureFacts lists which hooks fail the run and which only warn. As facts they are covered by the approval, so a later
+// change of the config can't weaken a hook unnoticed.
+func hookFailureFacts(hooks []model.Step) []model.Fact {
+	var stop, warn []string
+	for _, s := range hooks {
+		// alsbot has added this step to read a hook's file, so it is no hook of its own.
+		if s.Produces != "" {
+			continue
+		}
+		if s.Tolerate {
+			warn = append(warn, s.Name)
+		} else {
+			stop = append(stop, s.Name)
+		}
+	}
+	var facts []model.Fact
+	for _, f := range []model.Fact{{Key: "hooks-stop", Name: "fail the run", Value: strings.Join(prose.Unique(stop), ", ")},
+		{Key: "hooks-warn", Name: "only warn", Value: strings.Join(prose.Unique(warn), ", ")}} {
+		if f.Value != "" {
+			facts = append(facts, f)
+		}
+	}
+	return facts
+}
+
+// PlanWithoutHooks returns the plan as the operation made it, for the operation's Judge.
+func PlanWithoutHooks(p model.Plan) model.Plan {
+	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s model.Step) bool { return model.IsHookKey(s.Key) })
+	return p
+}
+
+// ResultsWithoutHooks returns the results of the operation's own steps, for the operation's Judge.
+func ResultsWithoutHooks(rs model.Results) model.Results {
+	ofHook := func(r model.Result) bool { return model.IsHookKey(r.Key) }
+	if !slices.ContainsFunc(rs, ofHook) { // The results of a large roll take megabytes.
+		return slices.Clip(rs)
+	}
+	return slices.DeleteFunc(slices.Clone(rs), ofHook)
+}
+
+// hookSteps returns the steps of a hook's tasks. when is "before" or "after". Their failure is tolerated unless the hook stops the run.
+func hookSteps(c model.Cluster, when string, tasks []model.Task, h model.Hook, values model.Placeholders) ([]model.Step, error) {
+	steps, err := tasksOn(c, model.HookPrefix+when, tasks, values)
+	for i := range steps {
+		steps[i].Name = "hook " + steps[i].Name
+		steps[i].Tolerate = steps[i].Tolerate || !h.Stops
+	}
+	return steps, err
+}
+
+// NoteHooks adds to a verdict's account what has become of the hooks. The operation's own judge knows nothing of them.
+func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
+	for _, s := range p.Steps {
+		if !model.IsHookKey(s.Key) {
+			continue
+		}
+		r, ran := rs.Find(s.Key, s.Node)
+		f, failed := failure.Why(r, failure.ExpectationOf(s))
+		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
+			continue
+		}
+		told := strings.TrimPrefix(f.Text, "hook ")
+		switch {
+		// Always marks a hook after the operation. It fails only a run that has succeeded so far.
+		case s.Tolerate, s.Always && v.Outcome != model.Succeeded:
+			v.AddRemark("A hook failed: "+told, model.Advice{})
+		case s.Always:
+			v.Outcome = model.Failed
+			v.Next = model.ReadOutput
+			v.Account.Wrong = []string{"A hook failed: " + told}
+			v.Account.Touched = []string{v.Account.Result}
+		default:
+			v.Outcome = model.Failed
+			v.Next = model.ReadOutput
+			v.Report = ""
+			v.Account = model.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package procedure
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+)
+
+// This file has what differs for procedures and hooks on plain hosts.
+
+// adaptToHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
+// A roll also gets --node and --skip.
+func (p Procedure) adaptToHosts(op *model.Operation) {
+	if p.Roll {
+		model.ChoosesHosts(op)
+	}
+	words := []string{p.Name}
+	for i, param := range op.Params {
+		chooses := func(t model.Task) bool { return t.On == "{"+param.Name+"}" }
+		switch {
+		case param.Kind == model.KindRole:
+			param.Kind = model.KindHostRole
+		case param.Kind == model.KindIP && slices.ContainsFunc(slices.Concat(p.Checks, p.Steps, p.Verify), chooses):
+			param.Kind = model.KindHost
+		}
+		if param.Help == model.DescribeKind(op.Params[i].Kind).Text {
+			param.Help = helpOnHosts(param)
+		}
+		op.Params[i] = param
+		words = append(words, param.Example())
+	}
+	op.Example = strings.Join(words, " ")
+}
+
+// helpOnHosts returns the help for a parameter that has none in the config.
+func helpOnHosts(param model.Param) string {
+	switch param.Kind {
+	case model.KindIP:
+		return "an IP address"
+	case model.KindArchive:
+		return "an absolute path that ends in .tgz"
+	default:
+		return model.DescribeKind(param.Kind).Text
+	}
+}
+
+// hostsOf returns the plain hosts that a task's On stands for. A task that names no host has the value Core there. alsbot runs it
+// only if the cluster has a single host, because neither "the first" nor "all" would be a safe guess.
+func hostsOf(c model.Cluster, on string) ([]string, error) {
+	role, byRole := strings.CutPrefix(on, "role:")
+	switch {
+	case on == "all", on == model.Core && len(c.Nodes) == 1:
+		return c.NodeNames(), nil
+	case on == model.Core:
+		return nil, model.Refuse(model.Advise("In alsbot's config, set its `on` to all, role:NAME or a host's name."),
+			"a step doesn't say on which hosts of @%s it runs", c.Name)
+	case !byRole:
+		return []string{on}, c.RequireNode(on)
+	}
+	var hosts, roles []string
+	for _, n := range c.Nodes {
+		roles = append(roles, n.Roles...)
+		if slices.Contains(n.Roles, role) {
+			hosts = append(hosts, n.Name())
+		}
+	}
+	if hosts == nil {
+		return nil, model.Refuse(model.Advise("Its roles: %s.", prose.ListOrNone(prose.Unique(roles))),
+			"no host of @%s has the role %s", c.Name, role)
+	}
+	return hosts, nil
+}

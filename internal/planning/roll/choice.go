@@ -1,0 +1,239 @@
+package roll
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
+)
+
+// This file says which nodes a request is about, and which of them a roll leaves out.
+
+// Choice has the nodes of a request, each list in the order of the cluster.
+type Choice struct {
+	// Nodes has the nodes to work on.
+	Nodes []string
+	// LeftOut has the hosts that the request is about, and that are skipped or unreachable.
+	LeftOut []string
+
+	named   []string // named has the hosts that --node names one by one.
+	skipped []string
+	command string // command is the request without its hosts, cluster and time.
+}
+
+// Choose returns the nodes that --node and --skip choose. It refuses an unknown host or role, and a choice that leaves nothing.
+func Choose(r model.Request, c model.Cluster) (Choice, error) {
+	choice := Choice{Nodes: c.NodeNames(), command: withoutHosts(r)}
+	if !c.IsHosts() {
+		if !r.Has(model.FlagNode) {
+			return choice, nil
+		}
+		choice.Nodes = []string{c.CanonicalName(r.Flag(model.FlagNode))}
+		return choice, c.RequireListedNode(choice.Nodes[0])
+	}
+	var err error
+	if r.Has(model.FlagNode) {
+		if choice.Nodes, err = hostsOf(c, r.Flag(model.FlagNode)); err != nil {
+			return Choice{}, err
+		}
+		choice.named = only(choice.Nodes, strings.Split(r.Flag(model.FlagNode), ","))
+	}
+	if r.Has(model.FlagSkip) {
+		if choice.skipped, err = hostsOf(c, r.Flag(model.FlagSkip)); err != nil {
+			return Choice{}, err
+		}
+		choice.LeftOut = only(choice.Nodes, choice.skipped)
+		choice.Nodes = without(choice.Nodes, choice.skipped)
+	}
+	if len(choice.Nodes) == 0 && len(choice.skipped) > 0 {
+		return Choice{}, model.Refuse(model.Advise("Skip fewer hosts.").NeedingOtherWords(), "--skip leaves no host of this request")
+	}
+	return choice, nil
+}
+
+// ChooseForWork is Choose for a request that changes its nodes. It also refuses more hosts than a roll can take. And it refuses if
+// the list of nodes is unknown, because the core alone would then be taken for the whole cluster.
+func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
+	if !c.HasNodeList() {
+		return Choice{}, model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has", c.Name)
+	}
+	choice, err := Choose(r, c)
+	if len(choice.Nodes) > machine.MaxHosts {
+		fix := model.Advise("Choose fewer with --node role:NAME, or divide @%s into several clusters in the config.", c.Name)
+		return Choice{}, model.Refuse(fix.NeedingOtherWords(), "this is for %d hosts, and a roll takes up to %d", len(choice.Nodes),
+			machine.MaxHosts)
+	}
+	return choice, err
+}
+
+// hostsOf returns the hosts that a list of names and roles stands for.
+func hostsOf(c model.Cluster, list string) ([]string, error) {
+	all := c.NodeNames()
+	exists := setOf(all)
+	var hosts []string
+	for word := range strings.SplitSeq(list, ",") {
+		role, isRole := strings.CutPrefix(word, model.RolePrefix)
+		switch {
+		case isRole && len(c.NodesWith(role)) == 0:
+			fix := model.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c)))
+			return nil, model.Refuse(fix, "no host of @%s has the role %s", c.Name, role)
+		case isRole:
+			for _, n := range c.NodesWith(role) {
+				hosts = append(hosts, n.Name())
+			}
+		case exists[word]:
+			hosts = append(hosts, word)
+		case slices.Contains(rolesOf(c), word):
+			return nil, model.Refuse(model.Advise("For the hosts with that role, write %s.", model.RolePrefix+word),
+				"the cluster has no node %s", word)
+		default:
+			return nil, c.RequireNode(word)
+		}
+	}
+	return only(all, hosts), nil
+}
+
+func rolesOf(c model.Cluster) (roles []string) {
+	for _, n := range c.Nodes {
+		roles = append(roles, n.Roles...)
+	}
+	return prose.Unique(roles)
+}
+
+// withoutHosts returns a request as a command, without its hosts, its cluster, its time and its reason.
+func withoutHosts(r model.Request) string {
+	bare := model.Request{Operation: r.Operation, Args: r.Args, Flags: r.Plain().Flags}
+	delete(bare.Flags, model.FlagNode)
+	delete(bare.Flags, model.FlagSkip)
+	return model.Command(bare)
+}
+
+// Reachable returns the choice without the plain hosts that don't answer, if the budget has room for them and for one turn.
+// Otherwise they stay, and stop the plan. rs has the results of Checks.
+//
+// A host that the run's first plan has left out stays out, because approvers haven't seen any work for it.
+func (choice Choice) Reachable(c model.Cluster, rs model.Results) Choice {
+	if !c.IsHosts() {
+		return choice
+	}
+	var absent []string
+	if c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0 {
+		absent = slices.Clone(c.Planned.Roll.LeftOut)
+	}
+	dead := without(only(c.NodeNames(), rs.Unreached()), choice.skipped)
+	if len(dead) < c.Roll.MaxUnavailable {
+		absent = append(absent, dead...)
+	}
+	if rest := without(choice.Nodes, absent); len(rest) > 0 {
+		choice.LeftOut = only(c.NodeNames(), slices.Concat(choice.LeftOut, only(choice.Nodes, absent)))
+		choice.Nodes = rest
+	}
+	return choice
+}
+
+// Excludes reports whether the request must do without a host, because it is skipped or unreachable.
+func (choice Choice) Excludes(node string) bool {
+	return slices.Contains(choice.skipped, node) || slices.Contains(choice.LeftOut, node)
+}
+
+// noteLeftOut tells approvers which hosts a plan leaves out, and why.
+func noteLeftOut(p *model.Plan, c model.Cluster) {
+	if len(p.Roll.LeftOut) == 0 {
+		return
+	}
+	p.Facts = append(p.Facts, model.Fact{Key: "roll-left-out", Name: "left out", Value: strings.Join(p.Roll.LeftOut, ", ")})
+	f := model.Finding{Level: model.Warn, Key: findingLeftOut, Subjects: p.Roll.LeftOut, Text: leftOutText(*p.Roll, p.Roll.LeftOut)}
+	if len(p.Steps) == 0 { // No verdict will follow.
+		f.Fix = catchUp(c, *p.Roll, p.Roll.LeftOut)
+	}
+	p.Findings = slices.Insert(p.Findings, 0, f)
+}
+
+// findingLeftOut is the key of the warning that names the hosts which a plan leaves out.
+const findingLeftOut = "roll-left-out"
+
+// leftOutText names some hosts that a roll leaves out, each with its reason.
+func leftOutText(r turn.Roll, hosts []string) string {
+	skipped := only(hosts, r.Skipped)
+	drained := without(only(hosts, r.Drained), skipped)
+	var parts []string
+	add := func(some []string, why string) {
+		if len(some) > 0 {
+			parts = append(parts, nodeList(some)+" ("+why+")")
+		}
+	}
+	add(without(hosts, slices.Concat(skipped, drained)), "unreachable")
+	add(drained, "still drained")
+	add(skipped, "--skip")
+	return "Left out: " + strings.Join(parts, ", ")
+}
+
+// maxTypedHosts is the longest list of hosts, in bytes, that alsbot puts into a command for people.
+const maxTypedHosts = 300
+
+// catchUp offers the command for the hosts that a roll has left out.
+func catchUp(c model.Cluster, r turn.Roll, hosts []string) model.Advice {
+	list := strings.Join(hosts, ",")
+	if len(list) > maxTypedHosts {
+		return model.Advise("To see the hosts, type %s.", c.Command("status"))
+	}
+	return model.Offer("To catch up, type %s.", c.Command(r.Command, "--"+model.FlagNode, list))
+}
+
+// LeftOut returns the hosts that a roll has left out, in its plan or when their turn had come.
+func LeftOut(p model.Plan, rs model.Results) []string {
+	if p.Roll == nil {
+		return nil
+	}
+	hosts := slices.Clone(p.Roll.LeftOut)
+	for _, r := range rs {
+		if r.LeftOut {
+			hosts = append(hosts, r.Node)
+		}
+	}
+	return hosts
+}
+
+// OfferSkip lets a finding whose subjects are unreachable hosts offer the same request without them.
+func OfferSkip(f *model.Finding, r model.Request, c model.Cluster) {
+	choice, err := Choose(r, c)
+	dead := without(only(c.NodeNames(), f.Subjects), choice.skipped)
+	needed := len(only(delegates(c), f.Subjects)) > 0
+	// The new request is no retry, so it has to name the hosts that the runs before it haven't done.
+	done := NodesIn(turn.Done, c.History.Rolls.Nodes)
+	rest := without(choice.Nodes, slices.Concat(dead, done))
+	if err != nil || len(dead) == 0 || len(rest) == 0 || needed {
+		return
+	}
+	r.Cluster = c.Name
+	r.Flags = maps.Clone(r.Flags)
+	if r.Flags == nil {
+		r.Flags = map[string][]string{}
+	}
+	r.Flags[model.FlagSkip] = []string{strings.Join(slices.Concat(r.Flags[model.FlagSkip], dead), ",")}
+	if len(done) > 0 {
+		r.Flags[model.FlagNode] = []string{strings.Join(without(choice.Nodes, done), ",")}
+	}
+	if len(r.Flag(model.FlagSkip))+len(r.Flag(model.FlagNode)) > maxTypedHosts {
+		return
+	}
+	f.Fix = model.Offer("To go on without "+nodeList(dead)+", type %s.", model.Typed(model.Command(r))).
+		And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
+}
+
+// only returns those of some nodes that a list has too.
+func only(nodes, list []string) []string {
+	listed := setOf(list)
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !listed[node] })
+}
+
+// without returns those of some nodes that a list lacks.
+func without(nodes, list []string) []string {
+	listed := setOf(list)
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return listed[node] })
+}

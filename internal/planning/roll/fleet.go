@@ -1,0 +1,175 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
+)
+
+// This file makes the Fleet of a plan, and tries the roll out on it before anybody is asked.
+
+// FleetOf returns the state of a guarded roll before its first turn. All nodes count as healthy until See says otherwise.
+func FleetOf(c model.Cluster, p model.Plan) Fleet {
+	roles := map[string][]string{}
+	if c.IsHosts() { // On ALS, all other nodes have to be healthy, so roles decide nothing.
+		for _, n := range c.Nodes {
+			roles[n.Name()] = prose.Unique(slices.Clone(n.Roles))
+		}
+	}
+	named := setOf(p.Roll.Named)
+	skipped := setOf(p.Roll.Skipped)
+	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
+	listed := map[string]bool{}
+	f := Fleet{Budget: p.Roll.AtOnce()}
+	add := func(node string, stage Stage, returns bool) {
+		if listed[node] {
+			return
+		}
+		listed[node] = true
+		f.Hosts = append(f.Hosts, Host{Name: node, Roles: roles[node], Stage: stage, Returns: returns,
+			Alone: slices.Contains(p.Roll.Alone, node), Named: named[node], Skipped: skipped[node], Drained: drained[node]})
+	}
+	for i := range p.Steps {
+		if part := p.Steps[i].Turn; part.Node != "" { // Only a turn with work begins with the check of the other nodes.
+			add(part.Node, Waiting, part.Phase != turn.Others)
+		}
+	}
+	for _, node := range Order(c) {
+		add(node, NoTurn, false)
+	}
+	return f
+}
+
+// See notes the health of the nodes that were checked. A node that is at work keeps its state, because it is down on purpose.
+func (f Fleet) See(checked map[string]Health) {
+	for i := range f.Hosts {
+		h := &f.Hosts[i]
+		if health, known := checked[h.Name]; known && h.Stage != AtWork {
+			h.Unwell = health.Why != ""
+			h.Silent = health.Silent
+		}
+	}
+}
+
+// Finish notes that a node's turn is complete, which leaves it healthy and in service.
+func (h *Host) Finish() {
+	h.Stage = Finished
+	h.Drained = false
+	h.Unwell = false
+	h.Silent = false
+}
+
+// Obstacle says, as a clause, why a decision stops the roll. checked has the last health of the nodes.
+func (f Fleet) Obstacle(d Decision, checked map[string]Health) string {
+	if d.Reason == LastOfARole {
+		return fmt.Sprintf("%s is the last working host with the role %s", f.Hosts[d.Host].Name, d.Role)
+	}
+	cause := f.Hosts[d.Cause]
+	text := model.NodeName(cause.Name) + " is still drained"
+	if cause.Unwell {
+		text = checked[cause.Name].clause(cause.Name)
+	}
+	if d.Reason == NoRoom && f.Budget > 1 {
+		text += fmt.Sprintf(". %d hosts are out of service, and roll.max_unavailable allows %d", f.count().used, f.Budget)
+	}
+	return text
+}
+
+// tryOut adds the findings of a roll whose turns all succeed. It stops a plan that couldn't get through with the nodes as they are.
+func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
+	f := FleetOf(c, *p)
+	f.See(checked)
+	for _, h := range f.Hosts {
+		// A turn can't heal a node if it has no work, or if the same work has already failed there.
+		failedThere := stoppedAt(c, h.Name) != "" && !mayRepair(*p, h.Name)
+		if h.Stage == Waiting && h.Unwell && (h.Returns || h.Silent || failedThere) {
+			p.Findings.Add(unwellFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
+			return
+		}
+	}
+	warnings := slices.Concat(roleWarnings(f), unwellWarnings(f))
+	for d := f.Next(); d.Reason != Complete; d = f.Next() {
+		switch d.Reason {
+		case MayGo:
+			f.Hosts[d.Host].Finish()
+		case LastOfARole:
+			host := f.Hosts[d.Host].Name
+			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Obstacle(d, checked),
+				Fix: model.Advise("Repair the other hosts of that role first, or add %s to --skip. To take it out anyway, type %s.",
+					host, c.Command(p.Roll.Command, "--node", host))})
+			return
+		default:
+			cause := f.Hosts[d.Cause].Name
+			p.Findings.Add(unwellFinding(c, cause, f.Obstacle(d, checked), checked[cause].Fix))
+			return
+		}
+	}
+	p.Findings.Add(warnings...)
+}
+
+// unwellFinding returns the finding that stops a plan because of a node that is out of service.
+func unwellFinding(c model.Cluster, node, text string, fix model.Advice) model.Finding {
+	if run := stoppedAt(c, node); run != "" {
+		text += ". Run " + run + " stopped there"
+	}
+	fix = fix.Or(model.Advise("Repair %s first.", model.NodeName(node))).And(model.Advise("Then type %s.", model.Typed("retry "+c.Run)))
+	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: text, Fix: fix}
+}
+
+// roleWarnings warns of each role of which a turn would leave fewer than half of the hosts in service.
+func roleWarnings(f Fleet) (found []model.Finding) {
+	f.Hosts = slices.Clone(f.Hosts)
+	for i := range f.Hosts {
+		if h := &f.Hosts[i]; h.Stage == Waiting && h.Drained { // It is back before any other host leaves service.
+			h.Finish()
+		}
+	}
+	roles := f.count().roles
+	warned := map[string]bool{}
+	for _, h := range f.Hosts {
+		if h.Stage != Waiting || h.isOut() {
+			continue
+		}
+		for _, name := range h.Roles {
+			role := roles[name]
+			if warned[name] || role.hosts == 1 || role.out+1 <= role.hosts/2 {
+				continue
+			}
+			warned[name] = true
+			if role.out == role.hosts-1 {
+				found = append(found, model.Finding{Level: model.Warn, Key: "roll-last", Subjects: []string{h.Name},
+					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", h.Name, name)})
+				continue
+			}
+			found = append(found, model.Finding{Level: model.Warn, Key: "roll-minority", Subjects: []string{name},
+				Text: fmt.Sprintf("During a turn, %d of the %d hosts with the role %s are out of service", role.out+1, role.hosts, name)})
+		}
+	}
+	return found
+}
+
+// unwellWarnings warns of the nodes that answer and fail their checks, and that don't stop the roll.
+func unwellWarnings(f Fleet) (found []model.Finding) {
+	var names []string
+	for _, h := range f.Hosts {
+		if h.Unwell && !h.Silent && !h.Skipped {
+			names = append(names, h.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []model.Finding{{Level: model.Warn, Key: "roll-unwell-before", Subjects: names, Volatile: true,
+		Text: nodeList(names) + " " + prose.IsOrAre(len(names)) + " already unhealthy"}}
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}

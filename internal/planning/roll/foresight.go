@@ -1,0 +1,205 @@
+package roll
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// This file finds the restarts and reboots that would fail, for a plan and again for each guarded step.
+
+// ForesightProbes returns the probes that Foresee needs.
+func ForesightProbes(c model.Cluster, hosts []string) (probes []model.Step) {
+	if !Compares(c) {
+		return nil
+	}
+	for _, host := range hosts {
+		probes = append(probes, LookProbe(host, baseline.ForeseeCommand()))
+	}
+	return probes
+}
+
+// Foresight has the hazards and the gaps of each host that was looked at.
+type Foresight map[string]baseline.Check
+
+// Foresee reads the results of ForesightProbes.
+func Foresee(c model.Cluster, rs model.Results) Foresight {
+	f := Foresight{}
+	for _, r := range rs {
+		if r.Key == probeLook.Key {
+			l := LookIn(r)
+			f[r.Node] = baseline.Check{Hazards: l.Hazards(c.Roll.Ignore), Gaps: l.Gaps}
+		}
+	}
+	return f
+}
+
+// HazardsMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
+// restarts, and has their hazards too.
+func HazardsMet(rs model.Results) Foresight {
+	met := Foresight{}
+	for _, r := range rs {
+		if r.Key != stepBaseline.Key && len(met[r.Node].Hazards) == 0 && len(r.Services.Hazards) > 0 {
+			met[r.Node] = r.Services
+		}
+	}
+	return met
+}
+
+// ForbidsReboot reports whether a reboot of a host would lose a service.
+func (f Foresight) ForbidsReboot(host string) bool {
+	return slices.ContainsFunc(f[host].Hazards, baseline.Hazard.ForbidsReboot)
+}
+
+// Findings returns a warning for each hazard of some hosts, with its cure. Hosts with the same hazard share one.
+// consequence says what alsbot does about a hazard. If it returns "", the hazard doesn't matter on that host.
+func (f Foresight) Findings(hosts []string, consequence func(host string, h baseline.Hazard) string) (found []model.Finding) {
+	type sameness struct{ key, consequence string }
+	var order []sameness
+	first := map[sameness]baseline.Hazard{}
+	on := map[sameness][]string{}
+	for _, certain := range []bool{true, false} {
+		for _, host := range hosts {
+			for _, h := range f[host].Hazards {
+				same := sameness{hazardPrefix + string(h.Kind) + ":" + h.Name, consequence(host, h)}
+				if same.consequence == "" || h.ForbidsReboot() != certain {
+					continue
+				}
+				if on[same] == nil {
+					order = append(order, same)
+					first[same] = h
+				}
+				on[same] = append(on[same], host)
+			}
+		}
+	}
+	for _, same := range order {
+		h := first[same]
+		found = append(found, model.Finding{Level: model.Warn, Key: same.key, Subjects: on[same], Volatile: true,
+			Text: hazardClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: cureOfHazard(h)})
+	}
+	return found
+}
+
+// hazardPrefix begins the key of a finding about a hazard.
+const hazardPrefix = "hazard:"
+
+// IfRebooted says what a reboot does to a host with a hazard.
+func IfRebooted(h baseline.Hazard) string {
+	switch h.Kind {
+	case baseline.HandMount:
+		return "It may be gone after a reboot"
+	case baseline.Passphrase:
+		return "A reboot may then wait at the console"
+	default:
+		return "It stays down after the reboot"
+	}
+}
+
+func hazardClause(h baseline.Hazard, hosts string) string {
+	name := baseline.Short(h.Name)
+	switch h.Kind {
+	case baseline.BadConfig:
+		return "The config of " + name + " fails its test on " + hosts + ": " + printed.Quotation(h.Complaint, maxQuotation)
+	case baseline.NotEnabled:
+		return "No boot would start " + name + " on " + hosts
+	case baseline.HandMount:
+		return name + " is mounted by hand on " + hosts
+	default:
+		return "The disk " + name + " may ask for a passphrase on " + hosts
+	}
+}
+
+// cureOfHazard always offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
+func cureOfHazard(h baseline.Hazard) model.Advice {
+	name := baseline.Short(h.Name)
+	cures := map[baseline.HazardKind]model.Advice{
+		baseline.BadConfig:  model.Advise("Repair the config"),
+		baseline.NotEnabled: model.Advise("Run %s there", model.Typed("systemctl enable "+name)),
+		baseline.HandMount:  model.Advise("Add it to /etc/fstab"),
+		baseline.Passphrase: model.Advise("Give it a key in /etc/crypttab"),
+	}
+	return model.Advise("%s, or add %s to roll.ignore.", cures[h.Kind], name)
+}
+
+// InTheWay returns those of a host's hazards that a guarded step would run into.
+func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []baseline.Hazard) {
+	for _, h := range hazards {
+		isTouched := func(arg string) bool {
+			name, _, _ := strings.Cut(arg, "=")
+			return slices.Contains(h.Units, arg) || (name != arg && slices.Contains(h.Packages, name))
+		}
+		switch {
+		case s.Guard == turn.SkipsReboot && h.ForbidsReboot() && !slices.ContainsFunc(r.Accepted[s.Node], h.Is),
+			s.Guard == turn.ExemptsUnits && h.Kind == baseline.BadConfig,
+			s.Guard == turn.StopsTurn && slices.ContainsFunc(s.Argv, isTouched):
+			found = append(found, h)
+		}
+	}
+	return found
+}
+
+// StopIfInTheWay stops a plan that has a step at which its turn would stop.
+func (f Foresight) StopIfInTheWay(p *model.Plan) {
+	for _, s := range p.Steps {
+		if found := InTheWay(*p.Roll, s, f[s.Node].Hazards); s.Guard == turn.StopsTurn && len(found) > 0 {
+			p.Findings.Stop(hazardClause(found[0], s.Node)+". It wouldn't start again", cureOfHazard(found[0]))
+			return
+		}
+	}
+}
+
+// CheckLine says in one line what alsbot checks after each turn of a plan. It returns "" on ALS, whose requests speak of roles.
+func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
+	if !c.IsHosts() {
+		return ""
+	}
+	hosts := p.FactByKey(FactOrder).Items()
+	isCompared := func(host string) bool { return !slices.Contains(f[host].Gaps, baseline.NoSystemd) }
+	var checked []string
+	switch {
+	case Compares(c) && slices.ContainsFunc(hosts, isCompared):
+		checked = []string{"services", "ports", "mounts"}
+	case p.Roll.Unit != "":
+		checked = []string{baseline.Short(p.Roll.Unit)}
+	}
+	var own []string
+	for _, t := range c.Roll.Healthy {
+		if checksItsOwnHost(t) || slices.ContainsFunc(hosts, func(host string) bool { return isFor(c, t, host) }) {
+			own = append(own, "“"+t.Name+"”")
+		}
+	}
+	if len(own) > 1 {
+		own = []string{prose.Count(len(own), "health check")}
+	}
+	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers")
+	return strings.Join(append([]string{line}, f.gapClauses(hosts)...), ". ") + "."
+}
+
+// gapClauses says what can't be compared on some hosts.
+func (f Foresight) gapClauses(hosts []string) (clauses []string) {
+	for _, row := range []struct {
+		gap       baseline.Gap
+		what, why string
+	}{
+		{baseline.NoSystemd, "Services, ports and mounts", "no systemd"},
+		{baseline.TooMany, "Services, ports and mounts", "too many units"},
+		{baseline.NoPorts, "Ports", "no ss that names their services"},
+		{baseline.NoMounts, "Mounts", fmt.Sprint("no findmnt, or more than ", baseline.MaxMounts)},
+	} {
+		on := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !slices.Contains(f[host].Gaps, row.gap) })
+		if len(on) > 0 {
+			clauses = append(clauses, row.what+" can't be compared on "+nodeList(on)+": "+row.why)
+		}
+	}
+	return clauses
+}

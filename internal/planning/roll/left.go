@@ -1,0 +1,133 @@
+package roll
+
+import (
+	"slices"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
+)
+
+// This file reads in the records of the machines what earlier rolls have left, and plans what follows from that.
+
+// leftItems returns the open items that ended runs have left on a node. A run that is still at work will probably close its own, and
+// a request that waits behind it is planned again.
+func leftItems(c model.Cluster, node string) []machine.Item {
+	return slices.DeleteFunc(slices.Clone(c.History.Machines[c.StepNode(node)].Items), func(item machine.Item) bool {
+		return item.ALS != nil || slices.Contains(c.History.Rolls.AtWork, item.Run)
+	})
+}
+
+// drainedItem returns the item of a node that was left drained.
+func drainedItem(c model.Cluster, node string) (item machine.Item, drained bool) {
+	return machine.Record{Items: leftItems(c, node)}.Find(machine.Drained)
+}
+
+// Drained returns the nodes that were left drained, in the order of a roll.
+func Drained(c model.Cluster) (nodes []string) {
+	for _, node := range Order(c) {
+		if _, drained := drainedItem(c, node); drained {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// Owed returns what earlier runs of the requested command have promised a node, and haven't done.
+func Owed(c model.Cluster, node string) machine.Record {
+	return machine.Record{Items: slices.DeleteFunc(leftItems(c, node), func(item machine.Item) bool {
+		return !item.Owed || item.Command != c.History.Rolls.Command
+	})}
+}
+
+// stoppedAt returns the run of the requested command that has stopped in a node's turn, or "".
+func stoppedAt(c model.Cluster, node string) (run string) {
+	for _, item := range Owed(c, node).Items {
+		if item.Kind == machine.Drained || item.Kind == machine.Unfinished {
+			return item.Run
+		}
+	}
+	// A turn that only reads and has no drain steps leaves no item.
+	if progressOf(c.History.Rolls.Nodes, node).State == turn.Begun {
+		return c.History.Rolls.Run
+	}
+	return ""
+}
+
+// withLeftNodes gives a turn to each node that is drained, that isn't back at its baseline, or at which the same command has
+// stopped, unless the request must do without it. The turns without steps come first, and then those of the other such nodes, so
+// that no node leaves service before they are back.
+func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) []Turn {
+	var idle, busy []Turn
+	for _, node := range Order(c) {
+		item, drained := drainedItem(c, node)
+		held, _ := heldBaseline(c, node)
+		unproven := held != nil && p.Roll.Compares
+		isLeft := drained || unproven || stoppedAt(c, node) != ""
+		if !isLeft || choice.Excludes(node) {
+			continue
+		}
+		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
+		switch {
+		case drained && c.Scheduled && item.Command != c.History.Rolls.Command: // Nobody has seen this request.
+			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
+			if i >= 0 {
+				p.Roll.LeftOut = append(p.Roll.LeftOut, node)
+				turns = slices.Delete(turns, i, i+1)
+			}
+			continue
+		case i < 0:
+			idle = append(idle, Turn{Node: node})
+		case drained, unproven:
+			busy = append(busy, turns[i])
+			turns = slices.Delete(turns, i, i+1)
+		}
+		if drained {
+			p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-drained", Subjects: []string{node}, Volatile: true,
+				Text: stillDrained(node, item) + ". This run first puts it back in service"})
+		}
+	}
+	return slices.Concat(idle, busy, turns)
+}
+
+// keepDrained adds the finding about a node that another command has drained. It stops a plan that has work, if the budget has no
+// room beside that node.
+func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item, hasWork bool) {
+	f := model.Finding{Level: model.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
+		Text: stillDrained(node, item) + ". A schedule doesn't put it back in service",
+		Fix:  model.Advise("Check %s, then type %s.", model.NodeName(node), c.Command("undrain", node))}
+	if hasWork && c.Roll.MaxUnavailable <= 1 {
+		f.Level = model.Stop
+		f.Text += ", and takes no other node out"
+	}
+	p.Findings.Add(f)
+}
+
+func stillDrained(node string, item machine.Item) string {
+	text := model.NodeName(node) + " is still drained"
+	if item.Run != "" {
+		text += " after " + model.Code(item.Command) + " in run " + item.Run
+	}
+	return text
+}
+
+// RefuseIfOwed stops the plan of a retry that would succeed although the run that it continues has left a node drained or unfinished.
+// A roll works those off, so this concerns a procedure that is no longer one.
+func RefuseIfOwed(p *model.Plan, c model.Cluster) {
+	if _, stopped := p.Stopped(); stopped || p.Roll != nil {
+		return
+	}
+	var nodes []string
+	for _, node := range Order(c) {
+		if slices.ContainsFunc(leftItems(c, node), func(item machine.Item) bool {
+			return (item.Kind == machine.Drained || item.Kind == machine.Unfinished) && slices.Contains(c.History.Rolls.Continued, item.Run)
+		}) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) > 0 {
+		p.Findings.Stop(nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained or unfinished, and this command is no longer a roll",
+			model.Advise("To see what is left, type %s.", c.Command("status")))
+	}
+}

@@ -1,0 +1,232 @@
+package roll
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// This file says what has become of the hosts' services, and what to do about it.
+
+// maxQuotation is how many characters a sentence quotes from a host.
+const maxQuotation = 140
+
+// victim is a host with the losses that fail it.
+type victim struct {
+	host string
+	lost []baseline.Loss
+}
+
+// LostClause says what a host lacks. where is "on web1", or "there". The clause may begin with a name that must keep its spelling.
+func LostClause(where string, lost []baseline.Loss) string {
+	first := lost[0]
+	name := baseline.Short(first.Name)
+	var clause string
+	switch first.Kind {
+	case baseline.Unreadable:
+		return "alsbot can't read the services " + where + ": " + cmp.Or(first.Detail, "systemd gives no usable answer")
+	case baseline.Unmounted:
+		clause = name + " isn't mounted " + where
+	case baseline.Crashing:
+		clause = name + " keeps crashing " + where
+	case baseline.Starting:
+		clause = name + " is still starting " + where
+	case baseline.PortClosed:
+		clause = fmt.Sprintf("%s no longer accepts connections to port %d %s", name, first.Port, where)
+	case baseline.ConfigFails:
+		clause = name + " no longer passes its config test " + where + ": " + printed.Quotation(first.Detail, maxQuotation)
+	default:
+		clause = name + " didn't come back " + where
+	}
+	var others []string
+	for _, loss := range lost[1:] {
+		if loss.Kind == baseline.PortClosed {
+			others = append(others, fmt.Sprint("port ", loss.Port))
+		} else if loss.Name != first.Name {
+			others = append(others, baseline.Short(loss.Name))
+		}
+	}
+	if len(others) > 0 {
+		clause += ". Also affected: " + prose.UpToThree(prose.Unique(others))
+	}
+	return clause
+}
+
+// lostSentence says why a comparison has failed its host.
+func lostSentence(host string, check baseline.Check) string {
+	first := check.Lost[0]
+	name := baseline.Short(first.Name)
+	noun := ""
+	if name != first.Name { // A message would capitalize a name at its beginning.
+		noun = "The service "
+	}
+	switch {
+	case !check.Relapsed:
+		return noun + LostClause("on "+host, check.Lost)
+	case first.Kind == baseline.Failed, first.Kind == baseline.Stopped:
+		return noun + name + " went down on " + host + " after its turn"
+	}
+	return host + " had passed its turn, but " + LostClause("there", check.Lost)
+}
+
+// cureOfLoss returns the next step for the first loss of the first victim.
+func cureOfLoss(c model.Cluster, victims []victim) model.Advice {
+	host := victims[0].host
+	first := victims[0].lost[0]
+	switch first.Kind {
+	case baseline.Unreadable, baseline.Starting:
+		return model.Advise("Check %s.", host)
+	case baseline.Unmounted:
+		return model.Advise("Mount %s on %s, and check its line in /etc/fstab.", first.Name, host)
+	case baseline.ConfigFails:
+		return model.Advise("Repair the config on %s. Do not restart %s before that.", host, baseline.Short(first.Name))
+	default:
+		if first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name) { // Docker listens for its containers.
+			return model.Advise("Start what has served port %d on %s, or add the port to roll.ignore.", first.Port, host)
+		}
+		var hosts []string
+		for _, other := range victims {
+			if slices.ContainsFunc(other.lost, func(loss baseline.Loss) bool { return loss.Name == first.Name }) {
+				hosts = append(hosts, other.host)
+			}
+		}
+		return OfferRestart(c, first.Name, hosts...)
+	}
+}
+
+// OfferRestart returns the next step for a unit that is down on some hosts. The command has the unit's suffix, so that its button
+// can't lead to a procedure such as `restart nginx`.
+func OfferRestart(c model.Cluster, unit string, hosts ...string) model.Advice {
+	name := baseline.Short(unit)
+	list := strings.Join(hosts, ",")
+	canBeTyped := name != unit && model.CheckForm("UNIT", model.KindUnit, unit) == nil && len(list) <= maxTypedHosts
+	if !canBeTyped || NeverRestarted(c, hosts[0]).HasUnit(unit) {
+		return model.Advise("Repair %s on %s, and start it.", name, nodeList(hosts))
+	}
+	return model.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+model.FlagNode, list))
+}
+
+// explainByServices gives a failed verdict its cause and its cure, if a comparison or a guard has stopped the roll.
+func explainByServices(v *model.Verdict, c model.Cluster, all []stop) {
+	first := all[0]
+	switch check := first.result.Services; {
+	case len(check.Lost) > 0:
+		var victims []victim
+		for _, at := range all {
+			victims = append(victims, victim{at.step.Turn.Node, at.result.Services.Lost})
+		}
+		v.Next = cureOfLoss(c, victims)
+		QuoteJournal(v, check.Journal)
+	case first.step.Guard == turn.StopsTurn && len(check.Hazards) > 0:
+		v.Account.Wrong = []string{hazardClause(check.Hazards[0], first.step.Node) + ". It still runs, because alsbot has left it alone"}
+		v.Next = cureOfHazard(check.Hazards[0])
+	}
+}
+
+// journalLine matches an entry as journalctl prints it. Its group is the program with its message.
+var journalLine = regexp.MustCompile(`^[A-Z][a-z]{2} +\d+ [0-9:]{8} \S+ (.*)$`)
+
+// journalLines is how many entries of a journal fit on a phone, below a failure.
+const journalLines = 3
+
+// QuoteJournal makes the end of a service's journal the report of a failure. lines may have other output too. The service's own
+// entries are preferred to those of systemd, which only say that it has ended.
+func QuoteJournal(v *model.Verdict, lines []string) {
+	var all, own []string
+	for _, line := range lines {
+		m := journalLine.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
+		entry := "  " + printed.Printable(m[1], maxCell)
+		all = append(all, entry)
+		if !strings.HasPrefix(m[1], "systemd[") {
+			own = append(own, entry)
+		}
+	}
+	if len(own) == 0 {
+		own = all
+	}
+	if len(own) > 0 {
+		v.Report = strings.TrimSpace("The journal ends with:\n"+strings.Join(own[max(0, len(own)-journalLines):], "\n")+"\n\n"+v.Report) + "\n"
+	}
+}
+
+// remarkOnServices adds to a verdict what alsbot has started, left out, or couldn't compare.
+func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
+	var started, startedOn []string
+	var reported []baseline.Loss
+	reportedOn := map[baseline.Loss][]string{}
+	seen := Foresight{}
+	for _, r := range rs {
+		switch {
+		case r.Key == stepBaseline.Key:
+			seen[r.Node] = r.Services
+		case r.Key == stepCompare.Key && r.OK() && len(r.Services.Started) > 0:
+			started = append(started, shortNames(r.Services.Started)...)
+			startedOn = append(startedOn, r.Node)
+		}
+		for _, loss := range r.Services.Reported {
+			if reportedOn[loss] == nil {
+				reported = append(reported, loss)
+			}
+			reportedOn[loss] = append(reportedOn[loss], r.Node)
+		}
+	}
+	if started = prose.Unique(started); len(started) > 0 {
+		v.Account.Touched = append(v.Account.Touched, "Started "+prose.Series(started)+", which had stopped on "+nodeList(startedOn))
+	}
+	for _, loss := range reported {
+		v.AddRemark(reportedClause(loss, nodeList(reportedOn[loss])), model.Advice{})
+	}
+	if v.Outcome == model.Succeeded { // A failure has a more urgent result.
+		remarkOnHazards(v, c, p, rs, seen)
+		v.Account.Remarks = append(v.Account.Remarks, seen.gapClauses(c.NodeNames())...)
+	}
+}
+
+func reportedClause(loss baseline.Loss, hosts string) string {
+	name := baseline.Short(loss.Name)
+	switch loss.Kind {
+	case baseline.Removed:
+		return "The service " + name + " no longer exists on " + hosts
+	case baseline.Renamed:
+		return "The service " + name + " is now called " + baseline.Short(loss.Detail) + " on " + hosts
+	default:
+		return name + " is gone on " + hosts + ", because no boot brings it back"
+	}
+}
+
+// remarkOnHazards says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.
+func remarkOnHazards(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, hadTurn Foresight) {
+	withheld := map[string]bool{}
+	for _, r := range rs {
+		withheld[r.Node] = withheld[r.Node] || r.Reboot.State == turn.Withheld
+	}
+	found := HazardsMet(rs).Findings(c.NodeNames(), func(host string, _ baseline.Hazard) string {
+		if withheld[host] {
+			return "The reboot was left out there"
+		}
+		return "alsbot has left it alone"
+	})
+	hadNoTurn := func(host string) bool {
+		_, had := hadTurn[host]
+		return !had
+	}
+	for _, f := range p.Findings {
+		if strings.HasPrefix(f.Key, hazardPrefix) && slices.ContainsFunc(f.Subjects, hadNoTurn) {
+			found = append(found, f)
+		}
+	}
+	for _, f := range found[:min(len(found), model.MaxProblems)] {
+		v.AddRemark(f.Text, f.Fix)
+	}
+}

@@ -1,0 +1,224 @@
+// Package roll plans work on one node after the other, or on a few hosts at a time, and says how far it has come. Each node's turn is:
+//
+//	enough other nodes are healthy → drain → baseline → the steps → reboot → further steps →
+//	the baseline is back → this node is healthy → undrain → pause
+//
+// An operation takes its nodes from ChooseForWork, adds Checks to its own checks, calls Plan with a Turn for each node in Order, and
+// passes its verdict through Conclude. Fleet.Next says whose turn may begin.
+package roll
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
+)
+
+// Turn is what an operation wants done for one node.
+type Turn struct {
+	Node string // Node is the name that Order has returned for the node.
+	// Steps usually run on Cluster.StepNode(Node). Set Finishes in a step that a cancel or a time limit must wait for.
+	Steps []model.Step
+	// Reboot reboots the node after the steps. With Needed, it does so only if that read-only command then prints the line
+	// reboot=yes on the node. Any other answer, and a failure, is no reason to reboot.
+	Reboot bool
+	Needed []string
+	// After has the steps that follow the reboot, whether or not the node got one. They need Steps before them.
+	After []model.Step
+}
+
+// Work is what an operation wants of a roll.
+type Work struct {
+	Choice Choice // Choice is the result of Choice.Reachable.
+	Turns  []Turn // in the order of the roll; leave out the nodes that need nothing
+	// Repeats is for work that the checks can't see as done, such as `os reboot --all`. A retry then leaves out what the earlier
+	// run has done.
+	Repeats bool
+	// Compares makes each plain host's turn end well only if its services, ports and mounts are back.
+	Compares bool
+	// Unit and Accepted are those of turn.Roll.
+	Unit     string
+	Accepted map[string][]baseline.Hazard
+}
+
+// FactOrder is the key of the fact that lists the nodes in their order.
+const FactOrder = "roll-order"
+
+var (
+	stepOthers  = model.StepID{Key: "roll-others", Label: "check that the other nodes are healthy"}
+	stepHealthy = model.StepID{Key: "roll-healthy", Label: "wait until the node is healthy"}
+	stepPause   = model.StepID{Key: "roll-pause", Label: "pause"}
+)
+
+// Order returns all nodes in the order of a roll. Plain hosts have the order of the config. On ALS the DEAs come first, then the
+// controllers, the routers and the rest, and the core is last.
+func Order(c model.Cluster) []string {
+	nodes := c.NodeNames()
+	if c.IsHosts() {
+		return nodes
+	}
+	first := []string{"dea", "controller", "router"}
+	rank := func(ip string) int {
+		n, _ := c.Node(ip)
+		if c.StepNode(ip) == model.Core {
+			return len(first) + 1
+		}
+		if i := slices.IndexFunc(first, func(role string) bool { return slices.Contains(n.Roles, role) }); i >= 0 {
+			return i
+		}
+		return len(first)
+	}
+	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+	return nodes
+}
+
+// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops it if it couldn't get through. rs must have the
+// results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
+// nothing to do, and the caller says so.
+func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
+	if w.Repeats && len(c.Covered) > 0 { // A sequence changes each machine once.
+		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
+		p.Facts = append(p.Facts, c.CoveredFact())
+	}
+	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
+		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted}
+	byNode := rs.ByNode()
+	turns := remaining(p, c, byNode, w)
+	for i := range turns {
+		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
+	}
+	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
+	turns = withLeftNodes(p, c, w.Choice, withDelegatesLast(p, c, turns))
+	var order []string
+	for i, t := range turns {
+		order = append(order, model.NodeName(t.Node))
+		p.Steps = append(p.Steps, turnSteps(c, *p.Roll, t, i == len(turns)-1)...)
+	}
+	noteLeftOut(p, c)
+	if len(turns) == 0 {
+		return
+	}
+	p.Health = healthProbes(c)
+	noteOrder(p, c, order)
+	noteIgnored(p, c)
+	noteLacking(p, c, rs)
+	stopIfForNobody(p, c)
+	stopIfDelegateIsDown(p, c, rs)
+	if w.Compares && w.Unit == "" { // A procedure or a restart may be the repair.
+		stopIfDelegateIsUnwell(p, c, rs, turns[0].Node)
+	}
+	stopIfStillLacking(p, c, rs, turns)
+	if _, stopped := p.Stopped(); !stopped {
+		tryOut(p, c, ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...))
+	}
+}
+
+// factBudget is the key of the fact that says how many hosts may be out of service at once. A budget of 1 has none.
+const factBudget = "roll-budget"
+
+// noteOrder gives a plan its budget, and the facts that say in which order and how many at once.
+func noteOrder(p *model.Plan, c model.Cluster, order []string) {
+	budget := model.Fact{Key: factBudget, Name: "out of service at once"}
+	if c.IsHosts() && c.Roll.MaxUnavailable > 1 {
+		p.Roll.Budget = c.Roll.MaxUnavailable
+		budget.Value = "up to " + strconv.Itoa(p.Roll.Budget)
+	}
+	if c.Planned != nil && c.Planned.Roll.AtOnce() >= p.Roll.AtOnce() { // An approval holds for a smaller budget too.
+		budget.Value = c.Planned.FactByKey(factBudget).Value
+	}
+	if budget.Value == "" {
+		p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
+		return
+	}
+	p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "in this order", Value: strings.Join(order, ", ")}, budget)
+}
+
+// Pace says in a sentence how many hosts of a plan go at once. It returns "" if they go one after the other.
+func Pace(p model.Plan) string {
+	hosts := len(p.FactByKey(FactOrder).Items())
+	if p.Roll.AtOnce() == 1 || hosts <= 2 {
+		return ""
+	}
+	return fmt.Sprintf("%d hosts: the first alone, then up to %d at once.", hosts, min(p.Roll.AtOnce(), hosts-1))
+}
+
+// Extent gives the order of a plan's nodes and the duration, for its Brief.
+func Extent(p model.Plan) string {
+	order := p.FactByKey(FactOrder).Items()
+	if len(order) == 1 {
+		return "Only on " + order[0] + ". " + model.DurationNoteOf(p)
+	}
+	if Pace(p) != "" { // The risk has the pace.
+		return model.DurationNoteOf(p)
+	}
+	return "One after the other: " + prose.UpToThree(order) + ". " + model.DurationNoteOf(p)
+}
+
+// turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.
+func turnSteps(c model.Cluster, r turn.Roll, t Turn, last bool) (steps []model.Step) {
+	on := c.StepNode(t.Node)
+	add := func(phase turn.Phase, some ...model.Step) {
+		for _, s := range some {
+			s.Turn = turn.Part{Node: t.Node, Phase: phase}
+			if !r.Compares {
+				s.Guard = ""
+			}
+			steps = append(steps, s)
+		}
+	}
+	if len(t.Steps) > 0 {
+		others := stepOthers.Probe(on, []string{"health", "checks"})
+		if c.IsHosts() && len(c.Roll.Healthy) == 0 {
+			others.Name = "check that the other hosts answer"
+		}
+		others.Patience = min(healthPatience(c), othersPatience)
+		add(turn.Others, others)
+		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, t.Node)...)
+	}
+	held, _ := heldBaseline(c, t.Node)
+	compares := r.Compares || held != nil
+	if compares {
+		add(turn.Baseline, baselineStep(on))
+	}
+	add(turn.Work, t.Steps...)
+	if compares {
+		add(turn.Compare, compareStep(c, on, r.Compares && len(t.Steps) > 0))
+	}
+	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
+	if c.IsHosts() && !slices.ContainsFunc(healthTasks(c, t.Node), func(check model.Task) bool { return isFor(c, check, t.Node) }) {
+		healthy.Name = "check that the host answers"
+	}
+	healthy.Patience = healthPatience(c)
+	add(turn.Healthy, healthy)
+	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, t.Node)...)
+	if c.Roll.Pause > 0 && !last {
+		pause := stepPause.Probe(on, []string{"wait", c.Roll.Pause.String()})
+		pause.Patience = c.Roll.Pause
+		add(turn.Pause, pause)
+	}
+	return steps
+}
+
+// Bare places a step in a node's turn, in a roll that has no other steps: no health checks, no drain and no pause. `restart` is
+// such a roll, because people use it to repair a cluster. The operation's Holds decides whether the next node may follow.
+func Bare(node string, s model.Step) model.Step {
+	s.Turn = turn.Part{Node: node, Phase: turn.Work}
+	return s
+}
+
+// nodeList names a few nodes for a sentence, and counts the rest.
+func nodeList(nodes []string) string { return prose.Series(nodeNames(nodes)) }
+
+func nodeNames(nodes []string) []string {
+	names := make([]string, len(nodes))
+	for i, node := range nodes {
+		names[i] = model.NodeName(node)
+	}
+	return names
+}

@@ -1,0 +1,221 @@
+package roll
+
+import (
+	"cmp"
+	"slices"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/prose"
+)
+
+// This file plans the comparison of a plain host with its baseline. Package baseline has the rules, and the worker takes the looks.
+
+var (
+	stepBaseline = model.StepID{Key: "roll-baseline", Label: "note the services, ports and mounts"}
+	stepCompare  = model.StepID{Key: "roll-compare", Label: "wait until the services, ports and mounts are back"}
+	probeLook    = model.StepID{Key: "roll-look", Label: "read the services"}
+	probeHeld    = model.StepID{Key: "roll-held", Label: "read the services that a run has left"}
+)
+
+// Compares reports whether a cluster's nodes are compared with their baselines.
+func Compares(c model.Cluster) bool { return c.IsHosts() && !RulesOf(c).Ignore.HasAll() }
+
+// RulesOf returns a cluster's settings for the comparison.
+func RulesOf(c model.Cluster) baseline.Rules {
+	return baseline.Rules{Ignore: c.Roll.Ignore, Observe: cmp.Or(c.Roll.Observe, baseline.UsualObservation)}
+}
+
+// NeverRestarted returns the patterns of the units that alsbot neither starts nor restarts on a node. On ALS, kato owns the processes.
+func NeverRestarted(c model.Cluster, node string) baseline.Patterns {
+	if !c.IsHosts() {
+		return baseline.Patterns{"*"}
+	}
+	return slices.Concat(c.OS.NeverRestart, c.OS.NeverRestartOn[c.StepNode(node)])
+}
+
+func baselineStep(host string) model.Step {
+	s := stepBaseline.Probe(host, []string{"baseline"})
+	s.Patience = othersPatience
+	return s
+}
+
+// startsServices is the last word of a comparison that starts a stopped service once.
+const startsServices = "start"
+
+// compareStep returns the step that waits for a host's baseline. A crash loop needs two observations to show.
+func compareStep(c model.Cluster, host string, starts bool) model.Step {
+	s := stepCompare.Probe(host, []string{"compare"})
+	s.Patience = max(2*RulesOf(c).Observe, longestPatience(c))
+	if starts {
+		s.Name += ", and start a stopped service once"
+		s.Argv = append(s.Argv, startsServices)
+	}
+	return s
+}
+
+// WatchOf returns the watch that carries out a step of the phase Compare. The caller sets its IsTrial.
+func WatchOf(c model.Cluster, s model.Step, b baseline.Baseline) *baseline.Watch {
+	w := &baseline.Watch{Rules: RulesOf(c), Baseline: b, Patience: s.Patience, NeverStart: baseline.Patterns{"*"}}
+	if slices.Contains(s.Argv, startsServices) {
+		w.NeverStart = NeverRestarted(c, s.Node)
+	}
+	return w
+}
+
+// LookProbe returns the probe that runs a command of package baseline on a host.
+func LookProbe(host string, argv []string) model.Step {
+	return probeLook.Probe(host, argv).Tolerated()
+}
+
+// LookIn reads the result of a LookProbe.
+func LookIn(r model.Result) baseline.Look {
+	if f, failed := failure.Why(r, failure.ExpectationOf(model.Step{})); failed {
+		return baseline.Look{Unread: f.Reason}
+	}
+	if r.Cut {
+		return baseline.Look{Gaps: []baseline.Gap{baseline.TooMany}}
+	}
+	return baseline.Read(r.Output)
+}
+
+// LookOf returns what the LookProbe of a host has seen.
+func LookOf(rs model.Results, host string) baseline.Look {
+	r, _ := rs.Of(probeLook, host)
+	return LookIn(r)
+}
+
+// TakeBaseline returns the result of a step of the phase Baseline. held is the baseline in the host's record, or nil.
+func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, held *baseline.Baseline) baseline.Check {
+	check := baseline.Check{Gaps: l.Gaps, Hazards: l.Hazards(c.Roll.Ignore), Inherited: held != nil}
+	if !l.HasUnits() {
+		return check
+	}
+	b := baseline.Take(l, RulesOf(c))
+	if held != nil {
+		b.Keep(*held, l)
+	}
+	b.Request(r.Unit, l)
+	for _, h := range r.Accepted[host] {
+		if h.Kind == baseline.NotEnabled {
+			b.Excuse(h.Name)
+		}
+	}
+	check.Baseline = &b
+	return check
+}
+
+// heldBaseline returns the baseline that a host had before a run that has ended there, and that run. It returns nil if there is none.
+func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run string) {
+	item, isLeft := machine.Record{Items: leftItems(c, host)}.Find(machine.Unfinished)
+	if !isLeft || !Compares(c) {
+		return nil, ""
+	}
+	return c.History.Machines[host].Baseline, item.Run
+}
+
+// heldProbes returns a look at each of some hosts that has a held baseline.
+func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
+	for _, host := range hosts {
+		if held, _ := heldBaseline(c, host); held != nil {
+			probes = append(probes, probeHeld.Probe(host, baseline.ForeseeCommand(held.Names()...)).Tolerated())
+		}
+	}
+	return probes
+}
+
+// victimsAmong returns those of some hosts that aren't back at their held baselines. rs has the results of heldProbes.
+func victimsAmong(c model.Cluster, rs model.Results, hosts []string) (victims []victim) {
+	for _, host := range hosts {
+		held, _ := heldBaseline(c, host)
+		if held == nil {
+			continue
+		}
+		r, _ := rs.Of(probeHeld, host)
+		if r.Trouble != "" { // A host that doesn't answer has a finding of its own.
+			continue
+		}
+		if lost, _ := held.Compare(LookIn(r), c.Roll.Ignore); len(lost) > 0 {
+			victims = append(victims, victim{host, lost})
+		}
+	}
+	return victims
+}
+
+// noteLacking lets a roll count the hosts that aren't back at their baselines as out of service.
+func noteLacking(p *model.Plan, c model.Cluster, rs model.Results) {
+	if !p.Roll.Compares {
+		return
+	}
+	for _, v := range victimsAmong(c, rs, c.NodeNames()) {
+		p.Roll.Lacking = append(p.Roll.Lacking, v.host)
+	}
+}
+
+// mayRepair reports whether a host's turn may heal what the same command has left there: it restarts a service after a repair by
+// hand, or brings new packages to a host that has lost one.
+func mayRepair(p model.Plan, host string) bool {
+	installs := func(s model.Step) bool { return s.Finishes && s.Node == host }
+	return p.Roll.Unit != "" || (slices.Contains(p.Roll.Lacking, host) && slices.ContainsFunc(p.Steps, installs))
+}
+
+// stillLacking returns the finding that stops a plan if one of some hosts isn't back at its held baseline.
+func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.Finding, lacks bool) {
+	victims := victimsAmong(c, rs, hosts)
+	if len(victims) == 0 {
+		return f, false
+	}
+	host := victims[0].host
+	_, run := heldBaseline(c, host)
+	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{host},
+		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", victims[0].lost),
+		Fix:  cureOfLoss(c, victims).And(model.Advise("To accept %s as it is, type %s.", host, model.Typed("acknowledge "+run)))}, true
+}
+
+// stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. Work may be the host's repair.
+func stopIfStillLacking(p *model.Plan, c model.Cluster, rs model.Results, turns []Turn) {
+	var idle []string
+	for _, t := range turns {
+		if len(t.Steps) == 0 {
+			idle = append(idle, t.Node)
+		}
+	}
+	f, lacks := stillLacking(c, rs, idle...)
+	if !lacks {
+		return
+	}
+	if p.Roll.Unit != "" { // The restart of a service on another host may be the repair.
+		f.Fix = f.Fix.And(model.Advise("To go on without it, add --skip %s.", f.Subjects[0]))
+	}
+	p.Findings.Add(f)
+}
+
+// noteIgnored makes an approval depend on what the comparison leaves out.
+func noteIgnored(p *model.Plan, c model.Cluster) {
+	if p.Roll.Compares && len(c.Roll.Ignore) > 0 {
+		p.Facts = append(p.Facts, model.Fact{Key: "roll-ignore", Name: "not compared", Value: prose.JoinAll(c.Roll.Ignore)})
+	}
+}
+
+// Restarted returns, by host, the short names of the lasting services that have new processes without a reboot.
+func Restarted(rs model.Results) map[string][]string {
+	restarted := map[string][]string{}
+	rebooted := map[string]bool{}
+	for _, r := range rs {
+		rebooted[r.Node] = rebooted[r.Node] || r.Reboot.State == turn.Rebooted
+		if r.Key == stepCompare.Key && !rebooted[r.Node] {
+			restarted[r.Node] = shortNames(without(r.Services.Restarted, r.Services.Started))
+		}
+	}
+	return restarted
+}
+
+func shortNames(units []string) (names []string) {
+	for _, unit := range units {
+		names = append(names, baseline.Short(unit))
+	}
+	return names
+}
