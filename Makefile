@@ -62,13 +62,13 @@ compile: simnode
 ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
 OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% internal/planning/probe
-PLAIN = $(call only,als als/% config deploy report test test/bench test/crowds test/hosts test/releases test/truth test/week $(OPERATIONS))
+PLAIN = $(call only,als als/% config deploy report test test/bench test/simulated/crowds test/system/hosts test/releases test/simulated/truth test/simulated/week $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
-RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults $(MODULE)/test/systemd,$(ALL))
+RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/system/faults $(MODULE)/test/system/systemd,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(call only,jobs test/hosts als test/releases test/truth test/week jobs/%)
+FIRST = $(call only,jobs test/system/hosts als test/releases test/simulated/truth test/simulated/week jobs/%)
 UNITS = $(RACED) $(PLAIN)
 quick test race check: export GOGC = 400
 test: tools compile ## run every conversation and every test but those of deploy, systemd and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
@@ -82,15 +82,15 @@ quick: simnode ## while you work: the short tests of the operations, the engine,
 race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
-	$(RACE) scripts/test ./test/week -race -args -weeks 2
-	$(RACE) SWEEP= scripts/test ./test/crowds -race -args -hosts 40
+	$(RACE) scripts/test ./test/simulated/week -race -args -weeks 2
+	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -args -hosts 40
 
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
 check: UNITS = $(PLAIN)
 check: export SWEEP = all
 check: test race ## exactly what CI runs: the tests with whole sweeps, also with the race detector, the packages, real systemd, the fault list in short, and the linters
-	scripts/test ./deploy & packages=$$!; scripts/test ./test/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
-	@nice scripts/lint & lint=$$!; scripts/test ./test/faults; faults=$$?; wait $$lint && exit $$faults
+	scripts/test ./deploy & packages=$$!; scripts/test ./test/system/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
+	@nice scripts/lint & lint=$$!; scripts/test ./test/system/faults; faults=$$?; wait $$lint && exit $$faults
 
 lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
 	@scripts/lint
@@ -104,16 +104,16 @@ bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
 faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (an hour on two cores)
-	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/faults
+	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/system/faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
-	go test -v -count 1 -timeout 6h ./test/week -weeks 2000
-	go test -v -count 1 -timeout 6h ./test/truth -weeks 2000
-	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/faults
+	go test -v -count 1 -timeout 6h ./test/simulated/week -weeks 2000
+	go test -v -count 1 -timeout 6h ./test/simulated/truth -weeks 2000
+	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/system/faults
 
 test-vm: ## as root: alsbot's deb patches and reboots real Debian machines under qemu; DEB=FILE names a package that is already built
-	@test/vm/setup
-	go test -tags vm -v -count 1 -timeout 3h ./test/vm $(if $(DEB),-deb '$(abspath $(DEB))')
+	@test/system/vm/setup
+	go test -tags vm -v -count 1 -timeout 3h ./test/system/vm $(if $(DEB),-deb '$(abspath $(DEB))')
 
 fuzz: ## every fuzz target for 20 seconds
 	scripts/fuzz 20s

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/katotest"
 	"alsbot/internal/model"
+	"alsbot/sim/katotest"
 )
 
 // An interrupted run of health tests has not passed, and names only tests that

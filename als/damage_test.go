@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/katotest"
 	"alsbot/internal/model"
+	"alsbot/sim/katotest"
 )
 
 // A damaged output is never good news. kato may be killed at any time, and its versions

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/katotest"
 	"alsbot/internal/model"
+	"alsbot/sim/katotest"
 )
 
 // A micro cloud knows itself as 127.0.0.1. alsbot must never connect there,

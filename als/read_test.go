@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/katotest"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
+	"alsbot/sim/katotest"
 )
 
 func FuzzReaders(f *testing.F) {

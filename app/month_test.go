@@ -10,9 +10,9 @@ import (
 	"alsbot/copies/s3test"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
-	"alsbot/upkeep/enginetest"
 )
 
 const (

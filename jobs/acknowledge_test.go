@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // Somebody has tried to cancel it first: it can be given up all the same, and

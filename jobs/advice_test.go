@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // What went wrong is said once, and what to do about it is the executor's own

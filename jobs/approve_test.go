@@ -8,8 +8,8 @@ import (
 
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // alsbot dies between the last press and the start, and is back the next

@@ -7,8 +7,8 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A request that can't get its approvals says so when it is posted.

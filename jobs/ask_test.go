@@ -6,7 +6,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // Who types `stop` for a run, and stops a cluster, must not believe that there is time

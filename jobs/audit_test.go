@@ -8,8 +8,8 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // twoClusters is prod, and secret, which only S0SEC may operate.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // away is a store that can't be reached for one read of the planner, as etcd while it

@@ -11,8 +11,8 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A schedule's export to a path that its last one had makes that one's archive be gone. What a

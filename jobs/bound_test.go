@@ -8,8 +8,8 @@ import (
 	"alsbot/als/state"
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // What an approval binds: another target, a new finding, a smaller quorum, or

@@ -9,7 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 func TestWhoamiAndClusters(t *testing.T) {

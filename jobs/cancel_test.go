@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // alsbot dies when a cancel is on record and the node has not heard of it: the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // A clock that is half a day ahead when alsbot starts again ends nothing that

@@ -13,8 +13,8 @@ import (
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/scene"
-	"alsbot/upkeep/enginetest"
 )
 
 const nightSchedules = `watch: {every: 1h}

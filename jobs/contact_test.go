@@ -8,8 +8,8 @@ import (
 
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 func knownOfProd(t *testing.T, h *enginetest.Rig) report.Cluster {

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // An operator of @prod, who has no rights on @prod-2, must not overwrite the copies of

@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 // A command of alsbot is not somebody else's because it ended long after alsbot had lost

@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A small export that leaves out the databases is a backup, and no one may take it for all.

@@ -12,9 +12,9 @@ import (
 	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // daily returns a new daily report, and its run.

@@ -8,8 +8,8 @@ import (
 
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // The file of a run comes as it was made or not at all, and goes from its node

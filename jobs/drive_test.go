@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A run that is kept by one and the same trouble is tried every few seconds,

@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 func TestMain(m *testing.M) { enginetest.Main(m) }

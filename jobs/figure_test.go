@@ -5,7 +5,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // Another export ends while one waits for its approval: how large archives

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // A form offers what a person may request, and nothing of clusters that they don't

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // twelveClusters adds the clusters c1 to c11, which nobody contacts, and the groups `many` and `pair`. Ann doesn't operate c11.

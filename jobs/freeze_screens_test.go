@@ -7,8 +7,8 @@ import (
 	"alsbot/config"
 	"alsbot/report"
 	"alsbot/sim/bubble"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/scene"
-	"alsbot/upkeep/enginetest"
 )
 
 func TestABareUnfreezeOffersTheClustersThatStayFrozen(t *testing.T) {

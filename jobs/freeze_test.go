@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // A freeze of clusters in several zones is refused for all if its end has two readings on one. Each offered reading then works.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // "Nothing to do", or a look that finds nothing amiss, is no good news if the

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // A cluster says more than a record can hold, as a broken or hostile node may.

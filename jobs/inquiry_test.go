@@ -14,8 +14,8 @@ import (
 	"alsbot/executor"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // farDirectory has no cache, and takes 400 ms for each answer. It never answers for the group S0STUCK. U0ANN is in every other group.

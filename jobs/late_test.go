@@ -9,9 +9,9 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // halfway is an approved installation of patches during which alsbot has died, before its first command came to a node: at says

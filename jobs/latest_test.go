@@ -7,8 +7,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 func TestAProcedureTakesTheLatestFileThatFits(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 // kept starts a vault with one archive that is fetched, and returns its record

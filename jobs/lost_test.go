@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A cluster that is taken out of the config while a command runs there: what

@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 // What changes between a request and the command, while alsbot's config is reloaded or

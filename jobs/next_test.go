@@ -6,7 +6,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // Whatever ends otherwise than somebody wanted says what to type next.

@@ -10,9 +10,9 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // An import that its node never began, because the node went away just before, has wiped

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // What one node prints neither passes for what another said nor pushes it out.

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // An export that has the file name of another kind of backup replaces neither that

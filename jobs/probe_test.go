@@ -6,7 +6,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/jobs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // A check that is Last sees what happened while the others ran, in whatever

@@ -9,7 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // dumps is a bot that can dump a database to the NAS, and load a dump of billing into the file target.

@@ -7,8 +7,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 // A file that a hook has made is read again, put back and pruned as an archive is, and

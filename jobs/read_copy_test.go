@@ -9,7 +9,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // Whatever becomes of a copy on this host is found, and is on record for that

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // One person's reads that hang leave room for those of others, and one that has

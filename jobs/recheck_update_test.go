@@ -7,8 +7,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // An update of alsbot voids no request. If the commands are other ones now, approvers are asked again and

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // An approver is told if a colleague has rejected such a request, until somebody approves one.

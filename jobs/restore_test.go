@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A snapshot is put back that was taken while a run was under way. The node

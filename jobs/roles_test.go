@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/jobs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // Whoever lacks the role that a command needs is told so, for every command of

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 // katoTakes is the simulated time of each call of kato. Nothing else takes time, so a wait counts the calls in a row.

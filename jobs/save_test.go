@@ -16,9 +16,9 @@ import (
 	"alsbot/copies"
 	"alsbot/copies/s3test"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // Whatever an earlier try has left, the copy is the archive or there is none.

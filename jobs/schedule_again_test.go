@@ -11,8 +11,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A schedule that was out of the config for a while has missed nothing; that

@@ -9,8 +9,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 var (

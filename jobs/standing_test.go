@@ -8,7 +8,7 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // Whatever the config gives, only full members of the workspace count: with

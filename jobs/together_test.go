@@ -8,7 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // slowRead is how long each read takes in these tests.

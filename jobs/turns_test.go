@@ -7,8 +7,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
-	"alsbot/upkeep/enginetest"
 )
 
 // closedNow is a window that opens in three days.

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // If the list of nodes can't be read, "all" would mean the core alone, and an address

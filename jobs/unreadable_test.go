@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // What a command has printed cannot be read any more on alsbot's host: the run

@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A change may have waited for a window for days. What was seen of the roles before it

@@ -10,8 +10,8 @@ import (
 
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A crash in a read leaves output that no record counts. The next try begins

@@ -8,8 +8,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 var approvals = store.Bucket[runs.Approval]{Name: "approvals"}

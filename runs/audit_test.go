@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 func TestAuditChain(t *testing.T) {

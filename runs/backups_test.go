@@ -13,8 +13,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // What counts as the last backup of a cluster.

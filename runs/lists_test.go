@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // What a start shows anew is what waits or changes something; looks are over

@@ -14,8 +14,8 @@ import (
 	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // Whatever a bot has on record of a cluster has its present name after a renaming, but for the audit log and

@@ -31,7 +31,7 @@ func TestSecurityDocument(t *testing.T) {
 			t.Errorf("package %s has no %s", dir, name)
 		}
 	}
-	faults := read(t, "test/faults/list_test.go")
+	faults := read(t, "test/system/faults/list_test.go")
 	for _, id := range namedFault.FindAllString(doc, -1) {
 		if !strings.Contains(faults, fmt.Sprintf("{id: %q", id)) {
 			t.Errorf("the fault list has no %s", id)

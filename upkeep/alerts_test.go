@@ -9,9 +9,9 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
 	"alsbot/upkeep"
-	"alsbot/upkeep/enginetest"
 )
 
 // checker makes the checks of a rig one at a time.

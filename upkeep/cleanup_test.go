@@ -6,8 +6,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // A clean-up that hangs on a node, as on a server's directory that does not

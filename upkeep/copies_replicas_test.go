@@ -8,8 +8,8 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // Another replica may have served when a copy was made: that it isn't on this host doesn't mean

@@ -19,8 +19,8 @@ import (
 	"alsbot/copies/s3test"
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // With backup.fetch every verified export is fetched by itself, and the copies

@@ -11,8 +11,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // Nodes that are gone for good are tried again every 10 minutes, and the log

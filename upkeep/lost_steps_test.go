@@ -11,8 +11,8 @@ import (
 
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 var (

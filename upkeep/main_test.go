@@ -3,7 +3,7 @@ package upkeep_test
 import (
 	"testing"
 
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 func TestMain(m *testing.M) { enginetest.Main(m) }

@@ -10,9 +10,9 @@ import (
 	"alsbot/internal/model"
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // Maintenance mode that was left on is said once, with the run that turned it

@@ -11,9 +11,9 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
 	"alsbot/upkeep"
-	"alsbot/upkeep/enginetest"
 )
 
 // ended returns the kinds of the rows that the end of runs adds to the outbox.

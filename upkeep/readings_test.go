@@ -8,7 +8,7 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 // The cluster's channel hears once that a backup is gone, and once that it is

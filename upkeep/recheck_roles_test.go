@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // fall sets the state of the core's router.

@@ -7,8 +7,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // What ended longer ago than keep_runs goes, with its output and its indexes.

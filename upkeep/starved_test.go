@@ -10,8 +10,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // What can't be cleaned on one cluster's nodes keeps alsbot from no other cluster.

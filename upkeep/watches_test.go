@@ -9,8 +9,8 @@ import (
 	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/store"
-	"alsbot/upkeep/enginetest"
 )
 
 // oldBackup gives the cluster a verified backup that is too old.

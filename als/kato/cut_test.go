@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/katotest"
+	"alsbot/sim/katotest"
 )
 
 // An output may be cut off anywhere, since kato may be killed at any time, and

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/katotest"
+	"alsbot/sim/katotest"
 )
 
 func TestReadPatches(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
-	"alsbot/internal/katotest"
+	"alsbot/sim/katotest"
 )
 
 // Readers return everything or an error: each way to return less.

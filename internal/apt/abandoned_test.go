@@ -12,7 +12,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/apt"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 // endlessArchive returns the URL of an archive that sends its first file for ever, so that no timeout of apt ends the download.

@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 // resultOn runs a script inside a node. It doesn't log the output, which may be long.

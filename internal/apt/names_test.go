@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"alsbot/internal/apt"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 // The script on the node and Excludes have to agree on each pattern.

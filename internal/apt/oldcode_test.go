@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 func classesOf(r apt.Reading) map[string]apt.Class {

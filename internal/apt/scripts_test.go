@@ -11,7 +11,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 // run runs a script with the real apt, inside an isolated node.

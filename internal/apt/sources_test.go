@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 // follow runs the commands of a piece of advice as the login user does, and answers yes to apt's questions.

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
-	"alsbot/test/hostbed"
+	"alsbot/test/system/hostbed"
 )
 
 func adviceOf(r apt.Reading) model.Advice {

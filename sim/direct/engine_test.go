@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/upkeep/enginetest"
+	"alsbot/sim/enginetest"
 )
 
 func TestMain(m *testing.M) { enginetest.Main(m) }

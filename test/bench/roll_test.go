@@ -12,8 +12,8 @@ import (
 
 	"alsbot/internal/machine/baseline"
 	"alsbot/runs"
-	"alsbot/test/hostbed"
-	"alsbot/test/hostbot"
+	"alsbot/test/system/hostbed"
+	"alsbot/test/system/hostbot"
 )
 
 const rollSize = 40
@@ -106,7 +106,7 @@ func rollWithComparison(b *testing.B, f *figures) {
 // include the simulated hosts and Slack, and no SSH.
 func rollOfManyHosts(b *testing.B, f *figures) {
 	program := filepath.Join(b.TempDir(), "crowds")
-	timeOf(b, exec.Command("go", "test", "-c", "-vet=off", "-o", program, "../crowds"))
+	timeOf(b, exec.Command("go", "test", "-c", "-vet=off", "-o", program, "../simulated/crowds"))
 	roll := func(hosts int) (processor, memory float64) {
 		cmd := exec.Command(program, "-test.run", "^TestARollOfManyHosts$", "-hosts", fmt.Sprint(hosts))
 		cmd.Env = append(os.Environ(), "GOGC=100")

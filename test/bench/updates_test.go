@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"alsbot/runs"
-	"alsbot/test/hostbed"
-	"alsbot/test/hostbot"
+	"alsbot/test/system/hostbed"
+	"alsbot/test/system/hostbot"
 )
 
 // updatesOfEach measures `os status` on 50 hosts with real apt, beside one host and beside Ansible. All hosts share this machine's

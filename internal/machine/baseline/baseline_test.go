@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// test/systemd has the rules on real hosts. These tests have the answers that those hosts can't give.
+// test/system/systemd has the rules on real hosts. These tests have the answers that those hosts can't give.
 
 const running = "LoadState=loaded ActiveState=active SubState=running MainPID=7 InvocationID=1 "
 

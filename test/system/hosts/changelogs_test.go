@@ -1,0 +1,32 @@
+package hosts
+
+import (
+	"testing"
+
+	"alsbot/runs"
+	"alsbot/test/system/hostbed"
+)
+
+func TestAnUpdateThatNamesACVEIsASecurityUpdate(t *testing.T) {
+	s := newSite(t, 2)
+	s.Install(hostbed.Package{Name: "calm", Version: "1"}, hostbed.Package{Name: "bare", Version: "1"})
+	first := func(name string) string { return hostbed.Entry(name, "1", hostbed.Main, 300, "First release.") }
+	fixed := app("2")
+	fixed.Changelog = hostbed.Entry("app", "2", hostbed.Updates, 16, "Fix CVE-2026-1234.") + first("app")
+	s.Publish(hostbed.Updates, fixed, hostbed.Package{Name: "bare", Version: "2"},
+		hostbed.Package{Name: "calm", Version: "2", Changelog: hostbed.Entry("calm", "2", hostbed.Updates, 3, "Tidy up.") + first("calm")})
+
+	id := s.Ask("os patch --node web1")
+	s.says(s.Request(id).Text(), "Install app on", "app → 2 · waited 16 days · 1 CVE: CVE-2026-1234", "changelog of bare")
+	s.ends(s.Approve(id), runs.Succeeded)
+	s.hasExactly(s.Nodes[0], map[string]string{"app": "2", "calm": "1", "bare": "1"})
+
+	s.ends(s.Ask("os status CVE-2026-1234"), runs.Succeeded, "the fix is waiting on web2. The fix runs on web1")
+	_, text := s.status()
+	s.says(text, "1 security update is waiting on web2", "The fix for app has waited 16 days", "changelog is unknown: the package has none")
+	list, err := s.Command("changes", "--hosts").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.says(string(list), `web1 +app +1 +2 +16 +CVE-2026-1234\n$`)
+}

@@ -1,0 +1,54 @@
+package hosts
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"alsbot/runs"
+	"alsbot/test/system/hostbed"
+)
+
+// mondoohq/cnspec#3837: a vendor's new kernel counted as no security update.
+func TestAVendorsUpdateIsNeverCalledHarmless(t *testing.T) {
+	s := newSite(t, 1)
+	s.AddVendor()
+	s.Publish(hostbed.Vendors, hostbed.Kernel(newKernel)...)
+	const doubt = "archive Acme has no security suite, so alsbot can't tell whether web1 lacks a security fix in linux-image-generic"
+	hosts, text := s.status()
+	if !slices.Equal(hosts[0].Unsorted, []string{"Acme"}) || strings.Contains(text, "No security updates") {
+		t.Errorf("the reading is %+v", hosts[0])
+	}
+	s.says(text, doubt, "os patch --all")
+	s.ends(s.Ask("os patch"), runs.Succeeded, doubt)
+
+	s.Publish(hostbed.Security, app("2"))
+	s.patch("os patch", doubt, "os patch --all")
+	s.have("app", "2")
+	s.have("linux-image-generic", oldKernel)
+
+	s.patch("os patch --all")
+	_, text = s.status()
+	s.says(text, "No security updates are waiting")
+}
+
+// python-discord/infra#609: a vendor's expired key kept all security updates from a fleet.
+func TestASecurityUpdateIsInstalledDespiteAVendorsExpiredKey(t *testing.T) {
+	s := newSite(t, 1)
+	renew := s.AddVendor().ExpireKey()
+	s.Publish(hostbed.Security, app("2"))
+	const failure = `web1 couldn't refresh the source \S+ \(stable\)`
+	id := s.Ask("os patch")
+	s.says(s.Request(id).Text(), failure)
+	s.ends(s.Approve(id), runs.Succeeded, failure, "sudo apt-get update")
+	s.have("app", "2")
+	hosts, text := s.status()
+	if len(hosts[0].Unrefreshed) != 1 || strings.Contains(text, "No security updates") {
+		t.Errorf("the reading is %+v", hosts[0])
+	}
+	s.says(text, failure)
+
+	renew()
+	_, text = s.status()
+	s.says(text, "No security updates are waiting")
+}

@@ -1,0 +1,187 @@
+package systemd
+
+import (
+	"flag"
+	"fmt"
+	"strings"
+	"testing"
+
+	"alsbot/runs"
+	"alsbot/store/etcdtest"
+	"alsbot/test/system/hostbed"
+	"alsbot/test/system/hostbot"
+)
+
+func TestAShopThatRequiresPostgreSQLOutlivesItsUpdate(t *testing.T) {
+	s := newServers(t, 2, asInitWrites)
+	s.serve("shop", "[Unit]", "Requires="+postgres+".service", "After="+postgres+".service")
+	update := s.web1.Repack("postgresql-15", "")
+	s.Publish(hostbed.Security, update)
+
+	id := s.request("os patch", "Checks services, ports and mounts")
+	s.green(s.ends(id, runs.Succeeded), "Restarted "+postgres, "Started shop, which had stopped on web1 and web2")
+	s.have("postgresql-15", update.Version, update.Version)
+	s.onEach("systemctl is-active shop; pg_isready")
+	s.happened("web1 shop, web2 shop")
+}
+
+func TestASlowStartKeepsTheNextHostWaiting(t *testing.T) {
+	s := newPlainSite(t, 2, asInitWrites)
+	s.serve("shop", "ExecStartPre=/bin/sh -c '[ ! -e /var/slow ] || { sleep 90; note ready; }'")
+	s.web1.Write("/var/slow", "")
+	s.publishRebooting("2")
+
+	s.green(s.patch("os patch"))
+	s.says(s.Journal(), "^(web1 \\w+, )+web1 ready, web2")
+	s.rebooted("web1", "web2")
+}
+
+func TestAVersionThatCrashesReachesOneHost(t *testing.T) {
+	s := newPlainSite(t, 2, asInitWrites)
+	s.serve("shop", "Restart=always", "ExecStart=",
+		"ExecStart=/bin/sh -c '[ -e /etc/shop.bad ] || exec sleep infinity; sleep 25; echo out of stock; sleep 0.5; exit 1'")
+	s.publishDoing("2", "touch /etc/shop.bad")
+
+	s.fails("os patch", "shop keeps crashing on web1", "out of stock", "web2 is untouched")
+	s.have("libshop", "2", "1")
+}
+
+func TestACrashLoopOnALaterHostFailsTheRoll(t *testing.T) {
+	s := newPlainSite(t, 2, `roll: {observe: 8s, undrain: [{name: join, run: [sh, -c, "touch /tmp/traffic; sleep 4"]}]}`+"\n")
+	s.serve("shop", "Restart=always", "ExecStart=",
+		"ExecStart=/bin/sh -c '[ -e /etc/shop.bad ] || exec sleep infinity; until [ -e /tmp/traffic ]; do sleep 0.2; done; sleep 3; exit 1'")
+	s.Nodes[1].Write("/etc/shop.bad", "")
+	s.fails("restart shop", "web2 had passed its turn, but shop keeps crashing")
+}
+
+func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
+	s := newServers(t, 2, brief)
+	old := s.web1.Versions()["nginx"]
+	update := s.web1.Repack("nginx", `[ $(hostname) != web1 ] || trap 'systemctl stop nginx; echo "gone on;" >/etc/nginx/conf.d/new.conf' EXIT`)
+	common := s.web1.Repack("nginx-common", "")
+	s.Publish(hostbed.Security, update, common)
+
+	id := s.Approve(s.Ask("os patch"))
+	s.Await("the update", func() bool { return s.web1.Has("/etc/nginx/conf.d/new.conf") })
+	s.Restart()
+	const offer = "restart nginx.service --node web1 @web"
+	s.warns(s.ends(id, runs.Failed), "nginx didn't come back on web1", "unknown directive", offer)
+	for _, command := range []string{"retry " + id, "os patch --all", "os reboot --all --node web2"} {
+		s.refuses(command, "nginx didn't come back", offer, "acknowledge "+id)
+	}
+	s.have("nginx", update.Version, old)
+
+	s.fails(offer, "nginx didn't start on web1", "unknown directive")
+	s.web1.Run("rm /etc/nginx/conf.d/new.conf")
+	s.says(s.patch(offer), "Restarted nginx on web1", "retry "+id)
+	s.green(s.patch("retry "+id), "Restarted nginx on web2")
+	s.onEach("curl -fs http://localhost/")
+	s.green(s.ask("status"))
+}
+
+func TestTheBaselineSurvivesATakeover(t *testing.T) {
+	etcd := etcdtest.Start(t, 1)
+	s := newSiteWith(t, hostbot.Options{Hosts: 1, Cluster: brief, Systemd: suite, Etcd: etcd.Endpoints()})
+	s.publishDoing("2", "systemctl stop nginx; touch /run/held; while [ -e /run/held ]; do sleep 0.1; done")
+	id := s.Approve(s.Ask("os patch"))
+	s.Await("dpkg", func() bool { return s.web1.Has("/run/held") })
+	s.TakeOver()
+	s.web1.Run("rm /run/held")
+
+	s.green(s.ends(id, runs.Succeeded), "Started nginx")
+	s.web1.Run("systemctl is-active nginx")
+}
+
+func TestEachKindOfLossStopsTheRollUntilItIsAccepted(t *testing.T) {
+	s := newPlainSite(t, 1, brief+"os: {never_restart: [ledger]}\n")
+	s.serve("ledger")
+	s.serve("managed")
+	s.web1.Write("/etc/systemd/system/rules.service",
+		"[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/test ! -e /etc/rules.bad\n[Install]\nWantedBy=multi-user.target\n")
+	s.web1.Run(`systemctl disable managed; systemctl enable --now rules
+		mkdir '/srv/my data'; printf '%s\n' 'data /srv/my\040data tmpfs nofail 0 0' >>/etc/fstab; mount '/srv/my data'`)
+	s.Install(hostbed.Package{Name: "app", Version: "0"})
+	for i, loss := range []struct{ script, says string }{
+		{"systemctl stop ledger", "ledger didn't come back on web1"},
+		{"systemctl stop managed", "managed didn't come back on web1"},
+		{"touch /etc/rules.bad; systemctl restart rules || true", "rules didn't come back on web1"},
+		{"umount '/srv/my data'", "/srv/my data isn't mounted on web1"},
+		{"echo 'server { listen 127.0.0.1:80; }' >/etc/nginx/sites-enabled/default; systemctl restart nginx", "nginx .* port 80 on web1"},
+		{"echo 'gone on;' >/etc/nginx/conf.d/new.conf", "nginx no longer passes its config test on web1"},
+	} {
+		s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: fmt.Sprint(i + 1), Postinst: loss.script})
+		id := s.fails("os patch", loss.says)
+		s.Say("acknowledge " + id)
+	}
+	s.happened("") // Neither ledger nor managed was started.
+	s.web1.Run("rm /etc/nginx/conf.d/new.conf")
+	s.green(s.patch("os patch"))
+}
+
+func TestARemovedOrRenamedServiceIsOnlyReported(t *testing.T) {
+	s := newPlainSite(t, 1, brief)
+	const dir = "/usr/lib/systemd/system/"
+	const unit = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
+	s.Install(hostbed.Package{Name: "app", Version: "1", Postinst: "systemctl enable --now old dropped",
+		Contents: map[string]string{dir + "old.service": unit, dir + "dropped.service": unit}})
+	s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "2",
+		Preinst: "systemctl disable --now old dropped", Postinst: "systemctl enable --now new",
+		Contents: map[string]string{dir + "old.service": unit, dir + "new.service": unit}})
+
+	s.warns(s.patch("os patch"), "dropped no longer exists on web1", "old is now called new on web1")
+}
+
+func TestWhatCannotBeComparedIsSaid(t *testing.T) {
+	t.Run("ss", func(t *testing.T) {
+		s := newPlainSite(t, 1, brief)
+		s.web1.Run("rm /usr/bin/ss")
+		s.publishDoing("2", "systemctl stop nginx")
+		s.green(s.patch("os patch"), "Ports can't be compared on web1", "Started nginx")
+	})
+	t.Run("systemd", func(t *testing.T) {
+		s := newSiteWith(t, hostbot.Options{Hosts: 1})
+		s.publishRebooting("2")
+		id := s.request("os patch", "Checks only that each host answers")
+		s.green(s.ends(id, runs.Succeeded), "can't be compared on web1: no systemd")
+	})
+}
+
+var healthyRolls = flag.Int("rolls", 1, "the number of healthy rolls in a row; more than one also runs them on Debian 13")
+
+// Every other roll reboots, and the rest restart nginx, PostgreSQL and the shop.
+func TestHealthyRollsRaiseNoAlarm(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{suite, debian13}[:min(*healthyRolls, 2)] {
+		t.Run(release, func(t *testing.T) {
+			s := newSiteWith(t, hostbot.Options{Hosts: 2, Cluster: asInitWrites, Systemd: release, Servers: true})
+			s.serve("shop")
+			const enabled = "\n[Install]\nWantedBy=multi-user.target\n"
+			for _, host := range s.Nodes {
+				host.Write("/etc/systemd/system/ancient.service", "[Service]\nExecStart=/bin/false"+enabled)
+				host.Write("/etc/systemd/system/warmup.service", "[Service]\nExecStart=/bin/sleep 12"+enabled)
+				host.Write("/etc/systemd/system/flaky.service", "[Service]\nExecStart=/bin/sh -c 'sleep 25; exit 1'\n")
+				host.Write("/etc/systemd/system/flaky.timer", "[Timer]\nOnActiveSec=1\nOnUnitInactiveSec=5\nAccuracySec=1"+enabled)
+			}
+			s.onEach(`systemctl enable --now ancient warmup flaky.timer
+				systemctl add-wants multi-user.target anacron.timer; systemctl start anacron.timer
+				mkdir /srv/data; echo 'data /srv/data tmpfs defaults 0 0' >>/etc/fstab; mount /srv/data`)
+			for i := range *healthyRolls {
+				s.onEach("uuidd --time; timedatectl; hostnamectl") // These start services through a socket and through the bus.
+				if version := fmt.Sprint(i + 2); i%2 == 0 {
+					s.publishRebooting(version)
+				} else {
+					s.publishDoing(version, "systemctl restart nginx postgresql")
+				}
+				id := s.Approve(s.Ask("os patch"))
+				text := s.ends(id, runs.Succeeded)
+				s.green(text)
+				if warnings := s.End(id).Plan.Warnings(); len(warnings) > 0 || strings.Contains(text, "had stopped") {
+					t.Errorf("roll %d has started a service, or has the warnings %v", i+1, warnings)
+				}
+			}
+			if reboots := len(s.Reboots()); reboots != (*healthyRolls+1)/2*len(s.Nodes) {
+				t.Errorf("there were %d reboots", reboots)
+			}
+		})
+	}
+}
