@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Package is an installed package of a node's operating system.
@@ -80,7 +81,9 @@ func savePackages(root string, all []Package) error {
 func releaseFiles(plain bool) map[string]string {
 	version := "12.04"
 	if plain {
-		version = "26.04"
+		// Plain hosts run a release that still has support. A long-term release comes in every even year, and has five years.
+		lastYear := time.Now().Year() - 1
+		version = fmt.Sprintf("%d.04", max(2026, lastYear-lastYear%2)-2000)
 	}
 	return map[string]string{
 		"etc/os-release":                        fmt.Sprintf("NAME=\"Ubuntu\"\nID=ubuntu\nVERSION_ID=%q\n", version),
