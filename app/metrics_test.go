@@ -19,6 +19,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/runs"
+	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
@@ -115,13 +116,13 @@ func TestMetricsDocument(t *testing.T) {
 // A success that a wrong clock has dated in the future isn't new until that day.
 func TestASuccessOfTomorrowHasNoAge(t *testing.T) {
 	cfg := play(t)
-	cfg.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"}}
+	cfg.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "version"}}
 	st, err := app.OpenStore(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = st.Update(t.Context(), func(tx store.Tx) error {
-		return runs.Schedules.Put(tx, "yearly", runs.Schedule{Name: "yearly", Good: time.Now().Add(24 * time.Hour)})
+		return runs.Schedules.Put(tx, "nightly", runs.Schedule{Name: "nightly", Good: time.Now().Add(24 * time.Hour)})
 	})
 	if err = errors.Join(err, st.Close()); err != nil {
 		t.Fatal(err)

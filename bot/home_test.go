@@ -42,12 +42,14 @@ func TestRunNowRunsWhatHomeShows(t *testing.T) {
 // alsbot keeps a Home tab up to date only for a while, so the tab says when it was made.
 func TestHomeSaysOfWhenItIs(t *testing.T) {
 	t.Parallel()
+	asOfNow := func() string { return "As of " + time.Now().UTC().Format(time.DateOnly) }
+	asOfStart := asOfNow() // Midnight may pass during the test.
 	s := newStage(t, nil)
 	if err := s.ws.OpenHome(s.ctx, ann); err != nil {
 		t.Fatal(err)
 	}
 	s.until("the page is there", func() bool { _, ok := s.ws.Home(ann); return ok })
-	if v, _ := s.ws.Home(ann); !strings.Contains(v.Text(), "As of "+time.Now().UTC().Format("2006-01-02")) {
+	if v, _ := s.ws.Home(ann); !strings.Contains(v.Text(), asOfStart) && !strings.Contains(v.Text(), asOfNow()) {
 		t.Error(v.Text())
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"alsbot/sim/faraway"
 )
 
 func read(t *testing.T, path string) string {
@@ -91,7 +93,7 @@ func TestTheUnitRestartsAfterACrash(t *testing.T) {
 	if env == nil {
 		t.Fatal("the unit sets no environment")
 	}
-	cmd := alsbotWith(t, read(t, "../config.example.yaml"), "serve")
+	cmd := alsbotWith(t, faraway.Schedules(read(t, "../config.example.yaml")), "serve")
 	cmd.Env = append(cmd.Env, env[1], "ALSBOT_ADMIN__LISTEN=127.0.0.1:0", "ALSBOT_SLACK__API_URL=http://127.0.0.1:1/")
 	log, err := cmd.StderrPipe()
 	if err != nil {

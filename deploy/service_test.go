@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"alsbot/sim/faraway"
 )
 
 // withSystemd makes a system look as if systemd ran. systemctl is the real one for what only needs files. It
@@ -63,7 +65,7 @@ func TestTheRpmNeedsNoToolOfDebian(t *testing.T) {
 func TestTheConfigOfTheFirstCluster(t *testing.T) {
 	s := start(t, filepath.Dir(built(t, "*.deb")))
 	config := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "../docs/cluster.md"))[1]
-	config = strings.NewReplacer("-example", "-1", "10.0.0.10:22", "127.0.0.1:1").Replace(config)
+	config = strings.NewReplacer("-example", "-1", "10.0.0.10:22", "127.0.0.1:1").Replace(faraway.Schedules(config))
 	const env = "export ALSBOT_SLACK__API_URL=http://127.0.0.1:1/ ALSBOT_ADMIN__LISTEN=127.0.0.1:0\n"
 	s.run("dpkg --no-triggers --install /packages/*.deb; install -d -o alsbot /run/alsbot")
 	s.run("cat >/etc/alsbot/config.yaml <<'END'\n" + config + "END")

@@ -10,6 +10,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/faraway"
 )
 
 func TestWhoamiAndClusters(t *testing.T) {
@@ -95,7 +96,7 @@ func TestRetryMeansWhatWasTyped(t *testing.T) {
 		c.Access.Operator = []string{"U0ANN", "U0EVE"}
 		c.Clusters = append(c.Clusters, c.Clusters[0])
 		c.Clusters[1].Name, c.Clusters[1].Channel = "staging", "C0STAGING"
-		c.Schedules = []config.Schedule{{Name: "weekly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "restart router"}}
+		c.Schedules = []config.Schedule{{Name: "weekly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "restart router"}}
 	})
 	id := h.Run("U0ANN", `restart router --reason "the release" @prod`)
 	h.Until(id, runs.Awaiting)
@@ -149,7 +150,7 @@ func TestClustersThatOneMayNotSeeAreNotNamed(t *testing.T) {
 		c.Clusters[1].Access = config.Access{Viewer: []string{"U0ANN"}, Operator: []string{"U0ANN"}, Approver: []string{"U0BOB"}}
 		c.Clusters[0].Access = config.Access{Viewer: []string{"U0ANN", "U0DAN"}}
 		slices.Reverse(c.Clusters)
-		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "secret", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"}}
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "secret", Cron: faraway.Cron(), Timezone: "UTC", Command: "version"}}
 	})
 	id := h.Run("U0ANN", "restart router @secret")
 	h.Until(id, runs.Awaiting)

@@ -14,6 +14,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/faraway"
 	"alsbot/sim/scene"
 )
 
@@ -157,8 +158,8 @@ func TestComingIsOnlyForThoseWhoSeeTheCluster(t *testing.T) {
 		other := c.Clusters[0]
 		other.Name, other.Access = "secret", config.Access{Viewer: []string{"U0ANN"}, Operator: []string{"U0ANN"}}
 		c.Clusters = append(c.Clusters, other)
-		c.Schedules = []config.Schedule{{Name: "hidden", Cluster: "secret", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"},
-			{Name: "open", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"}}
+		c.Schedules = []config.Schedule{{Name: "hidden", Cluster: "secret", Cron: faraway.Cron(), Timezone: "UTC", Command: "version"},
+			{Name: "open", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "version"}}
 	})
 	h.Until(h.Run("U0ANN", `maintenance on --at "in 2h" @secret`), runs.Queued)
 	for person, want := range map[string]int{"U0ANN": 3, "U0DAN": 1} {

@@ -71,8 +71,8 @@ func TestWhoMayDecide(t *testing.T) {
 	if ans := h.Press("U0BOB", id, false); ans.Bad {
 		t.Errorf("reject: %s", ans.Text)
 	}
-	h.Until(id, runs.Rejected)
-	if ans := h.Press("U0CAT", id, true); !ans.Bad || !strings.Contains(ans.Text, "already decided") || !strings.Contains(ans.Text, time.Now().UTC().Format(" at 2006-")) {
+	year := h.Until(id, runs.Rejected).Ended.UTC().Format(" at 2006-")
+	if ans := h.Press("U0CAT", id, true); !ans.Bad || !strings.Contains(ans.Text, "already decided") || !strings.Contains(ans.Text, year) {
 		t.Errorf("a press after the decision: %+v", ans)
 	}
 	h.Called(0, "patch", "install")

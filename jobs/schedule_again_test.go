@@ -12,6 +12,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
@@ -48,7 +49,7 @@ func TestAScheduleThatComesBackHasMissedNothing(t *testing.T) {
 func TestAnotherCommandIsNoRecovery(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "export cluster"}}
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "export cluster"}}
 	})
 	settled(h, "nightly", time.Now().Add(-time.Hour))
 	h.Offline(func(tx store.Tx) error {
@@ -89,7 +90,7 @@ func TestALongGapHoldsUpNobody(t *testing.T) {
 func TestASchedulesNameOfAClusterThatOneMayNotSee(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"}}
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "version"}}
 		c.Clusters = append(c.Clusters, c.Clusters[0])
 		c.Clusters[1].Name, c.Clusters[1].Channel = "open", "C0OPEN"
 		c.Clusters[0].Access = config.Access{Viewer: []string{"U0ANN"}, Operator: []string{"U0ANN"}}
@@ -162,7 +163,7 @@ func TestTheEndOfAnEarlierCommandIsNoFailure(t *testing.T) {
 	h.Eventually("schedules", "a run of it", func(tx store.Tx) (bool, error) { err := known(tx); return s.Run != "", err })
 	h.Begun(s.Run)
 	h.Stop()
-	h.Config.Schedules[0].Command, h.Config.Schedules[0].Cron = "version", "0 0 1 1 *"
+	h.Config.Schedules[0].Command, h.Config.Schedules[0].Cron = "version", faraway.Cron()
 	h.Open()
 	settled(h, "nightly", time.Now().Add(-time.Hour))
 	h.Eventually("schedules", "the new command", func(tx store.Tx) (bool, error) { err := known(tx); return s.Command == "version @prod", err })
@@ -210,10 +211,10 @@ func TestARestoredStoreDoesNotKnowWhatRan(t *testing.T) {
 func TestAPauseIsToldWhereTheScheduleReports(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "export cluster"}}
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "export cluster"}}
 	})
 	h.Eventually("schedules", "the schedule", func(tx store.Tx) (bool, error) {
-		_, met, err := runs.Schedules.Get(tx, "yearly")
+		_, met, err := runs.Schedules.Get(tx, "nightly")
 		return met, err
 	})
 	for _, tt := range []struct {
@@ -221,9 +222,10 @@ func TestAPauseIsToldWhereTheScheduleReports(t *testing.T) {
 		told             int
 	}{{"pause", "", 1}, {"pause", "", 1}, {"resume", "D0ANN", 2}, {"pause", "C0PROD", 3}} { // a form there answers only the person
 		ans, err := h.Engine.Ask(t.Context(), jobs.Ask{
-			Key: fmt.Sprint(tt), By: enginetest.Slack("U0ANN"), Text: "schedule " + tt.command + " yearly", Origin: runs.Origin{Channel: tt.channel},
+			Key: fmt.Sprint(tt), By: enginetest.Slack("U0ANN"), Text: "schedule " + tt.command + " nightly",
+			Origin: runs.Origin{Channel: tt.channel},
 		})
-		if told := strings.Count(strings.Join(h.Posted(), "\n"), "Schedule yearly"); err != nil || ans.Bad || told != tt.told {
+		if told := strings.Count(strings.Join(h.Posted(), "\n"), "Schedule nightly"); err != nil || ans.Bad || told != tt.told {
 			t.Errorf("%s in %q: %+v, %v; the channel was told %d times", tt.command, tt.channel, ans, err, told)
 		}
 	}
@@ -234,16 +236,16 @@ func TestAPauseIsToldWhereTheScheduleReports(t *testing.T) {
 func TestAPauseNamesTheRunThatContinues(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "restart router"}}
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "restart router"}}
 	})
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)
 	h.Offline(func(tx store.Tx) error { // as if the schedule had requested it
-		s, _, err := runs.Schedules.Get(tx, "yearly")
+		s, _, err := runs.Schedules.Get(tx, "nightly")
 		s.Run = id
-		return errors.Join(err, runs.Schedules.Put(tx, "yearly", s))
+		return errors.Join(err, runs.Schedules.Put(tx, "nightly", s))
 	})
-	if ans := h.Ask("U0ANN", "schedule pause yearly"); !strings.Contains(ans.Text, "`cancel "+id+"`") {
+	if ans := h.Ask("U0ANN", "schedule pause nightly"); !strings.Contains(ans.Text, "`cancel "+id+"`") {
 		t.Errorf("the answer is %q", ans.Text)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
@@ -49,7 +50,8 @@ func TestAMonitorThatIsGoneIsTold(t *testing.T) {
 		_, _ = io.WriteString(w, "OK (not found)")
 		return false
 	})
-	h := newRig(t, &config.Config{Schedules: []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 3 * * *", Timezone: "UTC", Ping: config.Secret(rc.URL + "/uuid"), PingPrivate: true}}})
+	h := newRig(t, &config.Config{Schedules: []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC",
+		Ping: config.Secret(rc.URL + "/uuid"), PingPrivate: true}}})
 	h.write(func(tx store.Tx) error {
 		return runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: "abc", Cluster: "prod", Text: "Started: export cluster @prod"}, runs.PingOf("nightly"))
 	})

@@ -18,6 +18,7 @@ import (
 	"alsbot/config"
 	"alsbot/notify"
 	"alsbot/runs"
+	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
@@ -287,18 +288,19 @@ func TestGivingUpIsOnRecord(t *testing.T) {
 func TestALateSuccessIsNotTheNextOne(t *testing.T) {
 	t.Parallel()
 	rc := receive(t, nil)
-	h := newRig(t, &config.Config{Schedules: []config.Schedule{{Name: "hourly", Cron: "0 * * * *", Timezone: "UTC", Ping: config.Secret(rc.URL + "/uuid"), PingPrivate: true}}})
-	for i, late := range []time.Duration{2 * time.Hour, 0} {
+	h := newRig(t, &config.Config{Schedules: []config.Schedule{{Name: "nightly", Cron: faraway.Cron(), Timezone: "UTC",
+		Ping: config.Secret(rc.URL + "/uuid"), PingPrivate: true}}})
+	for i, late := range []time.Duration{18 * time.Hour, 0} { // The last scheduled time was half a day ago.
 		for k, s := range []runs.Signal{runs.SignalSuccess, runs.SignalFail} {
-			n := runs.Notification{Seq: uint64(2*i + k), To: "ping:hourly", Signal: s, Text: late.String(), At: time.Now().Add(-late)}
+			n := runs.Notification{Seq: uint64(2*i + k), To: "ping:nightly", Signal: s, Text: late.String(), At: time.Now().Add(-late)}
 			h.write(func(tx store.Tx) error {
-				return store.Bucket[runs.Notification]{Name: "notifications"}.Put(tx, fmt.Sprintf("ping:hourly/%016x", n.Seq), n)
+				return store.Bucket[runs.Notification]{Name: "notifications"}.Put(tx, fmt.Sprintf("ping:nightly/%016x", n.Seq), n)
 			})
 		}
 	}
 	h.start()
-	h.sent("ping:hourly")
-	if got, want := rc.all(), []string{"/uuid/fail 2h0m0s", "/uuid 0s", "/uuid/fail 0s"}; !slices.Equal(got, want) {
+	h.sent("ping:nightly")
+	if got, want := rc.all(), []string{"/uuid/fail 18h0m0s", "/uuid 0s", "/uuid/fail 0s"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
@@ -23,7 +24,7 @@ import (
 func TestNothingKeepsAFormerName(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 3 1 1 *", Timezone: "UTC", Command: "export cluster"}}
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "export cluster"}}
 		c.Notify = []config.Notify{{Name: "oncall", On: []string{"failed"}}}
 	})
 	var ids []string

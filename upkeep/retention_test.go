@@ -8,6 +8,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
@@ -72,7 +73,7 @@ func TestRetentionIsInTheAuditLog(t *testing.T) {
 func TestTheLedgerIsBounded(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"}}
+		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "version"}}
 	})
 	const kept = 20_000
 	key := func(i int) string { return fmt.Sprintf("often/2020%010d", i) }

@@ -22,6 +22,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/copies/s3test"
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
@@ -140,6 +141,9 @@ import (
 //	edit-record BUCKET KEY OLD NEW     replace the first OLD in a record by NEW
 //	drop-record BUCKET KEY             remove a record
 //
+// Scripts run on the real clock. $FAR_HOUR is an hour in UTC and $FAR_DAY is a weekday that don't come while a script runs. They
+// work in extra.yaml too, as in cron: "0 $FAR_HOUR * * *".
+//
 // $N10 to $N13 are the root directories of the nodes, $F10 to $F12 those of
 // @fresh, $W1 to $W3 those of @web. Testscript's own words, kill and stop among them, win over ours.
 
@@ -226,6 +230,8 @@ func setUp(env *testscript.Env) error {
 	env.Values["stage"] = st
 	env.Setenv("ME", app.OwnAccount())
 	env.Setenv("CHANNEL", "")
+	env.Setenv("FAR_HOUR", strconv.Itoa(faraway.Hour()))
+	env.Setenv("FAR_DAY", faraway.Weekday())
 	deploy, err := filepath.Abs("../../deploy")
 	if err != nil {
 		return err
@@ -305,7 +311,7 @@ func (st *stage) startScene(ts *testscript.TestScript, args []string) {
 		o.Profile = applySceneArg(&o, a)
 	}
 	if extra, err := os.ReadFile(filepath.Join(st.dir, "extra.yaml")); err == nil {
-		o.Extra = string(extra)
+		o.Extra = strings.NewReplacer("$FAR_HOUR", ts.Getenv("FAR_HOUR"), "$FAR_DAY", ts.Getenv("FAR_DAY")).Replace(string(extra))
 	}
 	var err error
 	st.scene, err = scene.Start(o)

@@ -55,7 +55,7 @@ func run(ctx context.Context, args []string) error {
 	} else if err != nil {
 		return err
 	}
-	return demo(ctx, scene.Options{Listen: *listen, Profile: *profile, Foreign: *foreign}, *replicas)
+	return demo(ctx, scene.Options{Listen: *listen, Profile: *profile, Foreign: *foreign, Extra: extra}, *replicas)
 }
 
 // bot runs alsbot serve. The demo starts it as a process of its own.
@@ -99,7 +99,7 @@ watch: {every: 10s}
 notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
 `
 
-// demo runs the scene, of which the flags have chosen the address and the kato.
+// demo runs the scene, of which the caller has chosen the address, the kato and the additions to the config.
 func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 	return withDemo(ctx, chosen, replicas, func(d *director) {
 		fmt.Print(d.welcome())
@@ -124,7 +124,7 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 	// Reads answer in the channel. A private answer with a long output would send a newcomer to a direct message.
 	d.scene, err = scene.Start(scene.Options{
 		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign, Patience: chosen.Patience,
-		Pace: pace, Extra: extra, Web: true, WebStaging: true, Stages: true,
+		Pace: pace, Extra: chosen.Extra, Web: true, WebStaging: true, Stages: true,
 		Suggest: suggest, Controls: d.controls(), Hints: sharedHints, Paths: paths,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
@@ -28,7 +29,7 @@ func TestTheDailyReportFitsOnTwoScreens(t *testing.T) {
 		name := fmt.Sprintf("prod-europe-%d", i)
 		names, raw = append(names, name), append(raw, strings.Replace(prod, "name: prod", "name: "+name, 1)...)
 	}
-	p.must(os.WriteFile(d.scene.Config, append(raw, extra...), 0o600))
+	p.must(os.WriteFile(d.scene.Config, append(raw, faraway.Schedules(extra)...), 0o600))
 	d.bot.env = []string{"ALSBOT_WATCH__EVERY=0"}
 	p.must(d.start(t.Context()))
 	p.Scene, p.film = d.scene, browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))

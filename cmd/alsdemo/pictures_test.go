@@ -13,6 +13,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/store"
@@ -58,7 +59,8 @@ func arrive(t *testing.T) film {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- demo(ctx, scene.Options{Listen: address, Profile: node.ALS13}, false) }()
+	options := scene.Options{Listen: address, Profile: node.ALS13, Extra: faraway.Schedules(extra)}
+	go func() { ended <- demo(ctx, options, false) }()
 	t.Cleanup(func() {
 		stop()
 		if err := <-ended; err != nil {

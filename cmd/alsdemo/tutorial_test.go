@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
@@ -47,7 +48,7 @@ func TestTutorial(t *testing.T) {
 		t.Fatalf("building alsbot: %v\n%s", err, out)
 	}
 	// A busy machine may need more than Slack's three seconds to acknowledge a command.
-	options := scene.Options{Profile: node.ALS13, Patience: *stepLimit}
+	options := scene.Options{Profile: node.ALS13, Patience: *stepLimit, Extra: faraway.Schedules(extra)}
 	err = withDemo(t.Context(), options, false, func(d *director) {
 		if !*paced {
 			hurry := func(s *node.State) { s.Pace = 0 }

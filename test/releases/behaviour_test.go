@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 )
@@ -52,7 +53,7 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	}
 	hasGroups := strings.Contains(example, "\ngroups:")
 	if hasGroups {
-		options.Extra += fmt.Sprintf(severalClusters, farthestHour())
+		options.Extra += fmt.Sprintf(severalClusters, faraway.Hour())
 	}
 	var err error
 	s.Scene, err = scene.Start(options)

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -18,6 +17,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -220,6 +220,7 @@ func (s *stage) messages() (all []workspace.Message) {
 // isn't started.
 func play(t *testing.T, release string) *stage {
 	t.Helper()
+	avoidWindow()
 	takePlace(t)
 	age := unpack(t, filepath.Join(release, "store.tgz"))
 	rejuvenate(t, filepath.Join(place, "alsbot.db"), age)
@@ -229,22 +230,19 @@ func play(t *testing.T, release string) *stage {
 // playAsRecorded is play without moving any time. The audit log then still matches the records, but requests have expired.
 func playAsRecorded(t *testing.T, release string) *stage {
 	t.Helper()
+	avoidWindow()
 	takePlace(t)
 	unpack(t, filepath.Join(release, "store.tgz"))
 	return set(t, release)
 }
 
-// farthestHour is the hour in UTC that is half a day from now. These tests run on the real clock, and a daily schedule with this
-// hour neither fires nor catches up during one.
-func farthestHour() int { return (time.Now().UTC().Hour() + 12) % 24 }
-
 // dailyLine matches the start of a daily cron line, in a config and in a stored schedule.
 var dailyLine = regexp.MustCompile(`"0 \d+ \* \* \*`)
 
-// moveNightly moves the fixture's nightly export to the farthest hour, and returns the config with that hour. The stored schedule
+// moveNightly moves the fixture's nightly export half a day away, and returns the config with that hour. The stored schedule
 // gets it too, because a schedule starts over when its line changes.
 func (s *stage) moveNightly(config []byte) []byte {
-	line := fmt.Appendf(nil, `"0 %d * * *`, farthestHour())
+	line := []byte(`"` + faraway.Cron())
 	db, err := bolt.Open(s.path("alsbot.db"), 0o600, &bolt.Options{Timeout: time.Second})
 	s.check(err)
 	err = db.Update(func(tx *bolt.Tx) error {
@@ -254,6 +252,17 @@ func (s *stage) moveNightly(config []byte) []byte {
 	})
 	s.check(errors.Join(err, db.Close()))
 	return dailyLine.ReplaceAll(config, line)
+}
+
+// avoidWindow waits until the fixtures' maintenance window, Sun 04:00-04:01 UTC, has passed, if a test could meet it. The window
+// can't be moved as the nightly export is, because the recorded approvals are bound to it.
+func avoidWindow() {
+	const window, longestTest = time.Minute, 3 * time.Minute
+	now := time.Now().UTC()
+	closes := time.Date(now.Year(), now.Month(), now.Day(), 4, 1, 0, 0, time.UTC)
+	if left := closes.Sub(now); now.Weekday() == time.Sunday && left < longestTest+window {
+		time.Sleep(left)
+	}
 }
 
 // set starts the cluster and the workspace of an installation that is in its place.

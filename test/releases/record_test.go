@@ -19,6 +19,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
@@ -212,7 +213,7 @@ schedules:
   - {name: pulse, cluster: prod, cron: "*/10 * * * * *", timezone: Europe/Berlin, command: version}
   - {name: nightly, cluster: prod, cron: "0 %d * * *", timezone: UTC, command: export cluster, catch_up: 6h}
   - {name: paused, cluster: prod, cron: "*/10 * * * * *", timezone: UTC, command: patch status}
-`, farthestHour())
+`, faraway.Hour())
 
 // live is the life of a release until its last moment.
 func (s *stage) live(hasGroups bool) {

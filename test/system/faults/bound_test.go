@@ -68,9 +68,12 @@ func bound(t *testing.T, r *report) {
 	}
 }
 
+// backupTaken is part of the key of the backup, so a second call of putBackup replaces the record of the first.
+var backupTaken = time.Now().UTC().Truncate(time.Second)
+
 // putBackup records a verified backup of the cluster, and why it is gone.
 func (d *engineBed) putBackup(gone string) error {
-	at := time.Now().UTC().Truncate(time.Hour)
+	at := backupTaken
 	return d.st.Update(context.Background(), func(tx store.Tx) error {
 		return store.Bucket[runs.Backup]{Name: "backups"}.Put(tx, "c0/"+runs.TimeKey(at), runs.Backup{
 			Run: "backup0000", Operation: "export cluster", Cluster: "c0", Path: "/mnt/nas/a.tgz", Node: "10.0.0.11", Verdict: "verified", At: at, Gone: gone, GoneAt: at,

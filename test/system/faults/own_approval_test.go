@@ -18,6 +18,7 @@ import (
 	"alsbot/app"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/faraway"
 	"alsbot/sim/workspace"
 )
 
@@ -30,7 +31,7 @@ func ownApproval(t *testing.T, r *report) {
 	}
 	for _, quorum := range []int{1, 2} {
 		h := newTestbed(t, options{change: linked, extra: fmt.Sprintf("approval: {effects: [change, restart], quorum: %d}\n", quorum) +
-			"schedules:\n  - {name: yearly, cluster: c0, cron: \"0 0 1 1 *\", timezone: UTC, command: patch update}\n"})
+			"schedules:\n  - {name: nightly, cluster: c0, cron: \"" + faraway.Cron() + "\", timezone: UTC, command: patch update}\n"})
 		must(t, h.slack.SetGroupMembers("S0LEADS", ann, bob, cat))
 		h.start()
 		for name, try := range h.waysToApprove(quorum) {
@@ -59,7 +60,7 @@ func (h *testbed) waysToApprove(quorum int) map[string]func() error {
 	}
 	return map[string]func() error{
 		"the button":          own(ask("patch update @c0")),
-		"a schedule, by hand": own(ask("schedule run yearly")),
+		"a schedule, by hand": own(ask("schedule run nightly")),
 		"the command line": own(func() (string, error) {
 			ans, err := h.askLocal("patch update @c0")
 			return ans.Run, err
