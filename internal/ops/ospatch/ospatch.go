@@ -2,6 +2,7 @@
 package ospatch
 
 import (
+	"maps"
 	"time"
 
 	"alsbot/internal/apt"
@@ -49,8 +50,13 @@ func probes(c model.Cluster, id model.StepID, names []string, argv []string) (st
 // readNodes reads the results of one step on some nodes. A node without a result has a problem.
 func readNodes(c model.Cluster, rs model.Results, id model.StepID, names []string) (nodes []node) {
 	results := resultsOf(rs, id)
-	for _, name := range names {
-		nodes = append(nodes, node{Reading: apt.Read(results[c.StepNode(name)]), listedName: name}.withChangelogs(c))
+	for i, name := range names {
+		reading := apt.Read(results[c.StepNode(name)])
+		// The list of installed packages is most of a reading, so hosts that are alike share it.
+		if i > 0 && maps.Equal(reading.Installed, nodes[i-1].Installed) {
+			reading.Installed = nodes[i-1].Installed
+		}
+		nodes = append(nodes, node{Reading: reading, listedName: name}.withChangelogs(c))
 	}
 	return nodes
 }
