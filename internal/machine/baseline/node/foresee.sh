@@ -1,4 +1,3 @@
-# shellcheck shell=sh
 # Follows look.sh, and prints what decides whether a restart or a boot would succeed.
 echo host:fstab
 findmnt --fstab -rn -o TARGET,OPTIONS 2>/dev/null | sed -E 's/ (.*,)?noauto(,.*)?$/ noauto/; t; s/ .*/ auto/'

@@ -1,4 +1,3 @@
-# shellcheck shell=sh
 # Prints a host's units, ports and mounts, each below a line "host:PART". It changes nothing.
 # An argument is a unit to show even if systemd hasn't loaded it, or a file whose package is wanted.
 [ -d /run/systemd/system ] || { echo host:no-systemd; echo host:end; exit; }

@@ -1,4 +1,3 @@
-# shellcheck shell=sh
 # Starts or restarts the unit $2, as $1 says. If that fails, the output ends with the unit's journal.
 systemctl reset-failed -- "$2" 2>/dev/null
 systemctl "$1" -- "$2" && exit
