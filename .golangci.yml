@@ -1,6 +1,6 @@
 version: "2"
 run:
-  build-tags: [record, vm]
+  build-tags: [full, record, vm]
 linters:
   default: none
   enable:

@@ -10,7 +10,7 @@ GOBIN   := $(CURDIR)/bin
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS 2>/dev/null)
 
-.PHONY: help go build alsdemo install simnode compile demo demo-replicas quick test race check lint bench faults soak fuzz
+.PHONY: help go build alsdemo install simnode demo demo-replicas quick test race check lint bench faults soak fuzz
 .PHONY: test-vm generate pictures package release-check tools clean
 
 help: ## list the targets
@@ -53,31 +53,25 @@ quick test race check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
 	@go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
-# Two go commands that run at once would each compile what both need. Nothing is linked.
-compile: simnode
-	@GOGC=400 go list -export ./... >/dev/null
-
 # The race detector has nothing to see in PLAIN: no goroutines, or a program that is built without it. For all of LONG it
 # would take an hour, so it gets what -short leaves. Of the random weeks it gets two.
-ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
+ALL   = $(eval ALL := $$(shell go list -tags full ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
 OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% internal/planning/probe
-PLAIN = $(call only,als als/% config deploy report test test/bench test/simulated/crowds test/system/hosts test/releases test/simulated/truth test/simulated/week $(OPERATIONS))
+SUITES = test test/bench test/releases test/system/hosts $(addprefix test/simulated/,crowds truth week)
+PLAIN = $(call only,als als/% config deploy report $(SUITES) $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/system/faults $(MODULE)/test/system/systemd,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
-# The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(call only,jobs test/system/hosts als test/releases test/simulated/truth test/simulated/week jobs/%)
-UNITS = $(RACED) $(PLAIN)
 quick test race check: export GOGC = 400
-test: tools compile ## run every conversation and every test but those of deploy, systemd and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
-	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(UNITS))" -p 4 -parallel 4 & others=$$!; \
-	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
+test: simnode ## the quick tests of every package; they need only Go, and install nothing
+	go test -count=1 -vet=off -p 4 ./...
+	@echo "Left out: the slow tests, most conversations, and all that needs root or other programs. 'make check' runs everything."
 
 QUICK = $(call only,als als/% backups bot bot/% config config/% internal/% jobs jobs/% report runs)
-quick: simnode ## while you work: the short tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
-	go test -short -vet=off $(or $(ONLY),$(QUICK))
+quick: simnode ## while you work: the quick tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
+	go test -vet=off $(or $(ONLY),$(QUICK))
 
 race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
@@ -85,10 +79,18 @@ race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test ./test/simulated/week -race -args -weeks 2
 	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -args -hosts 40
 
+# The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
-check: UNITS = $(PLAIN)
+FIRST = $(call only,jobs test/system/hosts als test/releases test/simulated/truth test/simulated/week jobs/%)
 check: export SWEEP = all
-check: test race ## exactly what CI runs: the tests with whole sweeps, also with the race detector, the packages, real systemd, the fault list in short, and the linters
+check: ## as root, what CI runs: all tests with whole sweeps, the race detector and the linters; installs what they need
+	@[ "$$(id -u)" = 0 ] || { echo "'make check' needs root, because it boots test hosts. 'make test' needs none." >&2; exit 1; }
+	@echo "After the quick tests, this installs the Debian packages that scripts/setup lists. It starts and enables no service."
+	@SWEEP= $(MAKE) --no-print-directory test
+	@scripts/setup
+	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(PLAIN))" -p 4 -parallel 4 & others=$$!; \
+	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
+	@$(MAKE) --no-print-directory race
 	scripts/test ./deploy & packages=$$!; scripts/test ./test/system/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
 	@nice scripts/lint & lint=$$!; scripts/test ./test/system/faults; faults=$$?; wait $$lint && exit $$faults
 
@@ -97,19 +99,19 @@ lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
 
 bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/performance.md; BENCH=-short only prints a few rows
 	$(if $(filter -short,$(BENCH)),,@scripts/setup peers)
-	go test ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
+	go test -tags full ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 
 bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 	mkdir -p bin/bolt && cp $(<D)/package*.json bin/bolt
 	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
 faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (an hour on two cores)
-	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/system/faults
+	ALSBOT_FAULTS=ci go test -tags full -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/system/faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
-	go test -v -count 1 -timeout 6h ./test/simulated/week -weeks 2000
-	go test -v -count 1 -timeout 6h ./test/simulated/truth -weeks 2000
-	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/system/faults
+	go test -tags full -v -count 1 -timeout 6h ./test/simulated/week -weeks 2000
+	go test -tags full -v -count 1 -timeout 6h ./test/simulated/truth -weeks 2000
+	ALSBOT_FAULTS=soak go test -tags full -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/system/faults
 
 test-vm: ## as root: alsbot's deb patches and reboots real Debian machines under qemu; DEB=FILE names a package that is already built
 	@test/system/vm/setup
@@ -122,9 +124,9 @@ generate: ## write docs/commands.md from the catalogue
 	go run ./cmd/alsdemo commands > docs/commands.md
 
 pictures: tools ## take the pictures in docs anew, from the demo in a browser
-	@go test ./cmd/alsdemo -run TestTheConversationInPictures -count 1 -update
+	@go test -tags full ./cmd/alsdemo -run TestTheConversationInPictures -count 1 -update
 
-tools: ## install what the tests need, where that is possible
+tools: ## install what make check needs
 	@scripts/setup
 
 clean: ## remove what was built

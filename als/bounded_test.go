@@ -7,11 +7,13 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
+	"alsbot/sim/sweep"
 )
 
 // A verdict stays on record, and people read it: however much a node prints, it
 // has a size for that. What it leaves out, it says.
 func TestVerdictsAreBounded(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	long := strings.Repeat("x", 1000)
 	var names, tasks, tests, actions strings.Builder

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/sim/katotest"
+	"alsbot/sim/sweep"
 )
 
 // A damaged output is never good news. kato may be killed at any time, and its versions
@@ -138,6 +139,7 @@ func TestReadWithAnotherStatusIsNoGoodNews(t *testing.T) {
 // A change that has not happened does not succeed because a part of what
 // would show it is damaged.
 func TestDamagedProofProvesNothing(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	const where = `[{"id":1,"name":"dea-memory","roles":["dea"],"installed_on":[],"to_be_installed_on":["10.0.0.12","10.0.0.13"]}]` + "\n"
 	before := fresh().with(replies{"core$ kato restart dea": {"", 0}, "core$ kato restart dea --node 10.0.0.12": {"", 0}, "core$ kato stop dea --node 10.0.0.12": {"", 0}, "core$ kato patch revert dea-memory": {"", 0}, "core$ kato patch reset": {"", 0}})

@@ -20,6 +20,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/sim/sweep"
 )
 
 // holding returns a .tgz with a file for each path.
@@ -268,6 +269,7 @@ func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 
 // What kato says of its parts counts, whatever its status.
 func TestExportSuspectBySaying(t *testing.T) {
+	sweep.Slow(t)
 	good := holding(t, "export/main-db.sql")
 	for _, tt := range []struct {
 		name, said, verdict, want string

@@ -38,13 +38,11 @@ func shells(t *testing.T) map[string][]string {
 }
 
 // allShells returns the shells that a node may have as /bin/sh: this machine's own
-// as "sh", and the others, with busybox as the strictest one. With -short it
-// returns only "sh". For a shell that is not installed it skips a test, which CI
-// does not accept.
+// as "sh", and the others, with busybox as the strictest one. The quick tests get only "sh".
 func allShells(t *testing.T) map[string][]string {
 	t.Helper()
 	found := map[string][]string{"sh": {"/bin/sh"}}
-	if testing.Short() {
+	if !sweep.Full() {
 		return found
 	}
 	own, err := os.Stat("/bin/sh")
@@ -52,8 +50,7 @@ func allShells(t *testing.T) map[string][]string {
 	for _, name := range []string{"dash", "bash", "mksh", "busybox"} {
 		path, err := exec.LookPath(name)
 		if err != nil {
-			t.Run(name, func(t *testing.T) { t.Skipf("%s is not installed: scripts/setup installs it", name) })
-			continue
+			t.Fatalf("%s is not installed: scripts/setup installs it", name)
 		}
 		if other, err := os.Stat(path); err == nil && os.SameFile(own, other) {
 			continue // it runs as "sh"

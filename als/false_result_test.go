@@ -319,8 +319,9 @@ func falseResult(v model.Verdict, works bool, source string) string {
 }
 
 func TestNoFalseResult(t *testing.T) {
+	sweep.Slow(t)
 	styles := []string{node.ALS13 + foreign, node.ALS10 + foreign, node.ALS11}
-	if testing.Short() {
+	if !sweep.Full() {
 		styles = styles[:1]
 	}
 	for _, style := range sweep.Sample(t, 1, styles) {

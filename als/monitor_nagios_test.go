@@ -2,10 +2,6 @@ package als_test
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"os/user"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -40,7 +36,7 @@ func objects(t *testing.T, text string) []object {
 	return out
 }
 
-// The configuration defines everything that it names, and Nagios accepts it.
+// The configuration defines everything that it names.
 func TestNagios(t *testing.T) {
 	_, v := tell(t, testCluster(), "monitor nagios", nil)
 	defined := map[string][]string{}
@@ -79,16 +75,6 @@ func TestNagios(t *testing.T) {
 	if refs < 50 {
 		t.Errorf("only %d references found: the test looks in the wrong place", refs)
 	}
-	path, err := exec.LookPath("nagios4")
-	if err != nil { // Debian's place, which is not on everybody's PATH
-		path, err = exec.LookPath("/usr/sbin/nagios4")
-	}
-	t.Run("accepted", func(t *testing.T) {
-		if err != nil {
-			t.Skip("nagios4 is not installed: scripts/setup installs it")
-		}
-		acceptedBy(t, path, v.Report)
-	})
 }
 
 // Severities are counted by their word. Anything else is unknown, and urgent.
@@ -113,23 +99,5 @@ func TestNagiosQuotes(t *testing.T) {
 	_, v := tell(t, c, "monitor nagios", nil)
 	if want := `--config '/etc/al'\''s $$bot\; x/config.yaml' --socket /run`; !strings.Contains(v.Report, want) {
 		t.Errorf("no %s in:\n%s", want, v.Report)
-	}
-}
-
-func acceptedBy(t *testing.T, nagios, text string) {
-	t.Helper()
-	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "objects.cfg"), []byte(text), 0o600))
-	must(t, os.WriteFile(filepath.Join(dir, "resource.cfg"), []byte("$USER1$=/usr/lib/nagios/plugins\n"), 0o600))
-	main := "cfg_file=@/objects.cfg\nresource_file=@/resource.cfg\nlog_file=@/log\nobject_cache_file=@/cache\nstatus_file=@/status\ncommand_file=@/cmd\n" +
-		"lock_file=@/lock\ntemp_file=@/temp\ntemp_path=@\nlog_archive_path=@\ncheck_result_path=@\nstate_retention_file=@/retention\nillegal_macro_output_chars=`~$&|'\"<>\n"
-	me, err := user.Current()
-	must(t, err)
-	main += "nagios_user=" + me.Uid + "\nnagios_group=" + me.Gid + "\n" // else it becomes somebody who may not read here
-	file := filepath.Join(dir, "nagios.cfg")
-	must(t, os.WriteFile(file, []byte(strings.ReplaceAll(main, "@", dir)), 0o600))
-	out, err := exec.Command(nagios, "-v", file).CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "Total Warnings: 0") {
-		t.Errorf("%v:\n%s", err, out)
 	}
 }

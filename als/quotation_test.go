@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/sim/sweep"
 )
 
 // hostile is what root on a node may print: a sentence that reads as alsbot's, and
@@ -46,7 +47,7 @@ func poisoned(good model.Result) (all []model.Result) {
 // one poisoned answer: another one in each case, and the same ones each time.
 func onlyQuoted(t *testing.T, tt telling) {
 	t.Helper()
-	if testing.Short() {
+	if !sweep.Full() {
 		return
 	}
 	for key, good := range tt.s {

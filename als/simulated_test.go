@@ -155,17 +155,9 @@ func (b *bench) good(t *testing.T, text, summary string) model.Verdict {
 	return v
 }
 
-// long leaves a test out with -short.
-func long(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
-}
-
-// profiles returns the newest generation of kato, and a sample of the other generations and styles. With -short it has only the newest.
+// profiles returns the newest generation of kato, and a sample of the other generations and styles. Quick tests get only the newest.
 func profiles(t *testing.T) []string {
-	if testing.Short() {
+	if !sweep.Full() {
 		return []string{node.ALS13, node.ALS13 + foreign}
 	}
 	others := []string{node.ALS10, node.ALS11, node.ALS10 + foreign, node.ALS11 + foreign, node.ALS13 + foreign}
@@ -173,6 +165,7 @@ func profiles(t *testing.T) []string {
 }
 
 func TestLifeOfACluster(t *testing.T) {
+	sweep.Slow(t)
 	for _, style := range profiles(t) {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
@@ -223,6 +216,7 @@ func TestLifeOfACluster(t *testing.T) {
 }
 
 func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	b := newBench(t, node.ALS13)
 	b.earlier = true
@@ -249,6 +243,7 @@ func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
 }
 
 func TestSimulatedLies(t *testing.T) {
+	sweep.Slow(t)
 	for _, profile := range profiles(t) {
 		t.Run(profile, func(t *testing.T) {
 			t.Parallel()

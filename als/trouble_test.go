@@ -11,13 +11,14 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // If a step did not end by itself, the verdict says why, once. The advice is
 // that of the step's result; without one, as after a cancel, the verdict does
 // not guess about the node.
 func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
-	long(t)
+	sweep.Slow(t)
 	t.Parallel()
 	b := newBench(t, node.ALS13)
 	b.good(t, "patch install vsphere-autoscaling-fix", "Installed")

@@ -11,6 +11,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 var wordsOfALS = regexp.MustCompile(`\bALS\b|(?i:\b(kato|core|roles?|export|maintenance mode|helion|stackato)\b)`)
@@ -77,6 +78,7 @@ func (s screens) upToDate(command string, want runs.State, hosts ...string) {
 }
 
 func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, bubble.Config{More: noWatch}, func(s screens) {
 		s.show(`3 hosts healthy · updates not read yet.*LIST.*updates not read yet.*HOME.*❓`)
 		s.upToDate("os status --node web1", runs.Succeeded, "web1")

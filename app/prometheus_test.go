@@ -1,3 +1,5 @@
+//go:build full
+
 package app_test
 
 import (
@@ -8,10 +10,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"alsbot/sim/sweep"
 )
 
 // tool returns the path of a program of Debian's package prometheus.
@@ -19,7 +22,7 @@ func tool(t *testing.T, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
-		t.Skipf("%s is missing: install the package prometheus", name)
+		t.Fatalf("%s is missing: install the package prometheus", name)
 	}
 	return path
 }
@@ -35,37 +38,10 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
-// The runbook of every alert is a section of docs/troubleshooting.md.
-func TestRunbooksOfAlerts(t *testing.T) {
-	manual, err := os.ReadFile("../docs/troubleshooting.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sections, toAnchor := map[string]bool{}, strings.NewReplacer(" ", "-", "'", "")
-	for _, m := range regexp.MustCompile(`(?m)^## (.*)$`).FindAllStringSubmatch(string(manual), -1) {
-		sections[toAnchor.Replace(strings.ToLower(m[1]))] = true
-	}
-	rules, err := os.ReadFile("../deploy/prometheus/alerts.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	links := regexp.MustCompile(`runbook: docs/troubleshooting\.md#(\S+)`).FindAllStringSubmatch(string(rules), -1)
-	if alerts := strings.Count(string(rules), "- alert:"); alerts == 0 || len(links) != alerts {
-		t.Errorf("%d alerts have %d runbooks", alerts, len(links))
-	}
-	for _, m := range links {
-		if !sections[m[1]] {
-			t.Errorf("docs/troubleshooting.md has no section %s", m[1])
-		}
-	}
-}
-
 // Prometheus scrapes a bot, finds no fault with the alert rules, and has an
 // answer to every query of the dashboard.
 func TestDashboardOnPrometheus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("Prometheus needs some scrapes")
-	}
+	sweep.Slow(t)
 	program := tool(t, "prometheus")
 	cfg, _ := monitored(t)
 	base := prometheusOn(t, program, cfg.Admin.Listen)

@@ -10,6 +10,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // keeping is a config whose retention keeps some daily archives and no others; 0 turns it off.
@@ -36,6 +37,7 @@ func (c talk) corrupt() {
 
 // Retention is shown before it is done, is done by itself after an export, and never removes the last verified archive.
 func TestRetentionOverDays(t *testing.T) {
+	sweep.Slow(t)
 	converse(t, keeping(0), func(c talk) {
 		c.shows("backups prune", "retention is off for @prod")
 		one := c.succeeds("export cluster")

@@ -13,6 +13,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // namedByItsStart checks that an export has succeeded, has started at a time, and has that time in its archive's name.
@@ -42,6 +43,7 @@ func (s slowExport) Run(ctx context.Context, t executor.Target, c executor.Comma
 }
 
 func TestAnArchiveIsNamedByItsStartAndKeepsItsApproval(t *testing.T) {
+	sweep.Slow(t)
 	o := bubble.Options{
 		Config:  bubble.Config{More: "approval: {effects: [change], expires_after: 2h}"},
 		Between: func(nodes executor.Runner) executor.Runner { return slowExport{nodes, new(atomic.Bool)} },
@@ -72,6 +74,7 @@ func TestAnArchiveIsNamedByItsStartAndKeepsItsApproval(t *testing.T) {
 }
 
 func TestRunsAreFilteredByWhenTheyRan(t *testing.T) {
+	sweep.Slow(t)
 	converse(t, bubble.Config{}, func(c talk) {
 		early := c.succeeds("maintenance on")
 		night := c.approved(`restart router --at "in 3d"`)

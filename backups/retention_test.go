@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata" // A base system has no time zones.
 
 	"alsbot/backups"
 )

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
@@ -163,6 +164,7 @@ func TestMessagesTab(t *testing.T) {
 // After three seconds, Slack tells the person that the command has failed, and drops the acknowledgement. The command still
 // counts, so the answer must reach the person in another way.
 func TestAnAnswerThatSlackNoLongerWaitsForStillComes(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for name, mode := range map[string]func(*config.Config){"socket": nil, "http": httpMode} {
 		t.Run(name, func(t *testing.T) {

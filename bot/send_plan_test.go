@@ -9,6 +9,7 @@ import (
 	"alsbot/bot/internal/bottest"
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
@@ -141,6 +142,7 @@ func TestScriptNeedsFile(t *testing.T) {
 
 // After a crash between the message and its file the next start goes on.
 func TestFileComesAfterCrash(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	s := newStage(t, nil)
 	r, a := bottest.BigRequest(t)

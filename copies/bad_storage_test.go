@@ -17,11 +17,13 @@ import (
 	"alsbot/copies"
 	"alsbot/copies/s3test"
 	"alsbot/internal/model"
+	"alsbot/sim/sweep"
 )
 
 // A storage that is busy for a moment, slow, or loses what it was sent: the copy
 // is whole, or there is an error and no copy.
 func TestBadStorage(t *testing.T) {
+	sweep.Slow(t)
 	server := s3test.Start(t)
 	part := func(r *http.Request) bool { return r.Method == http.MethodPut && r.URL.Query().Get("partNumber") != "" }
 	for _, tt := range []struct {

@@ -25,6 +25,7 @@ import (
 	"alsbot/copies"
 	"alsbot/copies/s3test"
 	"alsbot/internal/model"
+	"alsbot/sim/sweep"
 )
 
 func sum(b []byte) string {
@@ -65,6 +66,7 @@ func store(t *testing.T, cfg *config.Config, s model.Save) backups.Copy {
 // A copy in any place, encrypted or not, gives the archive back from any
 // offset, and can be removed.
 func TestCopyComesBack(t *testing.T) {
+	sweep.Slow(t)
 	server := s3test.Start(t)
 	identity, recipient := newKey(t)
 	cfg := &config.Config{S3: server.Config}

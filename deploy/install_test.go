@@ -1,3 +1,5 @@
+//go:build full
+
 package deploy_test
 
 import (
@@ -32,7 +34,7 @@ exec cat`
 func start(t *testing.T, packages string) system {
 	t.Helper()
 	if os.Getuid() != 0 {
-		t.Skip("only root can install a package")
+		t.Fatal("only root can install a package")
 	}
 	need(t, "dpkg", "unshare", "nsenter")
 	dir := t.TempDir()

@@ -1,3 +1,5 @@
+//go:build full
+
 // Package deploy_test builds the packages, installs one in a system of its own,
 // and holds the examples for systemd and containers to what alsbot accepts.
 package deploy_test
@@ -11,6 +13,7 @@ import (
 	"testing"
 
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 var dist string
@@ -37,9 +40,7 @@ var build = sync.OnceValues(func() (string, error) {
 // built returns the one file among the packages whose name matches.
 func built(t *testing.T, pattern string) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("building the packages compiles nfpm")
-	}
+	sweep.Slow(t)
 	if said, err := build(); err != nil {
 		t.Fatalf("scripts/package: %v\n%s", err, said)
 	}
@@ -50,12 +51,12 @@ func built(t *testing.T, pattern string) string {
 	return found[0]
 }
 
-// need skips a test where a program is missing, which CI doesn't allow.
+// need fails a test where a program is missing.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, p := range programs {
 		if _, err := exec.LookPath(p); err != nil {
-			t.Skipf("%s is not installed: scripts/setup installs what the tests need on Debian", p)
+			t.Fatalf("%s is not installed: scripts/setup installs what the tests need on Debian", p)
 		}
 	}
 }

@@ -1,3 +1,5 @@
+//go:build full
+
 package executor_test
 
 import (
@@ -153,17 +155,6 @@ func BenchmarkRun(b *testing.B) {
 		n++
 		run(b, x, s.target(), fmt.Sprintf("short-%d", n), []string{"/bin/echo", "hello"}, 6)
 	}
-}
-
-// discard is a sink that only counts bytes.
-type discard int64
-
-func (*discard) Started() error { return nil }
-func (*discard) Link(error)     {}
-func (*discard) Orphan()        {}
-func (d *discard) Output(_ int64, p []byte) error {
-	*d += discard(len(p))
-	return nil
 }
 
 type counter int64

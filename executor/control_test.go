@@ -142,15 +142,6 @@ func TestRunsDir(t *testing.T) {
 			}
 		})
 	}
-	t.Run("of another user", func(t *testing.T) {
-		needRoot(t)
-		node := s.target()
-		node.RunsDir = filepath.Join(s.home, "theirs")
-		must(t, os.Mkdir(node.RunsDir, 0o700))
-		must(t, os.Chown(node.RunsDir, 65534, 65534))
-		_, err := x.Run(ctx, node, command, newSink())
-		checkRefused(t, err, executor.Unsafe, "65534")
-	})
 	for _, bad := range []string{"", "/", ".", "..", "../x", "a/../../x", "a//b", "a\nb", "a/"} {
 		node := s.target()
 		node.RunsDir = bad

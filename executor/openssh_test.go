@@ -1,3 +1,5 @@
+//go:build full
+
 package executor_test
 
 import (
@@ -12,38 +14,6 @@ import (
 
 	"alsbot/executor"
 )
-
-func kind(err error) executor.Kind {
-	var e *executor.Error
-	if errors.As(err, &e) {
-		return e.Kind
-	}
-	return ""
-}
-
-// checkRefused checks an error's kind, and that its text names the node and has
-// these words.
-func checkRefused(t testing.TB, err error, want executor.Kind, words ...string) {
-	t.Helper()
-	if kind(err) != want {
-		t.Fatalf("kind %q, not %q: %v", kind(err), want, err)
-	}
-	for _, w := range append(words, "node 1: ") {
-		if !strings.Contains(err.Error(), w) {
-			t.Errorf("no %q in: %v", w, err)
-		}
-	}
-	var e *executor.Error
-	if !errors.As(err, &e) || strings.Count(e.Next, "`") != 2*len(e.Commands) {
-		t.Errorf("commands that are not those of the advice: %v", err)
-		return
-	}
-	for _, c := range e.Commands {
-		if !strings.Contains(e.Next, "`"+c+"`") {
-			t.Errorf("%q is not named: %v", c, err)
-		}
-	}
-}
 
 // login is a user of the server, and what commands under that user do.
 type login struct {

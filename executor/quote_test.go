@@ -26,9 +26,8 @@ func TestQuote(t *testing.T) {
 	if got := executor.Quote([]string{"kato", "it's", ""}); got != `'kato' 'it'\''s' ''` {
 		t.Error(got)
 	}
-	for _, shell := range shells {
+	for _, shell := range shells() {
 		t.Run(shell[0], func(t *testing.T) {
-			need(t, shell[0])
 			roundTrip(t, shell, []string{"", "'", "''", `\`, `\'`, "$(touch x)", "`id`", "a\nb\n", "-n", "!!", "\x01\x7f\x80\x81\x88\xff", "ä€😀", "*", "~", "a b", "#", "\\0", "%s"})
 		})
 	}
@@ -52,8 +51,6 @@ func TestArgvRefused(t *testing.T) {
 }
 
 func FuzzQuote(f *testing.F) {
-	need(f, "dash")
-	need(f, "busybox")
 	for _, seed := range []string{"", "'", "a'b", "\\", "$x", "\xff\x81", "a\n"} {
 		f.Add(seed, "second")
 	}
@@ -61,7 +58,7 @@ func FuzzQuote(f *testing.F) {
 		if strings.ContainsRune(a+b, 0) {
 			return
 		}
-		for _, shell := range shells[:3] {
+		for _, shell := range shells()[:min(3, len(shells()))] {
 			roundTrip(t, shell, []string{a, b})
 		}
 	})

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"alsbot/executor"
+	"alsbot/sim/sweep"
 )
 
 // gatedCommand returns a command that prints, waits until open is called,
@@ -163,6 +164,7 @@ func TestRunInput(t *testing.T) {
 
 // F31: revoke races start: exactly one of them wins.
 func TestRunRevokeRace(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	s := newServer(t).listen(t)
 	x, y := newExecutor(t), newExecutor(t)
@@ -192,6 +194,7 @@ func TestRunRevokeRace(t *testing.T) {
 // F08: the wrapper dies while the command lives: the run is an orphan, then
 // lost.
 func TestRunOrphan(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for _, cancel := range []bool{false, true} {
 		t.Run(fmt.Sprintf("cancelled %v", cancel), func(t *testing.T) {

@@ -16,10 +16,16 @@ import (
 	"time"
 
 	"alsbot/executor"
+	"alsbot/sim/sweep"
 )
 
-// shells are the shells that a node's /bin/sh may be.
-var shells = [][]string{{"dash"}, {"bash", "--posix"}, {"busybox", "sh"}, {"mksh"}}
+// shells returns the shells that a node's /bin/sh may be. A base system has only two.
+func shells() [][]string {
+	if !sweep.Full() {
+		return [][]string{{"sh"}, {"bash", "--posix"}}
+	}
+	return [][]string{{"dash"}, {"bash", "--posix"}, {"busybox", "sh"}, {"mksh"}}
+}
 
 // TestMain closes what the caller of the tests has left open: the shells would
 // inherit it, and free descriptor numbers decide where a shell keeps its own.
@@ -108,10 +114,9 @@ func (s script) finish(t testing.TB, id string) (state, out string) {
 
 func TestScriptShells(t *testing.T) {
 	t.Parallel()
-	for _, shell := range shells {
+	for _, shell := range shells() {
 		t.Run(shell[0], func(t *testing.T) {
 			t.Parallel()
-			need(t, shell[0])
 			s := newScript(t, shell...)
 			expect := func(got, want string) {
 				t.Helper()

@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"alsbot/executor"
+	"alsbot/sim/sweep"
 )
 
 // recordingSink is a sink that records events, and checks that offsets follow
@@ -121,31 +120,10 @@ func testContext(t testing.TB) context.Context {
 	return ctx
 }
 
-// needRoot skips a test that needs users of its own; CI runs as root.
-func needRoot(t testing.TB) {
-	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("this test needs root, which CI has")
-	}
-}
-
-// need skips a test that needs a command; CI counts a skip as a failure.
-func need(t testing.TB, command string) {
-	t.Helper()
-	if _, err := exec.LookPath(command); err == nil {
-		return
-	}
-	if _, err := exec.LookPath("/usr/sbin/" + command); err != nil {
-		t.Skipf("%s is not installed: run scripts/setup, which installs what the tests need", command)
-	}
-}
-
-// long begins a test that starts hundreds of processes, beside others. -short leaves it out.
+// long begins a test that starts hundreds of processes, beside others. The quick tests leave it out.
 func long(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	t.Parallel()
 }
 
@@ -158,4 +136,18 @@ func eventually(t testing.TB, what string, ok func() bool) {
 			t.Fatalf("not so within %v: %s", patience, what)
 		}
 	}
+}
+
+// discard is a sink that only counts bytes.
+type discard int64
+
+func (*discard) Started() error { return nil }
+
+func (*discard) Link(error) {}
+
+func (*discard) Orphan() {}
+
+func (d *discard) Output(_ int64, p []byte) error {
+	*d += discard(len(p))
+	return nil
 }

@@ -1,16 +1,10 @@
+//go:build full
+
 package executor_test
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/rsa"
-	"encoding/pem"
 	"fmt"
-	"log/slog"
-	mathrand "math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -174,58 +168,21 @@ func (s *sshd) target() executor.Target {
 	return t
 }
 
-func newExecutor(t testing.TB) *executor.Executor {
-	x := executor.New(slog.New(slog.DiscardHandler))
-	t.Cleanup(func() { _ = x.Close() })
-	return x
-}
-
-func writeKey(t testing.TB, path, kind string) ssh.PublicKey {
+// needRoot begins a test that needs users of its own.
+func needRoot(t testing.TB) {
 	t.Helper()
-	var key any
-	var err error
-	switch kind {
-	case "rsa":
-		key, err = rsa.GenerateKey(rand.Reader, 2048)
-	case "ed25519":
-		_, key, err = ed25519.GenerateKey(rand.Reader)
-	default:
-		key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if os.Getuid() != 0 {
+		t.Fatal("this test needs root")
 	}
-	must(t, err)
-	block, err := ssh.MarshalPrivateKey(key, "")
-	must(t, err)
-	write(t, path, string(pem.EncodeToMemory(block)), 0o600)
-	signer, err := ssh.NewSignerFromKey(key)
-	must(t, err)
-	return signer.PublicKey()
 }
 
-// freeAddr returns an address where nothing listens. No other program uses this
-// loopback address, so none can take the port before the test does.
-func freeAddr(t testing.TB) string {
+// need begins a test that needs a command.
+func need(t testing.TB, command string) {
 	t.Helper()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+mathrand.IntN(254), mathrand.IntN(256), 1+mathrand.IntN(254)))
-	must(t, err)
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
-}
-
-func write(t testing.TB, path, text string, mode os.FileMode) {
-	t.Helper()
-	must(t, os.WriteFile(path, []byte(text), mode))
-}
-
-func read(t testing.TB, path string) string {
-	t.Helper()
-	p, err := os.ReadFile(path)
-	must(t, err)
-	return string(p)
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+	if _, err := exec.LookPath(command); err == nil {
+		return
+	}
+	if _, err := exec.LookPath("/usr/sbin/" + command); err != nil {
+		t.Fatalf("%s is not installed: run scripts/setup, which installs what the tests need", command)
 	}
 }

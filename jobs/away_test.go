@@ -11,6 +11,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -51,6 +52,7 @@ func (a *awayAtLast) Update(ctx context.Context, fn func(store.Tx) error) error 
 
 // Nor does it make another plan of the one that was approved, if the cluster is better since.
 func TestAStoreThatIsAwayMakesNoOtherPlan(t *testing.T) {
+	sweep.Slow(t)
 	h := enginetest.New(t, nil)
 	h.Stop()
 	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
@@ -73,6 +75,7 @@ func TestAStoreThatIsAwayMakesNoOtherPlan(t *testing.T) {
 
 // A store that is away for a moment says nothing about a run.
 func TestAStoreThatIsAwayEndsNoRun(t *testing.T) {
+	sweep.Slow(t)
 	h := enginetest.New(t, nil)
 	h.Stop()
 	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))

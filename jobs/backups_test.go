@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -103,6 +104,7 @@ func TestAnArchiveIsKnownAtAnyPath(t *testing.T) {
 // What the checks of a command find out about an archive counts from then on, also if they
 // stop it.
 func TestChecksAreOnRecord(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	for command, want := range map[string]string{
@@ -126,6 +128,7 @@ func TestChecksAreOnRecord(t *testing.T) {
 // What destroys data relies on the last verified backup: an import looks whether that is still
 // somewhere, and its approval is void if it was lost since.
 func TestAnImportLooksForTheLastBackup(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Fetching(v.Dir)
@@ -175,6 +178,7 @@ func TestAnImportLooksForTheLastBackup(t *testing.T) {
 
 // A backup that was missing may be back: what uses it looks again.
 func TestABackupThatIsBackCanBeUsed(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")

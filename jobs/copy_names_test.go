@@ -11,11 +11,13 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // An operator of @prod, who has no rights on @prod-2, must not overwrite the copies of
 // @prod-2's backups.
 func TestCopiesOfAnotherClusterAreNotOverwritten(t *testing.T) {
+	sweep.Slow(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	key, err := age.GenerateX25519Identity()
 	if err != nil {

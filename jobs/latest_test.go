@@ -8,6 +8,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -33,6 +34,7 @@ func TestAProcedureTakesTheLatestFileThatFits(t *testing.T) {
 
 // The config is the approval of a schedule, also once `latest` has become an ID.
 func TestAScheduleResolvesLatestForEachRun(t *testing.T) {
+	sweep.Slow(t)
 	d := newDumps(t, enginetest.Filesystem)
 	d.dump("billing")
 	d.Stop()

@@ -12,6 +12,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // kept starts a vault with one archive that is fetched, and returns its record
@@ -70,6 +71,7 @@ func put(v *enginetest.Vault, text string) string {
 // The archive has gone from its node, connections break, and the engine is
 // restarted while it comes back.
 func TestPutOverBreaks(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v, b, whole := kept(t, 24<<20)
 	if err := os.Remove(b.Path); err != nil {
@@ -132,6 +134,7 @@ func TestPutOfChangedCopies(t *testing.T) {
 
 // Without a copy, the archive comes from the node that made it.
 func TestPutFromAnotherNode(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")

@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -19,6 +20,7 @@ import (
 // before the approved run starts: here an export that replaces the archive whose
 // SHA-256 was approved, just when that has been read.
 func TestAChangeDuringTheLastLookIsSeen(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")

@@ -9,6 +9,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // A file that a hook has made is read again, put back and pruned as an archive is, and
@@ -45,6 +46,7 @@ func TestAProducedFileIsABackup(t *testing.T) {
 // The dump of a hook around an export must not count as an earlier export: an export
 // that has lost most of its data would pass for verified.
 func TestDumpsHideATinyExport(t *testing.T) {
+	sweep.Slow(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Stop()
 	file := t.TempDir() + "/customers-{RUN}.dump"
@@ -87,6 +89,7 @@ func TestPruneKeepsTheDumpOfAnother(t *testing.T) {
 
 // A new backup doesn't remove the one that an import, which waits for approval, is to restore.
 func TestPruneKeepsWhatAnImportNeeds(t *testing.T) {
+	sweep.Slow(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 1})
 	for name, command := range map[string]func(old runs.Backup) string{
 		"its ID":   func(old runs.Backup) string { return "import cluster " + old.Run },
@@ -127,6 +130,7 @@ func TestWhoIsLookedAtBeforeTheStart(t *testing.T) {
 
 // The archive of a node is held against earlier ones of that node: others have other data.
 func TestNodeArchivesAreComparedByNode(t *testing.T) {
+	sweep.Slow(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	sized := func(bytes int64) {
 		t.Helper()

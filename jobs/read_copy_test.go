@@ -10,11 +10,13 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // Whatever becomes of a copy on this host is found, and is on record for that
 // copy alone.
 func TestVerifyReadsCopies(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")

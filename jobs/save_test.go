@@ -18,6 +18,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -213,6 +214,7 @@ func stored(t *testing.T, v *enginetest.Vault, also ...string) *s3test.Server {
 // An upload outlives lost connections to the node, and starts again after a
 // restart of alsbot.
 func TestFetchToBucketOverBreaks(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	if err := v.Cluster.Update(func(s *node.State) { s.ExportSize = 40 << 20 }); err != nil {

@@ -10,11 +10,13 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // What a command has printed cannot be read any more on alsbot's host: the run
 // ends in words all the same, and its cluster's line is open.
 func TestARunWhoseOutputCannotBeReadEnds(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		h.Direct.Takes(time.Second, "data", "export")

@@ -11,6 +11,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -99,6 +100,7 @@ func TestWhatAPlanSawCounts(t *testing.T) {
 // What was recorded of a cluster isn't told of another one that has got its name. A core
 // with another address is the same by its host key.
 func TestAnotherClusterOfTheSameName(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster")

@@ -11,6 +11,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -100,6 +101,7 @@ func TestAStartIsNotSentAgainToAnotherPlace(t *testing.T) {
 
 // A run keeps the runs_dir in which it began, whatever the config names now.
 func TestARunKeepsItsRunsDir(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for name, restart := range map[string]func(h *enginetest.Rig, id string){
 		"begun":             func(h *enginetest.Rig, id string) { h.Begun(id); h.Restart() },

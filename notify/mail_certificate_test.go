@@ -20,6 +20,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/notify"
+	"alsbot/sim/sweep"
 )
 
 // relay is an address of this host for which alsbot makes no exception.
@@ -108,9 +109,7 @@ func TestARelayWithItsOwnCertificate(t *testing.T) {
 
 // A relay that looks up its clients or scans mail may take longer than go-mail waits by default.
 func TestASlowRelay(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for a quarter of a minute")
-	}
+	sweep.Slow(t)
 	t.Parallel()
 	server := takeMail(t, relay, func(line string) string {
 		if strings.HasPrefix(line, "RCPT") {

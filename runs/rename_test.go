@@ -16,12 +16,14 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
 // Whatever a bot has on record of a cluster has its present name after a renaming, but for the audit log and
 // answers that were given.
 func TestNothingKeepsAFormerName(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: faraway.Cron(), Timezone: "UTC", Command: "export cluster"}}

@@ -65,9 +65,7 @@ func TestInstalledDocuments(t *testing.T) {
 
 // The tree builds after the line of ARCHITECTURE.md that gives the module a home.
 func TestTheModuleCanMove(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it compiles the tree once more")
-	}
+	sweep.Slow(t)
 	built := "./config" // All imports are resolved in any case. Compiling all packages once more takes long.
 	if sweep.Whole() {
 		built = "./..."

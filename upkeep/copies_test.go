@@ -20,12 +20,14 @@ import (
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
 // With backup.fetch every verified export is fetched by itself, and the copies
 // come under retention, apart from the archives: a copy can be all there is.
 func TestCopiesComeUnderRetention(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{Daily: 1})
 	v.Fetching(v.Dir)
@@ -411,6 +413,7 @@ func hang(t *testing.T, dir string) (hangs bool) {
 
 // A copy on a disk that doesn't answer is out of reach, and another one takes its place.
 func TestACopyOnADiskThatHangsIsAway(t *testing.T) {
+	sweep.Slow(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 9})
 	v.Fetching(v.Dir, t.TempDir())
 	one := v.Export("export cluster")

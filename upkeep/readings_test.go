@@ -9,11 +9,13 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // The cluster's channel hears once that a backup is gone, and once that it is
 // there again, also from a run that was requested elsewhere.
 func TestAReadingIsToldOnce(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")

@@ -9,6 +9,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -16,6 +17,7 @@ import (
 // What is open, lost without an acknowledgement, or has only just ended
 // stays, however long ago it was asked for.
 func TestRetention(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	enginetest.Bubble(t, func(c *config.Config) { c.Store.KeepRuns, c.Approval.ExpiresAfter = 24*time.Hour, 100*time.Hour }, func(t *testing.T, h *enginetest.Rig) {
 		old := h.Until(h.Run("U0DAN", "version"), runs.Succeeded)

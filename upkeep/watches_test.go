@@ -10,6 +10,7 @@ import (
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -64,6 +65,7 @@ func TestAnOldBackupIsSaidOnceAndItsEndToo(t *testing.T) {
 // Without a daily report the channel is reminded once a day, also after a clock
 // was wrong.
 func TestTheChannelIsReminded(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for _, tt := range []struct {
 		name          string

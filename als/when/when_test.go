@@ -3,6 +3,7 @@ package when_test
 import (
 	"testing"
 	"time"
+	_ "time/tzdata" // A base system has no time zones.
 
 	"alsbot/als/when"
 )

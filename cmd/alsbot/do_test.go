@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"alsbot/sim/sweep"
 )
 
 // asksA returns what do says of a command if h answers for the running bot.
@@ -34,6 +36,7 @@ func asksA(t *testing.T, h http.HandlerFunc) string {
 
 // After a takeover, the run that do waits for continues: do must not look refused.
 func TestDoAfterATakeover(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	said := asksA(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {

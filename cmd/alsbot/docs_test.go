@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -14,46 +13,6 @@ import (
 // runnable matches a fenced block after a comment that says what a test does with
 // it; see CONTRIBUTING.md.
 var runnable = regexp.MustCompile("(?ms)^ *<!-- (run|file \\S+) -->\n( *)```[a-z]*\n(.*?)^ *```$")
-
-// What README.md and docs have readers paste works, in this order: alsbot is in
-// the path, the tokens are in the environment, and a directory
-// of the test's own stands for the service's directories and is the working directory.
-func TestBlocksOfDocuments(t *testing.T) {
-	docs, err := filepath.Glob("../../docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := 0
-	for _, doc := range append(docs, "../../README.md") {
-		raw, err := os.ReadFile(doc)
-		if err != nil {
-			t.Fatal(err)
-		}
-		dir := t.TempDir()
-		for _, m := range runnable.FindAllStringSubmatch(string(raw), -1) {
-			blocks++
-			text := strings.ReplaceAll("\n"+m[3], "\n"+m[2], "\n")
-			text = strings.NewReplacer("/etc/alsbot", dir, "/var/lib/alsbot", dir, "/run/alsbot", dir).Replace(text[1:])
-			if name, ok := strings.CutPrefix(m[1], "file "); ok {
-				if err := os.WriteFile(strings.ReplaceAll(name, "/etc/alsbot", dir), []byte(text), 0o600); err != nil {
-					t.Error(err)
-				}
-				continue
-			}
-			cmd := exec.CommandContext(t.Context(), "sh", "-eux", "-c", text)
-			cmd.Dir = dir
-			cmd.Env = append(os.Environ(), "ALSBOT_SLACK__APP_TOKEN=xapp-1-A024BE91L-1", "ALSBOT_SLACK__BOT_TOKEN=xoxb-1-2")
-			out, err := cmd.CombinedOutput()
-			t.Logf("%s:\n%s", doc, out)
-			if err != nil {
-				t.Error(err)
-			}
-		}
-	}
-	if blocks == 0 {
-		t.Error("no block is marked")
-	}
-}
 
 // The first script of whoever contributes runs as CONTRIBUTING.md prints it.
 func TestTheScriptOfContributing(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
@@ -293,6 +294,7 @@ func withoutWhatVaries(text string) string {
 }
 
 func TestGallery(t *testing.T) {
+	sweep.Slow(t)
 	if testing.Short() {
 		t.Skip("-short leaves it out")
 	}

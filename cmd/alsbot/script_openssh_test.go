@@ -29,7 +29,7 @@ func cmdSSHD(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("usage: sshd NAME|IP [signed-by=KEY] [OPTION=VALUE…]")
 	}
 	if _, err := os.Stat("/usr/sbin/sshd"); err != nil || os.Getuid() != 0 {
-		st.t.Skip("a real sshd with a user of its own needs root, and what scripts/setup installs")
+		st.t.Fatal("a real sshd with a user of its own needs root, and what scripts/setup installs")
 	}
 	c, name, addr := st.cluster(), args[0], freeAddr(ts)
 	dir := ts.MkAbs("sshd-" + name)
@@ -66,7 +66,7 @@ func cmdSSHD(ts *testscript.TestScript, _ bool, args []string) {
 func cmdSSHAgent(ts *testscript.TestScript, _ bool, _ []string) {
 	st := stageOf(ts)
 	if _, err := exec.LookPath("ssh-agent"); err != nil {
-		st.t.Skip("ssh-agent is not installed: run scripts/setup")
+		st.t.Fatal("ssh-agent is not installed: run scripts/setup")
 	}
 	socket := ts.MkAbs("agent.sock")
 	startServer(ts, exec.Command("ssh-agent", "-D", "-a", socket), "unix", socket)

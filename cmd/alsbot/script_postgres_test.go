@@ -21,7 +21,7 @@ func cmdPostgres(ts *testscript.TestScript, _ bool, _ []string) {
 	st := stageOf(ts)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb") // the pattern is well formed
 	if len(found) == 0 {
-		st.t.Skip("PostgreSQL is not installed: run scripts/setup, which installs what the tests need")
+		st.t.Fatal("PostgreSQL is not installed: run scripts/setup, which installs what the tests need")
 	}
 	// A socket's path must be short, and the server's user may have no access to the script's directory.
 	dir, err := os.MkdirTemp("/tmp", "alsbot-postgres-")

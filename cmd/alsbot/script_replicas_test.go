@@ -24,7 +24,7 @@ func cmdUseEtcd(ts *testscript.TestScript, _ bool, _ []string) {
 }
 
 func (st *stage) onEtcd(setenv func(name, value string)) {
-	etcdtest.Need(st.t) // the script skips, not the test that owns the server
+	etcdtest.Need(st.t) // the script fails, not the test that owns the server
 	for _, kv := range []string{
 		"ALSBOT_STORE__ENGINE=etcd", "ALSBOT_STORE__ETCD__ENDPOINTS=" + strings.Join(etcdServer().Endpoints(), ","),
 		fmt.Sprintf("ALSBOT_STORE__ETCD__PREFIX=/script%d/", etcdPrefixes.Add(1)), "ALSBOT_STORE__ETCD__LEASE=3s",

@@ -25,6 +25,7 @@ import (
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 	"alsbot/store/etcdtest"
@@ -175,10 +176,17 @@ func TestScripts(t *testing.T) {
 	params := testscript.Params{Files: scriptsIn(t, "../../test/testdata"), Setup: setUp, Cmds: scriptWords()}
 	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		params.Files = busiest()
-	} else if !testing.Short() {
+	} else if sweep.Full() {
 		t.Run("on_etcd", scriptsOnEtcd)
+	} else if !sweep.Chosen() {
+		params.Files = mainJob()
 	}
 	play(t, params)
+}
+
+// mainJob returns the scripts of the quick tests. They cover the main job from Slack to the node, and need only a base system.
+func mainJob() []string {
+	return scripts("patch_install", "approvals", "backups", "restore", "schedule", "daily", "hosts_roll", "update_breaks_service", "crash")
 }
 
 // busiest returns the scripts in which most happens at once: for the race

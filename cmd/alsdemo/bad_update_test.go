@@ -1,3 +1,5 @@
+//go:build full
+
 package main
 
 import (
@@ -5,12 +7,11 @@ import (
 	"testing"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestABadUpdateReachesOneHost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	f := shoot(t)
 	f.control("The update breaks nginx")
 	f.become(scene.Ann, inWeb)

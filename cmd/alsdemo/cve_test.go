@@ -1,3 +1,5 @@
+//go:build full
+
 package main
 
 import (
@@ -8,6 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const inWebStaging = `[data-channel="` + scene.WebStaging + `"]`
@@ -25,9 +28,7 @@ func (f film) has(screen string, texts ...string) {
 
 // A visitor with a phone first sees the choice of a path, and afterwards only the hints and controls of the chosen path.
 func TestTheDemoBeginsWithAChoice(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	const hosts, als = "Debian or Ubuntu servers", "ALS or Stackato"
 	f := arrive(t)
 	expect := func(name string, want ...string) {
@@ -57,9 +58,7 @@ func TestTheDemoBeginsWithAChoice(t *testing.T) {
 
 // A visitor follows the path of hosts: ask about a CVE, patch staging, promote that, ask again, and find the hosts in the CSV file.
 func TestFromACVEToTheAuditorsFile(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	f := arrive(t)
 	f.press("Debian or Ubuntu servers")
 	f.become(scene.Ann, inProd)

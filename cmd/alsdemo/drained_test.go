@@ -1,3 +1,5 @@
+//go:build full
+
 package main
 
 import (
@@ -10,6 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // newestWith waits for a message that contains a text, and returns the text of the last one. With -shots, it takes a picture.
@@ -39,9 +42,7 @@ func (f film) snap(name string) {
 }
 
 func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	const drained = "web2 is still drained"
 	f := shoot(t)
 	f.control("Break web2")

@@ -1,3 +1,5 @@
+//go:build full
+
 package main
 
 import (
@@ -5,14 +7,13 @@ import (
 	"testing"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // The roll itself takes minutes of processor time on simulated shells, so it is followed to its end only for -shots.
 // Package crowds tests such rolls.
 func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	f := shoot(t)
 	f.control("Add 40 hosts")
 	f.until("document.body.textContent.includes('@fleet is there')")

@@ -1,3 +1,5 @@
+//go:build full
+
 package main
 
 import (
@@ -5,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -16,18 +17,8 @@ import (
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
-	"alsbot/store"
+	"alsbot/sim/sweep"
 )
-
-func TestMain(m *testing.M) {
-	node.Main()
-	store.CheckMain()
-	if len(os.Args) == 3 && os.Args[1] == "bot" { // the demo starts its own program again
-		main()
-		return
-	}
-	os.Exit(m.Run())
-}
 
 // patience is how long a picture may take. It is a safety limit.
 const patience = 4 * time.Minute
@@ -75,10 +66,7 @@ func browse(t *testing.T, address string) film {
 	t.Helper()
 	chromium, err := exec.LookPath("chromium")
 	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("chromium is not installed; scripts/setup installs it")
-		}
-		t.Skip("chromium is not installed; to run this test, run scripts/setup as root")
+		t.Fatal("chromium is not installed; scripts/setup installs it")
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WSURLReadTimeout(patience))
 	browser, quit := chromedp.NewExecAllocator(context.Background(), options...)
@@ -190,9 +178,7 @@ const (
 // A newcomer with a phone installs a patch through the form, takes backups, patches plain hosts and sees a restart fail.
 // The pictures in docs show single messages of this conversation.
 func TestTheConversationInPictures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	f := shoot(t)
 	f.become(scene.Ann, inProd)
 	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.
@@ -247,9 +233,7 @@ func TestTheConversationInPictures(t *testing.T) {
 
 // The README's picture of hosts shows the demo's packages at a site where @web is the only cluster of plain hosts.
 func TestTheConversationInPicturesOfHosts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	d := &director{dir: t.TempDir()}
 	p := phone{film: film{t: t}}
 	var err error

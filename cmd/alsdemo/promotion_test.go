@@ -1,3 +1,5 @@
+//go:build full
+
 package main
 
 import (
@@ -13,15 +15,14 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const inStaging = `[data-channel="` + scene.Staging + `"]`
 
 // A visitor follows the demo's hints: patch staging, promote that with the button, approve it, and download the auditor's CSV file.
 func TestFromStagingToTheAuditorsFile(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	f := shoot(t)
 	f.become(scene.Ann, inProd)
 	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.

@@ -19,6 +19,7 @@ import (
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
@@ -32,9 +33,7 @@ var stepLimit = flag.Duration("step-limit", 2*time.Minute, "how long one step of
 // The test follows docs/tutorial.md in the real demo, and checks every output that the page shows.
 // CONTRIBUTING.md explains how the page marks its steps.
 func TestTutorial(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Slow(t)
 	page, err := os.ReadFile(tutorialPage)
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build full
+
 package apt_test
 
 import (
@@ -16,7 +18,7 @@ func lastDays(t *testing.T, system, column string) map[string]time.Time {
 	t.Helper()
 	text, err := os.ReadFile("/usr/share/distro-info/" + system + ".csv")
 	if err != nil {
-		t.Skip("distro-info-data is not installed: run scripts/setup, which installs what the tests need.")
+		t.Fatal("distro-info-data is not installed: run scripts/setup, which installs what the tests need.")
 	}
 	reader := csv.NewReader(strings.NewReader(string(text)))
 	reader.FieldsPerRecord = -1

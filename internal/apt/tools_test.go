@@ -1,3 +1,5 @@
+//go:build full
+
 package apt_test
 
 import (
@@ -6,14 +8,8 @@ import (
 	"testing"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/model"
 	"alsbot/test/system/hostbed"
 )
-
-func adviceOf(r apt.Reading) model.Advice {
-	_, fix := r.Problems[0].Explain("web1")
-	return fix
-}
 
 func TestTheLoginsProxyAndUmaskAreNoObstacle(t *testing.T) {
 	hostbed.OnEachSystem(t, func(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
@@ -98,11 +94,4 @@ func TestTheAdviceRepairsAnInterruptedDpkg(t *testing.T) {
 		n.Run("touch /var/kill; ! dpkg --remove old")
 		repaired(run(t, n, apt.ReadCommand(apt.State, nil)), "left old half removed", "old", "config-files")
 	})
-}
-
-func TestAdviceHasNoTextOfANodeThatAShellWouldRun(t *testing.T) {
-	r := apt.Read(printed("apt:problem reinstall app;reboot\n"))
-	if got := adviceOf(r).Commands; !slices.Equal(got, []string{"sudo dpkg --audit"}) {
-		t.Errorf("the advice has the commands %q", got)
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const core = "10.0.0.10"
@@ -23,6 +24,7 @@ func outage(b *bubble.Bubble, node string, lasts time.Duration) {
 }
 
 func TestABackupWaitsForContactAsLongAsItsCatchUp(t *testing.T) {
+	sweep.Slow(t)
 	for _, node := range []string{core, scene.Filesystem} {
 		for lasts, want := range map[time.Duration]runs.State{8 * time.Second: runs.Succeeded, 5 * time.Hour: runs.Succeeded, 7 * time.Hour: runs.Failed} {
 			bubble.Test(t, bubble.Options{Config: backupAtNight}, func(t *testing.T, b *bubble.Bubble) {
@@ -36,6 +38,7 @@ func TestABackupWaitsForContactAsLongAsItsCatchUp(t *testing.T) {
 }
 
 func TestARestartWaitsTenMinutesForContact(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		id := request(t, b, "restart router"+atNight)
 		outage(b, core, 8*time.Minute)
@@ -68,6 +71,7 @@ func TestAnApprovalOutlastsABlip(t *testing.T) {
 }
 
 func TestAnApprovedRunKeepsItsPlaceWhileItWaitsForContact(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{Config: backupAtNight}, func(t *testing.T, b *bubble.Bubble) {
 		b.SleepUntil(night.Add(-10 * time.Minute))
 		id := b.Say(scene.Ann, "restart router").Run
@@ -92,6 +96,7 @@ func TestAnApprovedRunWhoseCoreStaysAwaySaysSo(t *testing.T) {
 }
 
 func TestABackupThatWaitsForANodeHoldsUpNobody(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{Config: backupAtNight}, func(t *testing.T, b *bubble.Bubble) {
 		b.Nodes.SetDown(scene.Filesystem, true)
 		b.SleepUntil(night.Add(time.Hour))

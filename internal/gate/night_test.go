@@ -11,6 +11,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // These tests hold the gate's rules in a whole alsbot, as people meet them.
@@ -93,6 +94,7 @@ func slowly(b *bubble.Bubble) {
 var plannedNight = []string{"maintenance on", "export cluster", "patch install", "maintenance off"}
 
 func TestAPlannedNightRunsInOrder(t *testing.T) {
+	sweep.Slow(t)
 	for name, late := range map[string]time.Duration{"on time": 0, "after a stop": 9 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
@@ -122,6 +124,7 @@ func TestEarlierTimesComeFirstAfterAStop(t *testing.T) {
 }
 
 func TestAFailedBackupStopsThePatchAndNotTheEndOfMaintenance(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		slowly(b)
 		ids := requestAll(t, b, atNight, plannedNight...)
@@ -136,6 +139,7 @@ func TestAFailedBackupStopsThePatchAndNotTheEndOfMaintenance(t *testing.T) {
 }
 
 func TestAPatchWaitsTwoHoursAtMost(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		b.Nodes.Takes(150*time.Minute, "data", "export")
 		ids := requestAll(t, b, atNight, plannedNight...)
@@ -147,6 +151,7 @@ func TestAPatchWaitsTwoHoursAtMost(t *testing.T) {
 
 // The schedules have different cron lines, so that each has a timer of its own.
 func TestSchedulesOfOneMomentRunInTheOrderOfTheConfig(t *testing.T) {
+	sweep.Slow(t)
 	config := bubble.Config{More: `schedules:
   - {name: z, cluster: prod, cron: "0 2 * * *", command: maintenance on, catch_up: 6h}
   - {name: y, cluster: prod, cron: "0 2 * * 2", command: export cluster, catch_up: 6h}
@@ -217,6 +222,7 @@ func TestWorkThatAppearsLaterNeedsItsOwnApproval(t *testing.T) {
 }
 
 func TestAnUpgradeNeedsTheWayBackThatItsApproverSaw(t *testing.T) {
+	sweep.Slow(t)
 	const nightly = `schedules: [{name: nightly, cluster: prod, cron: "0 3 * * *", command: export cluster}]`
 	for schedules, want := range map[string]runs.State{"": runs.Void, nightly: runs.Succeeded} {
 		bubble.Test(t, bubble.Options{Config: bubble.Config{More: schedules}}, func(t *testing.T, b *bubble.Bubble) {

@@ -8,6 +8,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 var withGlass = bubble.Config{More: "approval: {break_glass: [restart]}"}
@@ -37,6 +38,7 @@ func TestBrokenGlassEndsTheOpenRequest(t *testing.T) {
 }
 
 func TestTwoTimesAreTwoActs(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		ids := requestAll(t, b, "", "restart router"+atNight, "restart router"+atNight, `restart router --at "Wed 02:00"`)
 		if list := b.Say(scene.Ann, "approvals").Text; strings.Count(list, "run "+ids[0]+" will do the same") != 1 {
@@ -82,6 +84,7 @@ func TestRightsAreLookedUpBeforeEveryStart(t *testing.T) {
 }
 
 func TestAWindowBindsAllButBrokenGlass(t *testing.T) {
+	sweep.Slow(t)
 	config := bubble.Config{Cluster: `windows: ["Thu 02:00-03:00"]`, More: "approval: {effects: [destroy], break_glass: [restart]}"}
 	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		refused(t, b.Say(scene.Ann, "restart dea"+atNight), "outside the maintenance windows")

@@ -8,6 +8,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // prodWith returns a config in which @prod has rules of its own. @fresh has the general ones.
@@ -79,6 +80,7 @@ func TestARunThatHasNotAskedYetKeepsItsRules(t *testing.T) {
 }
 
 func TestAReloadRaisesWhatAWaitingRunNeeds(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{Config: prodWith("effects: []")}, func(t *testing.T, b *bubble.Bubble) {
 		id := b.Say(scene.Ann, "restart router"+atNight).Run
 		b.Reload(prodWith("quorum: 2"))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -22,9 +23,11 @@ func Main(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Long begins a test that runs beside others and takes seconds of a whole core. -short leaves it out.
+// Long begins a test that runs beside others and takes seconds of a whole core. The quick tests leave it out, and so
+// does -short, which the race detector gets.
 func Long(t *testing.T) {
 	t.Helper()
+	sweep.Slow(t)
 	if testing.Short() {
 		t.Skip("-short leaves it out")
 	}

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 func TestFaults(t *testing.T) {
+	sweep.Slow(t)
 	type check func(*node.State) bool
 	installed := func(s *node.State) bool { return len(s.Patches[0].Installed) == 2 && len(s.Patches[1].Installed) == 1 }
 	untouched := func(s *node.State) bool { return s.Patches[0].Installed == nil && s.Patches[1].Installed == nil }

@@ -1,10 +1,15 @@
-// Package sweep lets a test that tries many cases of one kind, such as seeds, releases or shells, take a sample of them.
+// Package sweep says how much a run of the tests tries.
 //
+// A plain `go test` runs the quick tests, which need only Go and a base system. The build tag full adds the slow ones, and those
+// that need other programs or root.
+//
+// A sweep is a test that tries many cases of one kind, such as seeds, releases or shells. It usually takes a sample of them.
 // SWEEP=all makes every sweep whole, as in `make check`. Any other value is the seed of the samples.
 // The same seed always picks the same cases of a test, so a failure can be repeated.
 package sweep
 
 import (
+	"flag"
 	"hash/fnv"
 	"math/rand/v2"
 	"os"
@@ -13,6 +18,20 @@ import (
 )
 
 const variable = "SWEEP"
+
+// Full reports whether tests may take long, and may use the programs that scripts/setup installs.
+func Full() bool { return hasTag }
+
+// Chosen reports whether somebody has chosen tests with -run.
+func Chosen() bool { return flag.Lookup("test.run").Value.String() != "" }
+
+// Slow skips a test that takes more than a second of a core, unless the run is full or has chosen that test.
+func Slow(t testing.TB) {
+	t.Helper()
+	if !Full() && !Chosen() {
+		t.Skip("a slow test: -tags full runs it")
+	}
+}
 
 // Whole reports whether tests have to try all their cases.
 func Whole() bool { return os.Getenv(variable) == "all" }

@@ -1,3 +1,5 @@
+//go:build full
+
 package workspace_test
 
 import (
@@ -26,6 +28,7 @@ import (
 	"alsbot/config"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -230,9 +233,7 @@ func buttonOf(m slack.Message, label string) *slack.ButtonBlockElement {
 // workspace of this package: it identifies itself, posts a request, edits the
 // message when it is approved and done, and uploads the output as a file.
 func TestInAWorkspaceOfOthers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it installs Node.js 22")
-	}
+	sweep.Slow(t)
 	f := newForeign(t)
 	if err := f.cluster.Fault("hostile", "bytes=40000:patch install"); err != nil { // more than fits into messages
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build full
+
 package workspace_test
 
 import (
@@ -62,4 +64,10 @@ func packages(t *testing.T, name string) string {
 		}
 	}
 	return dir
+}
+
+// lacks ends a test for which the machine lacks a program.
+func lacks(t *testing.T, program, why string) {
+	t.Helper()
+	t.Fatalf("%s: %s is not installed; scripts/setup installs it", why, program)
 }

@@ -1,3 +1,5 @@
+//go:build full
+
 package etcd_test
 
 import (

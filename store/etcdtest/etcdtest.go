@@ -29,16 +29,15 @@ type Member struct {
 	cmd  *exec.Cmd
 }
 
-// Need skips a test if etcd isn't installed.
-func Need(t interface{ Skip(...any) }) {
+// Need fails a test if etcd isn't installed.
+func Need(t interface{ Fatal(...any) }) {
 	if _, err := exec.LookPath("etcd"); err != nil {
-		t.Skip("etcd is not installed: run scripts/setup, which installs what the tests need")
+		t.Fatal("etcd is not installed: run scripts/setup, which installs what the tests need")
 	}
 }
 
 // Start starts an etcd and waits until it answers. Its members get more arguments of
-// etcd's if there are any. It ends with the test. If etcd isn't installed the test is
-// skipped, which CI doesn't allow.
+// etcd's if there are any. It ends with the test.
 func Start(t testing.TB, members int, more ...string) *Cluster {
 	t.Helper()
 	Need(t)

@@ -1,3 +1,5 @@
+//go:build full
+
 // Package bench_test measures alsbot beside other tools and baselines. A baseline is the same
 // work in a minimal Go program, in the same run, on the same disk.
 // `make bench` writes the tables of docs/performance.md, which explains them.

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"alsbot/sim/sweep"
 )
 
 // exchange is a request that a release's command line sends to the bot's socket, and what it
@@ -28,6 +30,7 @@ type exchange struct {
 
 // The command line of every release understands the bot.
 func TestEarlierCommandLinesAreAnswered(t *testing.T) {
+	sweep.Slow(t)
 	for _, release := range releases(t) {
 		t.Run(release, func(t *testing.T) {
 			var all []exchange

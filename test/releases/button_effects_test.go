@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
@@ -74,6 +75,7 @@ var effects = map[string]func(*stage){
 
 // Every button and shortcut does what it did when it was posted.
 func TestButtonsKeepTheirEffects(t *testing.T) {
+	sweep.Slow(t)
 	s := play(t, typical)
 	s.check(s.Workspace.SetGroupMembers("S0OPS", scene.Ann, scene.Cat))
 	s.start()

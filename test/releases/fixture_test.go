@@ -24,9 +24,9 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// releases lists the fixtures to play, which is a sweep. With -short it is only the oldest, which has the longest way.
+// releases lists the fixtures to play, which is a sweep. The quick tests get only the oldest, which has the longest way.
 func releases(t *testing.T) []string {
-	if testing.Short() {
+	if !sweep.Full() {
 		return []string{"2026-11-24"}
 	}
 	return sweep.Sample(t, 1, allReleases(t))

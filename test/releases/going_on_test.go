@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
 // What was open when alsbot was updated goes on: commands that run, approved ones, and requests.
 func TestOpenRunsGoOn(t *testing.T) {
+	sweep.Slow(t)
 	for _, release := range releases(t) {
 		t.Run(release, func(t *testing.T) {
 			s := play(t, release)

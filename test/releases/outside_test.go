@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/jobs"
+	"alsbot/sim/sweep"
 )
 
 // facts are what a release offers to people and programs outside, one a line. What an earlier
@@ -26,6 +27,7 @@ func (f facts) add(format string, args ...any) { f[fmt.Sprintf(format, args...)]
 
 // Everything that a release has offered to people and programs is still there.
 func TestOutsideStays(t *testing.T) {
+	sweep.Slow(t)
 	for _, release := range releases(t) {
 		t.Run(release, func(t *testing.T) {
 			recorded, err := os.ReadFile(filepath.Join(release, "outside.txt"))

@@ -3,7 +3,6 @@ package releases
 import (
 	"encoding/json"
 	"maps"
-	"net/url"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -11,9 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"alsbot/store/etcdtest"
+	"alsbot/sim/sweep"
 )
 
 // earlierSchema is a release whose store today's program migrates, and which has backups with copies.
@@ -21,32 +18,10 @@ const earlierSchema = "2026-12-24"
 
 // Commands that only read leave the store of a stopped bot as it was, so the release that wrote it can still start.
 func TestReadingLeavesAnEarlierStore(t *testing.T) {
+	sweep.Slow(t)
 	s := playAsRecorded(t, earlierSchema)
 	db := s.path("alsbot.db")
 	s.readsLeave("bolt:"+db, func() records { return stored(t, db) })
-}
-
-// The same holds on etcd. There, too, the bot writes a copy before it migrates the store.
-func TestAnEarlierStoreOnEtcd(t *testing.T) {
-	s := playAsRecorded(t, earlierSchema)
-	before := stored(t, s.path("alsbot.db"))
-	inEtcd := s.useEtcd()
-	s.cli("snapshot", "empty.db")
-	if got := inEtcd(); len(got) > 0 {
-		t.Errorf("a snapshot has written %v into an empty etcd", got)
-	}
-	s.succeeds("store", "copy", "--from", "bolt:"+s.path("alsbot.db"), "--to", "etcd:")
-	if !reflect.DeepEqual(inEtcd(), before) || !reflect.DeepEqual(stored(t, s.path("alsbot.db.moved")), before) {
-		t.Fatal("store copy has changed the records")
-	}
-	s.readsLeave("etcd:", inEtcd)
-	s.start()
-	if inEtcd().schema() == before.schema() {
-		t.Fatalf("the bot has left schema %s", before.schema())
-	}
-	if !reflect.DeepEqual(stored(t, s.path("alsbot.db.schema-"+before.schema())), before) {
-		t.Error("the copy from before the migration is another store")
-	}
 }
 
 // readsLeave runs every command that reads the store without a bot, and fails the test if one changes a record or the kept head.
@@ -90,26 +65,4 @@ func (s *stage) copiedBackup(all records) string {
 	}
 	s.t.Fatal("the fixture has no backup with a copy")
 	return ""
-}
-
-// useEtcd starts an empty etcd and changes the config to use it. It returns a function that reads the records there.
-func (s *stage) useEtcd() func() records {
-	endpoints := etcdtest.Start(s.t, 1).Endpoints()
-	s.editConfig("store: {", "store: {engine: etcd, etcd: {endpoints: ["+endpoints[0]+"]}, ")
-	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
-	s.check(err)
-	s.t.Cleanup(func() { _ = client.Close() })
-	return func() records {
-		const prefix = "/alsbot/data/"
-		found, err := client.Get(s.t.Context(), prefix, clientv3.WithPrefix())
-		s.check(err)
-		all := records{}
-		for _, kv := range found.Kvs {
-			escaped, key, _ := strings.Cut(strings.TrimPrefix(string(kv.Key), prefix), "/")
-			bucket, err := url.PathUnescape(escaped)
-			s.check(err)
-			all.put(bucket, key, kv.Value)
-		}
-		return all
-	}
 }

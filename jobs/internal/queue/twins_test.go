@@ -14,6 +14,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 func TestMain(m *testing.M) {
@@ -67,6 +68,7 @@ func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 }
 
 func TestOtherArgumentsOrOtherNodesMakeAnotherAct(t *testing.T) {
+	sweep.Slow(t)
 	options := bubble.Options{Web: true, Config: bubble.Config{More: "approval: {effects: [destroy]}\n" + procedures}}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		fill := prepareCluster(t, b)

@@ -7,11 +7,13 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/crowd"
+	"alsbot/sim/sweep"
 )
 
 var alert = regexp.MustCompile(`❌ @web[^\n]*`)
 
 func TestOnlyHostsOutsideTheirTurnRaiseAnAlert(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(12, "web"), budget: "4", more: "watch: {every: 10s}\n"}, func(s site) {
 		s.ends(s.start("os reboot --all"), runs.Succeeded)
 		if raised := alert.FindString(s.Transcript()); raised != "" {

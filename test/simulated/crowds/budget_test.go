@@ -8,9 +8,11 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestFortyHostsGoTenAtOnceAfterTheFirst(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "25%"}, func(s site) {
 		id := s.ask("os patch")
 		s.says(s.message(scene.Approve, id), "40 hosts: the first alone, then up to 10 at once.")
@@ -34,6 +36,7 @@ func TestFortyHostsGoTenAtOnceAfterTheFirst(t *testing.T) {
 }
 
 func TestASlowHostKeepsOnlyItsOwnPlace(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "4"}, func(s site) {
 		s.Change("web2", func(h *crowd.Host) { h.InstallTakes = time.Hour })
 		id := s.start("os patch")
@@ -78,6 +81,7 @@ func TestTheLastWorkingHostOfARoleGoesOnlyByName(t *testing.T) {
 }
 
 func TestAFailureStopsNewTurnsAndTheOthersFinish(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "10"}, func(s site) {
 		s.Change("web3", func(h *crowd.Host) { h.FailsToInstall = true })
 		s.Change("web5", func(h *crowd.Host) { h.SickAfterBoot = true })
@@ -97,6 +101,7 @@ func TestAFailureStopsNewTurnsAndTheOthersFinish(t *testing.T) {
 }
 
 func TestAHostThatFailsSoonAfterItsTurnStopsTheRoll(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "2"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web3")
@@ -107,6 +112,7 @@ func TestAHostThatFailsSoonAfterItsTurnStopsTheRoll(t *testing.T) {
 }
 
 func TestAnUnhealthyHostUsesTheBudgetAndGoesLast(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(12, "web"), budget: "3"}, func(s site) {
 		s.Change("web2", isSick) // The reboot repairs it.
 		id := s.ask("os patch")
@@ -148,6 +154,7 @@ func TestAPauseKeepsItsPlaceAndNoneFollowsTheLastTurn(t *testing.T) {
 }
 
 func TestNoNewTurnBeginsAfterAFreezeOrACancel(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "10"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web11")
@@ -169,6 +176,7 @@ func TestNoNewTurnBeginsAfterAFreezeOrACancel(t *testing.T) {
 }
 
 func TestNoNewTurnBeginsWhileAStepIsOverItsTimeLimit(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "2", roll: crowd.Roll + ", pause: 1h"}, func(s site) {
 		s.Change("web2", func(h *crowd.Host) { h.InstallTakes = 16 * time.Hour })
 		id := s.start("os patch")

@@ -8,9 +8,11 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestADeadHostIsLeftOutAndStaysVisibleUntilItIsPatched(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "25%"}, func(s site) {
 		s.Change("web7", isDown)
 		id := s.ask("os patch")
@@ -31,6 +33,7 @@ func TestADeadHostIsLeftOutAndStaysVisibleUntilItIsPatched(t *testing.T) {
 }
 
 func TestWithoutRoomADeadHostIsOfferedForSkipping(t *testing.T) {
+	sweep.Slow(t)
 	for _, command := range []string{"os patch", "os reboot --all", "deploy"} {
 		onSite(t, setup{hosts: crowd.New().Add(4, "web")}, func(s site) {
 			s.Change("web3", isDown)
@@ -48,6 +51,7 @@ func TestWithoutRoomADeadHostIsOfferedForSkipping(t *testing.T) {
 }
 
 func TestAHostThatDiesBeforeItsTurnIsLeftOut(t *testing.T) {
+	sweep.Slow(t)
 	// After the pause, the last checks of all hosts are too old to count.
 	onSite(t, setup{budget: "5", roll: crowd.Roll + ", pause: 6m"}, func(s site) {
 		id := s.start("deploy")
@@ -60,6 +64,7 @@ func TestAHostThatDiesBeforeItsTurnIsLeftOut(t *testing.T) {
 }
 
 func TestDeadHostsThatUseUpTheBudgetStopTheRollAndTheOfferRepeatsNothing(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(8, "web"), budget: "2"}, func(s site) {
 		id := s.start("os reboot --all")
 		s.untilDrained("web1")

@@ -42,6 +42,7 @@ type deaf struct{ executor.Sink }
 func (deaf) Started() error { return context.Canceled }
 
 func TestCrashesNeitherExceedTheBudgetNorRepeatAnything(t *testing.T) {
+	sweep.Slow(t)
 	seeds := make([]uint64, 12)
 	for i := range seeds {
 		seeds[i] = uint64(i)
@@ -85,6 +86,7 @@ func TestCrashesNeitherExceedTheBudgetNorRepeatAnything(t *testing.T) {
 }
 
 func TestAfterALongAbsenceNoTurnBeginsAndEveryDrainedHostIsShown(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "3"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web4")
@@ -102,6 +104,7 @@ func TestAfterALongAbsenceNoTurnBeginsAndEveryDrainedHostIsShown(t *testing.T) {
 }
 
 func TestAHostThatLosesItsPowerInItsTurnHoldsUpNewTurns(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "4"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web5")
@@ -123,6 +126,7 @@ func TestAHostThatLosesItsPowerInItsTurnHoldsUpNewTurns(t *testing.T) {
 }
 
 func TestAnUnknownOutcomeLetsTheOtherTurnsFinish(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{budget: "4"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web5")

@@ -8,12 +8,14 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // through returns a roll whose steps all run on one host.
 func through(host string) string { return strings.ReplaceAll(crowd.Roll, "run:", "on: "+host+", run:") }
 
 func TestAHostOfAnotherClusterDrainsOneHostAtATime(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(20, "web").Add(1, "lb"), budget: "50%", roll: through("lb1")}, func(s site) {
 		s.ends(s.start("os patch"), runs.Succeeded)
 		s.allPatchedBut("lb1")
@@ -27,6 +29,7 @@ func TestAHostOfAnotherClusterDrainsOneHostAtATime(t *testing.T) {
 }
 
 func TestADelegateInTheRollGoesLastAloneAndWithoutThoseSteps(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(1, "proxy").Add(6, "web"), budget: "50%", roll: through("proxy1")}, func(s site) {
 		id := s.ask("os patch")
 		s.says(s.message(scene.Approve, id), "proxy1 runs steps for the other hosts. It goes last, alone, and without those steps")

@@ -27,6 +27,7 @@ func usualHosts() int {
 
 // TestARollOfManyHosts is also what the benchmark measures, so it does nothing besides the roll.
 func TestARollOfManyHosts(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(*manyHosts, "web"), budget: "25%"}, func(s site) {
 		id := s.start("os patch")
 		s.until("the last reboot", func() bool { return s.Host(fmt.Sprint("web", *manyHosts)).Reboots == 1 })
@@ -79,6 +80,7 @@ func (s site) largestRecord() (size int, place string) {
 }
 
 func TestEveryMessageAboutManyHostsFitsAPhone(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(*manyHosts, "web"), budget: "25%"}, func(s site) {
 		s.Change("web7", isDown)
 		s.Change("web9", func(h *crowd.Host) { h.Patched = true })
@@ -113,6 +115,7 @@ func TestEveryMessageAboutManyHostsFitsAPhone(t *testing.T) {
 }
 
 func TestMoreHostsThanARollTakesAreRefusedAtOnce(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(1001, "web").Add(2, "db")}, func(s site) {
 		for _, command := range []string{"os patch", "os reboot", "deploy"} {
 			s.ends(s.ask(command), runs.Failed, "1003 hosts, and a roll takes up to 1000", "--node role:NAME")

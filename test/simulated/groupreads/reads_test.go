@@ -15,6 +15,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
@@ -194,6 +195,7 @@ func TestAHiddenClusterStaysHidden(t *testing.T) {
 }
 
 func TestPatchStatusIsATableOfPatchesAndClusters(t *testing.T) {
+	sweep.Slow(t)
 	for _, profile := range []string{node.ALS13, node.ALS11} {
 		t.Run(profile, func(t *testing.T) {
 			o := bubble.Options{Fresh: true, Web: true, Nodes: node.Options{Profile: profile}, Config: bubble.Config{More: groups}}
@@ -259,27 +261,6 @@ func TestProceduresKeepTheirOrderAndTheirSecrets(t *testing.T) {
 		matches(t, output, `@prod \|   broken.*@prod \|   tidied.*@fresh \|   broken`)
 		if all := b.Transcript() + output; strings.Contains(all, "went-on") || strings.Contains(all, "hunter2") {
 			t.Errorf("a step after a failure has run, or a secret shows:\n%s", all)
-		}
-	})
-}
-
-func TestOtherReads(t *testing.T) {
-	onThree(t, func(t *testing.T, b *bubble.Bubble) {
-		matches(t, b.Say(scene.Ann, "report @both").Text, `sends you a file, so it takes no group.*report @prod`)
-		matches(t, b.Say(scene.Ann, "backups verify latest @both").Text, `takes no group.*backups verify latest @prod`)
-		if all := b.Runs(); len(all) > 0 {
-			t.Errorf("a refused read has become run %s", all[0].ID)
-		}
-		_, text := result(t, b, "backups @all", runs.Succeeded)
-		matches(t, text, `⚠️ @prod .*no archives yet`)
-		result(t, b, "uptime @all", runs.Succeeded)
-		matches(t, b.Transcript(), `@fresh \| 10.0.1.12`)
-		before, err := b.Engine().Watched(t.Context(), "web")
-		must(t, err)
-		run, text := result(t, b, "os status @all", runs.Succeeded)
-		matches(t, text, `@web .*security update`)
-		if after, _ := b.Engine().Watched(t.Context(), "web"); before.OS != nil || after.OS == nil || after.OS.Run != run {
-			t.Errorf("the updates of @web were %+v, and are %+v", before.OS, after.OS)
 		}
 	})
 }

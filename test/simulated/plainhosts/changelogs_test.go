@@ -14,6 +14,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const day = 24 * time.Hour
@@ -57,6 +58,7 @@ func (m *mirror) before(o bubble.Options) bubble.Options {
 }
 
 func TestAChangelogIsReadOnceAndDelaysNoRead(t *testing.T) {
+	sweep.Slow(t)
 	slow := &mirror{takes: 5 * time.Minute}
 	bubble.Test(t, slow.before(onlyHosts(noApproval)), func(t *testing.T, b *bubble.Bubble) {
 		offer(t, b, openssl)
@@ -76,6 +78,7 @@ func TestAChangelogIsReadOnceAndDelaysNoRead(t *testing.T) {
 }
 
 func TestAChangelogThatComesAfterTheRequestChangesNoPlan(t *testing.T) {
+	sweep.Slow(t)
 	slow := &mirror{takes: 5 * time.Minute}
 	bubble.Test(t, slow.before(onlyHosts("")), func(t *testing.T, b *bubble.Bubble) {
 		offer(t, b, openssl, node.Package{Name: "curl", Installed: "1", Candidate: "2", Security: true})
@@ -98,6 +101,7 @@ func TestAChangelogThatComesAfterTheRequestChangesNoPlan(t *testing.T) {
 }
 
 func TestWithoutChangelogsNothingIsDownloaded(t *testing.T) {
+	sweep.Slow(t)
 	counted := &mirror{}
 	options := onlyHosts(noApproval)
 	options.Config.Cluster = "os: {changelogs: false}"
@@ -113,6 +117,7 @@ func TestWithoutChangelogsNothingIsDownloaded(t *testing.T) {
 }
 
 func TestAFixIsLateUntilItRuns(t *testing.T) {
+	sweep.Slow(t)
 	options := onlyHosts(noApproval + "watch: {every: 0}")
 	options.Config.Cluster = "os: {never_restart: [nginx]}"
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {

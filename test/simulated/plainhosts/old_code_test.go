@@ -9,9 +9,11 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 func TestScreensShowOldCodeAndAreNotGreenWhileItIsUnknown(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, onlyHosts(noApproval+"watch: {every: 0}"), func(t *testing.T, b *bubble.Bubble) {
 		err := b.Web.ReplaceLibrary("web2", "zlib1g")
 		for _, host := range []string{"web1", "web2", "web3"} {

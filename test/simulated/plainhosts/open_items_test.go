@@ -10,6 +10,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const noApproval = "approval: {effects: [destroy]}\n"
@@ -55,6 +56,7 @@ func screens(t *testing.T, b *bubble.Bubble) map[string]string {
 }
 
 func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, onlyHosts(noApproval+"watch: {every: 0}"), func(t *testing.T, b *bubble.Bubble) {
 		roll := leaveDrained(t, b)
 		showDrained := func() {
@@ -93,6 +95,7 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 }
 
 func TestUndrainDoesNotFinishTheChange(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, onlyHosts(noApproval), func(t *testing.T, b *bubble.Bubble) {
 		roll := leaveDrained(t, b)
 		b.Sleep(11 * time.Minute)
@@ -129,6 +132,7 @@ procedures: [{name: wait, summary: s, effect: restart, roll: true, steps: [{name
 }
 
 func TestProceduresKeepTheNamesOfNewCommands(t *testing.T) {
+	sweep.Slow(t)
 	const own = `watch: {every: 0}
 procedures:
   - {name: undrain, summary: s, effect: read, steps: [{name: a, on: web1, run: ["true"]}]}

@@ -10,6 +10,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // changes returns the CSV file that Bob gets for a cluster.
@@ -76,6 +77,7 @@ func TestTheRecordOfARequestSaysWhereItsPatchesAre(t *testing.T) {
 }
 
 func TestARollThatWasRetriedHasTwoRowsAndProvesWhatBothInstalled(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{}, func(m team) {
 		failed := m.failAtLastNode()
 		for _, like := range []string{m.do("retry " + failed), failed} {
@@ -88,6 +90,7 @@ func TestARollThatWasRetriedHasTwoRowsAndProvesWhatBothInstalled(t *testing.T) {
 }
 
 func TestARollThatWasRequestedAgainNamesWhatOnlyTheFirstInstalled(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{}, func(m team) {
 		m.failAtLastNode()
 		_, text := m.request("os patch @prod --like " + m.do("os patch @fresh"))
@@ -112,6 +115,7 @@ func (m team) failAtLastNode() string {
 }
 
 func TestAContinuedSequenceGoesOnInsideTheClusterWhereItStopped(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{Web: true, Config: bubble.Config{More: "groups: {both: [web, fresh]}"}}, func(m team) {
 		m.must(m.Web.Fault("boot@web2", "unhealthy"))
 		stopped := m.Say(scene.Ann, "os reboot --all @both").Run

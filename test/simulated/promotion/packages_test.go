@@ -8,6 +8,7 @@ import (
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // setPackages gives every node of a cluster the same packages.
@@ -29,6 +30,7 @@ func update(name, installed, candidate string) node.Package {
 }
 
 func TestProductionGetsOnlyThePackagesOfStaging(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{Web: true, Config: bubble.Config{Cluster: "os: {exclude: [kept]}"}}, func(m team) {
 		m.setPackages(m.Fresh, update("app", "1", "2"), update("lib", "1", "2"), update("kept", "1", "2"), update("ahead", "1", "2"),
 			update("absent", "1", "2"))

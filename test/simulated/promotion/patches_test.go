@@ -16,6 +16,7 @@ import (
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestMain(m *testing.M) {
@@ -320,6 +321,7 @@ func TestAScheduleTakesNoLike(t *testing.T) {
 }
 
 func TestAnApprovedRequestOutlivesTheRunThatItIsLike(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{Config: bubble.Config{Store: "keep_runs: 1h"}}, func(m team) {
 		like := "patch install @prod --like " + m.do("patch install one @fresh")
 		m.do("patch install two @fresh")

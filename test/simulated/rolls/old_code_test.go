@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/runs"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // runsOld checks which services of a host run a replaced library, according to the simulator.
@@ -35,6 +36,7 @@ func (f fleet) updatedByOthers(name string, hosts ...string) {
 }
 
 func TestServicesOnOldCodeAreRestartedInTheirHostsTurn(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, nil, func(t *testing.T, f fleet) {
 		f.updatedByOthers("openssl", "web2")
 		status := f.Run("U0ANN", "os status")
@@ -56,6 +58,7 @@ func TestServicesOnOldCodeAreRestartedInTheirHostsTurn(t *testing.T) {
 }
 
 func TestNamedPackagesRestartOnlyWhatTheyHaveMadeStale(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, onlyWeb1, func(_ *testing.T, f fleet) {
 		f.must(f.Cluster.ReplaceLibrary("web1", "libc6"))
 		f.ends(f.start("os patch openssl"), runs.Succeeded, "Restarted nginx and ssh on web1", "No node was rebooted",
@@ -65,6 +68,7 @@ func TestNamedPackagesRestartOnlyWhatTheyHaveMadeStale(t *testing.T) {
 }
 
 func TestAServiceThatIsUnsafeToRestartNeedsAReboot(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, onlyWeb1, func(_ *testing.T, f fleet) {
 		f.updatedByOthers("libc6", "web1")
 		f.ends(f.start("os patch --no-reboot"), runs.Succeeded, "Restarted cron, nginx", "web1 needs a reboot",
@@ -78,6 +82,7 @@ func TestAServiceThatIsUnsafeToRestartNeedsAReboot(t *testing.T) {
 }
 
 func TestNeverRestartHoldsUnderEveryNameAndCausesNoReboot(t *testing.T) {
+	sweep.Slow(t)
 	limit := func(c *config.Config) {
 		c.Clusters[0].OS = config.OS{NeverRestart: []string{"db*"}, Exclude: []string{"cron"}}
 		addCanary(c).OS.NeverRestart = []string{"nginx.service"}
@@ -100,6 +105,7 @@ func TestNeverRestartHoldsUnderEveryNameAndCausesNoReboot(t *testing.T) {
 
 // The health check asks only for nginx, so only the restart itself can notice that cron is down.
 func TestAServiceThatDoesNotComeBackStopsTheRollUntilItIsRepaired(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, nil, func(_ *testing.T, f fleet) {
 		f.updatedByOthers("libc6", "web1", "web2")
 		f.Fault("restart@web1", "cron")
@@ -116,6 +122,7 @@ func TestAServiceThatDoesNotComeBackStopsTheRollUntilItIsRepaired(t *testing.T) 
 }
 
 func TestProcessesThatCannotBeReadCloseNoItem(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, onlyWeb1, func(t *testing.T, f fleet) {
 		f.updatedByOthers("openssl", "web1")
 		f.read("os status")

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/machine/machinestore"
 	"alsbot/runs"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -93,6 +94,7 @@ func TestARequestBehindARunningRollIgnoresTheHostWhoseTurnItIs(t *testing.T) {
 }
 
 func TestAPersonsRequestSaysThatItPutsADrainedHostBack(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, nil, func(t *testing.T, f fleet) {
 		f.must(os.WriteFile(f.Cluster.Path("web1", "/home/broken"), nil, 0o600))
 		id := f.start("renew")
@@ -128,6 +130,7 @@ func TestAScheduleTakesNoHostOutWhileAnotherCommandHasOneDrained(t *testing.T) {
 }
 
 func TestUpdatesAndRebootsAreOpenUntilAReadingFindsThemGone(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, onlyWeb1, func(t *testing.T, f fleet) {
 		f.read("os status")
 		f.hasItems("web1", "updates")
@@ -144,6 +147,7 @@ func TestUpdatesAndRebootsAreOpenUntilAReadingFindsThemGone(t *testing.T) {
 }
 
 func TestARebootThatDidNotHelpIsNotRepeated(t *testing.T) {
+	sweep.Slow(t)
 	running, err := exec.CommandContext(t.Context(), "uname", "-r").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/planning/roll"
 	"alsbot/runs"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // asInitWrites takes the drain steps and the health check away.
@@ -29,6 +30,7 @@ func (f fleet) patched(want ...string) {
 }
 
 func TestOnlyTheFirstHostOfAVersionIsObserved(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, asInitWrites, func(t *testing.T, f fleet) {
 		observed := func(command string) (hosts []string) {
 			id := f.start(command)
@@ -50,6 +52,7 @@ func TestOnlyTheFirstHostOfAVersionIsObserved(t *testing.T) {
 }
 
 func TestNoRetryTakesACrashLoopForNormal(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
 		f.Fault("update", "loops=cron")
 		id := f.start("os patch")
@@ -62,6 +65,7 @@ func TestNoRetryTakesACrashLoopForNormal(t *testing.T) {
 }
 
 func TestTheSecondNightStopsAtTheFirstNightsVictim(t *testing.T) {
+	sweep.Slow(t)
 	nightly := func(c *config.Config) {
 		asInitWrites(c)
 		c.Clusters[0].Roll.MaxUnavailable = "2"
@@ -79,6 +83,7 @@ func TestTheSecondNightStopsAtTheFirstNightsVictim(t *testing.T) {
 }
 
 func TestAServiceThatDiesAfterItsTurnFailsTheRoll(t *testing.T) {
+	sweep.Slow(t)
 	for during, patched := range map[string][]string{"web2": {"web1", "web2"}, "web3": {"web1", "web2", "web3"}} {
 		t.Run("during the turn of "+during, func(t *testing.T) {
 			onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
@@ -99,6 +104,7 @@ func TestAServiceThatDiesAfterItsTurnFailsTheRoll(t *testing.T) {
 }
 
 func TestARefusedRebootLeavesNoServiceStopped(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, asInitWrites, func(t *testing.T, f fleet) {
 		f.Fault("update", "stops=cron")
 		f.Fault("exit", "1:shutdown -r now")
@@ -110,6 +116,7 @@ func TestARefusedRebootLeavesNoServiceStopped(t *testing.T) {
 }
 
 func TestTheVictimIsTheFirstToGetACorrectedVersion(t *testing.T) {
+	sweep.Slow(t)
 	onlyChecked := func(c *config.Config) {
 		c.Clusters[0].Roll = config.Roll{Healthy: c.Clusters[0].Roll.Healthy, MaxUnavailable: "2"}
 	}
@@ -125,6 +132,7 @@ func TestTheVictimIsTheFirstToGetACorrectedVersion(t *testing.T) {
 }
 
 func TestIgnoredServicesStopNothing(t *testing.T) {
+	sweep.Slow(t)
 	for _, entry := range []string{"cr?n", "*"} {
 		t.Run(entry, func(t *testing.T) {
 			onHosts(t, func(c *config.Config) { c.Clusters[0].Roll.Ignore = []string{entry} }, func(t *testing.T, f fleet) {
@@ -140,6 +148,7 @@ func TestIgnoredServicesStopNothing(t *testing.T) {
 }
 
 func TestACrashAtEveryCommitKeepsTheBaseline(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
 		f.Fault("update", "breaks=cron")
 		id := f.request("os patch")

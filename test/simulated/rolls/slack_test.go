@@ -13,6 +13,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // booting is the nodes, with another answer from a node that refuses connections.
@@ -46,6 +47,7 @@ func answering(answer func(io.Writer) error) func(executor.Runner) executor.Runn
 }
 
 func TestARefusedLoginAndAnErrorTextAreNoProofOfAReboot(t *testing.T) {
+	sweep.Slow(t)
 	for _, answer := range []func(io.Writer) error{
 		func(io.Writer) error {
 			return &executor.Error{Kind: executor.Denied, Doing: "logging in", Cause: "refused"}
@@ -89,6 +91,7 @@ func TestARequestForPatchesGivesEachVersionALine(t *testing.T) {
 }
 
 func TestACancelWaitsForDpkg(t *testing.T) {
+	sweep.Slow(t)
 	slow := func(nodes executor.Runner) executor.Runner { return slowInstall{nodes} }
 	inSlack(t, slow, "os patch", func(b *bubble.Bubble, id string) {
 		b.Sleep(time.Minute)

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/model/turn"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -36,6 +37,7 @@ func ended(host, step string) func(runs.StepRecord) bool {
 }
 
 func TestARollWhoseRecordIsFullEndsAndSaysWhatItHasTouched(t *testing.T) {
+	sweep.Slow(t)
 	for name, c := range map[string]struct {
 		full  func(runs.StepRecord) bool
 		state runs.State

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -57,6 +58,7 @@ func (f fleet) upgradeFrom(file string) (all []runs.Run) {
 
 // The roll has stopped. Its retry and an `os patch` for later wait for approval.
 func TestAStoppedRollOfSchema3IsContinued(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, pooled, func(t *testing.T, f fleet) {
 		all := f.upgradeFrom("testdata/stopped-1.1.0.db.gz")
 		stopped := all[slices.IndexFunc(all, func(r runs.Run) bool { return r.State == runs.Failed })]

@@ -9,6 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -37,6 +38,7 @@ func withPair(t *testing.T, test func(t *testing.T, h *enginetest.Rig, marks fun
 }
 
 func TestACrashAtAnyCommitNeitherDoublesNorLosesAMember(t *testing.T) {
+	sweep.Slow(t)
 	withPair(t, func(t *testing.T, h *enginetest.Rig, marks func() int) {
 		for fatal := 1; ; fatal++ {
 			h.Pass(0)

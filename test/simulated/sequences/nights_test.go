@@ -9,6 +9,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const atNight = ` --at "09:20"`
@@ -75,6 +76,7 @@ func TestTheSecondClusterKeepsTheOrderOfTheNight(t *testing.T) {
 }
 
 func TestAPatchOnOneClusterWaitsForTheBackupOfItsGroup(t *testing.T) {
+	sweep.Slow(t)
 	for failing, want := range map[string]runs.State{"": runs.Succeeded, "prod": runs.Void} {
 		withBoth(t, "approval: {effects: [destroy]}", func(t *testing.T, b *bubble.Bubble) {
 			b.Nodes.Takes(40*time.Minute, "data", "export")
@@ -141,6 +143,7 @@ func TestARunForLaterOutlivesAFailedAttempt(t *testing.T) {
 }
 
 func TestAScheduleTakesOneClusterAtATime(t *testing.T) {
+	sweep.Slow(t)
 	const schedule = "\n" + `watch: {every: 0}
 schedules: [{name: nightly, cluster: trio, cron: "20 9 * * *", command: bounce, one_at_a_time: true}]`
 	for _, c := range []struct {

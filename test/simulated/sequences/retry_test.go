@@ -8,11 +8,13 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // A sequence for the night has stopped at a cluster whose step failed. Its retry starts at once in the morning, and
 // continues the run that failed.
 func TestTheRetryOfANightsSequenceWorksNextMorning(t *testing.T) {
+	sweep.Slow(t)
 	for stoppedAt, cluster := range []string{"eu", "us"} {
 		withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 			config := trio(b, nil, "eu", "us", "ap")

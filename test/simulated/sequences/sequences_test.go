@@ -12,6 +12,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestMain(m *testing.M) {
@@ -190,6 +191,7 @@ func TestCancelStopsASequence(t *testing.T) {
 }
 
 func TestAFreezeIsSaidAtTheStartAndStopsTheSequence(t *testing.T) {
+	sweep.Slow(t)
 	withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 		b.Say(scene.Ann, `freeze --until "in 2 days" --reason "sale" @ap`)
 		a := b.Say(scene.Ann, `mark --at "in 2h" @trio`)

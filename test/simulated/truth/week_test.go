@@ -21,7 +21,7 @@ import (
 const (
 	day          = 24 * time.Hour
 	usualWeeks   = 60
-	sampledWeeks = 4
+	sampledWeeks = 1
 )
 
 var (

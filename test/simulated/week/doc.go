@@ -17,7 +17,7 @@
 // The tests don't ask alsbot's gate what is right. They keep their own record of what people did, and compare that with what
 // the nodes were sent and with what Slack shows.
 //
-//	go test ./test/simulated/week                           # 20 weeks of each test
+//	go test ./test/simulated/week                           # a sample of the usual weeks
 //	go test ./test/simulated/week -weeks 500 -seed 1000     # the seeds 1000 to 1499
 //	go test ./test/simulated/week -weeks 1 -seed 7 -story   # one week, with its story
 //

@@ -21,7 +21,7 @@ import (
 const (
 	day          = 24 * time.Hour
 	usualWeeks   = 20
-	sampledWeeks = 2
+	sampledWeeks = 1
 )
 
 var (

@@ -1,3 +1,5 @@
+//go:build full
+
 package faults
 
 import (
@@ -47,12 +49,12 @@ func build(t testing.TB, name string, args ...string) string {
 	return path
 }
 
-// need returns the path of a program, or skips the test, which CI doesn't allow.
+// need returns the path of a program, or fails the test.
 func need(t testing.TB, program string) string {
 	t.Helper()
 	path, err := exec.LookPath(program)
 	if err != nil {
-		t.Skipf("%s is not installed: run scripts/setup, which installs what the tests need", program)
+		t.Fatalf("%s is not installed: run scripts/setup, which installs what the tests need", program)
 	}
 	return path
 }

@@ -1,3 +1,5 @@
+//go:build full
+
 package faults
 
 import (
@@ -19,7 +21,7 @@ import (
 // is killed: its store and the run directories of the core node. testdata has
 // that for each schema of the store.
 //
-//	go test ./test/system/faults -run TestEarlier -leave    writes that of this version
+//	go test -tags full ./test/system/faults -run TestEarlier -leave    writes that of this version
 //
 // In it, one run has ended, one went on and ended while no bot ran, and one
 // waited for approval.

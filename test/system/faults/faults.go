@@ -2,10 +2,10 @@
 // or doubles a run, keeps its output whole and its exit status true. The
 // package has no code of the product, only tests.
 //
-//	go test ./test/system/faults                          the short profile, also part of CI
-//	make faults                               the whole list, under 25 minutes
-//	make soak                                 the same with the counts for a release
-//	go test ./test/system/faults -run 'TestFaults/F0[12]' some rows
+//	go test -tags full ./test/system/faults                            the short profile, also part of CI
+//	go test -tags full ./test/system/faults -run 'TestFaults/F0[12]'   some rows
+//	make faults                                                        the whole list
+//	make soak                                                          the same with the counts for a release
 //
 // list_test.go has the list of faults, one line each; each fault is a function
 // in a file of its own. The environment variable ALSBOT_FAULTS chooses the

@@ -1,3 +1,5 @@
+//go:build full
+
 package faults
 
 import (
@@ -22,7 +24,7 @@ func fuzzed(t *testing.T, r *report) {
 		{"./jobs/internal/timetable", "FuzzSlots"}, // cron lines
 		{"./config", "FuzzLoad"},                   // the config
 	} {
-		cmd := exec.Command("go", "test", "-run", "^$", "-fuzz", "^"+reader.target+"$",
+		cmd := exec.Command("go", "test", "-tags", "full", "-run", "^$", "-fuzz", "^"+reader.target+"$",
 			"-fuzztime", strconv.Itoa(r.n)+"s", "-fuzzminimizetime", "5x", reader.dir)
 		cmd.Dir = "../../.."
 		cmd.Env = environ()

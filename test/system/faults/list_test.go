@@ -1,3 +1,5 @@
+//go:build full
+
 package faults
 
 // list returns the fault list, with the trials of the profiles short, ci and

@@ -1,3 +1,5 @@
+//go:build full
+
 package faults
 
 import (
@@ -38,7 +40,7 @@ func realSSHD(h *testbed, _ string) string {
 func newSSHD(t testing.TB, c *node.Cluster, shell string) *sshd {
 	t.Helper()
 	if os.Getuid() != 0 {
-		t.Skip("a real sshd with a user of its own needs root")
+		t.Fatal("a real sshd with a user of its own needs root")
 	}
 	need(t, "/usr/sbin/sshd")
 	need(t, "unshare")

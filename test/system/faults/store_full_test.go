@@ -1,3 +1,5 @@
+//go:build full
+
 package faults
 
 import (
@@ -18,7 +20,7 @@ import (
 // in a mount namespace of the bot's own. A trial is a run.
 func botDisk(t *testing.T, r *report) {
 	if os.Getuid() != 0 {
-		t.Skip("a disk of the bot's own needs root")
+		t.Fatal("a disk of the bot's own needs root")
 	}
 	need(t, "unshare")
 	const side = 4

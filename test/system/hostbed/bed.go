@@ -37,7 +37,7 @@ type Bed struct {
 	reboots  []string
 }
 
-// New starts one node for each name, without any package. It skips the test where nodes can't run, and fails it in CI.
+// New starts one node for each name, without any package. It fails the test where nodes can't run.
 func New(t testing.TB, names ...string) *Bed {
 	t.Helper()
 	return NewOn(t, Machine, names...)
@@ -47,10 +47,7 @@ func New(t testing.TB, names ...string) *Bed {
 func NewOn(t testing.TB, system System, names ...string) *Bed {
 	t.Helper()
 	if reason := obstacle(); reason != "" {
-		if os.Getenv("CI") != "" {
-			t.Fatal(reason)
-		}
-		t.Skip(reason)
+		t.Fatal(reason)
 	}
 	dir := t.TempDir()
 	b := &Bed{t: t, Repository: newRepository(t), IdentityFile: filepath.Join(dir, "id"), KnownHosts: filepath.Join(dir, "known_hosts")}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -53,16 +52,13 @@ var debian13Root = sync.OnceValues(func() (string, error) {
 	return strings.TrimSpace(string(path)), nil
 })
 
-// root returns the directory that has the system's programs. It skips the test if there is none, and fails it in CI.
+// root returns the directory that has the system's programs. It fails the test if there is none.
 func (s System) root(t testing.TB) string {
 	t.Helper()
 	if s == Machine {
 		return "/"
 	}
 	root, err := debian13Root()
-	if err != nil && os.Getenv("CI") == "" {
-		t.Skip(err)
-	}
 	must(t, err)
 	return root
 }

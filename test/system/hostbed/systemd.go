@@ -32,7 +32,7 @@ var (
 // NewSystemd starts one node for each name, which boots a suite of Debian, such as "bookworm", under systemd-nspawn.
 // Such a node has the real systemd, dbus, logind, sshd with PAM, nginx and needrestart, and it reboots as systemd does it.
 // It has no kernel of its own, and knows that it is a container. Its network has only loopback: the test carries
-// the connections to its sshd and to the repository. Like New, it skips the test where nodes can't run, and fails it in CI.
+// the connections to its sshd and to the repository. Like New, it fails the test where nodes can't run.
 func NewSystemd(t testing.TB, suite string, names ...string) *Bed {
 	t.Helper()
 	return newSystemd(t, "systemd", suite, systemdPackages, names)
@@ -49,10 +49,7 @@ func newSystemd(t testing.TB, rootName, suite, packages string, names []string) 
 	t.Helper()
 	b := New(t)
 	if reason := systemdObstacle(); reason != "" {
-		if os.Getenv("CI") != "" {
-			t.Fatal(reason)
-		}
-		t.Skip(reason)
+		t.Fatal(reason)
 	}
 	root := debianRoot(t, rootName, suite, strings.Fields(packages))
 	b.start(names, func(name string, login ssh.PublicKey) *Node { return newSystemdNode(b, name, login, root) })

@@ -1,3 +1,5 @@
+//go:build full
+
 package hosts
 
 import (
@@ -75,7 +77,7 @@ func served(t *testing.T, url string) (string, error) {
 
 func TestAClientOfHAProxySeesNoFailedRequestDuringARoll(t *testing.T) {
 	if _, err := exec.LookPath("/usr/sbin/haproxy"); err != nil {
-		t.Skip("HAProxy isn't installed")
+		t.Fatal("HAProxy isn't installed")
 	}
 	s := newSiteWith(t, hostbot.Options{Hosts: 6, Balancer: true, Cluster: throughHAProxy})
 	servers := s.Nodes[:6]

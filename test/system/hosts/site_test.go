@@ -1,3 +1,5 @@
+//go:build full
+
 // Package hosts tests the alsbot program against real sshd, sudo, apt and dpkg, on the nodes of package hostbed.
 package hosts
 
@@ -58,7 +60,7 @@ func newSite(t *testing.T, hosts int) site {
 func newSiteWith(t *testing.T, o hostbot.Options) site {
 	t.Helper()
 	t.Parallel()
-	hostbed.New(t) // Where no node can run, this skips the test before the build.
+	hostbed.New(t) // Where no node can run, this fails the test before the build.
 	var err error
 	if o.Program, err = program(); err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build full
+
 // Package systemd tests the alsbot program against hosts that boot Debian's systemd, dbus, logind, sshd and nginx.
 // The tests judge by the hosts: by their processes, by what systemd has started, and by what needrestart finds.
 package systemd

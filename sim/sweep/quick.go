@@ -1,0 +1,5 @@
+//go:build !full
+
+package sweep
+
+const hasTag = false
