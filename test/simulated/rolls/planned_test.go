@@ -8,11 +8,13 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // A roll that was planned for the night stops at web2, and its message says to go on with retry. In the morning, that retry
 // works, and web1, which is done, isn't rebooted again.
 func TestAPlannedRollCanBeRetriedTheNextMorning(t *testing.T) {
+	sweep.Slow(t)
 	config := bubble.Config{More: "approval: {effects: [destroy]}"}
 	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}, Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		if err := b.Web.Fault("boot@web2", "unhealthy"); err != nil {

@@ -12,6 +12,7 @@ import (
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // planOnCommandLine is planNight for a script on the alsbot host, which sends one command right after the other.
@@ -33,6 +34,7 @@ func katoRan(t *testing.T, cluster *direct.Cluster, want int, words ...string) {
 }
 
 func TestAPatchThatIsApprovedAfterItsBackupFailedDoesNotStart(t *testing.T) {
+	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		must(t, b.Nodes.Fault("export", "truncated"))
 		ids := planOnCommandLine(b, "export cluster @prod", "patch install @prod")
@@ -45,6 +47,7 @@ func TestAPatchThatIsApprovedAfterItsBackupFailedDoesNotStart(t *testing.T) {
 }
 
 func TestABackupThatIsCancelledWhileItRunsStopsThePatch(t *testing.T) {
+	sweep.Slow(t)
 	withBoth(t, "approval: {effects: [destroy]}", func(t *testing.T, b *bubble.Bubble) {
 		b.Nodes.Takes(10*time.Minute, "data", "export")
 		ids := planOnCommandLine(b, "export cluster @prod", "patch install @prod")
@@ -58,6 +61,7 @@ func TestABackupThatIsCancelledWhileItRunsStopsThePatch(t *testing.T) {
 }
 
 func TestAClusterOfAGroupIsNotPatchedAfterItsBackupFailed(t *testing.T) {
+	sweep.Slow(t)
 	withBoth(t, "approval: {effects: [destroy]}", func(t *testing.T, b *bubble.Bubble) {
 		must(t, b.Fresh.Fault("export", "truncated"))
 		planOnCommandLine(b, "export cluster @both", "patch install @both")
@@ -75,6 +79,7 @@ func TestAClusterOfAGroupIsNotPatchedAfterItsBackupFailed(t *testing.T) {
 
 // Bob always approves the newest request. Each cluster still gets the commands in the order in which they were typed.
 func TestANightThatStopsAndStartsARoleLeavesItRunning(t *testing.T) {
+	sweep.Slow(t)
 	withBoth(t, "", func(t *testing.T, b *bubble.Bubble) {
 		ids := planOnCommandLine(b, "stop mysql @both", "start mysql @both")
 		decide(t, b, ids[1], 0, "Approve")
@@ -91,6 +96,7 @@ func TestANightThatStopsAndStartsARoleLeavesItRunning(t *testing.T) {
 }
 
 func TestAScheduledPatchDoesNotStartAfterTheBackupOfItsTimeFailed(t *testing.T) {
+	sweep.Slow(t)
 	config := bubble.Config{More: `schedules:
   - {name: backup, cluster: prod, cron: "20 9 * * *", command: export cluster}
   - {name: patches, cluster: prod, cron: "20 9 * * *", command: patch install}`}
@@ -105,6 +111,7 @@ func TestAScheduledPatchDoesNotStartAfterTheBackupOfItsTimeFailed(t *testing.T) 
 
 // Without one_at_a_time, one bad update would take a host out of every cluster at once, with nobody watching.
 func TestAScheduledRollOnAGroupStopsAtTheFirstFailure(t *testing.T) {
+	sweep.Slow(t)
 	const roll = `roll: {drain: [{name: leave, run: [touch, draining]}], undrain: [{name: join, run: [rm, -f, draining]}],
        healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5s}]}`
 	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}}, func(t *testing.T, b *bubble.Bubble) {
