@@ -35,7 +35,7 @@ func TestScriptInputKilled(t *testing.T) {
 		}
 		cmd := exec.CommandContext(t.Context(), "dash", "-c", scripts[0], "alsb", "start", "runs", "me", "N", "a", "0", "1000", "0", "", command, scripts[1], executor.ChildScript, "input")
 		cmd.Dir, cmd.Env, cmd.Stdin = s.home, []string{"HOME=" + s.home, "SHELL=/bin/dash", "PATH=" + os.Getenv("PATH")}, strings.NewReader(secret+"\n")
-		_ = cmd.Run() // it kills itself
+		_ = cmd.Run() // The script kills itself, so an error is expected.
 		checkSecretAbsent(t, s.home, false)
 		s.startWithInput(t, secret+"\n", "a", "/bin/sh", "-c", `IFS= read -r key; echo "${#key}" >>`+ledger)
 		state, _ := s.finish(t, "a")
