@@ -20,7 +20,8 @@ func acceptedBy(t *testing.T, nagios, text string) {
 		"lock_file=@/lock\ntemp_file=@/temp\ntemp_path=@\nlog_archive_path=@\ncheck_result_path=@\nstate_retention_file=@/retention\nillegal_macro_output_chars=`~$&|'\"<>\n"
 	me, err := user.Current()
 	must(t, err)
-	main += "nagios_user=" + me.Uid + "\nnagios_group=" + me.Gid + "\n" // Started as root, Nagios would change to a user who may not read these files.
+	// Started as root, Nagios would change to a user who may not read these files.
+	main += "nagios_user=" + me.Uid + "\nnagios_group=" + me.Gid + "\n"
 	file := filepath.Join(dir, "nagios.cfg")
 	must(t, os.WriteFile(file, []byte(strings.ReplaceAll(main, "@", dir)), 0o600))
 	out, err := exec.Command(nagios, "-v", file).CombinedOutput()
