@@ -38,7 +38,7 @@ func monitored(t *testing.T) (*config.Config, *app.App) {
 	}
 	at := time.Now().Add(-50 * time.Hour)
 	if err := st.Update(t.Context(), func(tx store.Tx) error {
-		reboot := func(r *machine.Record) { r.Open(machine.Item{Kind: machine.NeedsReboot, Since: at}) }
+		reboot := func(s *machine.State) { s.Left.Open(machine.Item{Kind: machine.NeedsReboot, Since: at}) }
 		if err := machinestore.Update(tx, machine.Name{Cluster: "prod", Node: "core"}, reboot); err != nil {
 			return err
 		}

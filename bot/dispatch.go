@@ -195,10 +195,7 @@ func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a rep
 // answerPrivately is like answer, but never posts in a channel or a thread. Otherwise anybody who can mention the bot could make
 // it write there.
 func (b *Bot) answerPrivately(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
-	if d.Kind == inbox.KindMention {
-		d.Kind = inbox.KindPress // The answer to a press is shown only to the person who pressed.
-		d.Thread = ""
-	}
+	a.Private = true
 	b.answer(ctx, d, ack, a)
 }
 
@@ -220,6 +217,10 @@ func (b *Bot) ackPayload(a reply.Answer) (json.RawMessage, error) {
 // the thread of a mention, or privately in the channel. If that fails, or there
 // is no channel, the answer is a direct message.
 func (b *Bot) reply(ctx context.Context, d inbox.Delivery, a reply.Answer) {
+	if a.Private && d.Kind == inbox.KindMention {
+		d.Kind = inbox.KindPress // The answer to a press is shown only to the person who pressed.
+		d.Thread = ""
+	}
 	if a.Text == "" && a.Pre == "" {
 		return
 	}

@@ -19,6 +19,7 @@ import (
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/view"
 	"alsbot/config"
+	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
@@ -68,9 +69,11 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 	schedules := hs.st.Watch(ctx, runs.Schedules.Name)
 	contacts := hs.st.Watch(ctx, report.ContactsBucket)
 	readings := hs.st.Watch(ctx, report.ReadingsBucket)
+	changelogs := hs.st.Watch(ctx, changelogstore.Bucket)
 	for {
 		select {
 		case <-changed:
+		case <-changelogs:
 		case <-schedules:
 		case <-contacts:
 		case <-readings:

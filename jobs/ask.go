@@ -34,7 +34,10 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	commands := e.commandsFor(ctx, ask, ask.Text)
 	req, op, err := planner.Parse(commands, ask.Text)
 	// A refused command goes into the audit log, with the request as far as it was understood by then.
-	defer func() { e.builtins.RecordRefused(ctx, ask, req, answer) }()
+	defer func() {
+		e.builtins.RecordRefused(ctx, ask, req, answer)
+		answer.Private = e.mayNameHidden(ctx, ask, req, answer)
+	}()
 	if err != nil {
 		return e.notUnderstood(ctx, ask, commands, &req, err)
 	}
@@ -92,7 +95,8 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	if run.OnGroup() {
 		run.Private = e.rules.GroupAnswersPrivately(run)
 	} else {
-		run.Private = e.rules.AnswersPrivately(ask, req, run.Effect)
+		namesHidden := reply.ForAllClusters(req) && e.rights.SeesMoreThan(ctx, ask.By, ask.Origin.Channel)
+		run.Private = namesHidden || e.rules.AnswersPrivately(ask, req, run.Effect)
 	}
 
 	answer, err = e.accept(ctx, run)
@@ -101,6 +105,14 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 		answer.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return answer, err
+}
+
+// mayNameHidden reports whether the answer to a mention may name a cluster that is hidden in its channel. Answers that aren't about
+// one chosen cluster cover all that the person may see.
+func (e *Engine) mayNameHidden(ctx context.Context, ask reply.Ask, req model.Request, answer reply.Answer) bool {
+	_, hasChosen := e.cfg.Cluster(req.Cluster)
+	isMention := ask.Origin.Thread != ""
+	return isMention && !answer.Public && (!hasChosen || answer.Bad) && e.rights.SeesMoreThan(ctx, ask.By, ask.Origin.Channel)
 }
 
 // address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
@@ -201,7 +203,8 @@ func TestAHalfChangedClusterIsNotFine(t *testing.T) {
 		h.Offline(func(tx store.Tx) error {
 			r, _, err := enginetest.Records.Get(tx, id)
 			r.State = state
-			return errors.Join(err, enginetest.Records.Put(tx, id, r), store.Bucket[string]{Name: "runs.unfinished"}.Put(tx, "prod/maintenance on/", id))
+			item := machine.ClusterItem{Item: machine.Item{Run: id}, Operation: "maintenance on", Expires: time.Now().Add(time.Hour)}
+			return errors.Join(err, enginetest.Records.Put(tx, id, r), machinestore.ClusterItems.Put(tx, "prod", []machine.ClusterItem{item}))
 		})
 	}
 	named := func() (headline string, named bool) {
@@ -234,7 +237,7 @@ func TestWhatFinishesAChange(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	half := func(tx store.Tx, about string) error {
-		return store.Bucket[string]{Name: "runs.unfinished"}.Put(tx, "prod/restart/"+about, "x")
+		return machinestore.ClusterItems.Put(tx, "prod", []machine.ClusterItem{{Item: machine.Item{Run: "x"}, Operation: "restart", Target: about}})
 	}
 	for command, left := range map[string]int{"restart router": 1, "restart dea": 0, "restart": 0} {
 		h.Offline(func(tx store.Tx) error { return half(tx, "dea") })
@@ -244,7 +247,9 @@ func TestWhatFinishesAChange(t *testing.T) {
 		h.Until(id, runs.Succeeded)
 		found := 0
 		if err := h.Store.View(t.Context(), func(tx store.Tx) error {
-			return store.Bucket[string]{Name: "runs.unfinished"}.Scan(tx, store.Range{}, func(string, string) bool { found++; return true })
+			items, _, err := machinestore.ClusterItems.Get(tx, "prod")
+			found = len(items)
+			return err
 		}); err != nil || found != left {
 			t.Errorf("%s: %d left, %v", command, found, err)
 		}

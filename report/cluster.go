@@ -52,7 +52,7 @@ type Cluster struct {
 	OldCode []model.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
 	// Items has the open items of the cluster's machines, the most urgent first.
 	Items []machine.Shown `json:"open_items,omitempty"`
-	// Unfinished has the changes that began and didn't succeed, unless the same operation has succeeded since.
+	// Unfinished has the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
 
@@ -179,7 +179,11 @@ func HalfChanged(tx store.Tx, cluster string, now time.Time) (Concern, error) {
 // HalfChangedBesides is like HalfChanged, but leaves out the run with an ID.
 func HalfChangedBesides(tx store.Tx, cluster, id string, now time.Time) (Concern, error) {
 	half, err := unfinished(tx, cluster, now)
-	return halfChanged(slices.DeleteFunc(half, func(r Run) bool { return r.ID == id })), err
+	c := Cluster{Name: cluster, Unfinished: slices.DeleteFunc(half, func(r Run) bool { return r.ID == id })}
+	if len(c.Unfinished) == 0 {
+		return Concern{}, err
+	}
+	return c.unfinishedConcerns()[0], err
 }
 
 func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {

@@ -9,9 +9,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
@@ -54,6 +52,7 @@ const (
 	Lost        = "lost"
 	Roles       = "roles"
 	Patches     = "patches"
+	service     = "service"
 	other       = "other"
 )
 
@@ -129,18 +128,6 @@ func (c Cluster) recorded(now time.Time) []Concern {
 		list.add(Node, "run "+c.Unheard, "the node of run %s doesn't answer", c.Unheard)
 	}
 	return list
-}
-
-// halfChanged returns the concern about runs that may have left a partial change. Without such runs, it has no text.
-func halfChanged(by []Run) Concern {
-	var half []string
-	for _, r := range by {
-		half = append(half, fmt.Sprintf("run %s (%s) %s", r.ID, printed.Printable(r.Text, 60), openitem.HowItEnded(r.State)))
-	}
-	if half == nil {
-		return Concern{}
-	}
-	return Concern{Kind: Change, Text: some(half), Do: model.Typed("run " + by[0].ID)}
 }
 
 // judgeBackups adds the concerns about a cluster's backups: a failed export, a missing or old backup, missing copies, an unusual

@@ -148,6 +148,5 @@ func (d Day) explains(r Run) bool {
 	if d.Contact.Lost() {
 		return r.Cluster == d.Name && r.Effect == model.Read
 	}
-	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished) ||
-		slices.ContainsFunc(d.Unfinished, func(half Run) bool { return half.ID == r.ID })
+	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished)
 }

@@ -169,17 +169,6 @@ func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 	}
 }
 
-// A look is outdated by a change that ended after it, whenever that was requested.
-func TestWhatOutdatesALook(t *testing.T) {
-	t.Parallel()
-	now := time.Now()
-	for id, ended := range map[string]time.Time{"earlier": now.Add(-time.Minute), "later": now.Add(time.Minute), "running": {}} {
-		if since := report.Outdated(now, id, ended); (since == id) == (id == "earlier") {
-			t.Errorf("a run that ended %s outdates a look of %s: %q", ended, now, since)
-		}
-	}
-}
-
 // What nodes said stays a quotation, and on its line.
 func TestDailyReportQuotesNodes(t *testing.T) {
 	t.Parallel()

@@ -12,6 +12,7 @@ import (
 	"alsbot/als/when"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/audience"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -67,7 +68,7 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 }
 
 // FreezesOn is FreezesAt with the freezes of the clusters that have a machine of the cluster. All of them stop its changes.
-// A freeze that holds under several names is listed once.
+// A freeze that holds under several names is listed once. One of a cluster that the viewers may not see has only its end.
 func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) ([]Freeze, error) {
 	all, err := FreezesAt(tx, cfg, c, at)
 	for _, name := range cfg.Machines().Sharing(c.Name) {
@@ -78,6 +79,9 @@ func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 			covers := func(listed Freeze) bool { return f.ID != "" && listed.ID == f.ID && !listed.Until.Before(f.Until) }
 			if !slices.ContainsFunc(all, covers) {
 				f.Through = name
+				if !audience.OfCluster(cfg, c.Name).MaySee(name) {
+					f = Freeze{ID: f.ID, Until: f.Until, Backups: f.Backups, By: "another cluster", Reason: "they share a machine"}
+				}
 				f.Until = f.Until.In(c.Now().Location())
 				all = append(all, f)
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
@@ -53,7 +54,7 @@ type Health struct {
 // The buckets in which a cluster's health can change without a run or a message. A screen that stays open watches them.
 const (
 	ContactsBucket = "contacts"
-	ReadingsBucket = "looks"
+	ReadingsBucket = "readings"
 )
 
 // Intended reports whether people have probably chosen this state: a freeze, or maintenance mode that the hourly watch
@@ -149,7 +150,7 @@ const (
 	rankGood
 )
 
-// Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a drained machine;
+// Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a drained machine or a failed service;
 // a backup that failed, is late or is missing, or a fix that is late; a change that broke off; urgent patches; the rest.
 func (c Concern) Rank() int {
 	switch {
@@ -159,7 +160,7 @@ func (c Concern) Rank() int {
 		return rankLost
 	case c.Kind == Roles:
 		return rankRoles
-	case c.Kind == Drained:
+	case c.Kind == Drained, c.Kind == service:
 		return rankDrained
 	case c.Kind == Backup, c.Kind == export, c.Late:
 		return rankBackup
@@ -197,7 +198,7 @@ func (c Cluster) Health(now time.Time) Health {
 	}
 	h := Health{
 		Contact:     part("contact", c.Contact.At, c.contactDoubt(now), Unreachable),
-		Roles:       part("roles", c.Roles.at(), c.doubt(c.Roles, "status", RolesFresh, now), Roles, Drained, Change),
+		Roles:       part("roles", c.Roles.at(), c.doubt(c.Roles, "status", RolesFresh, now), Roles, Drained, service, Change),
 		Backup:      part("backup", backedUp, "", Backup, export, archives, copies, sizes, duration, rehearsal),
 		Patches:     part("patches", c.Patches.at(), c.doubt(c.Patches, "patch status", PatchesFresh, now), Patches, oldCode),
 		Queue:       part("queue", now, "", Lost, Node, other),
@@ -291,6 +292,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	if n := c.Roles.roles(); n != nil && n.Down > 0 {
 		list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, ".")).Critical = true
 	}
+	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
 	for _, r := range c.Unreviewed {
 		list.add(other, "run "+r.ID, "%s started `%s` alone. An approver should read it, then type `acknowledge %s`", r.By, r.Text, r.ID)
 	}

@@ -93,8 +93,8 @@ func (d Day) hostsLine(now time.Time, whole bool) string {
 	case d.Roles == nil:
 	case d.Roles.Down > 0:
 		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
-	case len(d.outOfService().Items) > 0:
-		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.outOfService().Nodes()), prose.Count(len(d.Hosts), "host"))
+	case len(d.unwell()) > 0:
+		hosts = fmt.Sprintf("%d of %s healthy", len(d.Hosts)-len(d.unwell()), prose.Count(len(d.Hosts), "host"))
 	default:
 		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
 	}

@@ -2,7 +2,6 @@ package report
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/present/audience"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -20,61 +20,44 @@ import (
 
 // OpenItems returns the open items of a cluster's machines, the most urgent first.
 func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Shown, error) {
-	records, err := machinestore.Of(tx, in.Name)
-	nodes := slices.Sorted(maps.Keys(records))
-	if in.IsHosts() {
-		nodes = in.HostNames()
-	}
+	machines, err := machinestore.States(tx, in.Name)
 	list := openitem.List{Cluster: in.Name, Hosts: in.IsHosts()}
 	heads := map[string]runs.Run{"": {}}
-	for _, node := range nodes {
-		for _, item := range records[node].Items {
-			if item.ALS != nil && len(item.Subjects) == 0 { // All roles of the item are away from the cluster at present.
-				continue
-			}
-			run, known := heads[item.Run]
-			if !known {
-				var unread error
-				run, _, unread = runs.Head(tx, item.Run)
-				err = errors.Join(err, unread)
-				heads[item.Run] = run
-			}
-			list.Items = append(list.Items, machine.Shown{
-				Node:         node,
-				Item:         item,
-				Oldest:       records[node].OldestFix(item),
-				RunText:      run.Brief(),
-				RunState:     string(run.State),
-				AtWork:       run.ID != "" && !run.State.Final(),
-				Acknowledged: run.Settled != nil && records[node].Baseline == nil,
-				ByHand:       byHand(cfg, in, node, item),
-			})
+	for _, item := range machines.Items(in.HostNames(), in.Roll.Ignore) {
+		run, known := heads[item.Run]
+		if !known {
+			var unread error
+			run, _, unread = runs.Head(tx, item.Run)
+			err = errors.Join(err, unread)
+			heads[item.Run] = run
 		}
+		isConfigured := func(p config.Procedure) bool { return p.Name == item.Procedure }
+		if item.Kind == machine.LeftOut && run.ID == "" && !slices.ContainsFunc(cfg.Procedures, isConfigured) {
+			continue // Nobody could run the procedure, or acknowledge its run.
+		}
+		item.RunText = run.Brief()
+		item.RunState = string(run.State)
+		item.AtWork = run.ID != "" && !run.State.Final()
+		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil
+		item.ByHand = item.ByHand || byHand(cfg, in, item.Node, item.Item)
+		item.IsForeign = run.ID != "" && run.Request.Cluster != in.Name
+		if item.Run != "" && !mayQuote(cfg, in, run) {
+			item.RunText = ""
+			item.Command = ""
+			item.Procedure = ""
+		}
+		list.Items = append(list.Items, item)
 	}
-	err = errors.Join(err, countUpdates(tx, in.Name, list.Items))
 	return list.WithNext(), err
 }
 
-// countUpdates adds to the items about security updates how many of them `os patch` can install, according to the last reading.
-func countUpdates(tx store.Tx, cluster string, items []machine.Shown) error {
-	if !slices.ContainsFunc(items, func(item machine.Shown) bool { return item.Kind == machine.Updates }) {
-		return nil
+// mayQuote reports whether the viewers of a cluster may read a run's command. A run that retention has removed may have belonged to
+// any cluster that shares a machine.
+func mayQuote(cfg *config.Config, in config.Cluster, r runs.Run) bool {
+	if r.ID == "" {
+		return audience.OfCluster(cfg, in.Name).MaySee(cfg.Machines().Sharing(in.Name)...)
 	}
-	last, err := lastOS(tx, cluster)
-	if last == nil {
-		return err
-	}
-	read := map[string]model.OSNode{}
-	for _, n := range last.Data.OS.Nodes {
-		read[n.Node] = n
-	}
-	for i, item := range items {
-		if n := read[item.Node]; item.Kind == machine.Updates {
-			items[i].Count = n.Security
-			items[i].ByHand = n.Security == 0 && n.HeldSecurity > 0
-		}
-	}
-	return err
+	return r.Request.Cluster == in.Name || audience.OfCluster(cfg, in.Name).MaySee(r.Request.Cluster)
 }
 
 // byHand reports whether alsbot's command for an item doesn't apply to a node.
@@ -102,19 +85,23 @@ func neverReboots(cfg *config.Config, node machine.Name) bool {
 	})
 }
 
-// items returns the open items of the cluster's machines.
+// items returns all open items: those of the machines, and those of the cluster as a whole.
 func (c Cluster) items() openitem.List {
-	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.Items}
+	all := slices.Clip(c.Items)
+	for _, r := range c.Unfinished {
+		all = append(all, machine.Shown{Item: machine.Item{Kind: machine.Unfinished, Run: r.ID}, RunText: r.Text, RunState: r.State})
+	}
+	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: all}
 }
 
-// outOfService returns the items of the machines that are drained or have an unfinished change.
-func (c Cluster) outOfService() openitem.List { return c.items().Where(machine.Shown.OutOfService) }
+// unwell returns the machines that an open item keeps from counting as healthy.
+func (c Cluster) unwell() []string { return c.items().Where(machine.Shown.IsUnwell).Nodes() }
 
 // RolesSummary returns the last reading of the roles or hosts as a sentence. It returns "" in place of "All hosts are healthy" while
-// a host is out of service.
+// an open item says otherwise.
 func (c Cluster) RolesSummary() string {
 	count := c.Roles.roles()
-	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.outOfService().Items) > 0 {
+	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.unwell()) > 0 {
 		return ""
 	}
 	return c.Roles.Summary
@@ -145,17 +132,12 @@ func asOne(list concerns) concerns {
 
 // hasItemOf reports whether a run has left an item of a kind.
 func (c Cluster) hasItemOf(run string, kind machine.Kind) bool {
-	return slices.ContainsFunc(c.Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
+	return slices.ContainsFunc(c.items().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
 }
 
-// unfinishedConcerns returns the changes that haven't finished: those on machines, and those of the whole cluster, such as a restore.
+// unfinishedConcerns returns the changes that haven't finished, or have left a host out.
 func (c Cluster) unfinishedConcerns() concerns {
-	list := itemConcerns(c.items(), machine.Unfinished, Change)
-	others := slices.DeleteFunc(slices.Clone(c.Unfinished), func(r Run) bool { return c.hasItemOf(r.ID, machine.Unfinished) })
-	if len(others) > 0 {
-		list = append(list, halfChanged(others))
-	}
-	return asOne(list)
+	return asOne(slices.Concat(itemConcerns(c.items(), machine.Unfinished, Change), itemConcerns(c.items(), machine.LeftOut, Change)))
 }
 
 // oldCodeConcerns returns the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.

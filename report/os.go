@@ -1,8 +1,6 @@
 package report
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,103 +9,17 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/records/pieces"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
-	"alsbot/store"
 )
 
-// This file keeps the last reading of the operating system's updates, and puts it into words.
-
-const subjectOS model.Subject = "os"
+// This file puts the last reading of the operating system's updates into words.
 
 const (
 	readOS = "os status"
 	// maxReason is how many characters a screen shows of why a node's updates are unknown.
 	maxReason = 160
-	// inRecords is the text of a stored reading for which Reading.InRecords is true.
-	inRecords = "in records"
 )
-
-// RecordOS is the EndHook that records what a run has read of the operating system's updates. A reading of some nodes replaces
-// only those. The whole then keeps the age of its oldest part.
-func RecordOS(tx store.Tx, r *runs.Run) error {
-	if r.Verdict == nil || r.Verdict.Data.OS == nil || len(r.Verdict.Data.OS.Nodes) == 0 {
-		return nil
-	}
-	key := r.Request.Cluster + "/" + string(subjectOS)
-	seen := *r.Verdict.Data.OS
-	at := cmp.Or(seen.At, r.Ended)
-	if r.Effect == model.Read {
-		at = cmp.Or(seen.At, began(*r))
-	}
-	seen.At = at
-	stored := runs.Run{ID: r.ID, Effect: model.Read, Asked: at, Started: at, Text: inRecords}
-	last, err := lastOS(tx, r.Request.Cluster)
-	switch {
-	case err != nil:
-		return err
-	case last != nil && last.At.After(at):
-		return nil
-	case last != nil && seen.Partial:
-		seen = withNodes(*last.Data.OS, seen)
-		if !last.InRecords {
-			stored.Text = ""
-		}
-	}
-	stored.Cluster = model.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}
-	stored.Verdict = &model.Verdict{Data: model.Data{OS: &seen}}
-	if len(seen.Nodes) <= model.FewHosts {
-		return errors.Join(lastReadings.Put(tx, key, stored), manyNodes.Delete(tx, key))
-	}
-	nodes := seen.Nodes
-	seen.Nodes = nil
-	return errors.Join(lastReadings.Put(tx, key, stored), manyNodes.Put(tx, key, nodes))
-}
-
-// manyNodes has the nodes of a reading of the operating system, if they are too many for its record. That record has none then.
-// The key is that of the reading.
-var manyNodes = pieces.Bucket[[]model.OSNode]{Name: "looks.hosts"}
-
-// withNodes returns an earlier reading with the nodes of a newer one.
-func withNodes(earlier, newer model.OSReading) model.OSReading {
-	earlier.Nodes = slices.Clone(earlier.Nodes)
-	for _, n := range newer.Nodes {
-		if i := slices.IndexFunc(earlier.Nodes, func(old model.OSNode) bool { return old.Node == n.Node }); i >= 0 {
-			earlier.Nodes[i] = n
-		} else {
-			earlier.Nodes = append(earlier.Nodes, n)
-		}
-	}
-	if len(earlier.Nodes) == len(newer.Nodes) {
-		earlier.At = newer.At
-	}
-	return earlier
-}
-
-// lastOS returns the recorded reading of a cluster, however old, or nil. It ignores one that a wrong clock has dated in the future.
-func lastOS(tx store.Tx, cluster string) (*Reading, error) {
-	key := cluster + "/" + string(subjectOS)
-	r, ok, err := lastReadings.Get(tx, key)
-	core, unknown := runs.Core(tx, cluster)
-	if !ok || r.Verdict == nil || r.Verdict.Data.OS == nil || !runs.SameCore(r.Cluster.Core, core) ||
-		r.Started.After(time.Now().Add(time.Minute)) {
-		return nil, errors.Join(err, unknown)
-	}
-	if seen := r.Verdict.Data.OS; len(seen.Nodes) == 0 {
-		if seen.Nodes, err = manyNodes.Get(tx, key); err != nil {
-			return nil, err
-		}
-	}
-	reading := Reading{Run: r.ID, At: r.Started, Data: r.Verdict.Data, InRecords: r.Text == inRecords, lastChange: r.Cluster.Changed}
-	return &reading, errors.Join(err, unknown)
-}
-
-// changesOS reports whether a run has begun to install updates of the operating system, or to reboot for them.
-func changesOS(r runs.Run) bool {
-	return r.Effect != model.Read && !r.Started.IsZero() && strings.HasPrefix(r.Request.Operation, "os ")
-}
 
 // Updates is what the last reading says of the operating system on all nodes of a cluster.
 type Updates struct {
@@ -151,7 +63,8 @@ func (c Cluster) Updates() Updates {
 		if item.Kind != machine.Updates {
 			continue
 		}
-		if item.Count == 0 { // The updates were read under another name of the machine.
+		u.Security = max(u.Security, item.Count)
+		if item.Count == 0 { // An earlier alsbot has kept only the names.
 			u.Security = max(u.Security, len(item.Subjects))
 		}
 		u.items.Items[i].Count = max(u.Security, len(u.Names))

@@ -10,6 +10,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
@@ -272,11 +274,13 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		}
 		return true
 	})
-	unfinishedErr := unfinished.Scan(tx, store.Range{}, func(_, id string) bool {
-		r, _, err := records.Get(tx, id)
-		bad = errors.Join(bad, err)
-		if r.Effect == model.Destroy && r.Unfinished() {
-			bad = errors.Join(bad, holdReplaced(r))
+	unfinishedErr := machinestore.ClusterItems.Scan(tx, store.Range{}, func(_ string, items []machine.ClusterItem) bool {
+		for _, item := range items {
+			r, _, err := records.Get(tx, item.Run)
+			bad = errors.Join(bad, err)
+			if r.Effect == model.Destroy && r.Unfinished() {
+				bad = errors.Join(bad, holdReplaced(r))
+			}
 		}
 		return true
 	})

@@ -85,7 +85,7 @@ func SetCore(tx store.Tx, cluster string, marks []string) error {
 // SameCore reports whether two cores may be one machine: they have the address or a host key
 // in common, or one of them isn't on record.
 func SameCore(a, b []string) bool {
-	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(mark string) bool { return slices.Contains(b, mark) })
+	return machine.ShareMark(a, b)
 }
 
 // Cores returns the marks of every recorded core by cluster. The first mark is the address, and the others are host keys.

@@ -33,8 +33,10 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 		if found && withArchives {
 			h.Backup = &last
 		}
-		var rollsErr, machinesErr error
-		h.Machines, machinesErr = machinestore.Of(tx, req.Cluster)
+		var rollsErr error
+		states, machinesErr := machinestore.States(tx, req.Cluster)
+		h.Machines = states.Records()
+		h.Services = states.Services()
 		h.OldCode = leftroles.OldCode(h.Machines)
 		h.Rolls, rollsErr = rollsLeft(tx, req, h.Machines)
 		return errors.Join(err, backupErr, rollsErr, machinesErr, pastDurations(tx, req, &h))

@@ -16,7 +16,7 @@ import (
 // the store's schema. A migration that has shipped stays as it is. A record
 // that only gains a field needs none.
 func Migrations() []store.Migration {
-	return []store.Migration{adviceIsData, startsWait, freezesAreAList, machinesHaveRecords}
+	return []store.Migration{adviceIsData, startsWait, freezesAreAList, machinesHaveRecords, readingsAreRecords}
 }
 
 // adviceIsData only raises the schema. Advice used to be stored as a sentence, which this version still reads. Earlier versions

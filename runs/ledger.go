@@ -185,7 +185,7 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
-	if err := recordMachines(tx, r); err != nil {
+	if err := recordReadings(tx, r); err != nil {
 		return err
 	}
 	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r)); err != nil {

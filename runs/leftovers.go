@@ -3,66 +3,66 @@ package runs
 import (
 	"cmp"
 	"errors"
-	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/store"
 )
 
-// unfinished holds the ID of the last run that may have left a partial change. The key is cluster/operation/target, followed by
-// /source for a run that replaces data.
-var unfinished = store.Bucket[string]{Name: "runs.unfinished"}
-
 // unfinishedFor is how long an unfinished change is reported if nobody acknowledges it.
 const unfinishedFor = 7 * 24 * time.Hour
 
-// recordLeftovers records what a finished run leaves on its cluster: a partial change, and roles with old code. A run that found
-// nothing to do counts as a success.
+// recordLeftovers records what a finished run leaves on its cluster: a partial change, hosts that it left out, and roles with old
+// code. A run that found nothing to do counts as a success.
 func recordLeftovers(tx store.Tx, r *Run) error {
-	if r.Effect == model.Read || r.Request.Dry {
+	if r.Effect == model.Read || r.Request.Dry || r.Request.Cluster == "" {
 		return nil
 	}
-	return errors.Join(updateUnfinished(tx, r), recordRoles(tx, r))
+	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), recordRoles(tx, r))
 }
 
-func unfinishedKey(r *Run) string {
-	return r.Request.Cluster + "/" + r.Request.Operation + "/" + als.About(r.Request)
-}
-
-// updateUnfinished records a run that left a partial change. After a success, it removes the entry of the same command, or all
-// entries of the operation if the run covered the whole cluster. Each source of data has its own entry, because each archive may
-// still be needed.
-func updateUnfinished(tx store.Tx, r *Run) error {
-	targetKey := unfinishedKey(r)
-	commandKey := targetKey
-	source := ""
+// clusterItem returns the item that the run leaves on its cluster if it doesn't finish.
+func (r *Run) clusterItem() machine.ClusterItem {
+	item := machine.ClusterItem{Item: r.owedItem(machine.Unfinished), Operation: r.Request.Operation, Target: als.About(r.Request),
+		Expires: r.Ended.Add(unfinishedFor)}
+	item.Since = r.Ended
 	if r.Effect == model.Destroy && len(r.Request.Args) > 0 {
-		source = cmp.Or(r.checksumAt(r.Request.Args[0]), r.Request.Args[0])
-		commandKey += "/" + source
+		item.Source = cmp.Or(r.checksumAt(r.Request.Args[0]), r.Request.Args[0])
+	}
+	return item
+}
+
+// updateClusterItems opens an item for a run that left a partial change. A success closes the item of the same command, or all
+// items of the operation if the run covered the whole cluster. Each source of data has its own item, because each archive may
+// still be needed.
+func updateClusterItems(tx store.Tx, r *Run) error {
+	own := r.clusterItem()
+	sameCommand := func(old machine.ClusterItem) bool {
+		return old.Operation == own.Operation && old.Target == own.Target && old.Source == own.Source
 	}
 	switch {
 	case r.Unfinished():
-		return unfinished.Put(tx, commandKey, r.ID)
+		return machinestore.UpdateCluster(tx, r.Request.Cluster, sameCommand, own)
 	case r.State != Succeeded:
 		return nil
 	}
-	superseded, err := supersedes(tx, r, source)
-	wholeCluster := als.About(r.Request) == ""
-	const noLimit = 0
-	return errors.Join(err, unfinished.DeleteFunc(tx, store.Range{Prefix: targetKey}, noLimit, func(key, _ string) bool {
-		sameTarget := key == targetKey || strings.HasPrefix(key, targetKey+"/")
-		return key == commandKey || superseded(key) && (sameTarget || wholeCluster)
+	superseded, err := supersedes(tx, r, own.Source)
+	// The arguments of a rolling procedure say what the machines get, and only --node chooses among them.
+	wholeCluster := own.Target == "" || (own.Procedure != "" && r.hasChangedMachine() && !r.Request.Has(model.FlagNode))
+	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
+		isCovered := old.Operation == own.Operation && (wholeCluster || old.Target == own.Target)
+		return sameCommand(old) || (isCovered && superseded(old.Source))
 	}))
 }
 
-// supersedes returns a function that reports whether the successful run r makes up for the unfinished run with a given key. A
+// supersedes returns a function that reports whether the successful run r makes up for the unfinished run with a given source. A
 // restore does so if its source is an old core, or a verified and complete backup. That backup may exclude nothing, or the same
 // parts as the unfinished run's backup.
-func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
+func supersedes(tx store.Tx, r *Run, source string) (func(earlier string) bool, error) {
 	op, _ := als.Operations.Find(r.Request.Operation)
 	// The source matters only for a restore, which may take any cluster's archive, and not for a rehearsal on a scratch cluster. Any
 	// other success makes up for every unfinished run.
@@ -80,9 +80,9 @@ func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, erro
 		}
 		return true
 	})
-	return func(key string) bool {
+	return func(earlier string) bool {
 		excluded, verified := contents[source]
-		if verified && (excluded == "" || excluded == contents[path.Base(key)]) {
+		if verified && (excluded == "" || excluded == contents[earlier]) {
 			return true
 		}
 		return !known && op.OldCore(r.Request) != ""
@@ -100,16 +100,26 @@ func (r Run) Unfinished() bool {
 // Unfinished returns the runs that may have left a partial change on a cluster and haven't been repeated successfully. The run with
 // the strongest effect comes first.
 func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {
-	var bad error
-	err = unfinished.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, id string) bool {
-		r, ok, err := records.Get(tx, id)
-		bad = err
-		if ok && r.Unfinished() && now.Sub(r.Ended) < unfinishedFor {
+	items, _, err := machinestore.ClusterItems.Get(tx, cluster)
+	for _, item := range items {
+		if !now.Before(item.Expires) {
+			continue
+		}
+		r, _, unread := records.Get(tx, item.Run)
+		err = errors.Join(err, unread)
+		if r.Unfinished() {
 			list = append(list, r)
 		}
-		return bad == nil
-	})
+	}
 	effect := func(r Run) int { return slices.Index(model.Effects, r.Plan.Effect) }
 	slices.SortStableFunc(list, func(a, b Run) int { return cmp.Compare(effect(b), effect(a)) })
-	return list, errors.Join(err, bad)
+	return list, err
+}
+
+// forgetItems closes the cluster's item of a run that retention removes.
+func forgetItems(tx store.Tx, r Run) error {
+	if r.Request.Cluster == "" {
+		return nil
+	}
+	return machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool { return item.Run == r.ID })
 }

@@ -145,6 +145,7 @@ type head struct {
 	Settled               *Decision
 	Members               []Member
 	Trouble               string
+	RetryOf               string `json:"retry_of"`
 	Verdict               struct{ Summary string }
 }
 
@@ -157,7 +158,8 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	}
 	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
 	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
-		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members}, ok, err
+		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members,
+		RetryOf: h.RetryOf}, ok, err
 }
 
 func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {
@@ -235,7 +237,6 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 // Forget removes runs with their indexes and approvals. The audit log keeps its entries, and gets a new entry with the last digest
 // of each run. Retention therefore can't hide that a record was edited.
 func Forget(tx store.Tx, old []Run) error {
-	const noLimit = 0
 	for _, r := range old {
 		if err := recordRemoval(tx, r.ID); err != nil {
 			return err
@@ -244,7 +245,7 @@ func Forget(tx store.Tx, old []Run) error {
 		if err := errors.Join(
 			byTime.Delete(tx, at), byCluster.Delete(tx, r.Request.Cluster+"/"+at),
 			approvals.Delete(tx, r.ID), records.Delete(tx, r.ID), removeFromNight(tx, r),
-			unfinished.DeleteFunc(tx, store.Range{Prefix: r.Request.Cluster + "/"}, noLimit, func(_, id string) bool { return id == r.ID }),
+			forgetItems(tx, r),
 		); err != nil {
 			return err
 		}

@@ -3,12 +3,10 @@ package runs
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/machinestore"
@@ -19,7 +17,7 @@ import (
 	"alsbot/store"
 )
 
-// This file writes the open items of machines, in the transaction of the step or the reading that changes them.
+// This file records what runs leave on machines, in the transaction of the step that does so.
 
 // itemCommand returns a request as the items of machines name it: without its cluster, time and reason, and without the hosts
 // that it skips.
@@ -31,9 +29,6 @@ func itemCommand(req model.Request) string {
 	delete(req.Flags, model.FlagSkip)
 	return model.Command(req)
 }
-
-// nodeFlag matches the flag that chooses nodes, in the command of an item.
-var nodeFlag = regexp.MustCompile(` --` + model.FlagNode + ` \S+`)
 
 // rollsLeft returns what a plan needs to tell its own items in the records of a cluster's machines from those of others.
 func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Record) (turn.Left, error) {
@@ -77,7 +72,16 @@ func (r *Run) machineName(node string) machine.Name {
 
 // owedItem returns an item that the run opens now.
 func (r *Run) owedItem(kind machine.Kind) machine.Item {
-	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request), Owed: true}
+	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request),
+		Procedure: r.procedure(), Owed: true}
+}
+
+// procedure returns the name of the run's procedure, or "" for one of alsbot's own commands.
+func (r *Run) procedure() string {
+	if r.Request.Definition == "" {
+		return ""
+	}
+	return r.Request.Operation
 }
 
 // traces returns what each turn of the run's roll has done so far, by node. Turns that haven't begun are left out.
@@ -112,16 +116,18 @@ func (r *Run) traces() map[string]roll.Trace {
 func recordTurns(tx store.Tx, r *Run, before map[string]roll.Trace) (err error) {
 	for node, now := range r.traces() {
 		if was := before[node]; was != now {
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(record *machine.Record) {
-				r.applyTurn(record, node, was, now)
-			}))
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { r.applyTurn(s, node, was, now) }))
 		}
 	}
 	return err
 }
 
-// applyTurn changes a machine's record by the difference between two traces of its turn.
-func (r *Run) applyTurn(record *machine.Record, node string, was, now roll.Trace) {
+// applyTurn changes a machine's state by the difference between two traces of its turn.
+func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
+	record := &s.Left
+	if now.Drained || now.Changed {
+		s.Worked = time.Now().UTC().Round(0)
+	}
 	follow := func(kind machine.Kind, before, after bool) {
 		switch {
 		case after && !before:
@@ -139,15 +145,17 @@ func (r *Run) applyTurn(record *machine.Record, node string, was, now roll.Trace
 		record.Baseline = cmp.Or(r.baselineOf(node), record.Baseline)
 	}
 	if now.Rebooted && !was.Rebooted {
-		record.Close(machine.NeedsReboot)
-		record.CloseIf(machine.Item.IsOldService)
+		s.Rebooted()
 	}
 	if now.RebootDue && !was.RebootDue {
-		r.noteRebootDue(record, now)
+		r.noteRebootDue(s, now)
 	}
 	if now.Healthy && !was.Healthy {
 		record.Baseline = nil
-		record.CloseIf(func(item machine.Item) bool { return isUnfinishedTurn(item) && r.completes(item, now) })
+		record.CloseIf(func(item machine.Item) bool { return r.completes(item, now) })
+		if passed := r.baselineOf(node); passed != nil {
+			s.Services = s.Services.WithRunning(passed.Required(r.Cluster.Roll.Ignore))
+		}
 	}
 	if now.InService && !was.InService {
 		record.Close(machine.Drained)
@@ -164,145 +172,79 @@ func (r *Run) baselineOf(host string) *baseline.Baseline {
 	return nil
 }
 
-// noteRebootDue records that a machine needs a reboot which its turn hasn't given it. The item keeps the reason of the last reading.
-func (r *Run) noteRebootDue(record *machine.Record, t roll.Trace) {
+// noteRebootDue records that a machine needs a reboot which its turn hasn't given it.
+func (r *Run) noteRebootDue(s *machine.State, t roll.Trace) {
 	item := r.owedItem(machine.NeedsReboot)
 	item.Owed = t.RebootPromised
 	item.BootID = t.BootID
-	if known, _ := record.Find(machine.NeedsReboot); !known.Futile {
-		item.Subjects = known.Subjects
-	}
-	record.Open(item)
+	s.LeaveReboot(item)
 }
 
-// completes reports whether a turn that has ended healthy completes an unfinished change. The same command does. If it has changed
-// the machine, so does that command with another --node, and a built-in command with other packages or flags, which starts only
-// from a consistent state.
+// completes reports whether a turn that has ended healthy makes up for an unfinished or a missed one. The same command completes
+// an unfinished change. A turn that has changed the machine ends all items of its operation, whatever their arguments.
 func (r *Run) completes(item machine.Item, t roll.Trace) bool {
-	sameBuiltIn := r.Request.Definition == "" && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
-	withoutNodes := func(command string) string { return nodeFlag.ReplaceAllString(command, "") }
-	sameWork := withoutNodes(item.Command) == withoutNodes(itemCommand(r.Request))
-	return item.Command == itemCommand(r.Request) || (sameBuiltIn || sameWork) && t.Changed
+	sameOperation := item.Procedure == r.procedure() && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
+	redone := sameOperation && t.Changed
+	if item.Kind == machine.LeftOut {
+		return redone
+	}
+	return isUnfinishedTurn(item) && (redone || item.Command == itemCommand(r.Request))
 }
 
-// recordMachines records what an ended run has seen of its machines.
-func recordMachines(tx store.Tx, r *Run) (err error) {
-	for _, s := range r.Steps {
-		if s.Reboot.State == turn.Rebooted && s.Step.Turn.Node == "" { // A procedure may reboot a node without a roll.
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Node), func(record *machine.Record) {
-				record.CloseIf(func(item machine.Item) bool {
-					return (item.Kind == machine.NeedsReboot || item.IsOldService()) && item.Since.Before(s.Started)
-				})
-			}))
+// recordReboots records the reboots that an ended procedure has made without a roll.
+func recordReboots(tx store.Tx, r *Run) (err error) {
+	for _, step := range r.Steps {
+		if step.Reboot.State != turn.Rebooted || step.Step.Turn.Node != "" {
+			continue
 		}
+		err = errors.Join(err, machinestore.Update(tx, r.machineName(step.Step.Node), func(s *machine.State) {
+			s.Worked = step.Ended
+			if !s.Reboot.At.After(step.Ended) {
+				s.Rebooted()
+			}
+		}))
 	}
-	err = errors.Join(err, recordLeftOut(tx, r))
-	switch {
-	case r.Verdict == nil:
-		return err
-	case r.Effect == model.Read:
-		return errors.Join(err, RecordMachines(tx, r.Cluster, r.Verdict.Data))
-	}
-	return errors.Join(err, recordOS(tx, r, r.Verdict.Data.OS), recordHealth(tx, r.Cluster, r.Verdict.Data.Roles))
+	return err
 }
 
-// recordLeftOut keeps the hosts in sight that `os patch` has left out. Each counts as lacking updates until a reading says otherwise.
+// recordLeftOut keeps the hosts in sight that an ended roll has left out. After `os patch`, each counts as lacking updates until a
+// reading says otherwise. A procedure leaves no such trace, so its item stays until the procedure succeeds there.
 func recordLeftOut(tx store.Tx, r *Run) (err error) {
-	patches := r.Request.Operation == ospatch.Patch.Name && r.Request.Definition == "" && !r.Request.Dry
-	if !patches || r.Plan == nil || r.State != Succeeded && r.Started.IsZero() {
+	hasBegun := !r.Started.IsZero()
+	item := machine.Item{Since: time.Now().UTC().Round(0), Run: r.ID, Procedure: r.procedure()}
+	switch {
+	case item.Procedure != "" && r.hasChangedMachine():
+		onAnyHost := r.Request.Plain()
+		delete(onAnyHost.Flags, model.FlagNode)
+		item.Kind = machine.LeftOut
+		item.Command = itemCommand(onAnyHost)
+	case item.Procedure == "" && r.Request.Operation == ospatch.Patch.Name && (hasBegun || r.State == Succeeded):
+		item.Kind = machine.Updates
+		item.Unread = true
+	default:
 		return nil
 	}
 	for _, host := range r.LeftOut() {
-		err = errors.Join(err, machinestore.Update(tx, r.machineName(host), func(record *machine.Record) {
-			if !record.Has(machine.Updates) {
-				record.Open(machine.Item{Kind: machine.Updates, Since: time.Now().UTC().Round(0), Run: r.ID, Unread: true})
-			}
-		}))
-	}
-	return err
-}
-
-// RecordMachines changes the records of a cluster's machines by what a read has found. If a change has ended on the cluster since
-// the read was planned, the read may be out of date, and changes nothing.
-func RecordMachines(tx store.Tx, c model.Cluster, d model.Data) error {
-	if d.OS == nil && d.Roles == nil {
-		return nil
-	}
-	last, err := LastChange(tx, c.Name)
-	if err != nil || last != c.Changed {
-		return err
-	}
-	read := &Run{Request: model.Request{Cluster: c.Name}, Cluster: c}
-	return errors.Join(recordOS(tx, read, d.OS), recordHealth(tx, c, d.Roles))
-}
-
-// recordOS records the waiting updates, the reboots and the old code that a run has read. seen may be nil.
-func recordOS(tx store.Tx, r *Run, seen *model.OSReading) (err error) {
-	if seen == nil {
-		return nil
-	}
-	at := seen.At
-	if at.IsZero() {
-		at = time.Now().UTC().Round(0)
-	}
-	traces := r.traces()
-	for _, n := range seen.Nodes {
-		t := traces[n.Node]
-		need := n.RebootNeed()
-		need.Rebooted = t.Rebooted
-		err = errors.Join(err, machinestore.Update(tx, r.machineName(n.Node), func(record *machine.Record) {
-			record.SeeReboot(need, at)
-			if item, open := record.Find(machine.NeedsReboot); open && !item.Futile && t.RebootPromised && (t.Changed || t.Drained) {
-				t.BootID = item.BootID
-				r.noteRebootDue(record, t)
-			}
-			if n.Processes != nil {
-				record.SeeProcesses(*n.Processes, at)
-			}
-			if n.Unknown == "" {
-				record.SeeUpdates(n.SecurityNames, at)
-				record.Fixes = machine.Clocks(record.Fixes, n.Fixes, at)
-			}
-		}))
-	}
-	return err
-}
-
-// recordHealth closes the unfinished changes of the machines that a reading has found healthy, if a person had acknowledged their
-// run by then. A run that retention has removed can't be acknowledged any more, so the reading is enough. seen may be nil.
-func recordHealth(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
-	if seen == nil {
-		return nil
-	}
-	if err := leftroles.RecordRunning(tx, c, seen); err != nil { // ALS roles that run again need no acknowledgement.
-		return err
-	}
-	passes := func(host string) bool { return seen.Healthy != nil && slices.Contains(*seen.Healthy, host) }
-	if c.IsHosts() && seen.Down > 0 {
-		unhealthy := slices.DeleteFunc(slices.Clone(c.NodeNames()), passes)
-		if err := machinestore.NoteFailedChecks(tx, c.Name, unhealthy, seen.At); err != nil {
-			return err
-		}
-	}
-	all, err := machinestore.Of(tx, c.Name)
-	for node, record := range all {
-		healthy := passes(node) || !c.IsHosts() && seen.Down == 0
-		if !healthy || !record.Has(machine.Unfinished) {
+		if r.wasDoneEarlier(host) {
 			continue
 		}
-		acknowledged := func(item machine.Item) bool {
-			if !isUnfinishedTurn(item) {
-				return false
-			}
-			left, kept, unread := records.Get(tx, item.Run)
-			err = errors.Join(err, unread)
-			// A reading compares no services, so it can't end a baseline that nobody has accepted.
-			isAccepted := left.Settled != nil && !left.Settled.At.After(seen.At) && record.Baseline == nil
-			return unread == nil && (!kept || isAccepted)
-		}
-		name := machine.Name{Cluster: c.Name, Node: node}
-		failed := machinestore.Update(tx, name, func(record *machine.Record) { record.CloseIf(acknowledged) })
-		err = errors.Join(err, failed)
+		err = errors.Join(err, machinestore.Update(tx, r.machineName(host), func(s *machine.State) { s.Left.Open(item) }))
 	}
 	return err
+}
+
+// hasChangedMachine reports whether any turn of the run's roll has changed its machine.
+func (r *Run) hasChangedMachine() bool {
+	for _, t := range r.traces() {
+		if t.Changed {
+			return true
+		}
+	}
+	return false
+}
+
+// wasDoneEarlier reports whether a host has had this run's procedure: before a retry, or under another name in a sequence.
+func (r *Run) wasDoneEarlier(host string) bool {
+	isDone := func(was turn.Progress) bool { return was.Node == host && was.State == turn.Done }
+	return r.procedure() != "" && (r.Cluster.Covers(host) || slices.ContainsFunc(r.Cluster.History.Rolls.Nodes, isDone))
 }

@@ -85,7 +85,7 @@ func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 			item.Since = r.Ended
 		}
 		name := machine.Name{Cluster: cluster, Node: newest.Cluster.StepNode(node)}
-		err = errors.Join(err, machinestore.Update(tx, name, func(record *machine.Record) { record.Open(item) }))
+		err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.Open(item) }))
 	}
 	return err
 }
@@ -108,7 +108,7 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) (err error) {
 			item := r.owedItem(machine.Unfinished)
 			item.Since = r.Ended
 			name := machine.Name{Cluster: cluster, Node: r.Cluster.StepNode(at.Node)}
-			err = errors.Join(err, machinestore.Update(tx, name, func(record *machine.Record) { record.Open(item) }))
+			err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.Open(item) }))
 		}
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/records/readings"
 	"alsbot/store"
 )
 
@@ -156,8 +157,7 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 	return id, nil
 }
 
-// changed holds the ID of the last run that changed a cluster, under the key cluster. Under cluster/subject, it holds the last run
-// that may have changed that subject.
+// changed holds the ID of the last run that changed a cluster, under the cluster's name.
 var changed = store.Bucket[string]{Name: "runs.changed"}
 
 // replacedData is the suffix of the key in changed for the last run that destroyed data.
@@ -194,8 +194,8 @@ func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 	now, err := Holder(tx, cluster, exceptNoRun)
 	ids := []string{now}
 	for _, of := range []model.Subject{model.SubjectRoles, model.SubjectPatches} {
-		id, _, bad := changed.Get(tx, cluster+"/"+string(of))
-		ids = append(ids, id)
+		last, bad := readings.Cluster{Name: cluster}.Get(tx, of)
+		ids = append(ids, last.Change.Run)
 		err = errors.Join(err, bad)
 	}
 	for _, id := range ids {
@@ -232,9 +232,6 @@ func recordChange(tx store.Tx, r *Run) error {
 	subjects := []string{""} // These are suffixes of keys. The empty one is for any change of the cluster.
 	if r.Effect == model.Destroy {
 		subjects = append(subjects, replacedData)
-	}
-	for _, of := range Changes(*r) {
-		subjects = append(subjects, "/"+string(of))
 	}
 	names, err := namesSharing(tx, r.Request.Cluster, cores.Name)
 	for _, name := range names {

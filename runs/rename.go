@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/readings"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -17,9 +18,9 @@ import (
 // keyedByCluster lists the buckets whose keys begin with a cluster's name, including the buckets of other packages. The name is the
 // whole key, or is followed by a slash or by ownQueueSuffix.
 var keyedByCluster = []string{
-	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, unfinished.Name, "watches",
-	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
-	"inventories", "looks.hosts", moreHosts.Name, nights.Name, machinestore.NamesBucket,
+	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, machinestore.ClusterItems.Name,
+	"daily.met", "daily.history", "watches", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
+	"inventories", readings.Bucket.Name, moreHosts.Name, nights.Name, machinestore.NamesBucket, machinestore.Stays.Name,
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and
@@ -45,7 +46,7 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 	if len(names) == 0 || err != nil {
 		return nil, err
 	}
-	for _, bucket := range []string{"looks", outbox.Name, notifications.Name} {
+	for _, bucket := range []string{outbox.Name, notifications.Name} {
 		err = errors.Join(err, eachNaming(tx, bucket, names.inJSON, func(key string, now []byte) error { return tx.Put(bucket, key, now) }))
 	}
 	err = errors.Join(err, renameSchedules(tx, names), eachNaming(tx, records.Name, names.inJSON, func(id string, now []byte) error {

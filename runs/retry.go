@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"errors"
 	"slices"
 
 	"alsbot/als"
@@ -39,13 +40,16 @@ func Continued(tx store.Tx, r Run) (earlier []Run, err error) {
 // AddContinued adds to a run's history what the runs that it continues have done.
 func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	earlier, err := Continued(tx, r)
+	if err == nil && slices.ContainsFunc(earlier, Run.hasBegunRoll) {
+		earlier, err = withOtherRetries(tx, r, earlier)
+	}
 	h.Rolls.Retry = r.Retry
 	for _, before := range earlier {
 		h.Rolls.Continued = append(h.Rolls.Continued, before.ID)
 	}
 	earlier = slices.DeleteFunc(earlier, func(before Run) bool {
 		// A procedure whose definition has changed does other work.
-		return before.Started.IsZero() || before.Plan == nil || before.Plan.Roll == nil || before.Request.Definition != r.Request.Definition
+		return !before.hasBegunRoll() || before.Request.Definition != r.Request.Definition
 	})
 	for _, before := range earlier {
 		if before.Plan.Operation == ospatch.Patch.Name {
@@ -56,12 +60,41 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	if len(earlier) == 0 {
 		return err
 	}
-	// The progress of the last run includes that of the runs before it. If all turns are done, only the verification has failed,
-	// and the retry repeats the work.
+	// The progress of the last run includes that of the runs before it. If all turns are done and only the verification has failed,
+	// the retry repeats the work.
 	progress := earlier[0].RollProgress()
-	if slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done }) {
+	if earlier[0].State == Succeeded || slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done }) {
 		h.Rolls.Run = earlier[0].ID
 		h.Rolls.Nodes = progress
 	}
 	return err
+}
+
+func (r Run) hasBegunRoll() bool { return !r.Started.IsZero() && r.Plan != nil && r.Plan.Roll != nil }
+
+// withOtherRetries adds the other ended retries of the runs that r continues. Each message keeps its button, so people retry a run
+// that another retry has taken further, or has completed. The run that started last comes first.
+func withOtherRetries(tx store.Tx, r Run, continued []Run) ([]Run, error) {
+	first := continued[len(continued)-1]
+	var later []Run
+	err := LatestHeads(tx, r.Request.Cluster, func(other Run) bool {
+		if other.RetryOf != "" && other.ID != r.ID && other.State.Final() {
+			later = append(later, other)
+		}
+		return !other.Asked.Before(first.Asked)
+	})
+	all := slices.Clone(continued)
+	for _, head := range slices.Backward(later) {
+		isListed := slices.ContainsFunc(all, func(one Run) bool { return one.ID == head.ID })
+		belongs := slices.ContainsFunc(all, func(one Run) bool { return one.ID == head.RetryOf && one.State != Succeeded })
+		if belongs && !isListed {
+			other, _, unread := records.Get(tx, head.ID)
+			err = errors.Join(err, unread)
+			all = slices.Insert(all, 0, other)
+		}
+	}
+	if len(all) > len(continued) {
+		slices.SortStableFunc(all, func(a, b Run) int { return b.Started.Compare(a.Started) })
+	}
+	return all, err
 }

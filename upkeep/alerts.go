@@ -218,10 +218,10 @@ func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
 	return ""
 }
 
-// tellRecovery ends an alert about roles. While a machine is out of service, the message says so and isn't green.
+// tellRecovery ends an alert about roles. While an open item keeps a machine unwell, the message says so and isn't green.
 func (a *alerter) tellRecovery(check rolesCheck) error {
 	items := openitem.List{Cluster: a.cluster.Name, Hosts: check.hosts, Items: check.verdict.Data.OpenItems}
-	items = items.Where(machine.Shown.OutOfService)
+	items = items.Where(machine.Shown.IsUnwell)
 	if !items.HasProblem() {
 		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster, check))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/records/readings"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -80,7 +81,9 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 		text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",
 			began.Sub(r.Ended).Round(time.Second), id, r.Brief(), fallen, r.Request.Cluster, r.Request.Cluster)
 		r.LookedAgain = &runs.Later{At: began, Text: text}
-		return errors.Join(err, runs.Record(tx, runs.System, "looked again", id, text),
+		cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
+		return errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: id, At: began}, text),
+			runs.Record(tx, runs.System, "looked again", id, text),
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id}),
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellFollowUp, Run: id, Text: text}))
 	})

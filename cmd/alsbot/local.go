@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"alsbot/app"
+	"alsbot/internal/model"
 	"alsbot/runs"
 )
 
@@ -113,7 +114,7 @@ const unconfirmedStatus = 5
 func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if r.Verdict != nil {
 		show(out, r.Verdict.Summary)
-		showRaw(out, cmp.Or(r.Verdict.Sheet, r.Verdict.Report)) // A terminal has room for all hosts.
+		showRaw(out, cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict))) // A terminal has room for all hosts.
 	}
 	show(out, r.Trouble)
 	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole

@@ -121,7 +121,7 @@ func (c *cli) watched(ctx context.Context, cluster, socket string) (w report.Clu
 var kindsOf = map[string][]string{
 	"backup":  {"backup", "export", "archives", "copies", "size", "duration", "rehearsal"},
 	"patches": {"old-code"},
-	"roles":   {"drained", "change", "maintenance", "node"},
+	"roles":   {"drained", "service", "change", "maintenance", "node"},
 }
 
 // judged returns the result of a check for a cluster.

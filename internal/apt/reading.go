@@ -46,6 +46,8 @@ type Reading struct {
 	Problems []Problem
 	// Described is true if Release, Reboot and Installed were read, and Listed if Updates were.
 	Described, Listed bool
+	// ListProblems counts the Problems that had come up when the updates were listed. Later ones concern only the plan.
+	ListProblems int
 
 	Release   Release
 	Reboot    model.RebootNeed
@@ -217,6 +219,7 @@ func (r *Reading) takeState(word, rest string) {
 		r.Described = true
 	case "listed":
 		r.Listed = true
+		r.ListProblems = len(r.Problems)
 	case "release":
 		r.Release = releaseOf(rest)
 	case "architecture":

@@ -13,14 +13,3 @@ type ALS struct {
 	// Unsure is true if nobody has seen whether the run's patches reached the node.
 	Unsure bool `json:"unsure,omitempty"`
 }
-
-// replaces reports whether an item takes the place of an older one.
-func (item Item) replaces(old Item) bool {
-	switch {
-	case item.Kind != old.Kind, (item.ALS == nil) != (old.ALS == nil):
-		return false
-	case item.ALS != nil:
-		return item.Run == old.Run && item.ALS.Node == old.ALS.Node
-	}
-	return item.Kind != Unfinished || item.Command == old.Command
-}

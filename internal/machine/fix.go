@@ -26,6 +26,8 @@ type FixReading struct {
 	Waiting []Fix
 	// Stale has the sources whose installed code doesn't run everywhere yet.
 	Stale []string
+	// Pending has the updates about which a changelog may still say more.
+	Pending []Pending
 }
 
 // Clocks returns a machine's clocks after a reading that began at a time, the oldest first. A newer version restarts no clock.
@@ -46,8 +48,12 @@ func Clocks(before []Fix, seen FixReading, at time.Time) (after []Fix) {
 			after[i].Dated = old.Dated
 		}
 	}
-	slices.SortFunc(after, func(a, b Fix) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Source, b.Source)) })
+	slices.SortFunc(after, oldestFirst)
 	return after
+}
+
+func oldestFirst(a, b Fix) int {
+	return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Source, b.Source))
 }
 
 // withFix adds a fix to a list that has each source once, with its oldest date.
@@ -61,6 +67,7 @@ func withFix(list []Fix, fix Fix) []Fix {
 		list[i].Dated = fix.Dated
 	}
 	list[i].Held = list[i].Held && fix.Held
+	list[i].Installed = false
 	return list
 }
 

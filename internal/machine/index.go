@@ -190,3 +190,8 @@ func (x *Index) Find(from, typed string) (found []Name) {
 	}
 	return found
 }
+
+// ShareMark reports whether two lists of marks may stand for one cluster: they have an address or a host key in common, or one is empty.
+func ShareMark(a, b []string) bool {
+	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(mark string) bool { return slices.Contains(b, mark) })
+}

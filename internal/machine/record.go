@@ -1,5 +1,6 @@
 // Package machine says what a machine is, and what it still needs. A machine may have several names in the config, and has one
-// record. The package is pure: package machinestore keeps the records.
+// State, with what runs have left there and what readings have seen. State.Record derives the open items from that.
+// The package is pure: package machinestore keeps the states.
 package machine
 
 import (
@@ -23,15 +24,17 @@ type Kind string
 
 // The kinds of open item.
 const (
-	Drained     Kind = "drained"    // The machine is out of service until the undrain steps have succeeded.
-	Unfinished  Kind = "unfinished" // A change began on the machine, and didn't end with a healthy machine.
-	NeedsReboot Kind = "reboot"
-	OldCode     Kind = "old_code" // Services or ALS roles run code that an update has replaced.
-	Updates     Kind = "updates"  // Security updates are waiting.
+	Drained       Kind = "drained"    // The machine is out of service until the undrain steps have succeeded.
+	Unfinished    Kind = "unfinished" // A change began on the machine, and didn't end with a healthy machine.
+	FailedService Kind = "service"    // A lasting service that alsbot has seen running has failed.
+	LeftOut       Kind = "left_out"   // A rolling procedure has passed the machine over.
+	NeedsReboot   Kind = "reboot"
+	OldCode       Kind = "old_code" // Services or ALS roles run code that an update has replaced.
+	Updates       Kind = "updates"  // Security updates are waiting.
 )
 
 // Kinds lists the kinds of open item, the most urgent first.
-var Kinds = []Kind{Drained, Unfinished, NeedsReboot, OldCode, Updates}
+var Kinds = []Kind{Drained, Unfinished, FailedService, LeftOut, NeedsReboot, OldCode, Updates}
 
 // Item is something that a machine still needs.
 type Item struct {
@@ -41,6 +44,8 @@ type Item struct {
 	// Both are empty if a reading has found the item. While that run is open, it is still at work on the machine.
 	Run     string `json:"run,omitempty"`
 	Command string `json:"command,omitempty"`
+	// Procedure is the name of the procedure that Command runs, or "" for one of alsbot's own commands.
+	Procedure string `json:"procedure,omitempty"`
 	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
 	Owed bool `json:"owed,omitempty"`
 	// Subjects has the packages, services or roles that the item is about.
@@ -61,14 +66,16 @@ type Item struct {
 
 // Record is what a machine still needs. A machine without open items has the zero Record.
 type Record struct {
-	// Items has the most urgent item first. Each command that is unfinished has its own item, and so has each run that
-	// left ALS roles. The other kinds occur once.
+	// Items has the most urgent item first. Each command or procedure that is unfinished has its own item, and so has each
+	// run that left ALS roles. The other kinds occur once.
 	Items []Item `json:"items,omitempty"`
-	// Fixes has the clocks of the security fixes that don't run yet, the oldest first. They end with the last item.
+	// Fixes has the clocks of the security fixes that don't run yet, the oldest first.
 	Fixes []Fix `json:"fixes,omitempty"`
 	// Baseline is what the machine ran before a change that is unfinished. It ends when the machine passes a turn's checks, when a
 	// person accepts the machine as it is, or with the last unfinished change.
 	Baseline *baseline.Baseline `json:"baseline,omitempty"`
+
+	reboot RebootReading
 }
 
 // Find returns the first open item of a kind.
@@ -87,12 +94,14 @@ func (r Record) Has(kind Kind) bool {
 	return open
 }
 
-// Open adds an item. If the item is open already, it is replaced and keeps its age.
+// Open adds an item. If the item is open already, it is replaced. It keeps its age, unless a procedure has other arguments now.
 func (r *Record) Open(item Item) {
 	r.Items = slices.Clone(r.Items)
 	for i, old := range r.Items {
 		if item.replaces(old) {
-			item.Since = old.Since
+			if item.Procedure == "" || item.Command == old.Command {
+				item.Since = old.Since
+			}
 			r.Items[i] = item
 			return
 		}
@@ -113,3 +122,43 @@ func (r *Record) CloseIf(over func(Item) bool) {
 		r.Baseline = nil
 	}
 }
+
+// SeeReboot changes the record as State.SeeReboot changes its source. A plan uses it for a reading that isn't stored yet.
+func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
+	r.reboot = r.reboot.after(seen, at)
+	r.Close(NeedsReboot)
+	if r.reboot.Need == Needed {
+		r.Open(r.reboot.item())
+	}
+}
+
+// ClusterItem is an unfinished change that belongs to a whole cluster, such as a restore that has failed.
+type ClusterItem struct {
+	Item
+	// Operation, Target and Source say which later success ends the item. Target is "" for the whole cluster, and Source
+	// identifies the data of a run that replaces data.
+	Operation string `json:"operation"`
+	Target    string `json:"target,omitempty"`
+	Source    string `json:"source,omitempty"`
+	// Expires is when screens stop showing the item. It still keeps retention away from the backups that its run needs.
+	Expires time.Time `json:"expires"`
+}
+
+// replaces reports whether an item takes the place of an older one.
+func (item Item) replaces(old Item) bool {
+	switch {
+	case item.Kind != old.Kind, (item.ALS == nil) != (old.ALS == nil):
+		return false
+	case item.ALS != nil:
+		return item.Run == old.Run && item.ALS.Node == old.ALS.Node
+	case item.Kind == Unfinished, item.Kind == LeftOut:
+		return item.Command == old.Command || item.IsOfProcedure(old.Procedure)
+	}
+	return true
+}
+
+// IsOfProcedure reports whether a procedure has left the item, with whichever arguments.
+func (item Item) IsOfProcedure(name string) bool { return name != "" && item.Procedure == name }
+
+// IsOldService reports whether an item is about old code in the services of the operating system, and not in ALS roles.
+func (item Item) IsOldService() bool { return item.Kind == OldCode && item.ALS == nil }

@@ -2,7 +2,7 @@ package machine
 
 // Shown is an open item of one node, with what a screen needs to know besides the record. Package openitem puts it into words.
 type Shown struct {
-	Node string `json:"node"`
+	Node string `json:"node"` // Node is "" for an item of the whole cluster.
 	Item
 	// Count is the number of security updates that `os patch` can install, or 0 if that is unknown.
 	Count int `json:"count,omitempty"`
@@ -17,9 +17,20 @@ type Shown struct {
 	Acknowledged bool `json:"acknowledged,omitempty"`
 	// ByHand is true if alsbot's command for this kind of item doesn't apply, as with a reboot of a host in os.never_reboot.
 	ByHand bool `json:"by_hand,omitempty"`
+	// IsForeign is true if the item's run belongs to another cluster that has the machine.
+	IsForeign bool `json:"foreign,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
 }
 
-// OutOfService reports whether the item keeps its node from counting as healthy, even if the node passes its checks.
+// OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.
 func (s Shown) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }
+
+// IsUnwell is Kind.IsUnwell, as a filter for lists.
+func (s Shown) IsUnwell() bool { return s.Kind.IsUnwell() }
+
+// IsUnwell reports whether such an item keeps its node from counting as healthy, even if the node passes its checks.
+// The other kinds are about patches.
+func (k Kind) IsUnwell() bool {
+	return k == Drained || k == Unfinished || k == FailedService || k == LeftOut
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 )
 
 // Data holds the values of a verdict that monitoring and the check of maintenance mode use. A field is set only if the run could
@@ -36,6 +37,8 @@ type RoleCount struct {
 	// Healthy has the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
 	// As a pointer, it keeps counts comparable.
 	Healthy *[]string `json:"-"`
+	// Services has the services of the plain hosts whose systemd has answered. It isn't stored either.
+	Services *map[string]baseline.Services `json:"-"`
 	// At is when alsbot began to read them; the zero time if an earlier version did.
 	At time.Time `json:"at,omitzero"`
 	// Running has the roles that run, if others don't. It isn't stored. As a pointer, it keeps counts comparable.

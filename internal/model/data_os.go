@@ -56,6 +56,10 @@ type OSNode struct {
 	RebootFor      []string `json:"-"`
 	RebootBlockers []string `json:"-"`
 	BootID         string   `json:"-"`
+	// RebootRepeated is true if the run has rebooted the node for the reason that it still gives.
+	RebootRepeated bool `json:"-"`
+	// Unlisted is true if the run hasn't asked for the node's updates.
+	Unlisted bool `json:"-"`
 	// Processes is nil if the node's processes weren't read.
 	Processes *machine.Processes `json:"-"`
 	Fixes     machine.FixReading `json:"-"`
@@ -116,7 +120,7 @@ const (
 // RebootNeed returns what the node has said about a reboot, for its record.
 func (n OSNode) RebootNeed() machine.RebootNeed {
 	return machine.RebootNeed{Needed: n.Reboot == RebootNeeded, NotNeeded: n.Reboot == RebootNotNeeded, Reason: n.RebootFor, BootID: n.BootID,
-		Blockers: n.RebootBlockers}
+		Blockers: n.RebootBlockers, Repeated: n.RebootRepeated}
 }
 
 // MaxOSNames limits OSNode.Names, because a reading is stored with each run.

@@ -41,6 +41,8 @@ type History struct {
 	Machines map[string]machine.Record `json:"-"`
 	// Open has the same items as screens show them. It is read for each plan, and again for the verdict.
 	Open []machine.Shown `json:"-"`
+	// Services has what alsbot knows of each plain host's services. It is read together with Open.
+	Services map[string]machine.ServiceReading `json:"-"`
 	// Changelogs has what the changelogs of the updates name, and Clocks since when each node's fixes have been waiting. Both are
 	// read for an operation that sets Operation.Changelogs, before its plan and again before its verdict.
 	Changelogs map[changelog.Span]changelog.Fixes `json:"-"`

@@ -48,6 +48,8 @@ type Verdict struct {
 	// Sheet is a table with a row for each host of a large cluster, as plain text. Report then counts the hosts that are alike.
 	// Slack gets it as a file.
 	Sheet string `json:"sheet,omitempty"`
+	// Abridged is what people get in the place of Report, if that has more rows than they need. Programs get Report.
+	Abridged *string `json:"abridged,omitempty"`
 	// Whole is true if Report has all that the output says. The output need not
 	// be shown then.
 	Whole bool `json:"whole,omitempty"`
@@ -72,6 +74,14 @@ type Verdict struct {
 
 	// Account is the data from which Summary is written. It is never stored.
 	Account Account `json:"-"`
+}
+
+// ReportForPeople returns a verdict's report as messages and terminals show it.
+func ReportForPeople(v Verdict) string {
+	if v.Abridged != nil {
+		return *v.Abridged
+	}
+	return v.Report
 }
 
 // Line is a line of a message. At is shown in the reader's time zone where that is known.
@@ -120,7 +130,7 @@ func (v Verdict) Truncated() Verdict {
 	if len(v.Report) > maxReportBytes {
 		keep := v.Report[:maxReportBytes]
 		keep = keep[:strings.LastIndexByte(keep, '\n')+1]
-		v.Whole = false
+		v.Whole = v.Whole && v.Abridged != nil
 		v.Report = fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(keep, ""), prose.Size(int64(len(v.Report)-len(keep))))
 	}
 	return v

@@ -59,6 +59,8 @@ type Answer struct {
 	Changes *model.Request `json:",omitempty"`
 	// Public is true when the channel should see the answer, not only the person who asked.
 	Public bool
+	// Private is true when only the person who asked may see the answer, even to a mention.
+	Private bool `json:"-"`
 }
 
 // Filled is a command for a form or a button.

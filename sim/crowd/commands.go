@@ -48,7 +48,7 @@ func (c *Crowd) workOf(h *Host, argv []string) work {
 		return prints("apt:entry " + argv[1] + " 3.0.2-1~deb12u2 stable-security\napt:cve CVE-2026-1234\napt:reached\napt:end\n")
 	case "apt-install":
 		return c.install(h, argv[1], len(argv) > 2)
-	case "alsbot-services", "alsbot-foresee":
+	case "alsbot-services", "alsbot-foresee", "alsbot-glance":
 		return prints(h.services())
 	case "apt-restart":
 		return prints("apt:old looked\napt:end\n")

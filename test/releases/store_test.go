@@ -21,7 +21,8 @@ import (
 var kept = []string{"runs", "approvals", "schedules", "slots", "backups", "audit", "installation"}
 
 // rewritten are the buckets that a migration may change or drop. A kept one comes here only together with a test of its migration.
-var rewritten = []string{"\x00store", "freezes", "runs.interrupted", "runs.rolls"}
+var rewritten = []string{"\x00store", "freezes", "runs.interrupted", "runs.rolls", "runs.changed", "runs.unfinished", "looks",
+	"looks.hosts", "machines", "machines.failed_checks"}
 
 // records are the values of a store, by bucket and key.
 type records map[string]map[string][]byte

@@ -212,7 +212,7 @@ func addOutcome(card *card, r runs.Run) {
 			card.line(card.text(summaryText(r)))
 		}
 		next = r.Next.Or(v.Next)
-		report = v.Report
+		report = model.ReportForPeople(*v)
 		rows = v.Table
 	}
 	if problem := sentenceAbout(r, r.Trouble); problem != resultText(r) {

@@ -56,10 +56,10 @@ func replace(tx store.Tx, cluster string, kind machine.Kind, change func([]machi
 		after[recordName(item)] = append(after[recordName(item)], item)
 	}
 	for _, node := range slices.Sorted(maps.Keys(after)) {
-		err = errors.Join(err, machinestore.Update(tx, machine.Name{Cluster: cluster, Node: node}, func(record *machine.Record) {
-			record.CloseIf(func(item machine.Item) bool { return item.Kind == kind && item.ALS != nil })
+		err = errors.Join(err, machinestore.Update(tx, machine.Name{Cluster: cluster, Node: node}, func(s *machine.State) {
+			s.Left.CloseIf(func(item machine.Item) bool { return item.Kind == kind && item.ALS != nil })
 			for _, item := range after[node] {
-				record.Open(item)
+				s.Left.Open(item)
 			}
 		}))
 	}

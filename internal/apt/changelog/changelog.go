@@ -78,6 +78,9 @@ type Fixes struct {
 // IsKnown reports whether the changelog has been read.
 func (f Fixes) IsKnown() bool { return !f.Read.IsZero() && f.Unknown == "" }
 
+// IsConclusive reports whether the changelog tells if its update is a security update.
+func (f Fixes) IsConclusive() bool { return len(f.CVEs) > 0 || (f.IsKnown() && !f.Partial) }
+
 // Add returns what two changelogs name together. If only one of them is known, the result is partial.
 func (f Fixes) Add(other Fixes) Fixes {
 	if !f.IsKnown() {

@@ -9,7 +9,10 @@ import (
 	"alsbot/store"
 )
 
-var changelogs = store.Bucket[changelog.Fixes]{Name: "changelogs"} // The key is that of the span.
+// Bucket changes when a changelog arrives, which may change the health of clusters.
+const Bucket = "changelogs"
+
+var changelogs = store.Bucket[changelog.Fixes]{Name: Bucket} // The key is that of the span.
 
 // Get returns what a span names. It is the zero value if nobody has tried to read the span.
 func Get(tx store.Tx, span changelog.Span) (changelog.Fixes, error) {

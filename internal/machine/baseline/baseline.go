@@ -223,3 +223,13 @@ func (b *Baseline) Excuse(service string) {
 		b.Services[i].Optional = true
 	}
 }
+
+// Required returns the services that run on a host which has passed its comparison.
+func (b Baseline) Required(ignore Patterns) (names []string) {
+	for _, s := range b.Services {
+		if !s.Optional && !s.MayExit && !ignore.HasUnit(s.Name) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}

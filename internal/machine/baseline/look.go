@@ -18,6 +18,8 @@ type Look struct {
 	Unread string
 	// Gaps has what can't be compared on this host.
 	Gaps []Gap
+	// FullDisks has the filesystems that are nearly full. Only GlanceCommand reads them.
+	FullDisks []Disk
 
 	units     []*Unit          // units is sorted by name.
 	byName    map[string]*Unit // byName has each unit under its aliases too.
@@ -46,7 +48,7 @@ type listener struct {
 	unit string
 }
 
-// Read reads the output of LookCommand or ForeseeCommand.
+// Read reads the output of LookCommand, ForeseeCommand or GlanceCommand.
 func Read(output []byte) Look {
 	parts := map[string][]string{}
 	part := ""
@@ -58,7 +60,7 @@ func Read(output []byte) Look {
 		parts[part] = append(parts[part], line)
 	}
 	if parts["no-systemd"] != nil {
-		return Look{Gaps: []Gap{NoSystemd}}
+		return Look{Gaps: []Gap{NoSystemd}, FullDisks: fullDisks(parts["disks"])}
 	}
 	l := Look{byName: map[string]*Unit{}, mounts: map[string]string{}, owners: map[string]string{}}
 	seconds, err := strconv.ParseInt(strings.Join(parts["clock"], ""), 10, 64)
@@ -66,6 +68,7 @@ func Read(output []byte) Look {
 	if err != nil || parts["end"] == nil || len(l.units) == 0 {
 		return Look{Unread: "the answer is incomplete"}
 	}
+	l.FullDisks = fullDisks(parts["disks"])
 	l.markBootSet()
 	l.readPorts(parts["ports"])
 	l.readMounts(parts["mounts"], parts["fstab"])

@@ -14,9 +14,12 @@ var (
 	starting string
 	//go:embed node/restart.sh
 	restarting string
+	//go:embed node/glance.sh
+	glancing string
 
 	lookScript    = asRoot(looking + "echo host:end\n")
 	foreseeScript = asRoot(looking + foreseeing + "echo host:end\n")
+	glanceScript  = withoutComments(glancing)
 	startScript   = asRoot(starting)
 	restartScript = asRoot(restarting)
 	journalScript = asRoot(`journalctl --no-pager --quiet --lines 20 --unit "$1"` + "\n")
@@ -25,19 +28,23 @@ var (
 // asRoot returns a script that runs another one as root, without its comments. The inner script travels on the input, because sudo
 // writes its arguments into the log.
 func asRoot(script string) string {
+	return `set -- sh -s -- "$@"
+[ "$(id -u)" = 0 ] || set -- sudo -n "$@"
+exec "$@" <<'SCRIPT'
+export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
+{
+` + withoutComments(script) + `} </dev/null
+SCRIPT`
+}
+
+func withoutComments(script string) string {
 	var body strings.Builder
 	for line := range strings.Lines(script) {
 		if code := strings.TrimLeft(line, " "); code != "\n" && !strings.HasPrefix(code, "#") {
 			body.WriteString(code)
 		}
 	}
-	return `set -- sh -s -- "$@"
-[ "$(id -u)" = 0 ] || set -- sudo -n "$@"
-exec "$@" <<'SCRIPT'
-export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
-{
-` + body.String() + `} </dev/null
-SCRIPT`
+	return body.String()
 }
 
 func command(script, name string, args ...string) []string {
@@ -54,6 +61,9 @@ func LookCommand(subjects ...string) []string {
 func ForeseeCommand(subjects ...string) []string {
 	return command(foreseeScript, "alsbot-foresee", subjects...)
 }
+
+// GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Look.Services and Look.FullDisks.
+func GlanceCommand() []string { return command(glanceScript, "alsbot-glance") }
 
 // StartCommand returns the command that orders the start of some units.
 func StartCommand(units ...string) []string { return command(startScript, "alsbot-start", units...) }

@@ -1,14 +1,16 @@
-// Package machinestore keeps the record of each machine, and finds it under each of the machine's names. Its functions take a
-// transaction, so that a record changes together with the step or the reading that changes it.
+// Package machinestore keeps the state of each machine, and finds it under each of the machine's names. Its functions take a
+// transaction, so that a state changes together with the step or the reading that changes it.
 package machinestore
 
 import (
-	"cmp"
 	"errors"
 	"reflect"
 	"strings"
+	"time"
 
 	"alsbot/als/kato"
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/machine"
 	"alsbot/store"
 )
@@ -17,42 +19,64 @@ import (
 const NamesBucket = "machines.names"
 
 var (
-	records = store.Bucket[machine.Record]{Name: "machines"} // The key is the machine's ID. Machines without open items have no entry.
-	names   = store.Bucket[machine.ID]{Name: NamesBucket}    // cluster/node → ID
+	states = store.Bucket[machine.State]{Name: "machines.states"} // The key is the machine's ID.
+	names  = store.Bucket[machine.ID]{Name: NamesBucket}          // cluster/node → ID
 )
 
 // behindCore joins the ID of an ALS core and the name of another node of its cluster, which gives that node's ID. The config
 // doesn't list those nodes.
 const behindCore = " node "
 
+// provisional begins the ID of a name that Register hasn't seen.
+const provisional = "unregistered "
+
 func keyOf(name machine.Name) string { return name.Cluster + "/" + name.Node }
+
+func nameOf(key string) machine.Name {
+	cluster, node, _ := strings.Cut(key, "/")
+	return machine.Name{Cluster: cluster, Node: node}
+}
 
 // Of returns the records of a cluster's machines that have open items, by node.
 func Of(tx store.Tx, cluster string) (map[string]machine.Record, error) {
+	all, err := States(tx, cluster)
+	return all.Records(), err
+}
+
+// States returns the states of a cluster's machines, with what the changelogs have named since their readings.
+func States(tx store.Tx, cluster string) (machine.Cluster, error) {
+	found := machine.Cluster{}
+	changelogs := map[changelog.Span]changelog.Fixes{}
 	ids, err := idsOf(tx, cluster+"/")
-	if err != nil {
-		return nil, err
-	}
-	found := map[string]machine.Record{}
-	for key, id := range ids {
-		record, open, err := records.Get(tx, string(id))
-		if err != nil {
-			return nil, err
+	add := func(node string, s machine.State) {
+		for _, p := range s.Updates.Pending {
+			if _, known := changelogs[p.Span]; !known {
+				fixes, unread := changelogstore.Get(tx, p.Span)
+				changelogs[p.Span] = fixes
+				err = errors.Join(err, unread)
+			}
 		}
-		if open {
-			found[strings.TrimPrefix(key, cluster+"/")] = record
+		found[node] = s.WithChangelogs(changelogs)
+	}
+	for key, id := range ids {
+		s, stored, unread := states.Get(tx, string(id))
+		if unread != nil {
+			return nil, unread
+		}
+		if stored {
+			add(strings.TrimPrefix(key, cluster+"/"), s)
 		}
 	}
 	core, isALS := ids[keyOf(machine.Name{Cluster: cluster, Node: kato.Core})]
 	if !isALS {
-		return found, nil
+		return found, err
 	}
 	prefix := string(core) + behindCore
-	err = records.Scan(tx, store.Range{Prefix: prefix}, func(id string, record machine.Record) bool {
-		found[strings.TrimPrefix(id, prefix)] = record
+	unread := states.Scan(tx, store.Range{Prefix: prefix}, func(id string, s machine.State) bool {
+		add(strings.TrimPrefix(id, prefix), s)
 		return true
 	})
-	return found, err
+	return found, errors.Join(err, unread)
 }
 
 // idsOf returns the IDs of the names whose keys have a prefix, by key.
@@ -65,44 +89,41 @@ func idsOf(tx store.Tx, prefix string) (map[string]machine.ID, error) {
 	return ids, err
 }
 
-// Get returns the record of the machine that has a name.
-func Get(tx store.Tx, name machine.Name) (machine.Record, error) {
+// Get returns the state of the machine that has a name, as it is stored.
+func Get(tx store.Tx, name machine.Name) (machine.State, error) {
 	id, _, err := lookUp(tx, name)
 	if err != nil {
-		return machine.Record{}, err
+		return machine.State{}, err
 	}
-	record, _, err := records.Get(tx, string(id))
-	return record, err
+	s, _, err := states.Get(tx, string(id))
+	return s, err
 }
 
-// Update changes the record of the machine that has a name. It writes nothing if change leaves the record as it is.
-func Update(tx store.Tx, name machine.Name, change func(*machine.Record)) error {
+// Update changes the state of the machine that has a name. It writes nothing if change leaves the state as it is, so change must
+// replace a slice and not edit it.
+func Update(tx store.Tx, name machine.Name, change func(*machine.State)) error {
 	id, known, err := lookUp(tx, name)
+	if err == nil && !known {
+		err = names.Put(tx, keyOf(name), id)
+	}
 	if err != nil {
 		return err
 	}
-	before, _, err := records.Get(tx, string(id))
+	return UpdateID(tx, id, change)
+}
+
+// UpdateID is Update for a machine's ID.
+func UpdateID(tx store.Tx, id machine.ID, change func(*machine.State)) error {
+	before, _, err := states.Get(tx, string(id))
 	if err != nil {
 		return err
 	}
-	record := before
-	change(&record)
-	if len(record.Items)+len(before.Items) == 0 || reflect.DeepEqual(record, before) {
+	after := before
+	change(&after)
+	if reflect.DeepEqual(after, before) {
 		return nil
 	}
-	if !known {
-		if err := names.Put(tx, keyOf(name), id); err != nil {
-			return err
-		}
-	}
-	return put(tx, id, record)
-}
-
-func put(tx store.Tx, id machine.ID, record machine.Record) error {
-	if len(record.Items) == 0 {
-		return records.Delete(tx, string(id))
-	}
-	return records.Put(tx, string(id), record)
+	return states.Put(tx, string(id), after)
 }
 
 // lookUp returns the ID that a name stands for. A name that Register hasn't seen gets a provisional ID. That happens in a migration,
@@ -116,13 +137,16 @@ func lookUp(tx store.Tx, name machine.Name) (id machine.ID, known bool, err erro
 	if isALS && kato.IsIP(name.Node) {
 		return core + behindCore + machine.ID(name.Node), true, err
 	}
-	return machine.ID("unregistered " + keyOf(name)), false, err
+	return machine.ID(provisional + keyOf(name)), false, err
 }
 
 // Register stores which machine each name of the config stands for: each plain host, and each core. If a name has got a new address
 // and the old one has left the config, the open items follow the name. The records of other machines that have left are removed.
 func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 	before, err := idsOf(tx, "")
+	if err == nil {
+		err = recordStays(tx, before, config)
+	}
 	if err != nil {
 		return err
 	}
@@ -152,44 +176,31 @@ func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 			return err
 		}
 	}
-	return errors.Join(moveOrRemove(tx, present, movedTo), forgetFailedChecks(tx, present))
+	return moveOrRemove(tx, present, movedTo)
 }
 
 // moveOrRemove handles the records of the machines that aren't present. movedTo has the new IDs of those that live on.
 func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.ID]machine.ID) error {
-	gone := map[machine.ID]machine.Record{}
-	err := records.Scan(tx, store.Range{}, func(id string, record machine.Record) bool {
+	gone := map[machine.ID]machine.State{}
+	err := states.Scan(tx, store.Range{}, func(id string, state machine.State) bool {
 		if listed, _, _ := strings.Cut(id, behindCore); !present[machine.ID(listed)] {
-			gone[machine.ID(id)] = record
+			gone[machine.ID(id)] = state
 		}
 		return true
 	})
-	for id, record := range gone {
-		err = errors.Join(err, records.Delete(tx, string(id)))
+	for id, former := range gone {
+		err = errors.Join(err, states.Delete(tx, string(id)))
 		listed, node, isBehindCore := strings.Cut(string(id), behindCore)
 		to, livesOn := movedTo[machine.ID(listed)]
 		if isBehindCore {
 			to += behindCore + machine.ID(node)
 		}
+		if !strings.HasPrefix(listed, provisional) { // The new address may be another machine's, so the reading proves nothing good.
+			former.Updates.At = time.Time{}
+		}
 		if livesOn {
-			err = errors.Join(err, merge(tx, to, record))
+			err = errors.Join(err, UpdateID(tx, to, func(s *machine.State) { s.Merge(former) }))
 		}
 	}
 	return err
-}
-
-// merge adds what a machine needed under its former ID to its record.
-func merge(tx store.Tx, id machine.ID, former machine.Record) error {
-	record, _, err := records.Get(tx, string(id))
-	if err != nil {
-		return err
-	}
-	for _, item := range former.Items {
-		record.Open(item)
-	}
-	record.Baseline = cmp.Or(record.Baseline, former.Baseline)
-	if len(record.Fixes) == 0 {
-		record.Fixes = former.Fixes
-	}
-	return put(tx, id, record)
 }

@@ -34,7 +34,7 @@ func TestOpenItemsStayWithTheirMachine(t *testing.T) {
 			var drained []string
 			must(t, st.Update(t.Context(), func(tx store.Tx) error {
 				must(t, machinestore.Register(tx, configOf(c.before)))
-				must(t, machinestore.Update(tx, nameOf(c.drained), func(r *machine.Record) { r.Open(machine.Item{Kind: machine.Drained}) }))
+				must(t, machinestore.Update(tx, nameOf(c.drained), func(s *machine.State) { s.Left.Open(machine.Item{Kind: machine.Drained}) }))
 				must(t, machinestore.Register(tx, configOf(c.after)))
 				for _, cluster := range []string{"all", "prod", "web"} {
 					records, err := machinestore.Of(tx, cluster)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/internal/alsroles/oldcode"
@@ -37,6 +38,8 @@ type Statement struct {
 	// Do is the command to type next, and Advice is a sentence that offers it.
 	Do     model.Typed
 	Advice model.Advice
+	// OnlyShows is true if Do shows more about the item, and does nothing to end it.
+	OnlyShows bool
 	// AtWork is true for work in progress.
 	AtWork bool
 	// Problem is true if the item affects the cluster's health. Work in progress and the operating system of ALS nodes don't.
@@ -49,7 +52,7 @@ type Statement struct {
 func (l List) Statements() []Statement {
 	type sameness struct {
 		kind                   machine.Kind
-		run, blockers          string
+		run, services          string
 		atWork, byHand, futile bool
 		unread                 bool
 		remedy                 machine.Remedy
@@ -58,12 +61,14 @@ func (l List) Statements() []Statement {
 	groups := map[sameness][]machine.Shown{}
 	for _, item := range l.sorted() {
 		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
-			blockers: prose.JoinAll(item.Blockers)}
+			services: prose.JoinAll(item.Blockers)}
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
-		case item.Kind == machine.Unfinished, item.ALS != nil:
+		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.ALS != nil:
 			key.run = item.Run
+		case item.Kind == machine.FailedService:
+			key.services = prose.JoinAll(item.Subjects)
 		}
 		if groups[key] == nil {
 			order = append(order, key)
@@ -91,7 +96,13 @@ func (l List) sorted() []machine.Shown {
 		}
 		return rank
 	}
-	return slices.SortedStableFunc(slices.Values(l.Items), func(a, b machine.Shown) int { return cmp.Compare(urgency(a), urgency(b)) })
+	busy := map[string]bool{}
+	for _, item := range l.Items {
+		busy[item.Node] = busy[item.Node] || item.AtWork
+	}
+	// A service may be down for a moment in its host's turn. The turn's own comparison decides about that.
+	items := l.Where(func(item machine.Shown) bool { return item.Kind != machine.FailedService || !busy[item.Node] }).Items
+	return slices.SortedStableFunc(slices.Values(items), func(a, b machine.Shown) int { return cmp.Compare(urgency(a), urgency(b)) })
 }
 
 // Where returns the list with only the items for which keep is true.
@@ -108,7 +119,9 @@ func (l List) Of(node string) List {
 // Nodes returns the nodes that have items, each once.
 func (l List) Nodes() (nodes []string) {
 	for _, item := range l.sorted() {
-		nodes = append(nodes, item.Node)
+		if item.Node != "" {
+			nodes = append(nodes, item.Node)
+		}
 	}
 	return prose.Unique(nodes)
 }
@@ -129,6 +142,9 @@ func (l List) word(items []machine.Shown) Statement {
 	var names, subjects []string
 	count := 0
 	for _, item := range items {
+		if item.Node == "" { // The cluster's own item adds nothing to those that its run has left on machines.
+			continue
+		}
 		s.Nodes = append(s.Nodes, item.Node)
 		names = append(names, nameOf(item))
 		subjects = append(subjects, item.Subjects...)
@@ -145,6 +161,10 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Do = command
 		s.Advice = model.Offer(purpose+", type %s.", command)
 	}
+	show := func(purpose string, command model.Typed) {
+		next(purpose, command)
+		s.OnlyShows = true
+	}
 	onCluster := model.Cluster{Name: l.Cluster}.Command
 
 	switch {
@@ -157,7 +177,7 @@ func (l List) word(items []machine.Shown) Statement {
 			s.Text = fmt.Sprintf("%s %s drained while %s is at work", prose.UpToThree(nodeNames(drained)), prose.IsOrAre(len(drained)),
 				runWords(first))
 		}
-		next("To follow it", model.Typed("run "+first.Run))
+		show("To follow it", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.Drained:
 		s.Label = "drained"
@@ -165,9 +185,29 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Text = fmt.Sprintf("%s %s still drained", nodes, prose.IsOrAre(len(names)))
 		// A retry also finishes the change that has drained the node, so it comes first until somebody has acknowledged that run.
 		if first.ByHand || l.awaitsRetry(first) {
-			next("When "+names[0]+" is healthy", model.Typed("retry "+first.Run))
+			next("When "+names[0]+" is healthy", l.finish(first))
 		} else {
 			next("To put "+names[0]+" back in service", onCluster("undrain", first.Node))
+		}
+
+	case first.Node == "":
+		s.Text = runWords(first) + " " + HowItEnded(first.RunState)
+		show("To see what it did", model.Typed("run "+first.Run))
+
+	case first.Kind == machine.FailedService:
+		services := printed.Printable(prose.UpToThree(subjects), 2*maxCommand)
+		s.Label = services + " failed"
+		s.beginsWithName = true
+		s.Text = s.Label + " on " + nodes
+		show("To read the log", onCluster("logs", subjects[0], "--"+model.FlagNode, first.Node))
+
+	case first.Kind == machine.LeftOut:
+		s.Label = "left out of " + cmp.Or(first.Procedure, "a run")
+		s.Text = fmt.Sprintf("%s has left out %s", runWords(first), nodes)
+		if first.IsForeign || first.Command == "" {
+			show("To see that run", model.Typed("run "+first.Run))
+		} else {
+			next("To catch up", l.catchUp(first, s.Nodes...))
 		}
 
 	case first.Kind == machine.Unfinished:
@@ -177,9 +217,9 @@ func (l List) word(items []machine.Shown) Statement {
 		case first.Acknowledged:
 			next("When "+names[0]+" is repaired", onCluster("status"))
 		case first.ALS != nil, first.RunState == "lost":
-			next("To see what it did", model.Typed("run "+first.Run))
+			show("To see what it did", model.Typed("run "+first.Run))
 		default:
-			next("To finish it", model.Typed("retry "+first.Run))
+			next("To finish it", l.finish(first))
 		}
 
 	case first.Kind == machine.NeedsReboot:
@@ -207,7 +247,7 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Label = "old code in " + prose.UpToThree(subjects)
 		s.beginsWithName = true
 		s.Text = oldcode.Describe(oldRoles(items))
-		next("To see what was patched", model.Typed("run "+first.Run))
+		show("To see what was patched", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.OldCode:
 		services := cmp.Or(printed.Printable(prose.UpToThree(subjects), 2*maxCommand), "services")
@@ -248,6 +288,24 @@ func (l List) word(items []machine.Shown) Statement {
 		next("To install the updates", onCluster("os", "patch"))
 	}
 	return s
+}
+
+// finish returns the command that completes the turn of an item's run. If a later run of the same procedure has left the node out,
+// that run's command counts: a retry would bring the older arguments to hosts that have had the newer ones.
+func (l List) finish(item machine.Shown) model.Typed {
+	for _, missed := range l.Items {
+		isLater := missed.Kind == machine.LeftOut && missed.Node == item.Node && missed.Since.After(item.Since)
+		if isLater && missed.IsOfProcedure(item.Procedure) && !missed.IsForeign {
+			return l.catchUp(missed, item.Node)
+		}
+	}
+	return model.Typed("retry " + item.Run)
+}
+
+// catchUp returns the command that runs a procedure on the nodes that it has left out, or on the first of very many.
+func (l List) catchUp(missed machine.Shown, nodes ...string) model.Typed {
+	some := strings.Join(nodes[:min(len(nodes), model.FewHosts)], ",")
+	return model.Typed(missed.Command+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, some)
 }
 
 func itOrThem(count int) string {

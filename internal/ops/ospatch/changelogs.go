@@ -80,10 +80,13 @@ func (n node) withChangelogs(c model.Cluster) node {
 	for i := range n.Updates {
 		u := &n.Updates[i]
 		fixes := n.fixesOf(c, u.Package)
-		if len(fixes.CVEs) > 0 || fixes.IsKnown() && !fixes.Partial {
+		if fixes.IsConclusive() {
 			u.Unsorted = ""
 		}
 		u.Security = u.Security || len(fixes.CVEs) > 0
+		if !c.OS.NoChangelogs && !fixes.IsConclusive() {
+			n.notePending(*u)
+		}
 		if u.Security {
 			n.fixes.Waiting = append(n.fixes.Waiting,
 				machine.Fix{Source: n.sourceOf(u.Package), Since: fixes.Since, From: n.SpanOf(u.Package).From, Held: u.Held != ""})
@@ -91,6 +94,19 @@ func (n node) withChangelogs(c model.Cluster) node {
 	}
 	n.clocks = machine.Clocks(c.History.Clocks[c.StepNode(n.listedName)], n.fixes, c.PlannedAt())
 	return n
+}
+
+// notePending keeps an update for the machine's reading, so that its changelog counts as soon as it arrives.
+func (n *node) notePending(u apt.Update) {
+	own := machine.Pending{Span: n.SpanOf(u.Package), Security: u.Security, Held: u.Held != "", Unsorted: u.Unsorted}
+	i := slices.IndexFunc(n.fixes.Pending, func(p machine.Pending) bool {
+		return p.Span == own.Span && p.Security == own.Security && p.Held == own.Held && p.Unsorted == own.Unsorted
+	})
+	if i < 0 {
+		i = len(n.fixes.Pending)
+		n.fixes.Pending = append(n.fixes.Pending, own)
+	}
+	n.fixes.Pending[i].Packages = append(n.fixes.Pending[i].Packages, u.Name)
 }
 
 // clockOf returns the clock of a source's fix. ok is false if the node waits for no fix of that source.

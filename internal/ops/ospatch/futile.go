@@ -15,7 +15,7 @@ import (
 // withReading puts what the checks have read into a plan, for the records of the machines. It returns the cluster with the records
 // as they will be then, and with warn it names the nodes that get no reboot because the last one didn't help.
 func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results, warn bool) model.Cluster {
-	p.OS = readingOf(c, nodes, rs, stepRead)
+	p.OS = readingOf(c, withoutPlan(c, nodes, rs), rs, stepRead)
 	records := map[string]machine.Record{}
 	maps.Copy(records, c.History.Machines)
 	for _, n := range p.OS.Nodes {
@@ -32,6 +32,33 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 				c.Command("os", "reboot", "--all", "--node", names[0]))})
 	}
 	return c
+}
+
+// withoutPlan returns nodes as `os status` would have read them: without the problems of this plan, and the packages that it holds back.
+func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
+	nodes := slices.Clone(planned)
+	for i, n := range planned {
+		first := -1
+		if n.holdsBack() {
+			first = slices.IndexFunc(rs, func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == n.listedName })
+		}
+		if first >= 0 {
+			n.Reading = apt.Read(rs[first])
+			n = n.withChangelogs(c)
+		}
+		if n.Listed {
+			n.Problems = n.Problems[:n.ListProblems]
+		}
+		nodes[i] = n
+	}
+	return nodes
+}
+
+// repeatsNeed reports whether a node that a run has rebooted gives a reason that it had before. Other packages come from something
+// else, such as unattended-upgrades. A kernel that doesn't run always counts, because the packages' request may have hidden it.
+func repeatsNeed(n node, earlier []string) bool {
+	isNew := func(reason string) bool { return !slices.Contains(earlier, reason) }
+	return machine.IsKernel(n.RebootReason) || !slices.ContainsFunc(n.RebootReason, isNew)
 }
 
 // futileReason returns why a node needs a reboot, if its last reboot didn't help against that.

@@ -63,7 +63,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if reasons := rebootReasons(c, rs, roll.RebootedNow(p, rs)); len(reasons) > 0 {
 		v.Account.Result += ". The reboot was needed for " + prose.UpToThree(reasons)
 	}
-	remarkOnRepeatedNeed(&v, after, rebooted)
+	remarkOnRepeatedNeed(&v, c, rs, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
 	return conclude(v, c, p, rs)
 }
@@ -72,7 +72,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	v.Account.Result = rebootResult(p, rs)
-	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
+	remarkOnRepeatedNeed(&v, c, rs, after, roll.Rebooted(p, rs))
 	return conclude(v, c, p, rs)
 }
 
@@ -214,21 +214,43 @@ func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched
 }
 
 // remarkOnRepeatedNeed reports the nodes that ask for a reboot although they have just had one.
-func remarkOnRepeatedNeed(v *model.Verdict, nodes []node, rebooted []string) {
-	if names := namesOf(nodes, func(n node) bool { return needsReboot(n) && slices.Contains(rebooted, n.listedName) }); len(names) > 0 {
-		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " still asks", " still ask")+" for a reboot, and didn't get a second one",
+func remarkOnRepeatedNeed(v *model.Verdict, c model.Cluster, rs model.Results, nodes []node, rebooted []string) {
+	var still, again []string
+	asked := rebootQuestions(rs)
+	for i, n := range nodes {
+		switch {
+		case !needsReboot(n) || !slices.Contains(rebooted, n.listedName):
+		case repeatsNeed(n, apt.RebootReasonOf(asked[c.StepNode(n.listedName)])):
+			still = append(still, n.name())
+			v.Data.OS.Nodes[i].RebootRepeated = true
+		default:
+			again = append(again, n.name())
+		}
+	}
+	if len(still) > 0 {
+		v.AddRemark(prose.NameOrCount(still, "node")+agree(still, " still asks", " still ask")+" for a reboot, and didn't get a second one",
 			model.Advise("Check which kernel the boot loader starts."))
+	}
+	if len(again) > 0 {
+		v.AddRemark(prose.NameOrCount(again, "node")+agree(again, " asks", " ask")+" for another reboot, and didn't get a second one",
+			model.Offer("To see why, type %s.", c.Command("os", "status")))
 	}
 }
 
-// rebootReasons returns why some nodes have asked for their reboots.
-func rebootReasons(c model.Cluster, rs model.Results, rebooted []string) (reasons []string) {
+// rebootQuestions returns each node's answer to whether it needs a reboot.
+func rebootQuestions(rs model.Results) map[string]model.Result {
 	asked := map[string]model.Result{}
 	for _, r := range rs {
 		if roll.IsRebootQuestion(r) {
 			asked[r.Node] = r
 		}
 	}
+	return asked
+}
+
+// rebootReasons returns why some nodes have asked for their reboots.
+func rebootReasons(c model.Cluster, rs model.Results, rebooted []string) (reasons []string) {
+	asked := rebootQuestions(rs)
 	for _, name := range rebooted {
 		reasons = append(reasons, apt.RebootReasonOf(asked[c.StepNode(name)])...)
 	}

@@ -111,6 +111,9 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		for _, name := range w.nodes(c) {
 			checks = append(checks, probes(c, stepCheck, []string{name}, apt.InstallCommand(apt.Check, w[name]))...)
 		}
+		if lacksOldVersions(*c.Planned) {
+			checks = append(checks, readsOf(c, stepRead, w.nodes(c), apt.List)...)
+		}
 		return append(checks, architectureProbes(c, w)...), nil
 	}
 	if len(r.Args) > 0 && r.Has(flagAll) && c.Like == nil {
@@ -160,7 +163,10 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if bound {
 		checkBound(&p, c, w, rs)
 		restarts = restartsOf(*c.Planned)
-		p.Updates = UpdatesOf(c, *c.Planned)
+		p.Updates = c.Planned.Updates
+		if lacksOldVersions(*c.Planned) {
+			p.Updates = completeUpdates(c, w, rs)
+		}
 	} else {
 		nodes = withHazards(c, readNodes(c, rs, stepRead, names), foreseen)
 		checkFresh(&p, r, c, nodes)
@@ -190,7 +196,8 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
 	p.Brief = withChecks(patchBrief(r, c, p, w), foreseen.CheckLine(c, p))
-	if bound && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
+	keepsBrief := bound && !lacksOldVersions(*c.Planned)
+	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
 	return p, nil

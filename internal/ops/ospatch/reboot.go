@@ -51,10 +51,13 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(names, name) })
 	nodes := readNodes(c, rs, stepRead, inOrder)
 	checkNodes(&p, c, nodes)
+	c = withReading(&p, c, nodes, rs, !r.Has(flagAll))
+	for i := range p.OS.Nodes {
+		p.OS.Nodes[i].Unlisted = true
+	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	c = withReading(&p, c, nodes, rs, !r.Has(flagAll))
 	var turns []roll.Turn
 	byNode := rs.ByNode()
 	for _, n := range nodes {

@@ -102,6 +102,30 @@ func UpdatesOf(c model.Cluster, p model.Plan) *changelog.Planned {
 	return plannedUpdates(c, workOf(p), nil)
 }
 
+// lacksOldVersions reports whether a plan comes from an alsbot that kept only the new versions of its packages.
+func lacksOldVersions(p model.Plan) bool {
+	if p.Updates == nil {
+		return true
+	}
+	hasOld := func(one changelog.Package) bool { return one.Old != "" }
+	return len(p.Updates.Packages) > 0 && !slices.ContainsFunc(p.Updates.Packages, hasOld)
+}
+
+// completeUpdates adds the installed versions to the work of such a plan, and returns its packages with their changelogs and ages.
+func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Planned {
+	nodes := readNodes(c, rs, stepRead, w.nodes(c))
+	for _, n := range nodes {
+		installed := map[string]string{}
+		for _, u := range n.Updates {
+			installed[u.Name] = u.Old
+		}
+		for i, p := range w[n.listedName] {
+			w[n.listedName][i].Old = installed[p.Name]
+		}
+	}
+	return plannedUpdates(c, w, nodes)
+}
+
 // inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
 func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
 	seen := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}

@@ -31,13 +31,13 @@ func itemsOf(c model.Cluster) openitem.List {
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 }
 
-// withItems adds open items to a verdict. A node that is out of service is named before the verdict's own summary, and the other items
-// after it. No item changes the outcome.
+// withItems adds open items to a verdict. What keeps a node from being healthy is a concern, and comes before the verdict's own
+// summary. Items about patches come after it. No item changes the outcome.
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Statements()
 	var before, after []string
 	for _, s := range statements[:min(len(statements), maxItemSentences)] {
-		if s.Kind == machine.Drained || s.Kind == machine.Unfinished {
+		if s.Kind.IsUnwell() {
 			before = append(before, s.Sentence())
 		} else {
 			after = append(after, s.Sentence())
@@ -48,13 +48,12 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	}
 	v.Summary = strings.Join(slices.Concat(before, slices.DeleteFunc([]string{v.Summary}, isEmpty), after), " ")
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
-		v.Concern = true
+		v.Concern = v.Concern || statements[i].Kind.IsUnwell()
 		// What is down has to be repaired first, so the verdict's own advice stays. Only a node that is out of service adds to it.
-		onlyShows := strings.HasPrefix(string(statements[i].Do), "run ")
 		switch {
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
-		case len(before) > 0 && !onlyShows:
+		case len(before) > 0 && !statements[i].OnlyShows:
 			v.Next = v.Next.And(model.Advise("After the repair, type %s.", statements[i].Do))
 		}
 	}
@@ -64,14 +63,26 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 
 func isEmpty(text string) bool { return text == "" }
 
-// stillOpen returns the open items of plain hosts without those that this reading ends: an acknowledged change is over once its host
-// passes the checks.
+// stillOpen returns the open items of plain hosts as this reading leaves them. An acknowledged change is over once its host passes
+// the checks, and the failed services are those of now.
 func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
-	return itemsOf(c).Where(func(item machine.Shown) bool {
-		passes := func(h hostState) bool { return h.name == item.Node && !h.bad() }
-		over := item.Kind == machine.Unfinished && item.Acknowledged && slices.ContainsFunc(hosts, passes)
-		return !over
+	byName := map[string]hostState{}
+	for _, h := range hosts {
+		byName[h.name] = h
+	}
+	open := itemsOf(c).Where(func(item machine.Shown) bool {
+		h, isRead := byName[item.Node]
+		over := item.Kind == machine.Unfinished && item.Acknowledged && isRead && !h.bad()
+		readAnew := item.Kind == machine.FailedService && h.services != nil
+		return !over && !readAnew
 	})
+	for _, h := range hosts {
+		if len(h.failures.Subjects) > 0 {
+			open.Items = append(open.Items, machine.Shown{Node: h.name, Item: h.failures})
+		}
+	}
+	open.Items = open.WithNext()
+	return open
 }
 
 // listedHost is a host with what a table says about its open items.
@@ -114,7 +125,7 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 		switch {
 		case slices.ContainsFunc(itemsOf[h.name], machine.Shown.OutOfService):
 			all[i].rank = outOfService
-		case h.bad():
+		case h.bad(), len(h.failures.Subjects) > 0:
 			all[i].rank = failing
 		case h.open != "" && (alike[h.open] <= maxNamedHosts || len(hosts) <= maxListedHosts):
 			all[i].rank = rareItems
@@ -134,7 +145,7 @@ type hostTable struct {
 }
 
 // fill sets the table and the report of a verdict. If there are open items, each host's first row has them, with the next step.
-// The table is for programs too, so it has every host. The report of a large cluster has the worst hosts, and counts the others.
+// Programs get every host. Of a large cluster, people get the worst hosts and a count of the others.
 func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List) {
 	heads := t.heads
 	if len(items.Items) > 0 {
@@ -169,7 +180,10 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 	if t.listAll || counted[0].rank <= rareItems {
 		v.Sheet = prose.Table(v.Table)
 		v.Report += "The file has each host.\n"
+		return
 	}
+	v.Abridged = new(v.Report)
+	v.Report = prose.Table(v.Table)
 }
 
 // countHosts returns a line for each kind of host that a report doesn't list.

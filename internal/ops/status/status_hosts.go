@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
@@ -14,7 +15,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `status` for plain hosts: contact with each host, and the checks of the config's roll.healthy.
+// This file has `status` for plain hosts: contact with each host, its services, and the checks of the config's roll.healthy.
 
 var stepHealthy = model.StepID{Key: "healthy", Label: "check"}
 
@@ -26,7 +27,8 @@ func adaptStatus(op *model.Operation) {
 	op.Summary = "show whether each host answers and is healthy"
 	op.Listing.Text = "which hosts are healthy"
 	op.Flags = nil
-	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy.\n" +
+	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
+		"A service that alsbot has seen running and that has failed since is a warning.\n" +
 		"Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted."
 }
 
@@ -34,7 +36,11 @@ func adaptStatus(op *model.Operation) {
 func planHostStatus(r model.Request, c model.Cluster) model.Plan {
 	p := model.NewReadPlan(r)
 	for _, host := range c.NodeNames() {
-		p.Steps = append(p.Steps, probe.Contact(host))
+		contact := probe.Contact(host)
+		if roll.Compares(c) { // One session proves the contact, and reads the services.
+			contact.Argv = baseline.GlanceCommand()
+		}
+		p.Steps = append(p.Steps, contact)
 		for _, t := range c.Roll.Healthy {
 			if s, applies := roll.OwnCheck(c, healthID(t), t, host); applies {
 				s.Repeatable = true
@@ -55,6 +61,7 @@ type hostState struct {
 	failed string     // the first check of roll.healthy that has failed, or ""
 	cause  string
 	fix    model.Advice
+	glance
 }
 
 // readHost returns the state of a host from the results of planHostStatus.
@@ -68,6 +75,7 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 		h.rows = [][]string{{host, checkContact, "unreachable"}}
 		return h
 	}
+	h.glance = readGlance(c, answer)
 	for _, t := range c.Roll.Healthy {
 		check, applies := roll.OwnCheck(c, healthID(t), t, host)
 		if !applies {
@@ -107,7 +115,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 		}
 	}
 	items := stillOpen(c, hosts)
-	count := &model.RoleCount{Healthy: new([]string), Down: len(bad), Text: hostsSentence(c, bad)}
+	count := &model.RoleCount{Healthy: new([]string), Down: len(bad), Text: hostsSentence(c, bad), Services: servicesOf(hosts)}
 	for _, h := range hosts {
 		if !h.bad() {
 			*count.Healthy = append(*count.Healthy, h.name)
@@ -119,10 +127,10 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
 	table.fill(&v, hosts, items)
 	if len(bad) == 0 {
-		if out := items.Where(machine.Shown.OutOfService).Nodes(); len(out) > 0 {
+		if out := items.Where(machine.Shown.IsUnwell).Nodes(); len(out) > 0 {
 			v.Summary = othersSentence(c, len(hosts)-len(out))
 		}
-		return withItems(v, items)
+		return withRemarks(withItems(v, items), hosts)
 	}
 	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
 	v.Summary += " " + cause
@@ -131,10 +139,10 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	if allSilent {
 		return model.Verdict{Outcome: model.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
 	}
-	return withItems(v, items)
+	return withRemarks(withItems(v, items), hosts)
 }
 
-// othersSentence says that the hosts that are in service are well. It returns "" if there is none.
+// othersSentence says that the hosts without an open item are well. It returns "" if there is none.
 func othersSentence(c model.Cluster, others int) string {
 	checked := len(c.Roll.Healthy) > 0
 	switch {

@@ -43,6 +43,20 @@ func Foresee(c model.Cluster, rs model.Results) Foresight {
 	return f
 }
 
+// ServicesIn returns, by host, the services that the looks among a plan's checks have seen.
+func ServicesIn(rs model.Results) map[string]baseline.Services {
+	seen := map[string]baseline.Services{}
+	for _, r := range rs {
+		if r.Key != probeLook.Key && r.Key != probeHeld.Key {
+			continue
+		}
+		if l := LookIn(r); l.HasUnits() {
+			seen[r.Node] = l.Services()
+		}
+	}
+	return seen
+}
+
 // HazardsMet returns, for each host, the hazards that the first of its guarded steps has run into. A reboot comes before the
 // restarts, and has their hazards too.
 func HazardsMet(rs model.Results) Foresight {

@@ -85,7 +85,7 @@ func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) 
 		}
 		if drained {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-drained", Subjects: []string{node}, Volatile: true,
-				Text: stillDrained(node, item) + ". This run first puts it back in service"})
+				Text: stillDrained(c, node, item) + ". This run first puts it back in service"})
 		}
 	}
 	return slices.Concat(idle, busy, turns)
@@ -95,7 +95,7 @@ func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) 
 // room beside that node.
 func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item, hasWork bool) {
 	f := model.Finding{Level: model.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
-		Text: stillDrained(node, item) + ". A schedule doesn't put it back in service",
+		Text: stillDrained(c, node, item) + ". A schedule doesn't put it back in service",
 		Fix:  model.Advise("Check %s, then type %s.", model.NodeName(node), c.Command("undrain", node))}
 	if hasWork && c.Roll.MaxUnavailable <= 1 {
 		f.Level = model.Stop
@@ -104,9 +104,15 @@ func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item,
 	p.Findings.Add(f)
 }
 
-func stillDrained(node string, item machine.Item) string {
+// stillDrained quotes the command that has drained a node only if screens do, because it may be that of a hidden cluster.
+func stillDrained(c model.Cluster, node string, item machine.Item) string {
 	text := model.NodeName(node) + " is still drained"
-	if item.Run != "" {
+	isHidden := func(shown machine.Shown) bool { return shown.Run == item.Run && shown.Command == "" }
+	switch {
+	case item.Run == "":
+	case slices.ContainsFunc(c.History.Open, isHidden):
+		text += " after run " + item.Run
+	default:
 		text += " after " + model.Code(item.Command) + " in run " + item.Run
 	}
 	return text

@@ -8,12 +8,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/machine"
-	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -39,7 +36,7 @@ type Header struct {
 	Until    time.Time `json:"until"`          // Until is the first moment after the period.
 	Zone     string    `json:"zone"`
 	Clusters []string  `json:"clusters"` // Clusters is nil for all clusters, also those that were removed.
-	// Sharing has the other clusters whose changes are listed, because they have a machine of Clusters.
+	// Sharing has the other clusters whose changes are listed, because they have or had a machine of Clusters.
 	Sharing []string `json:"sharing,omitempty"`
 	// ByHost is true if the report has only the runs of `os patch`, and is written with a row for each host and package.
 	ByHost bool `json:"by_host,omitempty"`
@@ -83,47 +80,37 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	for _, name := range q.Sharing {
 		header.Sharing = append(header.Sharing, found.presentName(name, q.Seen))
 	}
-	machines := s.Config.Machines()
-	asked := func(r Row) bool {
+	var others otherNames
+	if err := s.Store.View(ctx, func(tx store.Tx) (err error) {
+		others, err = otherNamesOf(tx, s.Config, header.Clusters)
+		return err
+	}); err != nil {
+		return Report{}, err
+	}
+	asked := func(r Row) (Row, bool) {
 		if q.ByHost && len(r.Installed) == 0 && !r.HostsUnknown {
-			return false
+			return r, false
 		}
 		if slices.Contains(header.Sharing, r.Cluster) {
-			return mayTouch(machines, r, header.Clusters)
+			return others.narrow(r)
 		}
-		return q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster)
+		return r, q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster)
 	}
 	err := s.eachRow(ctx, found, func(r Row) error {
-		if asked(r) {
+		if r, isAsked := asked(r); isAsked {
 			header.count(r, q.All)
 		}
 		return nil
 	})
 	return Report{Header: header, Rows: func(fn func(Row) error) error {
 		return s.eachRow(ctx, found, func(r Row) error {
-			if !asked(r) || r.routine && !q.All {
+			r, isAsked := asked(r)
+			if !isAsked || (r.routine && !q.All) {
 				return nil
 			}
 			return fn(r.cleaned(s.Clean))
 		})
 	}}, err
-}
-
-// mayTouch reports whether a change on another cluster may have reached a machine of some clusters. It hasn't if its --node names
-// a plain host that they don't have.
-func mayTouch(machines *machine.Index, r Row, clusters []string) bool {
-	words := strings.Fields(r.Command)
-	flag := slices.Index(words, "--"+model.FlagNode)
-	if flag < 0 || flag == len(words)-1 {
-		return true
-	}
-	for _, host := range machines.Of(r.Cluster) {
-		if host.Node == words[flag+1] {
-			isAsked := func(name machine.Name) bool { return slices.Contains(clusters, name.Cluster) }
-			return slices.ContainsFunc(machines.Names(host.ID), isAsked)
-		}
-	}
-	return true
 }
 
 // verify checks the chain while it fills the index. The head beside the store reveals a log whose end was cut off.

@@ -3,6 +3,7 @@ package changes
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ type Query struct {
 	Zone  string    `json:"zone"`
 	// Clusters is nil for all clusters, also those that were removed. It has the names as of the audit entry with the number Seen.
 	Clusters []string `json:"clusters,omitempty"`
-	// Sharing has the other clusters with a machine of Clusters. Their changes are listed too.
+	// Sharing has the other clusters that have or had a machine of Clusters. Their changes are listed too.
 	Sharing []string `json:"sharing,omitempty"`
 	Seen    uint64   `json:"seen"`
 	All     bool     `json:"all,omitempty"` // All lists routine backups too.
@@ -49,15 +50,11 @@ func NewQuery(tx store.Tx, cfg *config.Config, req model.Request, clusters []str
 	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
 	now := localNow(cfg, clusters)
 	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll), ByHost: req.Has(FlagHosts)}
-	machines := cfg.Machines()
-	for _, name := range clusters {
-		for _, other := range machines.Sharing(name) {
-			if !slices.Contains(clusters, other) && !slices.Contains(q.Sharing, other) {
-				q.Sharing = append(q.Sharing, other)
-			}
-		}
+	others, err := otherNamesOf(tx, cfg, clusters)
+	if err != nil {
+		return q, err
 	}
-	var err error
+	q.Sharing = slices.Sorted(maps.Keys(others))
 	if q.Since, q.Until, err = period(cfg, req, now); err != nil {
 		return q, err
 	}

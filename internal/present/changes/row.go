@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/internal/apt/changelog"
+	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/runs"
 	"alsbot/store"
@@ -101,7 +103,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	if !x.query.ByHost {
 		r.Installed = nil
 	}
-	r.routine = isRoutine(change.Operation, r)
+	r.routine = x.isRoutine(*change, r)
 	return r, isChange(*change), nil
 }
 
@@ -148,11 +150,16 @@ func (r *Row) addDetail(sentence string) {
 
 // isRoutine reports whether a change is a backup by a schedule, or the copying or pruning that alsbot does after a backup, and has
 // succeeded. There are several each night, which would hide the other changes.
-func isRoutine(operation string, r Row) bool {
+func (x *index) isRoutine(change runs.Change, r Row) bool {
 	if r.Result != runs.Succeeded || r.Requester.Source != runs.FromSchedule && r.Requester != runs.System {
 		return false
 	}
-	op, ok := als.Operations.Find(operation)
+	for _, p := range x.cfg.Procedures {
+		if p.Name == change.Operation { // A procedure that also restarts or destroys does more than take a backup.
+			return change.Effect == string(model.Change) && slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.Produces != "" })
+		}
+	}
+	op, ok := als.Operations.Find(change.Operation)
 	// Only the export of a backup compares itself with earlier archives. Copying and pruning are automatic.
 	return ok && (op.Earlier || op.Automatic)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/present/audience"
 	"alsbot/runs"
 )
 
@@ -46,7 +47,7 @@ func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 // count.
 func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshness) (able int, own bool, err error) {
 	var users []string
-	for _, id := range rs.access(r.Request.Cluster).Approver {
+	for _, id := range audience.AccessTo(rs.Config, r.Request.Cluster).Approver {
 		some := []string{id}
 		if id == "*" { // Everybody is an approver.
 			return most, false, nil

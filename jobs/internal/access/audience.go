@@ -1,12 +1,16 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"alsbot/config"
+	"alsbot/internal/present/audience"
 	"alsbot/jobs/reply"
+	"alsbot/runs"
 )
 
 // SeenByViewersOf returns those of the other clusters that every viewer of a cluster may see too. Only those may be named in the
@@ -14,38 +18,32 @@ import (
 func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Clusters) (seen Clusters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
-	readers := rs.holders(Grant{reply.Viewer, cluster})
+	readers := audience.OfClusterWith(rs.Config, cluster, func(ids []string) []string {
+		users, failed := rs.usersOf(ctx, ids)
+		err = cmp.Or(err, failed)
+		return users
+	})
 	for _, other := range others {
-		covered, err := rs.covers(ctx, rs.holders(Grant{reply.Viewer, other.Name}), readers)
+		if readers.MaySee(other.Name) {
+			seen = append(seen, other)
+		}
 		if err != nil {
 			return nil, err
-		}
-		if covered {
-			seen = append(seen, other)
 		}
 	}
 	return seen, nil
 }
 
-// covers reports whether every reader is allowed. Both lists have IDs of users and user groups. It looks up the members of groups
-// only if comparing the IDs isn't enough.
-func (rs *Rights) covers(ctx context.Context, allowed, readers []string) (bool, error) {
-	rest := slices.DeleteFunc(slices.Clone(readers), func(id string) bool { return namesUser(allowed, id) })
-	if len(rest) == 0 {
-		return true, nil
+// SeesMoreThan reports whether a person may see a cluster that is hidden in a channel. An answer about all of that person's
+// clusters is private then. A failed lookup counts as yes.
+func (rs *Rights) SeesMoreThan(ctx context.Context, by runs.Principal, channel string) bool {
+	readers := audience.OfChannel(rs.Config, channel)
+	isHidden := func(c config.Cluster) bool { return !readers.MaySee(c.Name) }
+	if !slices.ContainsFunc(rs.Config.Clusters, isHidden) {
+		return false
 	}
-	if slices.Contains(rest, "*") { // Everybody is a reader, but not everybody is allowed.
-		return false, nil
-	}
-	restUsers, err := rs.usersOf(ctx, rest)
-	if err != nil {
-		return false, err
-	}
-	allowedUsers, err := rs.usersOf(ctx, allowed)
-	if err != nil {
-		return false, err
-	}
-	return !slices.ContainsFunc(restUsers, func(user string) bool { return !slices.Contains(allowedUsers, user) }), nil
+	seen, err := rs.ClustersWithRole(ctx, by, reply.Viewer)
+	return err != nil || slices.ContainsFunc(seen, isHidden)
 }
 
 // usersOf returns a list with the members of each group in place of the group.

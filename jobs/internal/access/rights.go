@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/audience"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -84,12 +84,12 @@ func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, gran
 
 // holders returns the IDs of the users and groups to which the config gives a grant.
 func (rs *Rights) holders(g Grant) []string {
-	acc := rs.access(g.cluster)
+	acc := audience.AccessTo(rs.Config, g.cluster)
 	switch g.role {
 	case reply.Operator:
 		return acc.Operator
 	case reply.Viewer:
-		return slices.Concat(acc.Viewer, acc.Operator, acc.Approver)
+		return audience.Viewers(rs.Config, g.cluster)
 	case reply.Approver:
 	}
 	return acc.Approver
@@ -168,19 +168,6 @@ func (rs *Rights) Account(p runs.Principal) runs.Principal {
 		return runs.Principal{Source: runs.FromSlack, ID: id}
 	}
 	return runs.Principal{Source: p.Source, ID: p.ID}
-}
-
-// access returns who may do what on a cluster. Viewers see nothing of a cluster that has left the config, because its own
-// restrictions are no longer known.
-func (rs *Rights) access(cluster string) config.Access {
-	if c, ok := rs.Config.Cluster(cluster); ok {
-		return c.AccessOf(rs.Config.Access)
-	}
-	general := rs.Config.Access
-	if cluster != "" {
-		general.Viewer = nil
-	}
-	return general
 }
 
 const textNoReason = "This needs approval, and approvers need a reason"

@@ -31,7 +31,8 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: model.Chang
 		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it.",
 	AdaptToHosts: func(op *model.Operation) {
 		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1) +
-			"\n- A host has lost a service in it. The host's present services then count as normal."
+			"\n- A host has lost a service in it. The host's present services then count as normal." +
+			"\n- It is a procedure that has left a host out."
 	},
 	Example: "acknowledge k3v9t2",
 	Params:  runParam,
@@ -68,9 +69,10 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
 	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)
 	accepted, unaccepted := acceptServices(tx, r)
-	switch {
-	case err != nil, unread != nil, unaccepted != nil:
-		return ans, errors.Join(err, unread, unaccepted)
+	excused, unexcused := excuseLeftOut(tx, r)
+	switch err = errors.Join(err, unread, unaccepted, unexcused); {
+	case err != nil:
+		return ans, err
 	case accepted != "" && (r.Settled != nil || !leftUnfinished):
 		text = fmt.Sprintf("Run %s is acknowledged. %sTo go on, type `retry %[1]s`.", r.ID, accepted)
 	case r.State == runs.Lost && r.Settled != nil:
@@ -81,7 +83,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	case leftUnfinished && r.State.Final() && r.State != runs.Lost && r.Settled == nil:
 		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. %sTo check now, type `status @%s`.",
 			r.ID, accepted, r.Request.Cluster)
-	case r.Unfinished(): // The run has ended without success, and may have left a partial change.
+	case r.Unfinished(), excused && r.State != runs.Lost:
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:
 		if why := whyNotGiveUp(r, d.At); why != "" {

@@ -64,7 +64,9 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		if err != nil {
 			return err
 		}
-		q.Sharing = slices.DeleteFunc(q.Sharing, func(name string) bool { return !reads.Has(name) })
+		if !c.isEveryCluster(reads) {
+			q.Sharing = slices.DeleteFunc(q.Sharing, func(name string) bool { return !reads.Has(name) })
+		}
 		ans = reply.Answer{Text: "Reading the changes " + changes.Header{Since: q.Since, Until: q.Until, Zone: q.Zone}.Period() +
 			". The summary and the CSV file will come as a direct message."}
 		return errors.Join(c.addOrder(tx, q), storedAnswers.Put(tx, c.Key, storedAnswer{At: time.Now(), Answer: ans}))
@@ -98,11 +100,14 @@ func (c call) readableClusters(ctx context.Context) (access.Clusters, error) {
 	return slices.Concat(operated, approved), err
 }
 
+func (c call) isEveryCluster(some access.Clusters) bool {
+	return len(some) > 0 && !slices.ContainsFunc(c.Config.Clusters, func(cl config.Cluster) bool { return !some.Has(cl.Name) })
+}
+
 // auditedClusters returns the clusters that the call means, as far as the person approves or operates them. Only somebody who does so
 // on every cluster gets removed clusters too, whose own access is no longer known. nil stands for all, including those.
 func (c call) auditedClusters(ctx context.Context, reads access.Clusters) (names []string, err error) {
-	everything := len(reads) > 0 && !slices.ContainsFunc(c.Config.Clusters, func(cl config.Cluster) bool { return !reads.Has(cl.Name) })
-	if everything {
+	if c.isEveryCluster(reads) {
 		known := false
 		if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
 			names, known, err = changes.Named(tx, c.Config, c.req.Cluster)

@@ -141,7 +141,7 @@ func (a answer) row() *model.Verdict {
 		return row
 	}
 	row.Outcome = model.Succeeded
-	row.Whole = hasFigures || v.Whole && v.Report == ""
+	row.Whole = hasFigures || v.Whole && model.ReportForPeople(v) == ""
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary = line
@@ -177,7 +177,7 @@ func (a answer) onlyLine() string {
 func (a answer) details() []byte {
 	v := a.verdict
 	text := bytes.NewBufferString(v.Summary + "\n")
-	for _, part := range []string{v.Report, v.Next.Specific().Text} {
+	for _, part := range []string{model.ReportForPeople(v), v.Next.Specific().Text} {
 		if part != "" {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}

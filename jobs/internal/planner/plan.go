@@ -138,7 +138,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 		}
 	}
 	seen, err := p.runChecks(ctx, op, r, &cluster, early)
-	if err == nil && policy.ReadOnly(r) { // Only reads update monitoring: what a change reads here is stale once it has run.
+	if err == nil {
 		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
 	}
 	if err == nil {
@@ -167,7 +167,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	plan.SayUnreachableOnce(cluster, seen)
 	offerSkip(op, r.Request, cluster, &plan)
 	plan.Unreached = seen.Unreached()
-	if err := p.recordUnwell(ctx, cluster, seen); err != nil {
+	if err := p.recordHosts(ctx, cluster, seen); err != nil {
 		return cluster, plan, err
 	}
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {

@@ -3,9 +3,11 @@ package planner
 import (
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"time"
 
+	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
@@ -65,15 +67,35 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster
 	})
 }
 
-// recordUnwell records the plain hosts that the checks of a plan have found unhealthy or unreachable.
-func (p *Planner) recordUnwell(ctx context.Context, c model.Cluster, seen model.Results) error {
+// recordHosts records the services that the checks of a plan have seen, and the plain hosts that were unhealthy or unreachable.
+func (p *Planner) recordHosts(ctx context.Context, c model.Cluster, seen model.Results) error {
 	if !c.IsHosts() {
 		return nil
 	}
-	hosts := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
-	if len(hosts) == 0 {
+	unwell := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
+	services := roll.ServicesIn(seen)
+	if len(unwell)+len(services) == 0 {
 		return nil
 	}
 	now := time.Now().UTC().Round(0)
-	return p.Store.Update(ctx, func(tx store.Tx) error { return machinestore.NoteFailedChecks(tx, c.Name, hosts, now) })
+	return p.Store.Update(ctx, func(tx store.Tx) error {
+		return errors.Join(machinestore.NoteFailedChecks(tx, c.Name, unwell, now), machinestore.SeeServices(tx, c.Name, services, c.Now))
+	})
+}
+
+// recordNodes records which nodes a survey has found in an ALS cluster. Nearly always nothing has changed, and nothing is written.
+func (p *Planner) recordNodes(ctx context.Context, c model.Cluster) error {
+	core := machine.Name{Cluster: c.Name, Node: model.Core}
+	found := machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}
+	var known machine.State
+	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		known, err = machinestore.Get(tx, core)
+		return err
+	})
+	if err != nil || reflect.DeepEqual(known.Nodes, found) {
+		return err
+	}
+	return p.Store.Update(ctx, func(tx store.Tx) error {
+		return machinestore.Update(tx, core, func(s *machine.State) { s.Nodes = found })
+	})
 }

@@ -36,7 +36,7 @@ func (p *Planner) stopIfTooLarge(op model.Operation, r runs.Run, cluster model.C
 
 // howToShrink returns the advice that leads to a smaller plan. fitting is how many nodes the plan could have.
 func howToShrink(op model.Operation, cluster model.Cluster, fitting int) model.Advice {
-	takesNodes := slices.ContainsFunc(op.Params, func(param model.Param) bool { return param.Name == "node" })
+	takesNodes := slices.ContainsFunc(op.Flags, func(flag model.Flag) bool { return flag.Name == model.FlagNode })
 	nodes := prose.Count(fitting, "node")
 	switch {
 	case fitting > 0 && cluster.IsHosts():

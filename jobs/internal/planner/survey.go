@@ -69,7 +69,10 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found
 	if len(machines) > 0 {
 		p.surveys.Store(cluster.Name, surveyOf(*cluster))
 	}
-	return found, nil
+	if IsStopped(found) || !cluster.HasNodeList() {
+		return found, nil
+	}
+	return found, p.recordNodes(ctx, *cluster)
 }
 
 // earlyChecks returns the cluster as it was last surveyed, and the checks that may run before a new survey has confirmed that.

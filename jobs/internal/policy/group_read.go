@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"alsbot/config"
+	"alsbot/internal/present/audience"
 	"alsbot/runs"
 )
 
@@ -17,15 +18,6 @@ func (p Rules) GroupAnswersPrivately(r runs.Run) bool {
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool {
 		c, _ := p.Config.Cluster(m.Cluster)
 		// Only a mention has a thread. Others see its answer there, even if the cluster's reads are private.
-		return p.HiddenIn(r.Origin.Channel, c) || c.Reads == config.ReadsPrivate && r.Origin.Thread == ""
+		return !audience.OfChannel(p.Config, r.Origin.Channel).MaySee(c.Name) || (c.Reads == config.ReadsPrivate && r.Origin.Thread == "")
 	})
-}
-
-// HiddenIn reports whether some readers of a channel may not be allowed to see a cluster. That holds outside the cluster's own
-// channels, if the cluster has its own access lists and not everybody may see it.
-func (p Rules) HiddenIn(channel string, c config.Cluster) bool {
-	own := c.Access.Viewer != nil || c.Access.Operator != nil || c.Access.Approver != nil
-	restricted := own && !slices.Contains(c.AccessOf(p.Config.Access).Viewer, "*")
-	elsewhere := channel == "" || channel != c.Channel && channel != c.Approvals
-	return restricted && elsewhere
 }

@@ -75,6 +75,12 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	if watchesForTwins(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
 		f.Twin, twinErr = q.begunTwin(tx, r)
 	}
+	if f.Twin != nil {
+		f.Twin = new(q.asSeenFrom(r, *f.Twin))
+	}
+	for i, other := range f.Queue.Ahead {
+		f.Queue.Ahead[i] = q.asSeenFrom(r, other)
+	}
 	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr)
 }
 

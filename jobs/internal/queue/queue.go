@@ -13,6 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/present/audience"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/owners"
 	"alsbot/jobs/internal/policy"
@@ -168,11 +169,11 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	if others := night.WaitsFor(); others != "" || err != nil {
 		return "waiting for " + others, err
 	}
-	return describePosition(tx, r)
+	return q.describePosition(tx, r)
 }
 
 // describePosition says what is ahead of a run in its queue.
-func describePosition(tx store.Tx, r runs.Run) (string, error) {
+func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 	name := runs.QueueOf(r.Request)
 	lost, err := runs.LostRuns(tx, name) // They block the queue wherever they stand: the clock may have been set back.
 	if len(lost) > 0 {
@@ -185,12 +186,21 @@ func describePosition(tx store.Tx, r runs.Run) (string, error) {
 		return "next in the queue", err
 	}
 	first, _, err := runs.Head(tx, ids[0])
+	first = q.asSeenFrom(r, first)
 	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
 	if first.State == runs.Running && !first.Unheard.IsZero() {
 		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
 			first.Unheard.UTC().Format(reply.TimeLayout), ids[0])
 	}
 	return says, err
+}
+
+// asSeenFrom returns another run of a shared queue without its command, unless the viewers of a run's cluster may read that.
+func (q *Manager) asSeenFrom(r, other runs.Run) runs.Run {
+	if !audience.OfCluster(q.Config, r.Request.Cluster).MaySee(other.Request.Cluster) {
+		other.Request = model.Request{Operation: "a command of another cluster"}
+	}
+	return other
 }
 
 // BlockedText says that a lost run blocks the queue of a cluster, and how to unblock it.

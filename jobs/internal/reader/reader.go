@@ -85,13 +85,12 @@ func (rd *Reader) record(ctx context.Context, one runs.Run, got Reading, failed 
 	if err := rd.Planner.RecordReading(ctx, one.ID, one.Cluster, v.Data, got.Results); err != nil {
 		return err
 	}
-	if !failed && v.Data.OS == nil && len(v.Archives) == 0 {
+	if !failed && len(v.Archives) == 0 {
 		return nil
 	}
-	one.Verdict = &v
 	one.Ended = time.Now().UTC().Round(0)
 	return rd.Store.Update(ctx, func(tx store.Tx) error {
-		err := errors.Join(report.RecordOS(tx, &one), runs.RecordBackupReadings(tx, one.Request.Cluster, v.Archives, one.Ended))
+		err := runs.RecordBackupReadings(tx, one.Request.Cluster, v.Archives, one.Ended)
 		if failed {
 			err = errors.Join(err, report.RecordFailure(tx, one.ID, one.Request.Cluster, one.Request.Operation, one.Started))
 		}

@@ -9,6 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/present/audience"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -18,7 +19,7 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 	for i := range seq.Members {
 		m := &seq.Members[i]
 		cluster, _ := c.Config.Cluster(m.Cluster)
-		m.Hidden = seq.Origin.Channel != "" && c.Queues.Rules.HiddenIn(seq.Origin.Channel, cluster)
+		m.Hidden = seq.Origin.Channel != "" && !audience.OfChannel(c.Config, seq.Origin.Channel).MaySee(cluster.Name)
 		if m.State == runs.Succeeded {
 			continue
 		}

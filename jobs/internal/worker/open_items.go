@@ -2,21 +2,25 @@ package worker
 
 import (
 	"context"
+	"errors"
 
-	"alsbot/internal/machine"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/report"
+	"alsbot/runs"
 	"alsbot/store"
 )
 
-// openItems returns the open items of a cluster's machines, which a run's record doesn't keep. A cluster that has left the config has none.
-func (w *Worker) openItems(ctx context.Context, cluster string) (items []machine.Shown, err error) {
-	in, configured := w.Config.Cluster(cluster)
+// addOpenItems gives a run's cluster its open items and its hosts' services, which the run's record doesn't keep.
+// A cluster that has left the config has none.
+func (w *Worker) addOpenItems(ctx context.Context, r *runs.Run) error {
+	in, configured := w.Config.Cluster(r.Request.Cluster)
 	if !configured {
-		return nil, nil
+		return nil
 	}
-	err = w.Store.View(ctx, func(tx store.Tx) error {
-		items, err = report.OpenItems(tx, w.Config, in)
-		return err
+	return w.Store.View(ctx, func(tx store.Tx) (err error) {
+		machines, unread := machinestore.States(tx, in.Name)
+		r.Cluster.History.Services = machines.Services()
+		r.Cluster.History.Open, err = report.OpenItems(tx, w.Config, in)
+		return errors.Join(err, unread)
 	})
-	return items, err
 }

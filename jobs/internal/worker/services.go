@@ -76,9 +76,9 @@ func checkIn(steps []runs.StepRecord, phase turn.Phase) baseline.Check {
 // takeBaseline records what runs on the host. If a service has only just started, it first waits to see whether that one lasts.
 func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err error) {
 	host := s.record.Step.Node
-	var record machine.Record
+	var known machine.State
 	if err := s.w.Store.View(ctx, func(tx store.Tx) (err error) {
-		record, err = machinestore.Get(tx, machine.Name{Cluster: s.run.Request.Cluster, Node: host})
+		known, err = machinestore.Get(tx, machine.Name{Cluster: s.run.Request.Cluster, Node: host})
 		return err
 	}); err != nil {
 		return "", err
@@ -93,7 +93,7 @@ func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err err
 		if wait := look.Immaturity(roll.RulesOf(s.run.Cluster)); wait > 0 && sleep(waiting, wait) {
 			look = s.look(waiting, command)
 		}
-		s.record.Services = roll.TakeBaseline(s.run.Cluster, plan, host, look, record.Baseline)
+		s.record.Services = roll.TakeBaseline(s.run.Cluster, plan, host, look, known.Left.Baseline)
 		return look.Unread, true, nil
 	})
 }

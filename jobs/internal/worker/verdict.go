@@ -24,7 +24,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	if err != nil {
 		return err
 	}
-	if r.Cluster.History.Open, err = w.openItems(ctx, r.Request.Cluster); err != nil {
+	if err := w.addOpenItems(ctx, &r); err != nil {
 		return err
 	}
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)

@@ -23,7 +23,7 @@ func TestADeadHostIsLeftOutAndStaysVisibleUntilItIsPatched(t *testing.T) {
 		s.says(r.Verdict.Sheet, "web7   left out", "web40  done")
 
 		s.Change("web7", isUp)
-		s.ends(s.ask("status"), runs.Succeeded, "⚠️", "web7 may lack security updates")
+		s.ends(s.ask("status"), runs.Succeeded, "web7 may lack security updates")
 		s.says(s.Home(scene.Ann), "web7 may lack security updates")
 		s.ends(s.ask("os status"), runs.Succeeded, "20 security updates are waiting on web7")
 		s.ends(s.ask("status"), runs.Succeeded, "20 security updates missing on web7")

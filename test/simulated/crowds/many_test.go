@@ -61,7 +61,7 @@ func (s site) fitsPhone(what, text string) {
 func (s site) largestRecord() (size int, place string) {
 	s.t.Helper()
 	s.ViewStore(func(tx store.Tx) error {
-		for _, bucket := range []string{"runs", "runs.parts", "runs.steps", "approvals", "audit", "looks", "looks.hosts", "inventories",
+		for _, bucket := range []string{"runs", "runs.parts", "runs.steps", "approvals", "audit", "readings", "machines.states", "inventories",
 			"machines", "alerts", "watches", "daily.history", "messages.said", "cores", "cores.hosts", "contacts", "served", "outbox", "leftovers"} {
 			err := tx.Scan(bucket, "", "", false, func(key string, value []byte) bool {
 				if len(value) > size {

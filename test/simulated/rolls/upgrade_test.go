@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/runs"
+	"alsbot/sim/enginetest"
 	"alsbot/sim/sweep"
 	"alsbot/store"
 )
@@ -43,7 +45,9 @@ func (f fleet) upgradeFrom(file string) (all []runs.Run) {
 	st, err := store.OpenBolt(f.Config.Store.Path, store.Ballast(0))
 	f.must(err)
 	const toSchema4 = 3
-	f.must(st.Update(f.T.Context(), runs.Migrations()[toSchema4]))
+	for _, migration := range runs.Migrations()[toSchema4:] {
+		f.must(st.Update(f.T.Context(), migration))
+	}
 	f.must(st.View(f.T.Context(), func(tx store.Tx) error {
 		return runs.LatestSince(tx, "prod", time.Time{}, runs.Get, func(r runs.Run) bool {
 			all = append(all, r)
@@ -64,8 +68,8 @@ func TestAStoppedRollOfSchema3IsContinued(t *testing.T) {
 		stopped := all[slices.IndexFunc(all, func(r runs.Run) bool { return r.State == runs.Failed })]
 		retry := all[slices.IndexFunc(all, func(r runs.Run) bool { return r.Retry })]
 		later := all[slices.IndexFunc(all, func(r runs.Run) bool { return !r.At.IsZero() })]
-		f.hasItems("web2", "drained by "+stopped.ID, "unfinished by "+stopped.ID)
-		f.hasItems("web1")
+		f.hasItems("web2", "drained by "+stopped.ID, "unfinished by "+stopped.ID, "updates")
+		f.hasItems("web1", "updates")
 		f.must(f.Store.View(t.Context(), func(tx store.Tx) error {
 			ids, err := runs.OfNight(tx, "prod", later.At)
 			if !slices.Equal(ids, []string{later.ID}) {
@@ -98,5 +102,23 @@ func TestARunningRollOfSchema3GoesOn(t *testing.T) {
 		f.Fault("unhealthy@web2", "")
 		f.ends(id, runs.Succeeded, "Rebooted web1, web2 and web3")
 		f.hasItems("web2", "updates")
+	})
+}
+
+// The plans of that release have only the new versions of their packages.
+func TestARenewedPlanIsAsCompleteAsANewOne(t *testing.T) {
+	sweep.Slow(t)
+	onHosts(t, pooled, func(t *testing.T, f fleet) {
+		all := f.upgradeFrom("testdata/stopped-1.1.0.db.gz")
+		later := all[slices.IndexFunc(all, func(r runs.Run) bool { return !r.At.IsZero() })]
+		f.Offline(func(tx store.Tx) error {
+			later.Plan.Version = "1.1.0" // The rig has no version of its own.
+			return enginetest.Records.Put(tx, later.ID, later)
+		})
+		f.Pass(time.Minute)
+		fresh := f.Until(f.Run("U0ANN", "plan os patch"), runs.Succeeded).Plan.Updates
+		if renewed := f.load(later.ID).Plan.Updates; !renewed.NamesCVEs() || !reflect.DeepEqual(renewed, fresh) {
+			t.Errorf("the renewed plan has\n%+v, and a new one\n%+v", renewed, fresh)
+		}
 	})
 }

@@ -1,0 +1,60 @@
+package baseline
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"alsbot/internal/text/printed"
+)
+
+// This file has what a look says about a host between rolls.
+
+// Services has the names of a host's services, by their states.
+type Services struct {
+	Running  []string // Running has only the lasting ones.
+	Starting []string
+	Failed   []string
+}
+
+// Services returns the states of the host's services.
+func (l Look) Services() (s Services) {
+	for _, u := range l.units {
+		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
+		switch {
+		case l.isLasting(*u):
+			s.Running = append(s.Running, name)
+		case u.hasFailed():
+			s.Failed = append(s.Failed, name)
+		case u.isStarting(), u.awaitsRestart():
+			s.Starting = append(s.Starting, name)
+		}
+	}
+	return s
+}
+
+// Disk is a filesystem, with how much of it is used.
+type Disk struct {
+	Point   string
+	Percent int
+}
+
+// nearlyFull is the percentage from which a filesystem is named.
+const nearlyFull = 95
+
+// diskLine matches a line of `df -P`. Its groups are the percentage and the mount point.
+var diskLine = regexp.MustCompile(` (\d{1,3})% +(/.*)$`)
+
+// fullDisks reads the output of df. The mounts of containers and snaps only repeat another filesystem, or are always full.
+func fullDisks(lines []string) (full []Disk) {
+	for _, line := range lines {
+		m := diskLine.FindStringSubmatch(line)
+		if m == nil || (m[2] != "/tmp" && passingMounts.hasMount(m[2])) {
+			continue
+		}
+		if percent, _ := strconv.Atoi(m[1]); percent >= nearlyFull { // The pattern has matched a few digits.
+			full = append(full, Disk{Point: printed.Printable(m[2], 80), Percent: percent})
+		}
+	}
+	return full
+}

@@ -1,0 +1,42 @@
+package machine
+
+import (
+	"cmp"
+	"time"
+)
+
+// Remedy is what ends old code that alsbot doesn't restart.
+type Remedy string
+
+// The remedies for old code.
+const (
+	ByReboot Remedy = "reboot" // The machine needs a reboot for some of it.
+	ByPerson Remedy = "person" // alsbot only reports all of it.
+)
+
+// Processes is what a reading has seen of a machine's processes.
+type Processes struct {
+	Old     []string // Old has the services and processes that run old code.
+	Remedy  Remedy
+	Partial bool // Partial is true if some processes couldn't be read.
+}
+
+// ProcessReading has the old code that a machine was last seen to run.
+type ProcessReading struct {
+	Since  time.Time `json:"since,omitzero"`
+	Old    []string  `json:"old,omitempty"`
+	Remedy Remedy    `json:"remedy,omitempty"`
+	// Unknown says, as a clause, why Old may be incomplete.
+	Unknown string `json:"unknown,omitempty"`
+}
+
+// SeeProcesses records which services a reading that began at a time has found on old code. unknown says why it is partial.
+func (s *State) SeeProcesses(seen Processes, unknown string, at time.Time) {
+	switch {
+	case len(seen.Old) > 0:
+		s.Processes = ProcessReading{Since: cmp.Or(s.Processes.Since, at), Old: seen.Old, Remedy: seen.Remedy}
+	case !seen.Partial:
+		s.Processes = ProcessReading{}
+	}
+	s.Processes.Unknown = unknown
+}

@@ -1,0 +1,89 @@
+package machine
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// State is what the store has of a machine: what runs have left there, and the last reading of each subject.
+type State struct {
+	// Left has the items that only a run can cause, the baseline, and the clocks of the fixes.
+	Left Record `json:"left,omitzero"`
+	// Worked is when a run last drained, changed or rebooted the machine, or put it back.
+	Worked time.Time `json:"worked,omitzero"`
+
+	Updates   UpdateReading  `json:"updates,omitzero"`
+	Reboot    RebootReading  `json:"reboot,omitzero"`
+	Processes ProcessReading `json:"processes,omitzero"`
+	Services  ServiceReading `json:"services,omitzero"`
+	// FailedCheck is when a plain host last failed a health check or didn't answer. That is no open item, because a cluster's own
+	// reading of its hosts says how they are. It outdates the older readings, under each of the host's names.
+	FailedCheck time.Time `json:"failed_check,omitzero"`
+	// Nodes is set only for the core of an ALS cluster.
+	Nodes NodeReading `json:"nodes,omitzero"`
+}
+
+// NodeReading has the nodes that kato has listed last.
+type NodeReading struct {
+	Names []string `json:"names"`
+	Core  string   `json:"core,omitempty"` // Core is the one among Names that is the core.
+}
+
+// Record derives the open items that a plan has to know. A failed service is none of them, because it blocks no roll.
+func (s State) Record() Record {
+	r := s.Left
+	r.reboot = s.Reboot
+	if s.Reboot.Need == Needed {
+		r.Open(s.Reboot.item())
+	}
+	if len(s.Processes.Old) > 0 {
+		r.Open(Item{Kind: OldCode, Since: s.Processes.Since, Subjects: s.Processes.Old, Remedy: s.Processes.Remedy})
+	}
+	if s.Updates.lacksFixes() {
+		r.Close(Updates) // A reading says more than the item of a run that has left the machine out.
+		r.Open(Item{Kind: Updates, Since: cmp.Or(s.Updates.Since, s.Updates.At), Subjects: s.Updates.Packages})
+	}
+	return r
+}
+
+// clockTolerance is how far ahead of the clock a stored time may be. A later one comes from a clock that was wrong.
+const clockTolerance = time.Minute
+
+// IsPlausible reports whether a stored time can be true at the time now.
+func IsPlausible(stored, now time.Time) bool { return !stored.After(now.Add(clockTolerance)) }
+
+// IsNewer reports whether a stored time is after the beginning of a reading. A time in the future would hide all real readings
+// until then, so it doesn't count.
+func IsNewer(stored, began, now time.Time) bool {
+	return stored.After(began) && IsPlausible(stored, now)
+}
+
+// Rebooted records that the machine has shown a new boot ID.
+func (s *State) Rebooted() {
+	s.Reboot = RebootReading{At: s.Reboot.At, Reason: s.Reboot.Reason}
+	s.Processes = ProcessReading{}
+	s.Left.Fixes = slices.DeleteFunc(slices.Clone(s.Left.Fixes), func(fix Fix) bool { return fix.Installed })
+}
+
+// Merge adds what was known of the machine under a former ID. Of two readings, the newer one stays.
+func (s *State) Merge(former State) {
+	for _, item := range former.Left.Items {
+		s.Left.Open(item)
+	}
+	s.Left.Baseline = cmp.Or(s.Left.Baseline, former.Left.Baseline)
+	if !s.Updates.At.After(former.Updates.At) {
+		s.Updates = former.Updates
+		s.Left.Fixes = former.Left.Fixes
+	}
+	if !s.Reboot.At.After(former.Reboot.At) {
+		s.Reboot = former.Reboot
+		s.Processes = former.Processes
+	}
+	if len(s.Services.Lasting) == 0 {
+		s.Services = former.Services
+	}
+	if len(s.Nodes.Names) == 0 {
+		s.Nodes = former.Nodes
+	}
+}
