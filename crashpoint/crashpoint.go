@@ -1,6 +1,6 @@
 // Package crashpoint names the places at which alsbot must survive its own
 // death. In a normal build Point does nothing and the linker drops it. In a
-// build with the tag `faults`, for the fault suite only, the variable
+// build with the tag `faults`, for tests only, the variable
 // ALSBOT_CRASH (NAME, or NAME#N for the Nth pass) makes the process kill
 // itself at that place as kill -9 would: it runs no deferred function and
 // flushes nothing.

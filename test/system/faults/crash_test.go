@@ -4,6 +4,7 @@ package faults
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"alsbot/crashpoint"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
 // place is a named place at which the bot dies on its nth pass.
@@ -115,7 +117,14 @@ func (h *testbed) crashAt(p place) (dead bool, again int, err error) {
 		}
 	}
 	dead = !h.running()
+	if dead && h.bot.ProcessState.Exited() {
+		return false, 0, fmt.Errorf("the bot has ended by itself, and not at its crash point: %s", h.bot.ProcessState)
+	}
 	h.kill()
+	noted, err := store.Records(context.Background(), h.store(), "messages")
+	if err != nil {
+		return dead, 0, err
+	}
 	if _, err := h.tryStart(); err != nil {
 		return dead, 0, err
 	}
@@ -125,7 +134,7 @@ func (h *testbed) crashAt(p place) (dead bool, again int, err error) {
 			return dead, 0, err
 		}
 	}
-	return h.judge(id, p, dead)
+	return h.judge(id, noted["run/"+id] != nil, dead)
 }
 
 // allSent reports whether the outbox is empty.
@@ -152,16 +161,16 @@ func (h *testbed) accepted() (string, error) {
 }
 
 // judge is verify, but it accepts a second message where the bot died between
-// Slack's answer and its own record of it.
-func (h *testbed) judge(id string, p place, dead bool) (bool, int, error) {
+// Slack's answer and its own record of it. Another goroutine may be there at any crash point,
+// so the store decides: noted is true if it had the run's message at the bot's death.
+func (h *testbed) judge(id string, noted, dead bool) (bool, int, error) {
 	h.newest = id
 	r, err := h.checkRun(id)
 	if err != nil {
 		return dead, 0, err
 	}
 	n, err := h.countMessages(r)
-	between := p.name == crashpoint.AfterPost || p.name == crashpoint.BeforeCommit // the commit may be the one that records the message
-	if err == nil && n != 1 && (!between || n > 2) {
+	if err == nil && n != 1 && (noted || n > 2) {
 		err = fmt.Errorf("run %s has %d messages", id, n)
 	}
 	return dead, n - 1, err
