@@ -26,7 +26,8 @@ const (
 
 // planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
 func planRecheck(tx store.Tx, r *runs.Run) error {
-	if r.Effect != model.Restart || r.Cluster.IsHosts() || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
+	hasRestarted := r.Effect == model.Restart && !r.Request.Dry && len(r.Steps) > 0
+	if !hasRestarted || r.Cluster.IsHosts() || (r.State != runs.Succeeded && r.State != runs.Unconfirmed) {
 		return nil
 	}
 	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))
@@ -72,10 +73,13 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 		u.log.Debug("looking again at what a run restarted", "run", id, "error", err)
 	}
 	_, err = u.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
+		if fallen == "" {
+			return rechecks.Delete(tx, id)
+		}
 		lastChange, err := runs.LastChange(tx, r.Request.Cluster)
 		holder, bad := runs.Holder(tx, r.Request.Cluster, id) // The holder is another run that is running or lost there.
 		err = errors.Join(err, bad, rechecks.Delete(tx, id))
-		if fallen == "" || lastChange != id || holder != "" {
+		if lastChange != id || holder != "" {
 			return err
 		}
 		text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",
