@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"alsbot/crashpoint"
+
 	bolt "go.etcd.io/bbolt"
 )
 
@@ -94,6 +96,8 @@ func migrate(db *bolt.DB, set settings) error {
 		if err := t.setSchema(known); err != nil {
 			return err
 		}
+		crashpoint.Point(crashpoint.BeforeCommit)
+		defer crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration then, and the file doesn't yet.
 		return t.publish(set.truth)
 	})
 	if err == nil && set.migrated != nil {

@@ -88,8 +88,9 @@ func TestAnEntryOfComingHasItsDocumentedFields(t *testing.T) {
 	documented := find(t, quotedWord, strings.Join(find(t, `(?m)^\|([^|]*)`, table), "\n"))
 	var fields []string
 	for field := range reflect.TypeFor[report.Event]().Fields() {
-		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		fields = append(fields, name)
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); field.IsExported() && name != "-" {
+			fields = append(fields, name)
+		}
 	}
 	slices.Sort(documented)
 	if slices.Sort(fields); !slices.Equal(documented, fields) {
