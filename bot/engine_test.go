@@ -257,3 +257,5 @@ func (e *engine) Home(context.Context, runs.Principal) (jobs.Home, error) { retu
 func (e *engine) Share(context.Context, string, runs.Principal) (jobs.Answer, error) {
 	return jobs.Answer{}, nil
 }
+
+func (e *engine) StartsOnTime(context.Context, runs.Run) (bool, error) { return false, nil }

@@ -10,11 +10,11 @@ import (
 
 	"alsbot/bot/internal/grace"
 	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 )
 
@@ -109,7 +109,7 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		why := err.Error()
 		// Leave out the advice on how to type the command, which is useless in a form.
 		if no := (*model.Refusal)(nil); errors.As(err, &no) && no.Lacks {
-			why = phrase.Sentence(no.Text)
+			why = prose.Sentence(no.Text)
 		}
 		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
 		return

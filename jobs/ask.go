@@ -33,10 +33,11 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	ask.By = e.rights.WithName(ctx, ask.By)
 	commands := e.commandsFor(ctx, ask, ask.Text)
 	req, op, err := planner.Parse(commands, ask.Text)
+	chosen := req.Cluster
 	// A refused command goes into the audit log, with the request as far as it was understood by then.
 	defer func() {
 		e.builtins.RecordRefused(ctx, ask, req, answer)
-		answer.Private = e.mayNameHidden(ctx, ask, req, answer)
+		answer.Private = e.mayNameHidden(ctx, ask, chosen, answer)
 	}()
 	if err != nil {
 		return e.notUnderstood(ctx, ask, commands, &req, err)
@@ -92,12 +93,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 		return reply.Refused(err)
 	}
 	run.Text = model.Command(req)
-	if run.OnGroup() {
-		run.Private = e.rules.GroupAnswersPrivately(run)
-	} else {
-		namesHidden := reply.ForAllClusters(req) && e.rights.SeesMoreThan(ctx, ask.By, ask.Origin.Channel)
-		run.Private = namesHidden || e.rules.AnswersPrivately(ask, req, run.Effect)
-	}
+	e.chooseReaders(ctx, ask, &run, schedule != "" && chosen != req.Cluster)
 
 	answer, err = e.accept(ctx, run)
 	note := grammar.ReasonNote(ask.Text, commands)
@@ -105,14 +101,6 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 		answer.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return answer, err
-}
-
-// mayNameHidden reports whether the answer to a mention may name a cluster that is hidden in its channel. Answers that aren't about
-// one chosen cluster cover all that the person may see.
-func (e *Engine) mayNameHidden(ctx context.Context, ask reply.Ask, req model.Request, answer reply.Answer) bool {
-	_, hasChosen := e.cfg.Cluster(req.Cluster)
-	isMention := ask.Origin.Thread != ""
-	return isMention && !answer.Public && (!hasChosen || answer.Bad) && e.rights.SeesMoreThan(ctx, ask.By, ask.Origin.Channel)
 }
 
 // address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands

@@ -3,8 +3,10 @@ package jobs
 import (
 	"context"
 	"io"
+	"time"
 
 	"alsbot/executor"
+	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/jobs/internal/builtin"
@@ -74,6 +76,15 @@ func (e *Engine) CheckRoles(ctx context.Context, cluster string) (model.Verdict,
 // Otherwise it returns "".
 func (e *Engine) Waiting(ctx context.Context, id string) (string, error) {
 	return e.queues.Waiting(ctx, id)
+}
+
+// StartsOnTime reports whether a queued run waits only for the time that was requested.
+func (e *Engine) StartsOnTime(ctx context.Context, r runs.Run) (bool, error) {
+	if !time.Now().Before(r.At) {
+		return false, nil
+	}
+	ans, err := e.queues.ConsultGate(ctx, r, gate.Forecast, gate.Found{})
+	return !ans.Ends() && ans.For == gate.Time, err
 }
 
 // FindRuns returns up to n runs that match a request for `runs`. It checks no access, because it serves the alsbot host.

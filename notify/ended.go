@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -83,13 +85,9 @@ func answered(r *runs.Run) bool {
 // textOf says how a run ended, in the form that Slack's messages have for
 // programs.
 func textOf(r *runs.Run) string {
-	state := string(r.State)
-	text := fmt.Sprintf("%s: %s, run %s", strings.ToUpper(state[:1])+state[1:], r.Brief(), r.ID)
-	why := r.Why()
-	if why == "" && r.Verdict != nil {
-		why = r.Verdict.Summary
-	}
-	if why != "" {
+	v := runview.Of(*r)
+	text := runview.Line(*r, r.Brief())
+	if why := cmp.Or(v.Trouble.Recorded, v.Summary.Recorded); why != "" {
 		text += ". " + why
 	}
 	return text

@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -22,6 +21,8 @@ type Event struct {
 	Asks bool `json:"will_need_approval,omitempty"`
 	// Schedule names a schedule whose run doesn't exist yet.
 	Schedule string `json:"schedule,omitempty"`
+	// Command is the command of that schedule.
+	Command string `json:"-"`
 	// Paused is true if the schedule is paused.
 	Paused bool `json:"paused,omitempty"`
 	// Cluster is "" for a schedule that covers all clusters.
@@ -30,8 +31,13 @@ type Event struct {
 	Group string `json:"group,omitempty"`
 	// Skipped is a clause that says why the event won't start, or "" if it will.
 	Skipped string `json:"skipped,omitempty"`
+	// Frozen is the cluster whose freeze is that reason, and Freeze has its terms: "frozen until …".
+	Frozen string `json:"-"`
+	Freeze string `json:"-"`
 	// Resumes is when a skipped schedule runs again, if that is known.
 	Resumes time.Time `json:"resumes,omitzero"`
+
+	eachFrozen bool // The event stands for several clusters, and each has the same freeze.
 }
 
 // Starting returns the events that will start, in order. A skipped schedule is listed at the time when it runs again.
@@ -41,6 +47,7 @@ func Starting(events []Event) []Event {
 		if !e.Resumes.IsZero() {
 			e.At = e.Resumes
 			e.Skipped = ""
+			e.Frozen = ""
 			e.Resumes = time.Time{}
 			starting = InsertEvent(starting, e)
 		}
@@ -71,6 +78,11 @@ func (shown Reasons) Of(e Event) string {
 
 // shortReason returns why an event is skipped, without the end, the author and the reason of a freeze.
 func (e Event) shortReason() string {
-	short, _, _ := strings.Cut(e.Skipped, " until ")
-	return short
+	switch {
+	case e.eachFrozen:
+		return "each is frozen"
+	case e.Frozen != "":
+		return "@" + e.Frozen + " is frozen"
+	}
+	return e.Skipped
 }

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -29,13 +28,18 @@ func Fold(events []Event) (lines []Folded) {
 			lines = append(lines, Folded{Event: e})
 			continue
 		}
-		same := outlook{e.Schedule, strings.Replace(e.Skipped, "@"+e.Cluster+" is ", "each is ", 1), e.At.UTC(), e.Resumes.UTC()}
+		same := outlook{e.Schedule, e.Skipped, e.At.UTC(), e.Resumes.UTC()}
+		ownFreeze := e.Frozen == e.Cluster
+		if ownFreeze {
+			same.skipped = "each is " + e.Freeze
+		}
 		if e.Paused {
 			same.at = time.Time{}
 		}
 		if i, ok := lineOf[same]; ok {
 			lines[i].Clusters = append(lines[i].Clusters, e.Cluster)
 			lines[i].Skipped = same.skipped
+			lines[i].eachFrozen = ownFreeze
 		} else {
 			lineOf[same] = len(lines)
 			lines = append(lines, Folded{e, []string{e.Cluster}})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/als/when"
@@ -21,8 +20,8 @@ const maxReasons = 2 // A message has at most this many lines of skipped events.
 func (d Daily) nextLines() (lines []model.Line) {
 	starting := slices.DeleteFunc(Fold(Starting(d.Coming)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
-		if e.Run == "" { // The event is a schedule or a window, and not a waiting run.
-			e.What = strings.Replace(e.What, ": ", ", ", 1) + e.Where()
+		if e.Command != "" {
+			e.What = e.Schedule + ", " + e.Command + e.Where()
 		}
 		if e.Asks {
 			e.What += " (will need approval)"

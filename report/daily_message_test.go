@@ -42,7 +42,7 @@ func wantLines(t *testing.T, d report.Daily, want ...string) {
 func TestAGoodDayNamesBackupsAndPatches(t *testing.T) {
 	t.Parallel()
 	d := report.Daily{To: eight, Zone: time.FixedZone("CET", 3600), Clusters: []report.Day{goodDay("prod", "a", "b", "c", "d"), goodDay("test")},
-		Coming: []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster"}}}
+		Coming: []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster", Schedule: "nightly", Command: "export cluster"}}}
 	wantLines(t, d, "2 of 2 clusters are fine.",
 		"@prod: backup 04:04 CET, 1.2 GiB, verified, 2 copies · patches: a, b, c and 1 more",
 		"@test: backup 04:04 CET, 1.2 GiB, verified, 2 copies · no patches waiting",

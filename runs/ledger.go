@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/store"
 )
 
@@ -152,6 +153,7 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 		if err := r.doubtRestored(tx); err != nil {
 			return err
 		}
+		r.completeCause()
 		r.completeAdvice()
 	}
 	if err := records.Put(tx, r.ID, *r); err != nil || r.State == before {
@@ -248,6 +250,11 @@ func (l *Ledger) BeginWith(ctx context.Context, r Run, create func(store.Tx, *Ru
 // Fail ends a run with an explanation and advice. If a command may still be running on a node, the run becomes lost instead, which
 // blocks the cluster's queue until a person has checked. A run that waits for approval becomes void, and so does its request.
 func (l *Ledger) Fail(ctx context.Context, id, trouble string, next model.Advice) error {
+	return l.FailFor(ctx, id, cause.Cause{Code: cause.Other}, trouble, next)
+}
+
+// FailFor is Fail with a cause.
+func (l *Ledger) FailFor(ctx context.Context, id string, why cause.Cause, trouble string, next model.Advice) error {
 	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
 		if r.State.Final() {
 			return ErrUnchanged
@@ -260,6 +267,7 @@ func (l *Ledger) Fail(ctx context.Context, id, trouble string, next model.Advice
 			return Invalidate(tx, r, trouble)
 		}
 		r.State = Failed
+		r.Cause = why
 		r.Trouble = trouble
 		r.Next = next
 		return nil
@@ -331,20 +339,4 @@ func (r *Run) Repeats() bool {
 // refused reports whether a run ended without a plan, or because its command has to be reworded.
 func (r *Run) refused() bool {
 	return r.Plan == nil || r.Misworded()
-}
-
-// Mistyped reports whether a person's command was refused for its wording before it began. The run is recorded as failed, but
-// nothing is wrong with the cluster.
-func (r *Run) Mistyped() bool {
-	return r.State == Failed && r.Trouble != "" && r.Started.IsZero() && r.By.Source != FromSchedule && r.Misworded()
-}
-
-// Misworded reports whether the command has to be reworded, because the same command would be refused again.
-func (r *Run) Misworded() bool {
-	// If planning failed for any other reason, the advice is to retry.
-	if r.Plan == nil {
-		return !slices.Contains(r.Next.Commands, "retry "+r.ID)
-	}
-	f, stopped := r.Plan.Stopped()
-	return stopped && f.Fix.Reword || r.Next.Reword
 }

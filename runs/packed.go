@@ -43,6 +43,9 @@ func (p *packedRun) UnmarshalJSON(b []byte) error {
 	}
 	p.Words = nil
 	p.Compressed = nil
+	if p.Layout == nil { // An outline lacks its plan.
+		(*Run)(p.plainRun).deriveEarlierCause()
+	}
 	// Earlier versions stored offers only in the verdict. Those become the run's if the run and the verdict have the same advice.
 	if v := p.Verdict; v != nil && len(v.Next.Offers) > 0 && p.Next.Text == v.Next.Text {
 		p.Next = v.Next

@@ -43,6 +43,7 @@ func (r *Run) resultsOf(steps []StepRecord) model.Results {
 func (s StepRecord) Result() model.Result {
 	res := s.Step.Result()
 	res.Trouble = s.Trouble
+	res.Cause = s.Cause
 	res.Fix = s.Fix
 	res.Began = s.Started
 	res.Reboot = s.Reboot

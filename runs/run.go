@@ -1,7 +1,7 @@
 // Package runs holds the records of alsbot and their ledger: runs, approvals,
 // schedules and their slots, the queue of each cluster, the outbox, the audit
-// log and the list of archives. It takes a store; it knows no node and no
-// Slack, and decides nothing.
+// log and the list of archives. It takes a store, and knows no node and no
+// Slack. Each transaction also records what its run has read, and has left open.
 package runs
 
 import (
@@ -11,6 +11,7 @@ import (
 
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
 )
@@ -84,6 +85,8 @@ type Run struct {
 	Verdict *model.Verdict `json:"verdict,omitempty"`
 	// Trouble explains why the run failed, is lost or is void. It is "" if the verdict has the explanation: use Why.
 	Trouble string `json:"trouble,omitempty"`
+	// Cause says for programs why the run has failed.
+	Cause cause.Cause `json:"cause,omitzero"`
 	// Next is the advice on what to do now.
 	Next model.Advice `json:"next,omitzero"`
 	// Remark is a note for people while the run is open, for example that a node is unreachable.
@@ -250,6 +253,7 @@ type StepRecord struct {
 	Begun   bool         `json:"begun,omitempty"` // Begun is true once the node has claimed the command.
 	Exit    *int         `json:"exit,omitempty"`
 	Trouble string       `json:"trouble,omitempty"` // Trouble says why the command didn't end by itself.
+	Cause   cause.Code   `json:"cause,omitempty"`   // Cause is the code of Trouble.
 	Fix     model.Advice `json:"mend,omitzero"`     // Fix is a clause that says how to fix the trouble.
 	Started time.Time    `json:"started,omitzero"`
 	Ended   time.Time    `json:"ended,omitzero"`

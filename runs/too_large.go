@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/roll"
 	"alsbot/store"
 )
@@ -14,7 +15,7 @@ import (
 // EndTooLarge ends a run whose next move the store has refused with store.ErrTooLong. The message says what the run has touched. A
 // step is stored before it is sent, so the record knows that even though its last change is missing.
 func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
-	cause := fmt.Sprintf("the run's record would exceed the %d MiB that alsbot can store", store.MaxValue>>20)
+	why := fmt.Sprintf("the run's record would exceed the %d MiB that alsbot can store", store.MaxValue>>20)
 	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
 		if r.State.Final() {
 			return ErrUnchanged
@@ -23,17 +24,18 @@ func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 		r.Remark = ""
 		switch {
 		case r.State == Awaiting:
-			return Invalidate(tx, r, cause+". Nothing changed")
+			return Invalidate(tx, r, why+". Nothing changed")
 		case r.IsSequence():
 			r.State = Failed
-			r.Trouble = cause + ". " + r.reachOfSequence()
+			r.Trouble = why + ". " + r.reachOfSequence()
 			r.Next = model.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", model.Typed("runs"))
 		case r.Effect == model.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
 			r.State = Failed
-			r.Trouble = cause + ". Nothing changed"
+			r.Cause = cause.Cause{Code: cause.Unprepared, Clause: why}
+			r.Trouble = why + ". Nothing changed"
 			r.Next = r.askForLess()
 		default:
-			r.stopHalfway(cause)
+			r.stopHalfway(why)
 		}
 		return nil
 	})
@@ -64,9 +66,9 @@ func (r *Run) reachOfSequence() string {
 }
 
 // stopHalfway ends a run that has sent a change to a node, and can't record anything more.
-func (r *Run) stopHalfway(cause string) {
+func (r *Run) stopHalfway(why string) {
 	if i := r.InFlight(); i >= 0 {
-		r.Lose(i, cause)
+		r.Lose(i, why)
 		r.Trouble = strings.Join(append([]string{r.Trouble}, roll.Touched(r.RollProgress())...), ". ")
 		r.Next = r.Next.AsSentence().And(r.askForLess())
 		return
@@ -74,12 +76,12 @@ func (r *Run) stopHalfway(cause string) {
 	next := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
 	if next < 0 && !slices.ContainsFunc(r.Steps, StepRecord.Bad) {
 		r.State = Unconfirmed
-		r.Trouble = "all steps have run, but their result is unknown: " + cause
+		r.Trouble = "all steps have run, but their result is unknown: " + why
 		r.Next = model.Advise("Check %s.", r.ShownBy())
 		return
 	}
 	last := r.lastChange()
-	sentences := []string{cause, fmt.Sprintf("The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)}
+	sentences := []string{why, fmt.Sprintf("The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)}
 	if bad := slices.IndexFunc(r.Steps, StepRecord.Bad); bad >= 0 {
 		sentences = append(sentences, fmt.Sprintf("%q on %s has failed", r.Steps[bad].Step.Name, r.Steps[bad].Step.Node))
 	}

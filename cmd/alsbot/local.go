@@ -16,6 +16,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/runs"
 )
 
@@ -112,11 +113,12 @@ const unconfirmedStatus = 5
 
 // ended prints the result of a run that has ended, and returns the command's exit status as an error.
 func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+	said := runview.Of(r)
 	if r.Verdict != nil {
-		show(out, r.Verdict.Summary)
+		show(out, said.Summary.Recorded)
 		showRaw(out, cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict))) // A terminal has room for all hosts.
 	}
-	show(out, r.Trouble)
+	show(out, said.Trouble.Recorded)
 	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole
 	if reportLacksOutput {
 		if err := printOutput(ctx, l, r.ID, out, "| "); err != nil {
@@ -125,9 +127,9 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	}
 	// On a screen, apt's output has pushed the result out of sight by now.
 	if reportLacksOutput && r.Verdict != nil && r.Plan != nil && r.Plan.Roll != nil && isTerminal(out) {
-		show(out, r.Verdict.Summary)
+		show(out, said.Summary.Recorded)
 	}
-	show(out, r.Next.Text)
+	show(out, said.Next.Text)
 	showPromotion(ctx, l, r, out)
 	switch r.State {
 	case runs.Succeeded:

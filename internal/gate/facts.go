@@ -41,6 +41,7 @@ type Policy struct {
 type Freeze struct {
 	Cluster       string // the cluster that was frozen, which may only share a machine with that of the run
 	Says          string // a clause, such as "@prod is frozen until …"
+	Terms         string // Terms is Says without its subject: "frozen until …".
 	AllowsBackups bool
 }
 

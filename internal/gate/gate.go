@@ -148,8 +148,8 @@ type Answer struct {
 
 	State runs.State // the state in which a run ends
 	Asks  bool       // in a forecast: the run will need an approval that it doesn't have, if it has something to do
-	// Frozen is the cluster whose freeze ends the run, if the rule is NotFrozen.
-	Frozen string
+	// Frozen is the cluster whose freeze ends the run, if the rule is NotFrozen. Freeze has the terms of that freeze.
+	Frozen, Freeze string
 }
 
 // Starts reports whether the run may go on now.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/text/statewords"
 	"alsbot/runs"
 )
 
@@ -120,7 +121,7 @@ func (q question) noFailureBefore() *Answer {
 		}
 	}
 	for _, other := range others {
-		if failures[other.State] != "" && q.dueWith(other) && !other.Mistyped() {
+		if slices.Contains(failures, other.State) && q.dueWith(other) && !other.Mistyped() {
 			return q.endAfter(other)
 		}
 	}
@@ -147,22 +148,11 @@ func (q question) missingBackup() (backup runs.Run, missing bool) {
 
 // endAfter makes a run void because another run before it has ended without success.
 func (q question) endAfter(other runs.Run) *Answer {
-	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), HowItEnded(other.State)))
+	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), statewords.Of(other.State).Ended))
 }
 
-// failures has the words for each end that isn't known to be good, and that no person has chosen.
-var failures = map[runs.State]string{
-	runs.Failed: "failed", runs.Unconfirmed: "couldn't be confirmed", runs.Lost: "has an unknown outcome",
-	runs.Void: "didn't start", runs.Expired: "didn't start",
-}
-
-// HowItEnded completes a sentence about a run that has ended without success.
-func HowItEnded(state runs.State) string {
-	if words, failed := failures[state]; failed {
-		return words
-	}
-	return "was " + string(state)
-}
+// failures has each end that isn't known to be good, and that no person has chosen.
+var failures = []runs.State{runs.Failed, runs.Unconfirmed, runs.Lost, runs.Void, runs.Expired}
 
 // plannedDisruption reports whether the run is to stop roles, or destroy data, at a time that somebody has chosen.
 func (q question) plannedDisruption() bool {

@@ -26,6 +26,7 @@ func (q question) notFrozen() *Answer {
 		if !f.AllowsBackups || !q.Backup {
 			answer := q.end(runs.Void, f.Says)
 			answer.Frozen = f.Cluster
+			answer.Freeze = f.Terms
 			return answer
 		}
 	}

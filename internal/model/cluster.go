@@ -88,6 +88,8 @@ type Cluster struct {
 	Planned *Plan `json:"-"`
 	// Like is what the run that --like names has proved; nil without that flag.
 	Like *Proof `json:"like,omitempty"`
+	// InList is true if the summary of a read stands behind the cluster's name in a list, without its report.
+	InList bool `json:"-"`
 	// Covered has the nodes on which the run's sequence has already done the same work, through another cluster.
 	Covered []string `json:"covered,omitempty"`
 	// History is what the store knows of this operation on this cluster.

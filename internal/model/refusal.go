@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"alsbot/internal/model/cause"
 	"alsbot/internal/text/printed"
 )
 
@@ -16,6 +17,28 @@ type Refusal struct { //nolint:errname // people see its text as it is
 	Next Advice // what to type instead
 	// Lacks is true if an argument is missing, which a form can ask for.
 	Lacks bool
+	// Cause has no code if the command itself is at fault.
+	Cause cause.Cause
+}
+
+// NothingStarted returns a refusal whose text, which is a clause, follows the words "Nothing started".
+func NothingStarted(r Refusal) *Refusal {
+	r.Cause.Clause = r.Text
+	r.Text = "Nothing started: " + r.Text
+	return &r
+}
+
+// AndNothingStarted returns a refusal whose text is followed by the sentence "Nothing started".
+func AndNothingStarted(r Refusal) *Refusal {
+	r.Cause.Clause = r.Text
+	r.Text += ". Nothing started"
+	return &r
+}
+
+// Unanswered returns a refusal that is no fault of the command: a node has given no usable answer.
+func Unanswered(r Refusal) *Refusal {
+	r.Cause.Code = cause.NoAnswer
+	return &r
 }
 
 func (r *Refusal) Error() string {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 )
 
@@ -21,6 +22,8 @@ type Result struct {
 	// Trouble says in words why there is no exit status: unreachable, timed out,
 	// cancelled. It is "" if the step ended by itself.
 	Trouble string `json:"trouble,omitempty"`
+	// Cause is the code of Trouble. Read it with CauseOf.
+	Cause cause.Code `json:"cause,omitempty"`
 	// Fix is what to do about Trouble, as a clause. It is "" if there is nothing
 	// to do, as after a cancel, or if alsbot does not know.
 	Fix Advice `json:"mend,omitzero"`

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"alsbot/internal/model/cause"
 )
 
 // This file reads what earlier versions stored. An advice was then a plain text with its commands in back-ticks, and its
@@ -136,4 +138,12 @@ func EarlierRoles(p Plan) (pairs []RoleOnNode) {
 		return p.Earlier.Roles
 	}
 	return pairs
+}
+
+// CauseOf returns the code of a result's trouble. A step that a release before 1.3.0 has ended has only its sentence.
+func CauseOf(r Result) cause.Code {
+	if r.Cause == "" && strings.HasPrefix(r.Trouble, "cancelled") {
+		return cause.Cancelled
+	}
+	return r.Cause
 }

@@ -3,7 +3,6 @@ package action
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -74,10 +73,4 @@ func WithSlash(slash, s string) string {
 		}
 	}
 	return strings.Join(pieces, "`")
-}
-
-// StartsWithProgram reports whether a text begins with the name of a program, which is always written in lower case.
-func StartsWithProgram(s string) bool {
-	programs := []string{"kato", "alsbot", "apt ", "dpkg ", "dpkg's ", "sudo "}
-	return slices.ContainsFunc(programs, func(name string) bool { return strings.HasPrefix(s, name) })
 }

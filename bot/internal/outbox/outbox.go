@@ -34,6 +34,7 @@ type Engine interface {
 	WriteFile(ctx context.Context, id string, w io.Writer) error
 	Delivered(ctx context.Context, id string)
 	Waiting(ctx context.Context, id string) (string, error)
+	StartsOnTime(ctx context.Context, r runs.Run) (bool, error)
 	Promotion(ctx context.Context, r runs.Run) jobs.Promotion
 	Progress() <-chan string
 	UnderWay(ctx context.Context) ([]runs.Run, error)

@@ -213,6 +213,9 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 		}
 	case runs.Queued:
 		v.WaitsFor, err = s.engine.Waiting(ctx, r.ID)
+		if err == nil {
+			v.OnTime, err = s.engine.StartsOnTime(ctx, r)
+		}
 	case runs.Running:
 		var bad error
 		// If the output can't be read, show the run without it.

@@ -11,9 +11,9 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -90,7 +90,7 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 	var lost error // why reading the file from the node has failed
 	err := s.client.Upload(ctx, at, slack.UploadFileParameters{
 		Filename: f.Name, Title: f.Name, FileSize: int(f.Size),
-		InitialComment: view.Escape(fmt.Sprintf(fileOf, r.ID, phrase.Size(f.Size), f.SHA256)),
+		InitialComment: view.Escape(fmt.Sprintf(fileOf, r.ID, prose.Size(f.Size), f.SHA256)),
 	}, func(ctx context.Context, w io.Writer) error {
 		lost = s.engine.WriteFile(ctx, r.ID, w)
 		return lost

@@ -11,9 +11,9 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -117,11 +117,11 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 	if err != nil {
 		return err
 	}
-	comment := r.OutputTitle() + ", " + phrase.Size(total)
+	comment := r.OutputTitle() + ", " + prose.Size(total)
 	length := m.size
 	write := func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
 	if m.size > maxFile {
-		ends := m.head.String() + fmt.Sprintf(outputCut, phrase.Size(total), r.ID) +
+		ends := m.head.String() + fmt.Sprintf(outputCut, prose.Size(total), r.ID) +
 			s.render.Cleaner.Text(string(tail))
 		length = int64(len(ends))
 		write = func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"alsbot/internal/text/prose"
 )
 
 // This file makes text fit into its room: it divides the room, abbreviates lists and cuts long text.
@@ -131,7 +133,7 @@ func LastLines(s string, n int) string {
 // OmissionNote says how much a cut has left out.
 func OmissionNote(s string) string {
 	if lines := strings.Count(strings.Trim(s, "\n"), "\n") + 1; lines > 1 {
-		return fmt.Sprintf("[%d more lines, %s]", lines, Size(int64(len(s))))
+		return fmt.Sprintf("[%d more lines, %s]", lines, prose.Size(int64(len(s))))
 	}
-	return fmt.Sprintf("[%s more]", Size(int64(len(s))))
+	return fmt.Sprintf("[%s more]", prose.Size(int64(len(s))))
 }

@@ -10,6 +10,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 )
 
@@ -32,7 +33,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	icon := ""
 	if a.Bad {
 		icon = "⚠️ "
-		a.Text = phrase.Sentence(a.Text)
+		a.Text = prose.Sentence(a.Text)
 	}
 	var lines []span
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")

@@ -13,6 +13,8 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
+	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -37,7 +39,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	overtaken := a.State == runs.ApprovalWaiting && !open
 	cancelled := a.State == runs.ApprovalVoid && r.State == runs.Cancelled
 	if overtaken || cancelled {
-		icon, words = stateLabel(r.State) // The run has moved on, so nobody has to decide any more.
+		icon, words = runview.OfState(r.State) // The run has moved on, so nobody has to decide any more.
 	}
 	card := rd.newCard()
 	before, after := icon+" "+words+": ", ""
@@ -46,7 +48,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
 	if open && rd.freeze != "" {
-		card.within(freezeRoom, func() { card.line(card.text("⛔ " + phrase.Sentence(rd.freeze))) })
+		card.within(freezeRoom, func() { card.line(card.text("⛔ " + prose.Sentence(rd.freeze))) })
 	}
 	// A void or expired request shows no plan, because nobody has decided about that plan.
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {
@@ -66,7 +68,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 	// A remark may say, for example, that nobody can approve the request.
 	if open && r.Remark != "" {
-		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(phrase.Sentence(r.Remark))) })
+		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(prose.Sentence(r.Remark))) })
 	}
 	// Unshown says why approvers can't read the whole plan. Nobody can approve while it is set.
 	if open && a.Unshown != "" {
@@ -97,7 +99,7 @@ func IsOpenRequest(r runs.Run, a runs.Approval) bool {
 // impactText says what a run does and whom it affects, which is what approvers must know first.
 func impactText(r runs.Run) string {
 	if r.Plan == nil {
-		return phrase.Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
+		return prose.Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
 	}
 	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), r.Plan.ImpactLine())
 }
@@ -206,9 +208,9 @@ func addClosing(card *card, a runs.Approval, words string) {
 	switch {
 	case a.Why == "":
 	case a.State == runs.ApprovalRejected:
-		card.line(card.quote(phrase.Sentence(a.Why)))
+		card.line(card.quote(prose.Sentence(a.Why)))
 	default:
-		card.line(card.text(phrase.Sentence(a.Why)))
+		card.line(card.text(prose.Sentence(a.Why)))
 	}
 }
 

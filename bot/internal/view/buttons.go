@@ -7,55 +7,30 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
 // retryButtons returns those of the buttons Acknowledge, Retry and Output that suit a run which didn't succeed.
-func retryButtons(r runs.Run) []slack.BlockElement {
-	var buttons []slack.BlockElement
-	switch {
-	case r.State == runs.Lost && r.Settled == nil: // Nobody has acknowledged the run yet.
+func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
+	v := runview.Of(r)
+	if v.Acknowledge {
 		b := button(action.Acknowledge, r.ID+" ", buttonAcknowledge, false)
 		b.Confirm = slack.NewConfirmationBlockObject(plainText(acknowledgeTitle, 100),
 			plainText(acknowledgeText, 300), plainText(buttonAcknowledge, 30), plainText(wordNotNow, 30))
 		buttons = append(buttons, b)
-	case !r.State.Final() || r.State == runs.Succeeded || r.After != "": // After marks an automatic follow-up run.
-		return nil
-	// Retry is offered only if the same command could be accepted, and is safe to repeat.
-	case !r.Misworded() && !wasReplaced(r) && r.Repeats() && (!suggestsChange(r) || comparesServices(r)):
+	}
+	if v.Retry {
 		buttons = append(buttons, button(action.Retry, r.ID+" ", buttonRetry, false))
 	}
-	if r.Printed() > 0 {
+	if v.Output {
 		buttons = append(buttons, button(action.Output, r.ID+" ", buttonOutput, false))
 	}
 	return buttons
-}
-
-// suggestsChange reports whether a run's verdict suggests a change as the next step. Such a run gets no Retry button, because the
-// suggested change is the better way to go on.
-func suggestsChange(r runs.Run) bool {
-	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
-		req, err := grammar.ParseForAnyKind(command, als.Operations)
-		op, known := als.Operations.Find(req.Operation)
-		return err == nil && known && op.Effect(req) != model.Read
-	})
-}
-
-// comparesServices reports whether a run is a roll that can suggest the restart of a lost service. People may also start that service
-// by hand, and the roll goes on only with a retry.
-func comparesServices(r runs.Run) bool {
-	return r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Compares
-}
-
-// wasReplaced reports whether alsbot has replaced a void run by a new request with a new plan.
-func wasReplaced(r runs.Run) bool {
-	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
 }
 
 // maxEndButtons is how many buttons the message of an ended run has at most. Its text names every suggested command, whether or
@@ -67,7 +42,7 @@ const maxEndButtons = 3
 func addEndButtons(card *card, r runs.Run) {
 	offered := append(sameButton(card, r), suggestedButtons(card, r)...)
 	others := retryButtons(r)
-	if r.State == runs.Succeeded || r.State == runs.Lost || !suggestsChange(r) {
+	if !runview.Of(r).OffersFirst {
 		offered = offered[:min(len(offered), maxEndButtons-len(others))]
 	}
 	if len(offered) > 0 {

@@ -12,6 +12,7 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 )
 
@@ -59,10 +60,10 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		v.Submit = plainText(wordRunNow, 24)
 	}
 	if op.Builtin {
-		v.Submit = plainText(phrase.SentenceCase(op.Name), 24)
+		v.Submit = plainText(prose.Capitalized(op.Name), 24)
 	}
 	card := rd.newCard()
-	about := phrase.Sentence(op.Summary)
+	about := prose.Sentence(op.Summary)
 	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
 	if !op.Builtin || effect == model.Read {
 		about += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
@@ -90,7 +91,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *slack.InputBlock {
 	b := slack.NewInputBlock(id, plainText(label, 150), nil, e)
 	if hint != "" {
-		b.Hint = plainText(phrase.Sentence(strings.ReplaceAll(hint, "`", "")), 300)
+		b.Hint = plainText(prose.Sentence(strings.ReplaceAll(hint, "`", "")), 300)
 	}
 	b.Optional = optional
 	return b
@@ -106,7 +107,7 @@ func operationSelect(f reply.Form) slack.BlockElement {
 	var groups []*slack.OptionGroupBlockObject
 	var chosen *slack.OptionBlockObject
 	for _, op := range f.Operations {
-		o := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(phrase.SentenceCase(op.Summary), maxButton))
+		o := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(prose.Capitalized(op.Summary), maxButton))
 		if op.Name == f.Request.Operation {
 			chosen = o
 		}
@@ -244,15 +245,15 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 			} else if len(choices) > 0 {
 				e = rd.choiceSelect(choices, f.Request.Flag(flag.Name))
 			}
-			blocks = append(blocks, inputBlock(id, cmp.Or(flag.Label, phrase.SentenceCase(flag.Name)), flag.Help, !flag.Required, e))
+			blocks = append(blocks, inputBlock(id, cmp.Or(flag.Label, prose.Capitalized(flag.Name)), flag.Help, !flag.Required, e))
 			continue
 		}
 		group := cmp.Or(flag.Group, ungrouped)
-		label := phrase.SentenceCase(cmp.Or(flag.Label, flag.Help))
+		label := prose.Capitalized(cmp.Or(flag.Label, flag.Help))
 		if boxes[group] == nil {
 			groups = append(groups, group)
 			if group != ungrouped {
-				about[group] = phrase.SentenceCase(flag.Help)
+				about[group] = prose.Capitalized(flag.Help)
 			}
 		}
 		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(flag.Name, plainText(label, maxButton), nil))

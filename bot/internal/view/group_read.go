@@ -46,7 +46,7 @@ func groupRead(card *card, r runs.Run) Message {
 	if folded := rows[open:]; len(folded) > 0 {
 		card.folded(foldedTitle(folded), func() { addRows(card, r, folded) })
 	}
-	card.line(card.text(phrase.Sentence(r.Trouble)))
+	card.line(card.text(prose.Sentence(r.Trouble)))
 	if !r.Next.Empty() {
 		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -50,7 +51,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 
 // HomeRefused renders the Home tab of a person who has no access.
 func (rd Renderer) HomeRefused(why string) slack.HomeTabViewRequest {
-	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: rd.Note("", phrase.Sentence(why)).Blocks}
+	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: rd.Note("", prose.Sentence(why)).Blocks}
 }
 
 // WithTimestamp adds a last line to a Home tab that says when it was made. A person may keep the tab open for days.

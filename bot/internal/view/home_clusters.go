@@ -11,6 +11,7 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 )
@@ -168,7 +169,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 	lines := [][]span{{card.text("❌ "), card.bold("@" + c.Name), card.text(unreachableSince), date(c.Contact.Since)}, cause}
 	// The fix is shown if the cause is a key or a setting, because waiting won't help then.
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
-		lines = append(lines, []span{card.text(phrase.Sentence(c.Contact.Fix.Text))})
+		lines = append(lines, []span{card.text(prose.Sentence(c.Contact.Fix.Text))})
 	}
 	return lines
 }
@@ -176,7 +177,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 // lines says what is wrong with a cluster, then what is unknown, then what is good.
 func (c clusterHealth) lines(card *card) (lines [][]span) {
 	add := func(icon, clause string, more ...span) {
-		line := []span{card.text(icon + " " + phrase.SentenceKeeping(c.Hosts, clause))}
+		line := []span{card.text(icon + " " + prose.SentenceKeeping(c.Hosts, clause))}
 		if lines == nil {
 			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
 		}
@@ -210,10 +211,10 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
 	}
 	if showRoles {
-		lines = append(lines, append([]span{card.text(phrase.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
+		lines = append(lines, append([]span{card.text(prose.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
 	}
 	if showPatches && c.IsHosts() {
-		lines = append(lines, append([]span{card.text(phrase.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
+		lines = append(lines, append([]span{card.text(prose.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
 	} else if showPatches && c.Patches.Data.Patches != nil {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
 	}

@@ -2,7 +2,6 @@ package view
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slack-go/slack"
 
@@ -19,7 +18,7 @@ const maxScheduleParts = 4
 // on them. The buttons act on all of them.
 func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons report.Reasons) {
 	members := slices.DeleteFunc(slices.Clone(h.Coming), func(e report.Event) bool { return e.Schedule != first.Schedule })
-	command := strings.TrimPrefix(first.What, first.Schedule+": ") + " @" + first.Group
+	command := first.Command + " @" + first.Group
 	line := []span{card.bold(first.Schedule), card.text(": "), card.code(phrase.Shorten(command, maxListEntry))}
 	parts := report.Fold(members)
 	for _, part := range parts[:min(len(parts), maxScheduleParts)] {

@@ -2,12 +2,12 @@ package view
 
 import (
 	"cmp"
-	"strings"
 	"unicode/utf8"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -41,7 +41,7 @@ func nothingToDoYet(r runs.Run) string {
 func addWaitReason(card *card, v RunStatus) {
 	r := v.Run
 	waits := v.WaitsFor
-	onTime := startsLater(r) && strings.HasPrefix(waits, "starts on ")
+	onTime := startsLater(r) && v.OnTime
 	switch {
 	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != model.Change:
 		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r) + approvalThen))
@@ -50,6 +50,6 @@ func addWaitReason(card *card, v RunStatus) {
 	case onTime:
 		card.line(card.text(startsOnTime + ifStillAsPlanned))
 	default:
-		card.line(card.text(phrase.Sentence(waits)))
+		card.line(card.text(prose.Sentence(waits)))
 	}
 }

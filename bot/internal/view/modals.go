@@ -4,8 +4,8 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -25,7 +25,7 @@ func (rd Renderer) PlanPending() slack.ModalViewRequest { return rd.Note(formChe
 
 // PlanFailed renders the modal that says why there is no plan.
 func (rd Renderer) PlanFailed(why string) slack.ModalViewRequest {
-	return rd.Note(formRefused, phrase.Sentence(why))
+	return rd.Note(formRefused, prose.Sentence(why))
 }
 
 // Preview renders the plan of a form's command. The submit button sends the command from the modal's metadata, which is exactly

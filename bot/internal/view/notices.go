@@ -9,6 +9,8 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -50,10 +52,8 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 		return card.finish(fallbackText(r))
 	}
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}
-	if r.Trouble != "" {
-		line = append(line, card.text(". "+phrase.Sentence(r.Trouble)))
-	} else if r.Why() != "" {
-		line = append(line, card.text(". "+summaryText(r)))
+	if v := runview.Of(r); r.Why() != "" {
+		line = append(line, card.text(". "+cmp.Or(v.Trouble.Sentence, v.Summary.Sentence)))
 	}
 	card.line(append(line, card.text(asOf))...)
 	return card.finish(fallbackText(r))
@@ -93,7 +93,7 @@ func (rd Renderer) FollowUp(r runs.Run, text string) Message {
 	card := rd.newCard()
 	var lines [][]span
 	for line := range strings.Lines(text) {
-		lines = append(lines, []span{card.text(concernIcon + " " + phrase.Sentence(line))})
+		lines = append(lines, []span{card.text(concernIcon + " " + prose.Sentence(line))})
 	}
 	card.lines(lines...)
 	card.context("run " + r.ID)
@@ -107,7 +107,7 @@ func (rd Renderer) Digest(runs []runs.Run) Message {
 	card.line(card.bold(title))
 	for _, r := range runs {
 		icon, words := runLabel(r)
-		what := cmp.Or(r.Trouble, verdictSummary(r))
+		what := cmp.Or(r.Trouble, runview.Of(r).Summary.Recorded)
 		if what != "" {
 			what = ": " + phrase.Shorten(what, maxListEntry)
 		}

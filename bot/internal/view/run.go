@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/present/groupresult"
+	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -24,6 +25,7 @@ type RunStatus struct {
 	Approval *runs.Approval
 	Request  RequestLocation // is set while the run waits for approval
 	WaitsFor string          // says what a queued run waits for
+	OnTime   bool            // The queued run waits only for its time.
 	Tail     []byte          // the end of the output of a running run
 	// Approvers has the people and groups who can approve the request that a sequence waits for.
 	Approvers []string
@@ -77,7 +79,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		addRequestLocation(card, v.Request, a.Expires)
 	}
 	if r.Remark != "" && !r.State.Final() {
-		card.line(card.text("⚠️ " + phrase.Sentence(r.Remark)))
+		card.line(card.text("⚠️ " + prose.Sentence(r.Remark)))
 	}
 	if r.Cancel != nil && !r.State.Final() {
 		card.line(append([]span{card.text(cancelRequestedBy)}, append(principal(card, r.Cancel.By),
@@ -128,12 +130,8 @@ func addPlanChange(card *card, r runs.Run) {
 // result instead of the command, this line also shows the command.
 func addRequester(card *card, r runs.Run, a *runs.Approval) {
 	var line []span
-	if resultText(r) != "" {
-		state := string(r.State)
-		if r.Mistyped() {
-			state = strings.ToLower(notStarted)
-		}
-		line = []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  "), card.text(state + " · ")}
+	if said := runview.Of(r); said.Headline != "" {
+		line = []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  "), card.text(said.State + " · ")}
 	}
 	line = append(append(line, principal(card, r.By)...), card.text(" asked "), date(r.Asked))
 	last := r.Asked
@@ -204,23 +202,23 @@ func cancellationText(r runs.Run) string {
 
 // addOutcome adds how the run ended: the verdict, the error, the next step and the report.
 func addOutcome(card *card, r runs.Run) {
-	next := r.Next
+	said := runview.Of(r)
+	next := said.Next
 	report := ""
 	var rows [][]string
 	if v := r.Verdict; v != nil {
-		if v.Summary != "" && resultText(r) == "" {
-			card.line(card.text(summaryText(r)))
+		if v.Summary != "" && said.Headline == "" {
+			card.line(card.text(said.Summary.Sentence))
 		}
-		next = r.Next.Or(v.Next)
 		report = model.ReportForPeople(*v)
 		rows = v.Table
 	}
-	if problem := sentenceAbout(r, r.Trouble); problem != resultText(r) {
+	if problem := said.Trouble.Sentence; problem != said.Headline {
 		card.line(card.text(problem))
 	}
 	// A check after the run's end has found something other than the verdict.
 	if r.LookedAgain != nil {
-		card.line(card.text(concernIcon + " " + phrase.Sentence(r.LookedAgain.Text)))
+		card.line(card.text(concernIcon + " " + said.Later.Sentence))
 	}
 	if r.Settled != nil {
 		card.line(append([]span{card.text(acknowledgedBy)}, principal(card, r.Settled.By)...)...)

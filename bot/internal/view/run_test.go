@@ -29,9 +29,9 @@ func TestRunGolden(t *testing.T) {
 		"unsure": {Run: run(runs.Awaiting, func(r *runs.Run) { r.Unsure, r.Remark = at(2), "alsbot couldn't look up the access of @ann in Slack" }),
 			Approval: &runs.Approval{State: runs.ApprovalChecking, Expires: at(61)}},
 		"queued": {Run: run(runs.Queued, nil), WaitsFor: "number 1 in line on @prod, behind run abc (export cluster @prod)"},
-		"later":  {Run: run(runs.Queued, forLater), WaitsFor: "starts on Tue 2026-11-24 02:00 CET, if the cluster is still as planned"},
+		"later":  {Run: run(runs.Queued, forLater), OnTime: true, WaitsFor: "starts on Tue 2026-11-24 02:00 CET, if the cluster is still as planned"},
 		"later-nothing": {Run: run(runs.Queued, startBehindAStop), Approval: &runs.Approval{State: runs.ApprovalGiven},
-			WaitsFor: "starts on Tue 2026-11-24 02:00 CET, if the cluster is still as planned"},
+			OnTime: true, WaitsFor: "starts on Tue 2026-11-24 02:00 CET, if the cluster is still as planned"},
 		"running": {Run: run(runs.Running, func(r *runs.Run) {
 			r.Started, r.Remark = at(1), "10.0.0.11 cannot be reached; trying again"
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(0)}, {Step: r.Plan.Steps[1], Started: at(2)}}

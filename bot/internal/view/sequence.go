@@ -10,6 +10,8 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -35,11 +37,11 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	}
 	card.line(asked...)
 	card.lines(memberLines(card, v)...)
-	card.line(card.text(phrase.Sentence(r.Changed)))
+	card.line(card.text(prose.Sentence(r.Changed)))
 	if r.Cancel != nil {
 		card.line(append([]span{card.text(cancelRequestedBy)}, principal(card, r.Cancel.By)...)...)
 	} else if r.Remark != "" {
-		card.line(card.text(concernIcon + " " + phrase.Sentence(r.Remark)))
+		card.line(card.text(concernIcon + " " + prose.Sentence(r.Remark)))
 	}
 	if !r.Next.Empty() {
 		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
@@ -50,7 +52,7 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	}
 	card.context(continues, "run "+r.ID)
 	addSequenceButtons(card, r)
-	return card.finish(strings.TrimSpace(fallbackText(r) + " " + phrase.Sentence(r.Trouble)))
+	return card.finish(strings.TrimSpace(fallbackText(r) + " " + prose.Sentence(r.Trouble)))
 }
 
 // withoutHiddenClusters returns a sequence as its channel may read it. A cluster that not everybody there may see loses its name,
@@ -62,7 +64,7 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 	r.Members = slices.Clone(r.Members)
 	for i, m := range r.Members {
 		if m.Hidden {
-			_, state := stateLabel(m.State)
+			_, state := runview.OfState(m.State)
 			r.Members[i].Cluster = ""
 			r.Members[i].Note = strings.ToLower(state)
 		}
@@ -89,7 +91,7 @@ func memberName(m runs.Member) string {
 
 // sequenceLabel returns the icon and the words for a sequence as it is now.
 func sequenceLabel(r runs.Run) (icon, words string) {
-	icon, _ = stateLabel(r.State)
+	icon, _ = runview.OfState(r.State)
 	i := r.Turn()
 	if i == len(r.Members) {
 		if slices.ContainsFunc(r.Members, hasWarning) {
@@ -148,7 +150,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 
 // turnLine says where the member stands whose turn it is. For an open request, it says who can approve it, and where.
 func turnLine(card *card, v RunStatus, m runs.Member) []span {
-	icon, _ := stateLabel(m.State)
+	icon, _ := runview.OfState(m.State)
 	switch {
 	case m.State == "": // The member has no run yet.
 		icon = "•"

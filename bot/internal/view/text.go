@@ -2,10 +2,10 @@ package view
 
 import (
 	"cmp"
-	"strings"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/runs"
 )
 
@@ -13,52 +13,11 @@ import (
 // what to do. Each state has one icon, and always a word beside it. Sizes are in IEC units, durations look like "4 min", and
 // times are in the reader's time zone.
 
-// stateLabel returns the icon and the words for a state.
-func stateLabel(s runs.State) (icon, words string) {
-	return cmp.Or(stateLabels[s].icon, "•"), cmp.Or(stateLabels[s].words, string(s))
-}
-
-var stateLabels = map[runs.State]struct{ icon, words string }{
-	runs.Planned:     {"🔎", "Checking the cluster"},
-	runs.Awaiting:    {"🔐", "Waiting for approval"},
-	runs.Queued:      {"🕒", "Queued"},
-	runs.Running:     {"▶️", "Running"},
-	runs.Succeeded:   {"✅", "Succeeded"},
-	runs.Unconfirmed: {"⚠️", "Not confirmed"},
-	runs.Failed:      {"❌", "Failed"},
-	runs.Cancelled:   {"🚫", "Cancelled"},
-	runs.Lost:        {"❓", "Outcome unknown"},
-	runs.Rejected:    {"⛔", "Rejected: nothing ran"},
-	runs.Expired:     {"⌛", "Expired: nothing ran"},
-	runs.Void:        {"♻️", "No longer valid: nothing ran"},
-}
-
-// nothingRan ends the label of a run that has certainly never started.
-const nothingRan = ": nothing ran"
-
-// notStarted is the label of a mistyped command.
-const notStarted = "Not started"
-
 // concernIcon marks a read that has found a problem.
-const concernIcon = "⚠️"
+const concernIcon = runview.Concern
 
 // urgentIcon marks a problem that needs somebody now.
 const urgentIcon = "❌"
-
-// stateName returns the name of a state for the fallback text, where programs and screen readers look for it.
-func stateName(s runs.State) string {
-	return phrase.SentenceCase(strings.ReplaceAll(string(s), "_", " "))
-}
-
-// dryRunLabel returns the icon and the words for a dry run, which only shows its
-// plan.
-func dryRunLabel() (icon, words string) { return "📋", "Plan only: nothing ran" }
-
-// verifyingLabel returns the icon and the words for a run whose steps have
-// ended and whose verdict is not there yet.
-func verifyingLabel() (icon, words string) {
-	return "🔎", "Steps finished, verifying"
-}
 
 // approvalLabel returns the icon and the headline of an approval.
 func approvalLabel(s runs.ApprovalState) (icon, words string) {

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/statewords"
 )
 
 // maxCommand is how many characters of a run's command a statement quotes.
@@ -191,7 +192,7 @@ func (l List) word(items []machine.Shown) Statement {
 		}
 
 	case first.Node == "":
-		s.Text = runWords(first) + " " + HowItEnded(first.RunState)
+		s.Text = runWords(first) + " " + statewords.Of(first.RunState).Halfway
 		show("To see what it did", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.FailedService:
@@ -212,7 +213,7 @@ func (l List) word(items []machine.Shown) Statement {
 
 	case first.Kind == machine.Unfinished:
 		s.Label = "unfinished change"
-		s.Text = fmt.Sprintf("%s %s on %s", runWords(first), HowItEnded(first.RunState), nodes)
+		s.Text = fmt.Sprintf("%s %s on %s", runWords(first), statewords.Of(first.RunState).Halfway, nodes)
 		switch {
 		case first.Acknowledged:
 			next("When "+names[0]+" is repaired", onCluster("status"))
@@ -313,12 +314,6 @@ func itOrThem(count int) string {
 		return "it"
 	}
 	return "them"
-}
-
-// HowItEnded says, as a predicate, what became of a change that has ended in a state.
-func HowItEnded(state string) string {
-	became := map[string]string{"failed": "failed", "cancelled": "was cancelled after it had begun", "unconfirmed": "isn't confirmed"}
-	return cmp.Or(became[state], "didn't finish")
 }
 
 // nameOf returns the name of an item's node for a sentence.

@@ -12,6 +12,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/judge"
@@ -249,7 +250,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	end.Facts = state.State{file: {Value: became}}
 	end.Touched = lastBackupAge(c)
 	export, exported := rs.Of(model.StepExport, "")
-	cancelled := strings.HasPrefix(export.Trouble, "cancelled")
+	cancelled := model.CauseOf(export) == cause.Cancelled
 	if (began || exported) && a.Verdict != backups.Verified && !cancelled {
 		end.Cause = "Cause: " + why
 	}

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/dustin/go-humanize"
 
@@ -127,7 +126,7 @@ func judgeVerify(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 	}
 	v.Outcome = model.Succeeded
 	if v.News {
-		v.Summary = strings.Replace(found, "Intact", "Intact again", 1)
+		v.Summary = "Intact again: " + archives.Unchanged(a, where)
 	}
 	// The request didn't ask for a copy, so say why the original wasn't read.
 	if one != nil && r.Flag(flagCopy) == "" {

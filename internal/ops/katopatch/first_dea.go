@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
@@ -166,7 +166,7 @@ func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.R
 	case len(back) == 0:
 		end.Again = model.ReadOutput
 		// kato ended well, and the check after it stopped the run. Told keeps the failed step from being described twice.
-		if first.Exit == 0 && strings.Contains(first.Trouble, " is "+judge.PatchMissing) {
+		if first.Exit == 0 && first.Cause == cause.Held && kato.Complaint(first.Output) == "" {
 			names := p.PatchNames()
 			end.Told = true
 			end.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"

@@ -77,7 +77,11 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	}
 	pending := list.Pending()
 	if len(pending) > 0 {
-		v.Summary = prose.Count(len(pending), "patch") + " can be installed." + partlyInstalled(pending)
+		v.Summary = prose.Count(len(pending), "patch") + " can be installed"
+		if c.InList {
+			v.Summary += ": " + prose.UpToThree(judge.CountPatches(list).Names)
+		}
+		v.Summary += "." + partlyInstalled(pending)
 		v.Next = model.Offer("To install, type %s.", c.Command("patch", "install"))
 	}
 	shown := pending

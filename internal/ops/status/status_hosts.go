@@ -137,7 +137,11 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	v.Next = bad[0].fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
 	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
 	if allSilent {
-		return model.Verdict{Outcome: model.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
+		state := "@" + c.Name + " is unreachable"
+		if c.InList {
+			state = "Unreachable"
+		}
+		return model.Verdict{Outcome: model.Failed, Summary: state + ": no host answers. " + cause, Next: v.Next}
 	}
 	return withRemarks(withItems(v, items), hosts)
 }

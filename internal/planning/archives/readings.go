@@ -182,11 +182,15 @@ func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state
 	case seen["state"] == "read" && seen["sha256"] != a.SHA256:
 		return backups.Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, cmp.Or(a.Of, a.Run))
 	case seen["state"] == "read":
-		return backups.Sound, fmt.Sprintf("Intact: alsbot read %s in full, and it is unchanged since run %s made it (%s).",
-			where, cmp.Or(a.Of, a.Run), a.Verdict)
+		return backups.Sound, "Intact: " + Unchanged(a, where)
 	}
 	return "", ""
 }
 
 // ReadID identifies the step that reads an archive in full.
 var ReadID = model.StepID{Key: "archive", Label: "read the archive"}
+
+// Unchanged says that an archive was read, and is as its run has made it.
+func Unchanged(a backups.Archive, where string) string {
+	return fmt.Sprintf("alsbot read %s in full, and it is unchanged since run %s made it (%s).", where, cmp.Or(a.Of, a.Run), a.Verdict)
+}

@@ -21,6 +21,8 @@ type Cause struct {
 	model.Finding
 	// Reason is a clause like Text, for places that show step and node already. It is set only if the criterion has an Expect.
 	Reason string
+	// AtPrompt is true if the command has waited for an answer.
+	AtPrompt bool
 }
 
 // criterion says which results of a step count as a failure.
@@ -28,6 +30,7 @@ type criterion struct {
 	complete bool          // An output that is cut off is a failure.
 	expect   *model.Expect // If this is set, it replaces the rules for kato's output.
 	subject  string        // With expect, this names step and node, since a step that didn't run has no result that does.
+	command  string        // Without expect, the text has this command in the place of step and node.
 }
 
 var (
@@ -36,6 +39,9 @@ var (
 	// CompleteOutput also requires that the output is complete. Use it for a step whose output is the answer.
 	CompleteOutput = criterion{complete: true}
 )
+
+// CleanExitOf is CleanExit for a text that names a command, and not the step and its node. command may be "".
+func CleanExitOf(command string) criterion { return criterion{command: command} }
 
 // ExpectationOf requires what the Expect of a step says, or status 0 if it has none. Use it for procedures and hooks, whose
 // commands are not kato's.
@@ -52,18 +58,20 @@ func Why(r model.Result, by criterion) (f Cause, failed bool) {
 		case reason == "":
 			return Cause{}, false
 		case unmet.Else != "":
-			return Cause{model.Finding{Level: model.Stop, Text: reason, Fix: model.Advice{Text: prose.Sentence(unmet.Fix)}}, reason}, true
+			fix := model.Advice{Text: prose.Sentence(unmet.Fix)}
+			return Cause{Finding: model.Finding{Level: model.Stop, Text: reason, Fix: fix}, Reason: reason}, true
 		}
-		return Cause{model.Finding{Level: model.Stop, Text: by.subject + ": " + reason, Fix: r.Fix.AsSentence()}, reason}, true
+		return Cause{Finding: model.Finding{Level: model.Stop, Text: by.subject + ": " + reason, Fix: r.Fix.AsSentence()}, Reason: reason}, true
 	}
-	text, fix := uncleanExit(r)
+	text, fix := uncleanExit(r, by.command)
 	if text == "" && by.complete {
 		text = incompleteOutput(r)
 	}
 	if text == "" {
 		return Cause{}, false
 	}
-	return Cause{Finding: model.Finding{Level: model.Stop, Text: text, Fix: fix}}, true
+	_, asks := kato.Prompt(r.Output)
+	return Cause{Finding: model.Finding{Level: model.Stop, Text: text, Fix: fix}, AtPrompt: asks}, true
 }
 
 // Occurred is short for Why where the reason doesn't matter.
@@ -73,8 +81,8 @@ func Occurred(r model.Result, by criterion) bool {
 }
 
 // uncleanExit has the rules of CleanExit, the most specific first. text is "" if the result meets them.
-func uncleanExit(r model.Result) (text string, fix model.Advice) {
-	subject := r.Step + " on " + model.NodeName(r.Node)
+func uncleanExit(r model.Result, command string) (text string, fix model.Advice) {
+	subject := cmp.Or(command, r.Step+" on "+model.NodeName(r.Node))
 	prompt, asks := kato.Prompt(r.Output)
 	complaint := kato.Complaint(r.Output)
 	switch {
@@ -91,6 +99,8 @@ func uncleanExit(r model.Result) (text string, fix model.Advice) {
 		return fmt.Sprintf("%s ended with status %d: %s", subject, r.Exit, complaint), model.Advice{}
 	case r.Exit != 0:
 		return fmt.Sprintf("%s ended with status %d%s", subject, r.Exit, LastWords(r.Output)), model.Advice{}
+	case complaint != "" && command != "":
+		return subject + " printed " + complaint, model.Advice{}
 	case complaint != "":
 		return subject + ": " + complaint, model.Advice{}
 	}

@@ -18,7 +18,7 @@ import (
 func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []string, bad bool) {
 	for _, step := range p.Steps {
 		result, ran := rs.Find(step.ResultKey(), step.Node)
-		cause, failed := failure.Why(result, failure.CleanExit)
+		cause, failed := failure.Why(result, failure.CleanExitOf(katoCommandOf(step)))
 		switch {
 		case !ran || !failed:
 		// A tolerated step is left out here, because the missed wants report its effect.
@@ -28,17 +28,10 @@ func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []
 		case wasCancelled(result): // The run's message says who cancelled it.
 			bad = true
 		// The step has no exit status, for example after a timeout. If it hung at a prompt, the text about the prompt says more.
-		case result.Trouble != "" && !strings.Contains(cause.Text, "at a prompt"):
+		case result.Trouble != "" && !cause.AtPrompt:
 			first = model.Finding{Text: "The run stopped at “" + step.Name + "”: " + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
 			bad = true
 		default:
-			subject := result.Step + " on " + model.NodeName(result.Node)
-			if rest, has := strings.CutPrefix(cause.Text, subject); has && katoCommandOf(step) != "" {
-				cause.Text = katoCommandOf(step) + rest
-				if strings.HasPrefix(rest, ": ") {
-					cause.Text = katoCommandOf(step) + " printed" + rest[1:]
-				}
-			}
 			first = model.Finding{Text: prose.Capitalized(cause.Text), Fix: cause.Fix}
 			bad = true
 		}

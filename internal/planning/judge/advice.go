@@ -7,6 +7,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
 )
@@ -88,7 +89,7 @@ func causeFirst(next model.Advice, c model.Cluster, p model.Plan, rs model.Resul
 	return model.Offer("Find the cause first: type %s.", logs).And(next)
 }
 
-func wasCancelled(r model.Result) bool { return strings.HasPrefix(r.Trouble, "cancelled") }
+func wasCancelled(r model.Result) bool { return model.CauseOf(r) == cause.Cancelled }
 
 // fixKatoGone is the handbook's advice if an upgrade removed kato and did not
 // install the new one.

@@ -181,7 +181,7 @@ var RolesRun = Check{
 		}
 		bad, _ := probe.Unhealthy(status)
 		if len(bad) > 0 {
-			o := withSubjects(problem(model.Stop, "not all roles are running, "+prose.List(byNodeIfSilent(status, bad))), bad)
+			o := withSubjects(problem(model.Stop, "not all roles are running, "+prose.List(byNodeIfSilent(status))), bad)
 			// Roles that are only starting or stopping change by themselves, so an approval doesn't depend on that warning.
 			o.Volatile = probe.OnlyMoving(status)
 			if slices.ContainsFunc(status.Nodes(model.AnyRole), status.Silent) {
@@ -205,17 +205,17 @@ var RolesRun = Check{
 	},
 }
 
-// byNodeIfSilent replaces the roles of each node that doesn't answer by one clause about that node.
-func byNodeIfSilent(status kato.Status, roles []string) (clauses []string) {
+// byNodeIfSilent returns a clause for each node that doesn't answer, and for each role that is down on the other nodes.
+func byNodeIfSilent(status kato.Status) []string {
+	var nodes, roles []string
 	for _, node := range status.Nodes(model.AnyRole) {
 		if status.Silent(node) {
-			clauses = append(clauses, model.NodeName(node)+" is unreachable")
-			roles = slices.DeleteFunc(slices.Clone(roles), func(role string) bool {
-				return strings.Contains(role, " on "+model.NodeName(node)+" is ")
-			})
+			nodes = append(nodes, model.NodeName(node)+" is unreachable")
+		} else {
+			roles = append(roles, probe.UnhealthyOn(status, node)...)
 		}
 	}
-	return append(clauses, roles...)
+	return append(nodes, roles...)
 }
 
 // NotInMaintenance checks that maintenance mode is off.

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/text/prose"
 )
 
@@ -70,7 +71,7 @@ func MergeUnreachable(p *model.Plan, c model.Cluster, checks model.Results) {
 		return
 	}
 	once := model.Finding{Level: model.Stop, Key: FindingUnreachable, Subjects: nodes,
-		Text: prose.UpToThree(nodes) + " " + prose.IsOrAre(len(nodes)) + " unreachable. Nothing changed",
+		Text: areUnreachable(nodes) + ". Nothing changed",
 		Fix: model.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
 			model.Typed("kato node remove --skip-detach "+nodes[0]))}
 	if c.IsHosts() {
@@ -97,4 +98,16 @@ func KatoOnOldCore(id model.StepID, host, node, words string) model.Step {
 func OnOldCore(id model.StepID, host, node, words string) model.Step {
 	return id.Probe(node, []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--",
 		host, words}).Tolerated()
+}
+
+func areUnreachable(nodes []string) string {
+	return prose.UpToThree(nodes) + " " + prose.IsOrAre(len(nodes)) + " unreachable"
+}
+
+// CauseOf returns the cause of a run that a finding has stopped. It is the zero value unless nodes were unreachable.
+func CauseOf(f model.Finding) cause.Cause {
+	if f.Key != FindingUnreachable {
+		return cause.Cause{}
+	}
+	return cause.Cause{Code: cause.Unreachable, Clause: areUnreachable(f.Subjects)}
 }

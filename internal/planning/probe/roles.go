@@ -190,14 +190,20 @@ func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 // returns how many there are in all.
 func Unhealthy(status kato.Status) (bad []string, all int) {
 	for _, node := range status.Nodes(model.AnyRole) {
-		for _, role := range status.Roles(node) {
-			all++
-			if st := status.Of(node, role); !st.Healthy() {
-				bad = append(bad, fmt.Sprintf("%s on %s is %s", role, model.NodeName(node), st))
-			}
-		}
+		all += len(status.Roles(node))
+		bad = append(bad, UnhealthyOn(status, node)...)
 	}
 	return bad, all
+}
+
+// UnhealthyOn lists in words the roles of one node that do not run.
+func UnhealthyOn(status kato.Status, node string) (bad []string) {
+	for _, role := range status.Roles(node) {
+		if st := status.Of(node, role); !st.Healthy() {
+			bad = append(bad, fmt.Sprintf("%s on %s is %s", role, model.NodeName(node), st))
+		}
+	}
+	return bad
 }
 
 // OnlyMoving reports whether all roles that do not run are starting or stopping.

@@ -91,7 +91,7 @@ func ResultsWithoutHooks(rs model.Results) model.Results {
 func hookSteps(c model.Cluster, when string, tasks []model.Task, h model.Hook, values model.Placeholders) ([]model.Step, error) {
 	steps, err := tasksOn(c, model.HookPrefix+when, tasks, values)
 	for i := range steps {
-		steps[i].Name = "hook " + steps[i].Name
+		steps[i].Name = hookPrefix + steps[i].Name
 		steps[i].Tolerate = steps[i].Tolerate || !h.Stops
 	}
 	return steps, err
@@ -104,25 +104,31 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 			continue
 		}
 		r, ran := rs.Find(s.Key, s.Node)
+		s.Name = configuredName(s)
 		f, failed := failure.Why(r, failure.ExpectationOf(s))
 		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
 			continue
 		}
-		told := strings.TrimPrefix(f.Text, "hook ")
 		switch {
 		// Always marks a hook after the operation. It fails only a run that has succeeded so far.
 		case s.Tolerate, s.Always && v.Outcome != model.Succeeded:
-			v.AddRemark("A hook failed: "+told, model.Advice{})
+			v.AddRemark("A hook failed: "+f.Text, model.Advice{})
 		case s.Always:
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput
-			v.Account.Wrong = []string{"A hook failed: " + told}
+			v.Account.Wrong = []string{"A hook failed: " + f.Text}
 			v.Account.Touched = []string{v.Account.Result}
 		default:
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput
 			v.Report = ""
-			v.Account = model.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
+			v.Account = model.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + f.Text}}
 		}
 	}
 }
+
+// hookPrefix begins the name of a hook's step. Stored plans have it, so it never changes.
+const hookPrefix = "hook "
+
+// configuredName returns the name that the config gives to a step.
+func configuredName(s model.Step) string { return strings.TrimPrefix(s.Name, hookPrefix) }

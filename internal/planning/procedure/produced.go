@@ -49,7 +49,7 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 			doubts = append(doubts, fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, prose.Size(bytes)))
 			continue
 		}
-		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
+		a := backups.Archive{File: configuredName(maker), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
 			Verdict: backups.Verified}
 		c.History.Sizes = nil // The minimum size is derived from the earlier files of the same command and node.
 		for _, old := range c.History.Files {

@@ -3,9 +3,9 @@ package roll
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/text/printed"
@@ -330,7 +330,7 @@ func whyStopped(s model.Step, r model.Result, ran bool) string {
 		return "The roll stopped after " + node + ": " + r.Trouble
 	case s.Turn.Phase == turn.Others:
 		return "The roll stopped before " + node + ": " + r.Trouble
-	case s.Turn.Phase == turn.Healthy && strings.HasPrefix(r.Trouble, node+" "):
+	case r.Cause == cause.Unhealthy:
 		return r.Trouble
 	case len(r.Services.Lost) > 0:
 		return lostSentence(node, r.Services)
@@ -386,22 +386,21 @@ func whatWasTouched(all []turn.Progress, mayReboot bool) (sentences []string) {
 
 // leftAs says in what state a roll has left some nodes at which it stopped.
 func leftAs(nodes []string, reboot turn.RebootState, drained bool) string {
-	var predicate string
+	was, has := "was", "has"
+	if len(nodes) > 1 {
+		was, has = "were", "have"
+	}
+	var predicates []string
 	switch reboot {
 	case turn.Rebooted:
-		predicate = " was rebooted"
+		predicates = []string{was + " rebooted"}
 	case turn.Ordered:
-		predicate = " was told to reboot, hasn't been seen back"
+		predicates = []string{was + " told to reboot", has + "n't been seen back"}
 	default:
-		predicate = " wasn't rebooted"
+		predicates = []string{was + "n't rebooted"}
 	}
 	if drained {
-		predicate += " and is still drained"
-	} else {
-		predicate = strings.Replace(predicate, ", ", " and ", 1)
+		predicates = append(predicates, prose.IsOrAre(len(nodes))+" still drained")
 	}
-	if len(nodes) > 1 {
-		predicate = strings.NewReplacer(" was", " were", " hasn't", " haven't", " is ", " are ").Replace(predicate)
-	}
-	return nodeList(nodes) + predicate
+	return nodeList(nodes) + " " + prose.Series(predicates)
 }

@@ -118,7 +118,7 @@ type HostCells struct{ Host, Old, CVEs, Days, Result string }
 
 // Cells returns the row in words. short names only a few CVEs.
 func (r HostRow) Cells(short bool) HostCells {
-	c := HostCells{Host: cmp.Or(r.Host, notRecorded), Old: r.Old, CVEs: listed(r.CVEs, short), Result: resultWords[r.Result]}
+	c := HostCells{Host: cmp.Or(r.Host, notRecorded), Old: r.Old, CVEs: listed(r.CVEs, short), Result: resultWords(r.Result)}
 	switch r.Changelog {
 	case "unknown":
 		c.CVEs = r.Changelog

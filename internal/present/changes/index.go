@@ -8,6 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/text/statewords"
 	"alsbot/runs"
 )
 
@@ -96,7 +97,7 @@ func (x *index) addOfRun(en runs.Entry) {
 			r.start = seq
 			r.ignored = !en.At.Before(x.query.Until) || en.Change != nil && !isChange(*en.Change)
 		}
-	case resultWords[state] != "":
+	case statewords.Of(state).Ended != "":
 		if r := x.open[en.Run]; r != nil && !en.At.Before(x.query.Since) {
 			r.entries = append(r.entries, seq)
 			x.keep(r)

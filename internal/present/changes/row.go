@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/text/statewords"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -48,11 +49,12 @@ type Row struct {
 	routine bool
 }
 
-// resultWords has the states in which a run can end, and the state of one that hasn't, as a report says them.
-var resultWords = map[runs.State]string{
-	runs.Succeeded: "succeeded", runs.Failed: "failed", runs.Unconfirmed: "not confirmed", runs.Lost: "outcome unknown",
-	runs.Cancelled: "cancelled", runs.Rejected: "rejected", runs.Expired: "expired", runs.Void: "no longer valid",
-	runs.Running: "still running",
+// resultWords says how a run has ended, or that it hasn't.
+func resultWords(state runs.State) string {
+	if state == runs.Running {
+		return "still running"
+	}
+	return statewords.Of(state).Name()
 }
 
 // story has the entries of one run.

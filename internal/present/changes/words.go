@@ -111,7 +111,7 @@ func (h Header) tally() string {
 	for _, state := range []runs.State{runs.Lost, runs.Failed, runs.Unconfirmed, runs.Cancelled, runs.Void, runs.Expired, runs.Rejected,
 		runs.Running, runs.Succeeded} {
 		if n := h.Results[string(state)]; n > 0 {
-			counts = append(counts, fmt.Sprint(n, " ", resultWords[state]))
+			counts = append(counts, fmt.Sprint(n, " ", resultWords(state)))
 		}
 	}
 	return cmp.Or(strings.Join(counts, ", "), "none")
@@ -207,7 +207,7 @@ func (r Row) Cells() Cells {
 		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command),
 		Software: known("software", r.softwareWords()), Requester: known("requester", person(r.Requester)),
 		Approvers: people(r.Approvers),
-		Reason:    known("reason", r.Reason), BrokenGlass: "no", Result: resultWords[r.Result],
+		Reason:    known("reason", r.Reason), BrokenGlass: "no", Result: resultWords(r.Result),
 	}
 	if r.BrokeGlass {
 		c.BrokenGlass = "yes"

@@ -58,10 +58,7 @@ func Rows(r runs.Run) []Row {
 		if m.Verdict != nil {
 			row.verdict = *m.Verdict
 			row.State = stateOf(*m.Verdict)
-			row.Text = withoutName(m.Verdict.Summary, row.Cluster)
-			if names := waitingOn(m); len(names) > 0 { // A phone shows only the first columns of the table of patches.
-				row.Text = strings.Replace(row.Text, " can be installed.", " can be installed: "+prose.UpToThree(names)+".", 1)
-			}
+			row.Text = m.Verdict.Summary
 		}
 		rows = append(rows, row)
 	}
@@ -77,15 +74,6 @@ func stateOf(v model.Verdict) State {
 		return Unwell
 	}
 	return Fine
-}
-
-// withoutName shortens "@prod is unreachable: …" for a row that already has the cluster's name.
-func withoutName(summary, cluster string) string {
-	if rest, ok := strings.CutPrefix(summary, cluster+" "); ok {
-		rest = strings.TrimPrefix(rest, "is ")
-		return strings.ToUpper(rest[:1]) + rest[1:]
-	}
-	return summary
 }
 
 // weight counts what is wrong in a row: the roles that are down, the urgent patches, or the nodes that are known to lack a fix.

@@ -53,8 +53,8 @@ func TextOrNone(s string) string {
 
 // Sentence turns a clause into a sentence; "" stays "".
 func Sentence(clause string) string {
-	s := Capitalized(clause)
-	if s == "" || strings.ContainsAny(s[len(s)-1:], ".?!") {
+	s := Capitalized(strings.TrimSpace(clause))
+	if s == "" || strings.ContainsAny(s[len(s)-1:], ".?!:") {
 		return s
 	}
 	return s + "."
@@ -108,10 +108,11 @@ func Series(names []string) string {
 	return JoinAll(names[:last]) + " and " + names[last]
 }
 
-// Capitalized returns a text with a capital first letter, unless it begins with kato or alsbot.
+// Capitalized returns a text with a capital first letter, unless it begins with the name of a program.
 func Capitalized(s string) string {
-	if s == "" || strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot ") {
-		return s // these names are lower case even at the beginning of a sentence
+	programs := []string{"kato", "alsbot", "apt ", "dpkg ", "dpkg's ", "sudo "}
+	if s == "" || slices.ContainsFunc(programs, func(name string) bool { return strings.HasPrefix(s, name) }) {
+		return s
 	}
 	first, n := utf8.DecodeRuneInString(s)
 	return string(unicode.ToUpper(first)) + s[n:]
@@ -131,4 +132,14 @@ func NameOrCount(names []string, noun string) string {
 		return named
 	}
 	return Count(len(names), noun)
+}
+
+// SentenceKeeping is Sentence for a text that may begin with one of some names. A host's name keeps its spelling.
+func SentenceKeeping(names []string, s string) string {
+	s = strings.TrimSpace(s)
+	first, _, _ := strings.Cut(s, " ")
+	if name := strings.TrimRight(first, ",:"); slices.Contains(names, name) {
+		return name + Sentence(s)[len(name):] // Names are ASCII, so the capital letter has the same length.
+	}
+	return Sentence(s)
 }

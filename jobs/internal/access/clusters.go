@@ -10,6 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -20,7 +21,7 @@ import (
 // refusal names only clusters that the person may see, and doesn't reveal whether another name exists.
 func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
 	if c, ok := identity.Listed(rs.Config, named); ok {
-		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err, c.Name) {
+		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err) {
 			return c.Name, err
 		}
 	}
@@ -52,9 +53,9 @@ func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
 
 // IsHidden reports whether a refusal says that the person may not see a cluster. The caller must then act as if the cluster and its
 // runs didn't exist.
-func IsHidden(refusal error, cluster string) bool {
+func IsHidden(refusal error) bool {
 	var no *model.Refusal
-	return errors.As(refusal, &no) && no.Text == MissingRole(reply.Viewer, cluster).Text
+	return errors.As(refusal, &no) && no.Cause.Code == cause.Hidden
 }
 
 // ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/runs"
 )
 
@@ -48,8 +49,8 @@ func (cs Clusters) group(name string, members []config.Cluster) Group {
 // AuthorizeMember is Authorize for one cluster of a group. If a reason is missing, the refusal says which cluster demands it.
 func (rs *Rights) AuthorizeMember(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	err := rs.Authorize(ctx, by, op, req)
-	if no, refused := errors.AsType[*model.Refusal](err); refused && no.Text == textNoReason {
-		return &model.Refusal{Text: "Nothing started: the approvers of @" + req.Cluster + " need a reason", Next: no.Next}
+	if no, refused := errors.AsType[*model.Refusal](err); refused && no.Cause.Code == cause.NoReason {
+		return model.NothingStarted(model.Refusal{Text: "the approvers of @" + req.Cluster + " need a reason", Next: no.Next})
 	}
 	return err
 }

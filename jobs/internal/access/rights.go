@@ -9,6 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/present/audience"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -117,7 +118,11 @@ func MissingRole(role reply.Role, cluster string) *model.Refusal {
 	if cluster != "" {
 		where = " on @" + cluster
 	}
-	return &model.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after),
+	var why cause.Cause
+	if role == reply.Viewer {
+		why.Code = cause.Hidden
+	}
+	return &model.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after), Cause: why,
 		Next: model.Advise("To see your access, type %s. The %s section of alsbot's config sets it", model.Typed("whoami"),
 			model.Typed("access"))}
 }
@@ -170,8 +175,6 @@ func (rs *Rights) Account(p runs.Principal) runs.Principal {
 	return runs.Principal{Source: p.Source, ID: p.ID}
 }
 
-const textNoReason = "This needs approval, and approvers need a reason"
-
 // Authorize refuses a request that the person may not make, or that lacks a required reason.
 func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	effect := op.Effect(req)
@@ -201,7 +204,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 		return rs.unmapped(by, "This needs approval from someone other than the requester")
 	}
 	if guarded && req.Reason == "" && rs.Config.ApprovalOf(req.Cluster).Reason {
-		return &model.Refusal{Text: textNoReason,
+		return &model.Refusal{Text: "This needs approval, and approvers need a reason", Cause: cause.Cause{Code: cause.NoReason},
 			Next: model.Advise("Add --reason \"…\"")}
 	}
 	return nil
@@ -238,14 +241,14 @@ func (rs *Rights) unmapped(by runs.Principal, why string) error {
 			Next: model.Advise("Have someone request it in Slack")}
 	}
 	if by.ID == runs.UnknownAccount {
-		return &model.Refusal{Text: why + ", and the kernel didn't say whose command this is. Nothing started",
-			Next: model.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")}
+		return model.AndNothingStarted(model.Refusal{Text: why + ", and the kernel didn't say whose command this is",
+			Next: model.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")})
 	}
-	return &model.Refusal{
-		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack. Nothing started", why, by.ID),
+	return model.AndNothingStarted(model.Refusal{
+		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack", why, by.ID),
 		Next: model.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
 			"restart alsbot", by.ID),
-	}
+	})
 }
 
 // RequireRole returns a refusal unless the person has the role. It uses cached answers.
@@ -265,7 +268,8 @@ func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply
 // LookupFailed logs a failed lookup, and returns the refusal for the person.
 func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 	rs.Log.Warn("looking up rights", "user", by.ID, "error", err)
-	return &model.Refusal{Text: "Nothing started: alsbot couldn't look up your access in Slack", Next: model.Advise("Try again in a minute")}
+	return model.NothingStarted(model.Refusal{Text: "alsbot couldn't look up your access in Slack", Next: model.Advise("Try again in a minute"),
+		Cause: cause.Cause{Code: cause.NoAnswer}})
 }
 
 // AllClusters stands for every cluster of the config, where Visible or Shows takes the name of one.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
@@ -56,7 +56,7 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", err
 	}
 	if !r.State.Final() {
-		return "", &model.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
+		return "", &model.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, statewords.Plain(r.State)),
 			Next: model.Advise("Wait for it to end, or type %s.", model.Typed("cancel "+r.ID))}
 	}
 	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.

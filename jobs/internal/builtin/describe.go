@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -69,7 +70,7 @@ func signed(what any, d *runs.Decision) string {
 
 // resultLine says what became of a run, who requested it and who approved it.
 func resultLine(r runs.Run, a *runs.Approval) string {
-	says := fmt.Sprintf("`%s`: %s.", r.Brief(), strings.ReplaceAll(string(r.State), "_", " "))
+	says := fmt.Sprintf("`%s`: %s.", r.Brief(), statewords.Plain(r.State))
 	if r.Verdict != nil {
 		says += " " + strings.TrimSuffix(r.Verdict.Summary, ".") + "."
 	}

@@ -13,6 +13,7 @@ import (
 	"alsbot/als/when"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -283,8 +284,6 @@ func (c call) stateOf(r runs.Run) string {
 		return "lost, not acknowledged"
 	case c.By.Source != runs.FromSlack:
 		return string(r.State)
-	case r.Mistyped():
-		return "not started"
 	}
-	return strings.ReplaceAll(string(r.State), "_", " ")
+	return runview.Of(r).State
 }

@@ -49,7 +49,7 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 		}
 	} else {
 		err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster)
-		if access.IsHidden(err, r.Request.Cluster) {
+		if access.IsHidden(err) {
 			err = &runs.NotFoundError{ID: id}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
@@ -100,7 +101,7 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 func (p *Poller) requestOf(r runs.Run, m runs.Member) (model.Request, model.Operation, error) {
 	c, ok := p.Config.Cluster(m.Cluster)
 	if !ok {
-		return model.Request{}, model.Operation{}, &model.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
+		return model.Request{}, model.Operation{}, &model.Refusal{Text: "No longer in alsbot's config"}
 	}
 	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, c.Name), m.Command)
 	req.Cluster = c.Name
@@ -113,7 +114,7 @@ func failure(run string, err error) model.Verdict {
 	v := model.Verdict{Outcome: model.Failed, Whole: true}
 	v.Summary, v.Next = reach.Explain(err)
 	if away, ok := errors.AsType[*reach.UnreachableError](err); ok {
-		v.Summary, v.Next = away.Sentence, away.NextStep(run)
+		v.Summary, v.Next = prose.Capitalized(away.Clause), away.NextStep(run)
 	} else if node, ok := errors.AsType[*executor.Error](err); ok && node.Node != "" {
 		v.Summary = reach.NodeName(node) + ": " + v.Summary
 	}

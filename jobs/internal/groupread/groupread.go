@@ -54,8 +54,8 @@ func Prepare(r *runs.Run, op model.Operation) error {
 		why = "reads one backup"
 	}
 	if why != "" {
-		return &model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group. Nothing started", op.Name, why),
-			Next: model.Advise("Name one cluster, as in %s", model.Typed(model.Command(single)))}
+		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group", op.Name, why),
+			Next: model.Advise("Name one cluster, as in %s", model.Typed(model.Command(single)))})
 	}
 	for i, m := range r.Members {
 		id := fmt.Sprintf("%s-%d", r.ID, i+1)

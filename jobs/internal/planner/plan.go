@@ -18,6 +18,7 @@ import (
 	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/access"
@@ -71,11 +72,16 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	}
 	var ref *model.Refusal
 	if errors.As(err, &ref) {
-		return ledger.Fail(ctx, id, ref.Text, ref.Next)
+		why := ref.Cause
+		if why.Code != cause.NoAnswer && !ref.Next.Empty() { // Without advice, nobody would know how to reword the command.
+			why.Code = cause.Wording
+		}
+		return ledger.FailFor(ctx, id, why, ref.Text, ref.Next)
 	}
 	var away *reach.UnreachableError
 	if errors.As(err, &away) {
-		return ledger.Fail(ctx, id, away.Sentence+". Nothing changed", away.NextStep(id))
+		why := cause.Cause{Code: cause.Unreachable, Clause: away.Clause}
+		return ledger.FailFor(ctx, id, why, away.Sentence+". Nothing changed", away.NextStep(id))
 	}
 	what := err.Error()
 	fix := model.Advice{}
@@ -86,11 +92,11 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 		fix = advice.Ended()
 		if node.Kind == executor.Unreachable && node.Node != "" {
 			away = &reach.UnreachableError{Fix: advice}
-			return ledger.Fail(ctx, id, reach.NodeName(node)+" is unreachable: "+node.NoContact("it")+". Nothing changed",
-				away.NextStep(id))
+			why := cause.Cause{Code: cause.Unreachable, Clause: reach.NodeName(node) + " is unreachable: " + node.NoContact("it")}
+			return ledger.FailFor(ctx, id, why, why.Clause+". Nothing changed", away.NextStep(id))
 		}
 	}
-	return ledger.Fail(ctx, id, what+". Nothing changed",
+	return ledger.FailFor(ctx, id, cause.Cause{Code: cause.Unprepared, Clause: what}, what+". Nothing changed",
 		fix.And(model.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", model.Typed("retry "+id),
 			model.Typed("alsbot check --connect"))))
 }

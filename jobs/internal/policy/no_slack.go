@@ -14,8 +14,8 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 		return nil
 	}
 	const connect = "Connect Slack, as docs/slack.md shows"
-	refusal := &model.Refusal{Text: "Nothing started: `" + r.Request.Operation + "` needs approval, and approvals need Slack",
-		Next: model.Advise(connect)}
+	refusal := model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack",
+		Next: model.Advise(connect)})
 	// No line of the config lifts an approval that is needed for another reason than the effect.
 	const noEffect = ""
 	if p.Guards(r.Request, noEffect) {

@@ -111,11 +111,13 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	slot := times.Next(time.Now())
 	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
 	e.What = s.Name + ": " + s.Command
+	e.Command = s.Command
 	e.Schedule = s.Name
 	e.Cluster = s.Cluster
 	e.Group = s.Group
 	if st.Paused != nil {
 		e.Paused = true
+		e.Frozen = ""
 		e.Skipped = "paused by " + st.Paused.By.Name()
 		return e, err
 	}
@@ -157,6 +159,8 @@ func (q *Manager) forecastEntry(tx store.Tx, r runs.Run) (e comingEntry, err err
 	e.Asks = ans.Asks
 	if ans.Ends() {
 		e.Skipped = ans.Why
+		e.Frozen = ans.Frozen
+		e.Freeze = ans.Freeze
 	}
 	return e, err
 }

@@ -109,7 +109,8 @@ func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []
 	for _, f := range freezes {
 		frozen := cmp.Or(f.Through, c.Name)
 		f.Through = "" // The clause begins with that cluster.
-		all = append(all, gate.Freeze{Cluster: frozen, Says: "@" + frozen + " is " + f.String(), AllowsBackups: f.Backups})
+		all = append(all, gate.Freeze{Cluster: frozen, Says: "@" + frozen + " is " + f.String(), Terms: f.String(),
+			AllowsBackups: f.Backups})
 	}
 	return all, err
 }

@@ -10,6 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
+	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -171,7 +172,7 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case !r.State.Final():
 		return gate.Leader{Open: true}, nil
 	case r.State != runs.Succeeded:
-		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, gate.HowItEnded(r.State))}, nil
+		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
 	}
 	if n := len(r.Steps); n > 0 && r.Steps[n-1].Late { // The command ended on its node while alsbot was away.
 		return gate.Leader{Ended: r.Steps[n-1].Ended}, nil

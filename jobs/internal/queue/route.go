@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -21,6 +22,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	r.Unstall()
 	if f, stop := r.Plan.Stopped(); stop {
 		r.State = runs.Failed
+		r.Cause = probe.CauseOf(f)
 		r.Trouble = f.Text
 		r.Next = f.Fix
 		return nil

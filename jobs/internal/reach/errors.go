@@ -15,6 +15,7 @@ import (
 type UnreachableError struct {
 	error
 	Sentence string // "@prod is unreachable: 10.0.0.10 refuses connections"
+	Clause   string // "unreachable: 10.0.0.10 refuses connections"
 	Fix      model.Advice
 }
 
@@ -29,7 +30,7 @@ func AsUnreachable(cfg *config.Config, cluster string, t executor.Target, err er
 		return err
 	}
 	if contact := noContact(c, t, err); contact.Lost() && !contact.Login { // Login means that a key or a setting is the cause.
-		return &UnreachableError{error: err, Sentence: contact.Sentence(c.Name), Fix: contact.Fix}
+		return &UnreachableError{error: err, Sentence: contact.Sentence(c.Name), Clause: "unreachable: " + contact.Cause, Fix: contact.Fix}
 	}
 	return err
 }

@@ -59,6 +59,7 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err err
 	if one.Cluster, plan, err = rd.Planner.Build(ctx, *one); err != nil {
 		return got, err
 	}
+	one.Cluster.InList = true
 	if f, stopped := plan.Stopped(); stopped {
 		return got, &model.Refusal{Text: f.Text, Next: f.Fix}
 	}

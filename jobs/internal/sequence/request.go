@@ -1,6 +1,7 @@
 package sequence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 		waiting.Note = "waiting: " + err.Error()
 		return lookUpAgain, c.show(ctx, seq, i, waiting)
 	} else if no, refused := errors.AsType[*model.Refusal](err); refused {
-		return 0, c.refuse(ctx, seq, i, clause(no.Text))
+		return 0, c.refuse(ctx, seq, i, clause(cmp.Or(no.Cause.Clause, no.Text)))
 	} else if err != nil {
 		return 0, err
 	}

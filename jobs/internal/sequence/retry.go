@@ -22,8 +22,8 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 	seq.Request.Group = old.Request.Group
 	seq.Continues = old.ID
 	if !seq.IsSequence() {
-		return &model.Refusal{Text: fmt.Sprintf("Nothing started: the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
-			Next: model.Advise("To run it as it is now, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))}
+		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
+			Next: model.Advise("To run it as it is now, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
 	}
 	var gone []string
 	for _, m := range old.Members {
@@ -47,8 +47,8 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 		seq.Changed = "This leaves out " + prose.UpToThree(gone) + ", which the config no longer has"
 	}
 	if seq.Turn() == len(seq.Members) {
-		return &model.Refusal{Text: fmt.Sprintf("Nothing started: no cluster of run %s is left to do", old.ID),
-			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))}
+		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("no cluster of run %s is left to do", old.ID),
+			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
 	}
 	return c.authorize(ctx, *seq)
 }
@@ -80,8 +80,8 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if err != nil || done.ID == "" {
 		return err
 	}
-	return &model.Refusal{Text: fmt.Sprintf("Nothing started: run %s has done this on @%s since", done.ID, m.Cluster),
-		Next: model.Advise("To do it once more, type %s", model.Typed(m.Command+" @"+m.Cluster))}
+	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s has done this on @%s since", done.ID, m.Cluster),
+		Next: model.Advise("To do it once more, type %s", model.Typed(m.Command+" @"+m.Cluster))})
 }
 
 // doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. A success
@@ -106,8 +106,8 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 		case !r.State.Final():
 			return done, underWay(r.ID, m)
 		case r.State == runs.Lost && r.Settled == nil:
-			return done, &model.Refusal{Text: fmt.Sprintf("Nothing started: the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
-				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))}
+			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
+				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))})
 		case r.State == runs.Succeeded && !owes(machines, r.Request.Operation):
 			done = r
 		}

@@ -36,8 +36,10 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 		return "done"
 	case r.State == runs.Lost:
 		return "outcome unknown"
+	case r.Cause.ChangedNothing(): // The sequence may have changed other clusters.
+		return r.Cause.Clause + ". Nothing changed there"
 	case r.State.Final():
-		return cmp.Or(aboutMember(clause(r.Why()), r.Request.Cluster), string(r.State))
+		return clause(cmp.Or(r.Cause.Clause, r.Why(), string(r.State)))
 	case r.Cancel != nil:
 		return "being cancelled"
 	case r.Stalled() || !r.Unheard.IsZero(): // Slack or a node doesn't answer.
@@ -52,21 +54,8 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 	return "checking the cluster"
 }
 
-// clause returns the text of a refusal or a verdict as a part of another sentence.
-func clause(text string) string {
-	text = strings.TrimPrefix(strings.TrimSuffix(text, "."), "Nothing started: ")
-	return strings.TrimSuffix(text, ". Nothing started")
-}
-
-// aboutMember rewords why a member's run has ended, for a text that begins with the member's name. "Nothing changed" would be false
-// of the sequence, which may have changed other clusters.
-func aboutMember(why, cluster string) string {
-	why = strings.TrimPrefix(why, "@"+cluster+" is ")
-	if strings.HasSuffix(why, ". Nothing changed") {
-		why += " there"
-	}
-	return why
-}
+// clause returns a text without its full stop, as a part of another sentence.
+func clause(text string) string { return strings.TrimSuffix(text, ".") }
 
 // wayOn returns the next step after a sequence has stopped at a member.
 func wayOn(seq runs.Run, m runs.Member) model.Advice {

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/driver"
@@ -99,11 +100,11 @@ func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i in
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
 	why, err := work(waiting)
-	switch cause := context.Cause(waiting); {
-	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
-		return cmp.Or(err, cause)
-	case cause != nil:
-		return w.endStep(ctx, r, i, executor.Exit{}, cause)
+	switch decision := context.Cause(waiting); {
+	case err != nil, ctx.Err() != nil, errors.Is(decision, driver.ErrEnded):
+		return cmp.Or(err, decision)
+	case decision != nil:
+		return w.endStep(ctx, r, i, executor.Exit{}, decision)
 	case why != "":
 		return w.endStep(ctx, r, i, executor.Exit{}, errors.New(why))
 	}
@@ -113,6 +114,7 @@ func (w *Worker) attend(ctx context.Context, d *driver.Driver, r *runs.Run, i in
 // checkHealth is the obstacle of a step that waits for a healthy node.
 func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (why string, waits bool, err error) {
 	s := &r.Steps[i]
+	s.Cause = ""
 	if err := w.stillWatching(ctx, r.ID, s); err != nil {
 		return "", false, err
 	}
@@ -125,7 +127,10 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if err != nil {
 		return "", false, err
 	}
-	return checklist.Unhealthy(seen, s.Step.Turn.Node), true, nil
+	if why = checklist.Unhealthy(seen, s.Step.Turn.Node); why != "" {
+		s.Cause = cause.Unhealthy
+	}
+	return why, true, nil
 }
 
 // readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.

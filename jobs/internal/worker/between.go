@@ -9,6 +9,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/driver"
@@ -155,5 +156,6 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op mod
 		return false, nil
 	}
 	r.Steps[i].Trouble = why
+	r.Steps[i].Cause = cause.Held
 	return true, w.putStep(ctx, r.ID, r.Steps[i])
 }

@@ -11,6 +11,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -263,6 +264,10 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	}
 	if trouble != nil {
 		s.Trouble, s.Fix = reach.Explain(trouble)
+		s.Cause = cmp.Or(s.Cause, cause.Other)
+		if errors.Is(trouble, driver.ErrCancelled) {
+			s.Cause = cause.Cancelled
+		}
 	}
 	if r.Effect == model.Read {
 		return nil // The steps of a read are stored only with its verdict.

@@ -108,7 +108,7 @@ func (w *Worker) readExit(ctx context.Context, s *runs.StepRecord, exit executor
 	}
 	switch exit.State {
 	case executor.Revoked:
-		return errors.New("cancelled before it began")
+		return fmt.Errorf("%w before it began", driver.ErrCancelled)
 	case executor.NotBegun:
 		return fmt.Errorf("it never began: %s", exit.Why)
 	default:

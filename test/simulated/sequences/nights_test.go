@@ -222,3 +222,22 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+// A check that hangs is no mistake of the person who typed the backup, so the night has no backup.
+func TestABackupWhoseChecksHangStopsThePatchAfterIt(t *testing.T) {
+	withBoth(t, "approval: {effects: [destroy]}", func(t *testing.T, b *bubble.Bubble) {
+		hang := func(value string) {
+			if err := b.Nodes.Fault("silent", value); err != nil {
+				t.Fatal(err)
+			}
+		}
+		hang("yes")
+		backup := b.Say(scene.Ann, "export cluster --at 09:20 @prod").Run
+		b.Sleep(time.Second)
+		hang("")
+		patch := b.Say(scene.Ann, "patch install --at 09:20 @prod").Run
+		b.SleepUntil(night.Add(time.Minute))
+		b.Ended(backup, runs.Failed)
+		matches(t, b.Ended(patch, runs.Void).Trouble, "came before it and failed")
+	})
+}

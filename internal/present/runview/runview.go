@@ -1,0 +1,152 @@
+// Package runview gives a run's label, its headline and its next commands. Slack, the terminal and mail only lay them out.
+// The package is pure.
+package runview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+	"alsbot/internal/text/statewords"
+	"alsbot/runs"
+)
+
+// Concern is the icon of something that needs attention, and is no failure.
+const Concern = "⚠️"
+
+// View is what people are told about a run.
+type View struct {
+	Icon, Label string
+	// State is the state in a word or two, for the middle of a line.
+	State string
+	// Headline is the result as a sentence, if it can stand without the label. Otherwise it is "".
+	Headline string
+	// Summary is the verdict, Trouble says why the run has stopped, and Later is what a check after its end has found.
+	Summary, Trouble, Later Statement
+
+	Next model.Advice
+	// These fields say which of the commands `retry`, `acknowledge` and `output` suit the run.
+	Retry, Acknowledge, Output bool
+	// OffersFirst is true if the run's own offers matter more than those commands.
+	OffersFirst bool
+}
+
+// Statement is a text about a run. Both fields are "" if there is nothing to say.
+type Statement struct {
+	Recorded string // Recorded is the text as pipes and programs get it.
+	Sentence string
+}
+
+// Of describes a run as it is now.
+func Of(r runs.Run) View {
+	v := View{State: statewords.Plain(r.State), Trouble: about(r, r.Trouble), Next: r.Next}
+	v.Icon, v.Label = labelOf(r)
+	if r.Mistyped() {
+		v.State = strings.ToLower(v.Label)
+	}
+	if r.Verdict != nil {
+		v.Summary = about(r, r.Verdict.Summary)
+		v.Next = r.Next.Or(r.Verdict.Next)
+		if len(r.Verdict.Found.Misses) > 0 { // What a change has missed may begin with the name of a role or a patch.
+			v.Summary.Sentence = model.Advice{Text: r.Verdict.Summary}.Ended().Text
+		}
+	}
+	if r.LookedAgain != nil {
+		v.Later = about(r, r.LookedAgain.Text)
+	}
+	switch {
+	case r.Request.Dry:
+	case r.State == runs.Succeeded, r.State == runs.Failed:
+		v.Headline = cmp.Or(v.Summary.Sentence, v.Trouble.Sentence)
+	case r.State == runs.Unconfirmed && r.Plan != nil && len(r.Plan.Verify) > 0: // Such a summary begins with the state.
+		v.Headline = v.Summary.Sentence
+	}
+	v.addCommands(r)
+	return v
+}
+
+// about returns a statement in which the name of one of the run's hosts keeps its spelling.
+func about(r runs.Run, text string) Statement {
+	if text == "" {
+		return Statement{}
+	}
+	names := r.Cluster.NodeNames()
+	if r.Plan != nil {
+		names = append(names, r.Plan.Unreached...) // A roll may need a host of another cluster.
+	}
+	return Statement{Recorded: text, Sentence: prose.SentenceKeeping(names, text)}
+}
+
+func labelOf(r runs.Run) (icon, label string) {
+	words := statewords.Of(r.State)
+	hasConcern := r.LookedAgain != nil || (r.Verdict != nil && r.Verdict.Concern)
+	switch {
+	case r.Verifying():
+		return "🔎", "Steps finished, verifying"
+	case r.Mistyped():
+		return Concern, "Not started"
+	case r.State == runs.Awaiting && r.Stalled(): // The run waits for Slack or for a node.
+		return "🔎", "Approved, checking the cluster again"
+	case r.Request.Dry && r.State == runs.Succeeded:
+		return "📋", "Plan only: nothing ran"
+	case r.MayHaveRun: // The store was restored, so the record of a start may be lost.
+		return words.Icon, words.Label
+	case r.State == runs.Succeeded && hasConcern:
+		return Concern, words.Label
+	}
+	return OfState(r.State)
+}
+
+// OfState returns the icon and the label of a run of which only the state is known.
+func OfState(state runs.State) (icon, label string) {
+	words := statewords.Of(state)
+	if words.NothingRan {
+		return words.Icon, words.Label + ": nothing ran"
+	}
+	return words.Icon, words.Label
+}
+
+// addCommands decides how a person can go on after a run that didn't succeed.
+func (v *View) addCommands(r runs.Run) {
+	if !r.State.Final() || r.State == runs.Succeeded {
+		return
+	}
+	isFollowUp := r.After != ""
+	hasBetterWay := suggestsChange(r)
+	mayRepeat := !r.Misworded() && !wasReplaced(r) && r.Repeats() && (!hasBetterWay || comparesServices(r))
+	v.Acknowledge = r.State == runs.Lost && r.Settled == nil
+	v.Retry = mayRepeat && !v.Acknowledge && !isFollowUp
+	v.Output = r.Printed() > 0 && (v.Acknowledge || !isFollowUp)
+	v.OffersFirst = hasBetterWay && r.State != runs.Lost
+}
+
+// suggestsChange reports whether a run's verdict suggests a change as the next step. Such a run gets no Retry button, because the
+// suggested change is the better way to go on.
+func suggestsChange(r runs.Run) bool {
+	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
+		req, err := grammar.ParseForAnyKind(command, als.Operations)
+		op, known := als.Operations.Find(req.Operation)
+		return err == nil && known && op.Effect(req) != model.Read
+	})
+}
+
+// comparesServices reports whether a run is a roll that can suggest the restart of a lost service. People may also start that service
+// by hand, and the roll goes on only with a retry.
+func comparesServices(r runs.Run) bool {
+	return r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Compares
+}
+
+// wasReplaced reports whether alsbot has replaced a void run by a new request with a new plan.
+func wasReplaced(r runs.Run) bool {
+	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
+}
+
+// Line begins a text for programs: "State: COMMAND, run ID". It has the state's name, and not its label.
+func Line(r runs.Run, command string) string {
+	return fmt.Sprintf("%s: %s, run %s", prose.Capitalized(statewords.Plain(r.State)), command, r.ID)
+}

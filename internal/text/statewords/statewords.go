@@ -1,0 +1,47 @@
+// Package statewords has the icon and the words for each state of a run.
+package statewords
+
+import (
+	"cmp"
+	"strings"
+)
+
+// Words has the ways to say one state.
+type Words struct {
+	Icon  string
+	Label string // Label heads a message.
+	// NothingRan is true if a run ends in this state only before it starts.
+	NothingRan bool
+	// Ended completes "the run …". Halfway does so for a run that had begun to change something.
+	Ended, Halfway string
+}
+
+// Name returns the label for the middle of a line.
+func (w Words) Name() string { return strings.ToLower(w.Label) }
+
+var states = map[string]Words{
+	"planned":           {Icon: "🔎", Label: "Checking the cluster"},
+	"awaiting_approval": {Icon: "🔐", Label: "Waiting for approval"},
+	"queued":            {Icon: "🕒", Label: "Queued"},
+	"running":           {Icon: "▶️", Label: "Running"},
+	"succeeded":         {Icon: "✅", Label: "Succeeded", Ended: "succeeded"},
+	"unconfirmed":       {Icon: "⚠️", Label: "Not confirmed", Ended: "couldn't be confirmed", Halfway: "isn't confirmed"},
+	"failed":            {Icon: "❌", Label: "Failed", Ended: "failed", Halfway: "failed"},
+	"cancelled":         {Icon: "🚫", Label: "Cancelled", Ended: "was cancelled", Halfway: "was cancelled after it had begun"},
+	"lost":              {Icon: "❓", Label: "Outcome unknown", Ended: "has an unknown outcome"},
+	"rejected":          {Icon: "⛔", Label: "Rejected", NothingRan: true, Ended: "was rejected"},
+	"expired":           {Icon: "⌛", Label: "Expired", NothingRan: true, Ended: "didn't start"},
+	"void":              {Icon: "♻️", Label: "No longer valid", NothingRan: true, Ended: "didn't start"},
+}
+
+// Of returns the words for a state. Ended is "" unless it is a final one.
+func Of[State ~string](state State) Words {
+	w := states[string(state)]
+	w.Icon = cmp.Or(w.Icon, "•")
+	w.Label = cmp.Or(w.Label, string(state))
+	w.Halfway = cmp.Or(w.Halfway, "didn't finish")
+	return w
+}
+
+// Plain returns the stored name of a state with blanks. Programs and screen readers look for that name.
+func Plain[State ~string](state State) string { return strings.ReplaceAll(string(state), "_", " ") }

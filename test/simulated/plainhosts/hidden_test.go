@@ -1,0 +1,118 @@
+package plainhosts
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/sim/bubble"
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+// withVault adds the cluster @vault, which has the hosts of @web. Only Ann and Bob may see it, and its channel is #approvals.
+func withVault(b *bubble.Bubble) string {
+	vault := strings.Replace(scene.WebConfig(b.Web.Cluster, scene.Approve), "name: web\n",
+		"name: vault\n    access: {viewer: [U0ANN], operator: [U0ANN], approver: [U0BOB]}\n", 1)
+	return vault + scene.WebConfig(b.Web.Cluster, scene.Prod)
+}
+
+// Ann types each command of the catalogue in #prod, without naming @vault. Neither that channel nor Dan learns of it.
+func TestNoCommandNamesAHiddenClusterInPublic(t *testing.T) {
+	sweep.Slow(t)
+	const more = noApproval + `watch: {every: 0}
+schedules:
+  - {name: nightly, cluster: all, cron: "0 3 1 6 *", command: os status}
+  - {name: yearly, cluster: vault, cron: "0 3 1 6 *", command: os reboot}
+procedures: [{name: unseal, clusters: [vault], summary: open it, effect: restart, roll: true, steps: [{name: open, run: ["false"]}]}]`
+	inPrivate := func(t *testing.T, b *bubble.Bubble, command string) {
+		t.Helper()
+		if _, err := b.Slack.Say(t.Context(), scene.Ann, scene.Approve, "/als "+command); err != nil {
+			t.Fatal(err)
+		}
+		b.Sleep(time.Minute)
+	}
+	for situation, prepare := range map[string]func(*testing.T, *bubble.Bubble){
+		"it has left a host drained": func(t *testing.T, b *bubble.Bubble) { inPrivate(t, b, "unseal @vault") },
+		"it is frozen": func(t *testing.T, b *bubble.Bubble) {
+			inPrivate(t, b, `freeze --until "in 20 days" --reason unseal @vault`)
+		},
+		"it is at work": func(t *testing.T, b *bubble.Bubble) {
+			b.Web.Takes(30*24*time.Hour, "false")
+			inPrivate(t, b, "unseal @vault")
+		},
+	} {
+		t.Run(situation, func(t *testing.T) {
+			t.Parallel()
+			options := bubble.Options{Nodes: node.Options{Hosts: true}, Config: bubble.Config{Clusters: withVault, More: more}}
+			bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
+				own := b.Say(scene.Ann, "status @web").Run
+				prepare(t, b)
+				if !secret.MatchString(b.Slack.Transcript(scene.Approve)) {
+					t.Fatalf("nothing has happened on @vault:\n%s", b.Transcript())
+				}
+				for _, command := range everyCommand(b, own) {
+					staysSecret(t, b, command)
+				}
+				lacks(t, b.Log(), "level=ERROR")
+				lacks(t, b.Home(scene.Dan), secret.String())
+			})
+		})
+	}
+}
+
+var secret = regexp.MustCompile(`.*(vault|unseal).*`)
+
+// everyCommand returns an example of each command: alone, on @web and on @all. Changes come last, because they may end a situation.
+func everyCommand(b *bubble.Bubble, run string) (commands []string) {
+	last := []string{"schedule run yearly", "schedule pause yearly"}
+	withoutCluster := regexp.MustCompile(` @\S+`)
+	for _, op := range b.Engine().Commands() {
+		command := withoutCluster.ReplaceAllString(cmp.Or(op.Example, op.Name), "")
+		command = strings.NewReplacer("k3v9t2", run, "nightly-backup", "nightly").Replace(command)
+		forms := []string{command, command + " @web", command + " @all"}
+		switch {
+		case op.Name == "unseal":
+		case !op.Builtin && !op.Kinds.Has(model.HostsCluster):
+			commands = append(commands, command+" @all")
+		case op.Effect(model.Request{Operation: op.Name}) == model.Read:
+			commands = append(commands, forms...)
+		default:
+			commands = append(commands, "plan "+command+" @all")
+			last = append(last, forms...)
+		}
+	}
+	return append(commands, last...)
+}
+
+// staysSecret gives a command as a slash command and as a mention. Dan gives it too, if it has only an answer.
+func staysSecret(t *testing.T, b *bubble.Bubble, command string) {
+	t.Helper()
+	hasRun := b.Say(scene.Ann, command).Run != ""
+	if _, err := b.Slack.Say(t.Context(), scene.Ann, scene.Prod, "@alsbot "+command); err != nil {
+		t.Fatal(err)
+	}
+	b.Sleep(10 * time.Second)
+	seen := ""
+	if !hasRun {
+		seen = b.Say(scene.Dan, command).Text + "\n"
+	}
+	for _, m := range b.Slack.Messages(scene.Prod) {
+		if bytes.Contains(m.Blocks, []byte("vault")) || bytes.Contains(m.Blocks, []byte("unseal")) {
+			seen += m.Text() + "\n" + string(m.Blocks) + "\n"
+		}
+		for _, file := range m.Files {
+			if bytes.Contains(file.Content, []byte("vault")) {
+				seen += string(file.Content)
+			}
+		}
+	}
+	if leak := secret.FindString(seen); leak != "" {
+		t.Fatalf("after `%s`, everybody reads: %s", command, leak)
+	}
+}
