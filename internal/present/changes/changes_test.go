@@ -231,3 +231,21 @@ func TestAReportThatBreaksOffIsAnError(t *testing.T) {
 		}
 	})
 }
+
+func TestAScheduledBackupOfHostsIsRoutine(t *testing.T) {
+	withInstallation(t, func(in installation) {
+		in.Config.Procedures = []config.Procedure{{Name: "dump", Steps: []config.Step{{Produces: "db.sql"}}}, {Name: "tidy"}}
+		scheduled := func(id, procedure string, end runs.State) {
+			in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Request: model.Request{Operation: procedure, Cluster: "prod"},
+				Effect: model.Change, By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, State: runs.Planned, Asked: time.Now()}))
+			in.enter(id, runs.Running, end)
+		}
+		scheduled("good", "dump", runs.Succeeded)
+		scheduled("bad", "dump", runs.Failed)
+		scheduled("other", "tidy", runs.Succeeded)
+		in.request("typed", model.Request{Operation: "dump", Cluster: "prod"}, model.Change, runs.Running, runs.Succeeded)
+		if h := in.lists(in.query(nil), "bad prod failed", "other prod succeeded", "typed prod succeeded"); h.Routine != 1 {
+			in.t.Errorf("%d runs count as routine", h.Routine)
+		}
+	})
+}
