@@ -31,20 +31,25 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 			err = errors.Join(err, unread)
 			heads[item.Run] = run
 		}
-		isConfigured := func(p config.Procedure) bool { return p.Name == item.Procedure }
+		isConfigured := func(p config.Procedure) bool {
+			return p.Name == item.Procedure && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, in.Name))
+		}
 		if item.Kind == machine.LeftOut && run.ID == "" && !slices.ContainsFunc(cfg.Procedures, isConfigured) {
-			continue // Nobody could run the procedure, or acknowledge its run.
+			continue // Nobody could run the procedure here, or acknowledge its run.
 		}
 		item.RunText = run.Brief()
 		item.RunState = string(run.State)
 		item.AtWork = run.ID != "" && !run.State.Final()
 		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil
 		item.ByHand = item.ByHand || byHand(cfg, in, item.Node, item.Item)
-		item.IsForeign = run.ID != "" && run.Request.Cluster != in.Name
+		if run.ID != "" && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
+			item.CatchUp = ""
+		}
 		if item.Run != "" && !mayQuote(cfg, in, run) {
 			item.RunText = ""
 			item.Command = ""
 			item.Procedure = ""
+			item.CatchUp = ""
 		}
 		list.Items = append(list.Items, item)
 	}

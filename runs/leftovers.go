@@ -22,7 +22,7 @@ func recordLeftovers(tx store.Tx, r *Run) error {
 	if r.Effect == model.Read || r.Request.Dry || r.Request.Cluster == "" {
 		return nil
 	}
-	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), recordRoles(tx, r))
+	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r))
 }
 
 // clusterItem returns the item that the run leaves on its cluster if it doesn't finish.
@@ -50,9 +50,16 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 	case r.State != Succeeded:
 		return nil
 	}
+	if r.Started.IsZero() && r.Plan != nil && r.Plan.Roll != nil && len(r.Plan.Roll.Earlier) > 0 {
+		// A retry that found all turns done has proved nothing about the runs since.
+		continued, err := Continued(tx, *r)
+		return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
+			return slices.ContainsFunc(continued, func(earlier Run) bool { return earlier.ID == old.Run })
+		}))
+	}
 	superseded, err := supersedes(tx, r, own.Source)
 	// The arguments of a rolling procedure say what the machines get, and only --node chooses among them.
-	wholeCluster := own.Target == "" || (own.Procedure != "" && r.hasChangedMachine() && !r.Request.Has(model.FlagNode))
+	wholeCluster := own.Target == "" || (r.hasRolledOut() && !r.Request.Has(model.FlagNode))
 	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
 		isCovered := old.Operation == own.Operation && (wholeCluster || old.Target == own.Target)
 		return sameCommand(old) || (isCovered && superseded(old.Source))

@@ -12,7 +12,6 @@ import (
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/roll"
 	"alsbot/store"
 )
@@ -152,7 +151,11 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 	}
 	if now.Healthy && !was.Healthy {
 		record.Baseline = nil
-		record.CloseIf(func(item machine.Item) bool { return r.completes(item, now) })
+		// A retry may only have to wait for the health of a machine that the run before it has changed.
+		hasWorked := now.Changed || slices.ContainsFunc(record.Items, func(item machine.Item) bool {
+			return isUnfinishedTurn(item) && item.Procedure != "" && item.CatchUp == "" && item.Command == itemCommand(r.Request)
+		})
+		record.CloseIf(func(item machine.Item) bool { return r.completes(item, hasWorked) })
 		if passed := r.baselineOf(node); passed != nil {
 			s.Services = s.Services.WithRunning(passed.Required(r.Cluster.Roll.Ignore))
 		}
@@ -182,9 +185,9 @@ func (r *Run) noteRebootDue(s *machine.State, t roll.Trace) {
 
 // completes reports whether a turn that has ended healthy makes up for an unfinished or a missed one. The same command completes
 // an unfinished change. A turn that has changed the machine ends all items of its operation, whatever their arguments.
-func (r *Run) completes(item machine.Item, t roll.Trace) bool {
+func (r *Run) completes(item machine.Item, hasWorked bool) bool {
 	sameOperation := item.Procedure == r.procedure() && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
-	redone := sameOperation && t.Changed
+	redone := sameOperation && hasWorked
 	if item.Kind == machine.LeftOut {
 		return redone
 	}
@@ -205,46 +208,4 @@ func recordReboots(tx store.Tx, r *Run) (err error) {
 		}))
 	}
 	return err
-}
-
-// recordLeftOut keeps the hosts in sight that an ended roll has left out. After `os patch`, each counts as lacking updates until a
-// reading says otherwise. A procedure leaves no such trace, so its item stays until the procedure succeeds there.
-func recordLeftOut(tx store.Tx, r *Run) (err error) {
-	hasBegun := !r.Started.IsZero()
-	item := machine.Item{Since: time.Now().UTC().Round(0), Run: r.ID, Procedure: r.procedure()}
-	switch {
-	case item.Procedure != "" && r.hasChangedMachine():
-		onAnyHost := r.Request.Plain()
-		delete(onAnyHost.Flags, model.FlagNode)
-		item.Kind = machine.LeftOut
-		item.Command = itemCommand(onAnyHost)
-	case item.Procedure == "" && r.Request.Operation == ospatch.Patch.Name && (hasBegun || r.State == Succeeded):
-		item.Kind = machine.Updates
-		item.Unread = true
-	default:
-		return nil
-	}
-	for _, host := range r.LeftOut() {
-		if r.wasDoneEarlier(host) {
-			continue
-		}
-		err = errors.Join(err, machinestore.Update(tx, r.machineName(host), func(s *machine.State) { s.Left.Open(item) }))
-	}
-	return err
-}
-
-// hasChangedMachine reports whether any turn of the run's roll has changed its machine.
-func (r *Run) hasChangedMachine() bool {
-	for _, t := range r.traces() {
-		if t.Changed {
-			return true
-		}
-	}
-	return false
-}
-
-// wasDoneEarlier reports whether a host has had this run's procedure: before a retry, or under another name in a sequence.
-func (r *Run) wasDoneEarlier(host string) bool {
-	isDone := func(was turn.Progress) bool { return was.Node == host && was.State == turn.Done }
-	return r.procedure() != "" && (r.Cluster.Covers(host) || slices.ContainsFunc(r.Cluster.History.Rolls.Nodes, isDone))
 }

@@ -133,7 +133,7 @@ func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 		if !kept || unread != nil || !r.State.Final() || r.Request.Cluster == "" || !isOfPresentCore(tx, r) {
 			continue
 		}
-		err = errors.Join(err, recordClusterReadings(tx, &r))
+		err = errors.Join(err, recordClusterReadings(tx, &r), closeRedone(tx, &r))
 		if later := r.LookedAgain; later != nil {
 			cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
 			err = errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: r.ID, At: later.At}, later.Text))
@@ -152,6 +152,28 @@ func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 	return osChanges, err
 }
 
+// closeRedone closes the unfinished changes that a later success of their procedure has made up for, with other arguments.
+func closeRedone(tx store.Tx, r *Run) (err error) {
+	if r.State != Succeeded || !r.hasRolledOut() {
+		return nil
+	}
+	isRedone := func(item machine.Item) bool {
+		if item.Kind != machine.Unfinished || !item.IsOfProcedure(r.procedure()) {
+			return false
+		}
+		earlier, kept, _ := Head(tx, item.Run)
+		return kept && earlier.State.Final() && !earlier.Ended.After(r.Started)
+	}
+	for node, t := range r.traces() {
+		if t.Changed && t.Healthy {
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Left.CloseIf(isRedone) }))
+		}
+	}
+	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool {
+		return !r.Request.Has(model.FlagNode) && isRedone(item.Item)
+	}))
+}
+
 // moveOS gives each machine its part of a cluster's last reading of the operating system.
 func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error) {
 	seen := *look.Verdict.Data.OS
@@ -164,7 +186,7 @@ func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error
 		change = readings.Event{}
 	}
 	look.Cluster = lastSurvey(tx, cluster.Name)
-	if c := look.Cluster; !c.IsHosts() && len(c.Nodes) > 0 {
+	if c := look.Cluster; !c.IsHosts() && c.HasNodeList() {
 		err = errors.Join(err, machinestore.Update(tx, look.machineName(model.Core), func(s *machine.State) {
 			s.Nodes = machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}
 		}))
@@ -203,7 +225,7 @@ func moveNode(s *machine.State, n model.OSNode, read readings.Event, hasItems bo
 func lastSurvey(tx store.Tx, cluster string) (c model.Cluster) {
 	_ = Latest(tx, cluster, func(r Run) bool { // Without a survey, the next one names the nodes.
 		c = r.Cluster
-		return len(c.Nodes) == 0
+		return !c.HasNodeList()
 	})
 	return c
 }

@@ -40,7 +40,10 @@ func Continued(tx store.Tx, r Run) (earlier []Run, err error) {
 // AddContinued adds to a run's history what the runs that it continues have done.
 func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	earlier, err := Continued(tx, r)
-	if err == nil && slices.ContainsFunc(earlier, Run.hasBegunRoll) {
+	named := slices.IndexFunc(earlier, Run.hasBegunRoll)
+	lastOfNamed := ""
+	if err == nil && named >= 0 {
+		lastOfNamed = earlier[named].ID
 		earlier, err = withOtherRetries(tx, r, earlier)
 	}
 	h.Rolls.Retry = r.Retry
@@ -63,7 +66,8 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	// The progress of the last run includes that of the runs before it. If all turns are done and only the verification has failed,
 	// the retry repeats the work.
 	progress := earlier[0].RollProgress()
-	if earlier[0].State == Succeeded || slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done }) {
+	isCompleted := earlier[0].ID != lastOfNamed && earlier[0].State.isWithoutFault()
+	if isCompleted || slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done }) {
 		h.Rolls.Run = earlier[0].ID
 		h.Rolls.Nodes = progress
 	}

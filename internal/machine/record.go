@@ -46,6 +46,8 @@ type Item struct {
 	Command string `json:"command,omitempty"`
 	// Procedure is the name of the procedure that Command runs, or "" for one of alsbot's own commands.
 	Procedure string `json:"procedure,omitempty"`
+	// CatchUp is the command with which that procedure has last gone well on other hosts, if this machine has missed that.
+	CatchUp string `json:"catch_up,omitempty"`
 	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
 	Owed bool `json:"owed,omitempty"`
 	// Subjects has the packages, services or roles that the item is about.
@@ -94,14 +96,12 @@ func (r Record) Has(kind Kind) bool {
 	return open
 }
 
-// Open adds an item. If the item is open already, it is replaced. It keeps its age, unless a procedure has other arguments now.
+// Open adds an item. If the item is open already, it is replaced and keeps its age.
 func (r *Record) Open(item Item) {
 	r.Items = slices.Clone(r.Items)
 	for i, old := range r.Items {
 		if item.replaces(old) {
-			if item.Procedure == "" || item.Command == old.Command {
-				item.Since = old.Since
-			}
+			item.Since = old.Since
 			r.Items[i] = item
 			return
 		}

@@ -17,8 +17,6 @@ type Shown struct {
 	Acknowledged bool `json:"acknowledged,omitempty"`
 	// ByHand is true if alsbot's command for this kind of item doesn't apply, as with a reboot of a host in os.never_reboot.
 	ByHand bool `json:"by_hand,omitempty"`
-	// IsForeign is true if the item's run belongs to another cluster that has the machine.
-	IsForeign bool `json:"foreign,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
 }

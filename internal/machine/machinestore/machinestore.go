@@ -5,6 +5,7 @@ package machinestore
 import (
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -124,6 +125,21 @@ func UpdateID(tx store.Tx, id machine.ID, change func(*machine.State)) error {
 		return nil
 	}
 	return states.Put(tx, string(id), after)
+}
+
+// CloseAll closes the items for which over is true, on whichever machine, and reports whether there were any.
+func CloseAll(tx store.Tx, over func(machine.Item) bool) (found bool, err error) {
+	var ids []machine.ID
+	err = states.Scan(tx, store.Range{}, func(id string, s machine.State) bool {
+		if slices.ContainsFunc(s.Left.Items, over) {
+			ids = append(ids, machine.ID(id))
+		}
+		return true
+	})
+	for _, id := range ids {
+		err = errors.Join(err, UpdateID(tx, id, func(s *machine.State) { s.Left.CloseIf(over) }))
+	}
+	return len(ids) > 0, err
 }
 
 // lookUp returns the ID that a name stands for. A name that Register hasn't seen gets a provisional ID. That happens in a migration,

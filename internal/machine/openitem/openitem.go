@@ -205,7 +205,7 @@ func (l List) word(items []machine.Shown) Statement {
 	case first.Kind == machine.LeftOut:
 		s.Label = "left out of " + cmp.Or(first.Procedure, "a run")
 		s.Text = fmt.Sprintf("%s has left out %s", runWords(first), nodes)
-		if first.IsForeign || first.Command == "" {
+		if first.CatchUp == "" {
 			show("To see that run", model.Typed("run "+first.Run))
 		} else {
 			next("To catch up", l.catchUp(first, s.Nodes...))
@@ -291,14 +291,10 @@ func (l List) word(items []machine.Shown) Statement {
 	return s
 }
 
-// finish returns the command that completes the turn of an item's run. If a later run of the same procedure has left the node out,
-// that run's command counts: a retry would bring the older arguments to hosts that have had the newer ones.
+// finish returns the command that completes the turn of an item's run.
 func (l List) finish(item machine.Shown) model.Typed {
-	for _, missed := range l.Items {
-		isLater := missed.Kind == machine.LeftOut && missed.Node == item.Node && missed.Since.After(item.Since)
-		if isLater && missed.IsOfProcedure(item.Procedure) && !missed.IsForeign {
-			return l.catchUp(missed, item.Node)
-		}
+	if item.CatchUp != "" {
+		return l.catchUp(item, item.Node)
 	}
 	return model.Typed("retry " + item.Run)
 }
@@ -306,7 +302,7 @@ func (l List) finish(item machine.Shown) model.Typed {
 // catchUp returns the command that runs a procedure on the nodes that it has left out, or on the first of very many.
 func (l List) catchUp(missed machine.Shown, nodes ...string) model.Typed {
 	some := strings.Join(nodes[:min(len(nodes), model.FewHosts)], ",")
-	return model.Typed(missed.Command+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, some)
+	return model.Typed(missed.CatchUp+" ") + model.Cluster{Name: l.Cluster}.Command("--"+model.FlagNode, some)
 }
 
 func itOrThem(count int) string {

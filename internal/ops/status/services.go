@@ -17,6 +17,8 @@ import (
 // glance is what a host has said about those.
 type glance struct {
 	services *baseline.Services // services is nil unless systemd has answered.
+	// isUnknown is true if systemd hasn't answered, although it has before.
+	isUnknown bool
 	// failures is the host's open item after this reading, if it has any Subjects.
 	failures machine.Item
 	// remarks has clauses about what is only named, each without the host.
@@ -35,6 +37,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !look.HasUnits() {
 		if !slices.Contains(look.Gaps, baseline.NoSystemd) {
 			g.remarks = append(g.remarks, "the services couldn't be read")
+			g.isUnknown = len(c.History.Services[answer.Node].Lasting) > 0
 		}
 		return g
 	}

@@ -120,11 +120,15 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 		if !h.bad() {
 			*count.Healthy = append(*count.Healthy, h.name)
 		}
+		if h.isUnknown {
+			count.Doubt = cmp.Or(count.Doubt, "the services of "+h.name+" couldn't be read")
+		}
 	}
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
+	v.Concern = v.Concern || count.Doubt != ""
 	table.fill(&v, hosts, items)
 	if len(bad) == 0 {
 		if out := items.Where(machine.Shown.IsUnwell).Nodes(); len(out) > 0 {

@@ -177,3 +177,9 @@ func ShownAsItIs(r model.Result) (model.Verdict, bool) {
 }
 
 var fixLayout = model.Advise("To have this layout added, attach the file of %s to a bug report.", model.Typed("alsbot doctor"))
+
+// ListsAllNodes reports whether a survey has read the whole list of nodes.
+func ListsAllNodes(survey model.Results) bool {
+	_, err := NodeListIn(survey, NodesID)
+	return err == nil
+}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
@@ -69,7 +71,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
 	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)
 	accepted, unaccepted := acceptServices(tx, r)
-	excused, unexcused := excuseLeftOut(tx, r)
+	excused, unexcused := machinestore.CloseAll(tx, func(item machine.Item) bool { return item.Kind == machine.LeftOut && item.Run == r.ID })
 	switch err = errors.Join(err, unread, unaccepted, unexcused); {
 	case err != nil:
 		return ans, err

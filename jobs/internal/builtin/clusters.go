@@ -91,7 +91,7 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		return nil, err
 	}
 	for i, known := range all {
-		queueText, next, err := queueState(tx, known.Name)
+		queueText, next, err := c.queueState(tx, known.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +156,7 @@ func lastBackupWords(c report.Cluster) string {
 
 // queueState says in words what is in a cluster's queue and, if its node doesn't answer,
 // what to do.
-func queueState(tx store.Tx, cluster string) (says, next string, err error) {
+func (c call) queueState(tx store.Tx, cluster string) (says, next string, err error) {
 	ids, err := runs.Queue(tx, cluster)
 	if err != nil || len(ids) == 0 {
 		return "free", "", err
@@ -177,7 +177,7 @@ func queueState(tx store.Tx, cluster string) (says, next string, err error) {
 		says = fmt.Sprintf("blocked since %s by run %s (lost)", first.Ended.UTC().Format(reply.TimeLayout), first.ID)
 	case !first.Unheard.IsZero():
 		next = fmt.Sprintf("No contact with the node of run %s (%s) since %s. To see what you can do, type `run %s`.",
-			first.ID, first.Brief(), first.Unheard.UTC().Format(reply.TimeLayout), first.ID)
+			first.ID, c.Queues.AsSeenOn(cluster, first).Brief(), first.Unheard.UTC().Format(reply.TimeLayout), first.ID)
 	}
 	if n := len(ids) - 1; n > 0 {
 		says += fmt.Sprintf(", %d behind it", n)

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/audience"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -69,8 +70,10 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 		if len(changed) == 0 {
 			return nil
 		}
-		ans = reply.Answer{Text: c.switchedText(changed, wantPaused),
-			Public: slices.ContainsFunc(changed, func(s switched) bool { return s.channel == "" })}
+		readers := audience.OfChannel(c.Config, c.Origin.Channel)
+		isUntold := slices.ContainsFunc(changed, func(s switched) bool { return s.channel == "" })
+		isHidden := slices.ContainsFunc(changed, func(s switched) bool { return !readers.MaySee(s.Cluster) })
+		ans = reply.Answer{Text: c.switchedText(changed, wantPaused), Public: isUntold && !isHidden}
 		return c.tellSwitched(tx, changed, wantPaused)
 	})
 	return ans, err

@@ -69,7 +69,7 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (found
 	if len(machines) > 0 {
 		p.surveys.Store(cluster.Name, surveyOf(*cluster))
 	}
-	if IsStopped(found) || !cluster.HasNodeList() {
+	if IsStopped(found) || !cluster.HasNodeList() || !probe.ListsAllNodes(seen) {
 		return found, nil
 	}
 	return found, p.recordNodes(ctx, *cluster)

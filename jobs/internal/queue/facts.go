@@ -76,10 +76,10 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 		f.Twin, twinErr = q.begunTwin(tx, r)
 	}
 	if f.Twin != nil {
-		f.Twin = new(q.asSeenFrom(r, *f.Twin))
+		f.Twin = new(q.AsSeenOn(r.Request.Cluster, *f.Twin))
 	}
 	for i, other := range f.Queue.Ahead {
-		f.Queue.Ahead[i] = q.asSeenFrom(r, other)
+		f.Queue.Ahead[i] = q.AsSeenOn(r.Request.Cluster, other)
 	}
 	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr)
 }

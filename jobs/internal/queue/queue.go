@@ -186,7 +186,7 @@ func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 		return "next in the queue", err
 	}
 	first, _, err := runs.Head(tx, ids[0])
-	first = q.asSeenFrom(r, first)
+	first = q.AsSeenOn(r.Request.Cluster, first)
 	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
 	if first.State == runs.Running && !first.Unheard.IsZero() {
 		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
@@ -195,9 +195,9 @@ func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 	return says, err
 }
 
-// asSeenFrom returns another run of a shared queue without its command, unless the viewers of a run's cluster may read that.
-func (q *Manager) asSeenFrom(r, other runs.Run) runs.Run {
-	if !audience.OfCluster(q.Config, r.Request.Cluster).MaySee(other.Request.Cluster) {
+// AsSeenOn returns a run of a shared queue without its command, unless the viewers of a cluster may read that.
+func (q *Manager) AsSeenOn(cluster string, other runs.Run) runs.Run {
+	if !audience.OfCluster(q.Config, cluster).MaySee(other.Request.Cluster) {
 		other.Request = model.Request{Operation: "a command of another cluster"}
 	}
 	return other

@@ -75,3 +75,19 @@ func TestProgramsGetEachHostOfStatus(t *testing.T) {
 		}
 	})
 }
+
+func TestASecondRetryRepeatsNoProcedureThatVerifiesNothing(t *testing.T) {
+	onSite(t, setup{hosts: crowd.New().Add(3, "web"), budget: "1"}, func(s site) {
+		config := s.setup.config()
+		config.More = strings.Replace(config.More, `, verify: [{name: it answers, run: ["true"]}]`, "", 1)
+		s.Reload(config)
+		id := s.start("deploy")
+		s.untilDrained("web2")
+		s.Change("web2", isSick)
+		s.ends(id, runs.Failed)
+		s.Change("web2", func(h *crowd.Host) { h.Sick = false })
+		s.ends(s.start("retry "+id), runs.Unconfirmed)
+		s.ends(s.ask("retry "+id), runs.Succeeded, "Nothing to do")
+		s.only("not deployed once", "", func(h crowd.Host) bool { return h.Deploys != 1 })
+	})
+}

@@ -46,17 +46,3 @@ func acceptServices(tx store.Tx, r *runs.Run) (sentence string, err error) {
 func hasBaseline(r *runs.Run) bool {
 	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Services.Baseline != nil })
 }
-
-// excuseLeftOut closes the items of the hosts that a procedure's run has left out, and reports whether there were any.
-func excuseLeftOut(tx store.Tx, r *runs.Run) (excused bool, err error) {
-	isOwn := func(item machine.Item) bool { return item.Kind == machine.LeftOut && item.Run == r.ID }
-	records, err := machinestore.Of(tx, r.Request.Cluster)
-	for host, record := range records {
-		if slices.ContainsFunc(record.Items, isOwn) {
-			excused = true
-			name := machine.Name{Cluster: r.Request.Cluster, Node: host}
-			err = errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Left.CloseIf(isOwn) }))
-		}
-	}
-	return excused, err
-}
