@@ -97,8 +97,9 @@ func migrate(db *bolt.DB, set settings) error {
 			return err
 		}
 		crashpoint.Point(crashpoint.BeforeCommit)
-		defer crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration then, and the file doesn't yet.
-		return t.publish(set.truth)
+		err := t.publish(set.truth)
+		crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration now, and the file doesn't yet.
+		return err
 	})
 	if err == nil && set.migrated != nil {
 		set.migrated(seen, known)
