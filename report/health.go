@@ -263,7 +263,7 @@ func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time
 		return fmt.Sprintf("the last `%s` failed", command)
 	case l.Unwell != "":
 		return l.Unwell + " has failed a check since the last `status`"
-	case l == c.Roles && l.roles() != nil && l.roles().Down == 0 && l.roles().Doubt != "":
+	case l == c.Roles && l.roles() != nil && l.roles().Doubt != "":
 		return l.roles().Doubt
 	case now.Sub(l.At) > fresh:
 		return olderThan(fresh)

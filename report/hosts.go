@@ -90,7 +90,7 @@ func (h *Health) forHosts(c Cluster) {
 func (d Day) hostsLine(now time.Time, whole bool) string {
 	hosts := "hosts unknown"
 	switch {
-	case d.Roles == nil:
+	case d.Roles == nil, d.Roles.Doubt != "":
 	case d.Roles.Down > 0:
 		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
 	case len(d.unwell()) > 0:

@@ -35,9 +35,12 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		g.remarks = append(g.remarks, fmt.Sprintf("%s is %d %% full", disk.Point, disk.Percent))
 	}
 	if !look.HasUnits() {
-		if !slices.Contains(look.Gaps, baseline.NoSystemd) {
+		switch {
+		case slices.Contains(look.Gaps, baseline.NoSystemd):
+		case len(c.History.Services[answer.Node].Lasting) > 0:
+			g.isUnknown = true
+		default:
 			g.remarks = append(g.remarks, "the services couldn't be read")
-			g.isUnknown = len(c.History.Services[answer.Node].Lasting) > 0
 		}
 		return g
 	}
@@ -62,6 +65,16 @@ func servicesOf(hosts []hostState) *map[string]baseline.Services {
 		}
 	}
 	return &all
+}
+
+// withUnknownServices returns the hosts whose systemd no longer answers.
+func withUnknownServices(hosts []hostState) (names []string) {
+	for _, h := range hosts {
+		if h.isUnknown {
+			names = append(names, h.name)
+		}
+	}
+	return names
 }
 
 // maxRemarks is how many things a summary names that are no problem.

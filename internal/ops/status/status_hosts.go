@@ -120,18 +120,22 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 		if !h.bad() {
 			*count.Healthy = append(*count.Healthy, h.name)
 		}
-		if h.isUnknown {
-			count.Doubt = cmp.Or(count.Doubt, "the services of "+h.name+" couldn't be read")
-		}
+	}
+	if unread := withUnknownServices(hosts); len(unread) > 0 && len(bad) == 0 {
+		count.Doubt = "the services of " + prose.NameOrCount(unread, "host") + " couldn't be read"
+		count.Text = prose.Sentence(count.Doubt)
 	}
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
-	v.Concern = v.Concern || count.Doubt != ""
 	table.fill(&v, hosts, items)
+	if count.Doubt != "" {
+		v.Concern = true
+		v.Next = model.Advise("Check that `systemctl status` answers there. Then type %s.", c.Command("status"))
+	}
 	if len(bad) == 0 {
-		if out := items.Where(machine.Shown.IsUnwell).Nodes(); len(out) > 0 {
+		if out := items.Where(machine.Shown.IsUnwell).Nodes(); len(out) > 0 && count.Doubt == "" {
 			v.Summary = othersSentence(c, len(hosts)-len(out))
 		}
 		return withRemarks(withItems(v, items), hosts)
