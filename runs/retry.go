@@ -67,7 +67,9 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	// the retry repeats the work.
 	progress := earlier[0].RollProgress()
 	isCompleted := earlier[0].ID != lastOfNamed && earlier[0].State.isWithoutFault()
-	if isCompleted || slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done }) {
+	hasTurnsLeft := slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done })
+	h.Rolls.Completed = earlier[0].State == Succeeded && !hasTurnsLeft && len(earlier[0].LeftOut()) == 0
+	if isCompleted || hasTurnsLeft {
 		h.Rolls.Run = earlier[0].ID
 		h.Rolls.Nodes = progress
 	}

@@ -145,7 +145,7 @@ type Progress struct {
 type Left struct {
 	// Drained has the nodes that any roll has drained and none has undrained. Plans read the records instead.
 	Drained []string `json:"drained,omitempty"`
-	// Run is the last run that a retry continues and that has begun its roll, unless it finished it. Nodes is its progress.
+	// Run is the last run that a retry continues and that has begun its roll, unless its work is to be repeated. Nodes is its progress.
 	Run   string     `json:"run,omitempty"`
 	Nodes []Progress `json:"nodes,omitempty"`
 	// Retry is true if the request is a retry.
@@ -153,6 +153,8 @@ type Left struct {
 
 	// The other fields are read anew for each plan. Command is the request as the items of machines name it.
 	Command string `json:"-"`
+	// Completed is true if Run is another retry, which has succeeded on all its nodes.
+	Completed bool `json:"-"`
 	// Continued has the IDs of all runs that a retry continues, and AtWork those of the open runs that have items on the cluster.
 	Continued []string `json:"-"`
 	AtWork    []string `json:"-"`

@@ -177,6 +177,11 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
 		p.Updates = plannedUpdates(c, w, nodes)
 	}
+	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
+		done.OS = p.OS
+		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
+		return done, nil
+	}
 	warnOfHazards(&p, r, c, foreseen, names, w)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil

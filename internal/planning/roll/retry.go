@@ -50,6 +50,19 @@ func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, 
 	return turns
 }
 
+// EndIfCompleted leaves a retry with nothing to do if another retry has completed its roll, and reports whether it has. Work that
+// follows the machines' state needs this, or it would take up what is new since.
+func EndIfCompleted(p *model.Plan, c model.Cluster) bool {
+	earlier := c.History.Rolls
+	isOwed := func(node string) bool { return len(Owed(c, node).Items) > 0 }
+	if !earlier.Completed || slices.ContainsFunc(c.NodeNames(), isOwed) {
+		return false
+	}
+	p.Roll = &turn.Roll{Earlier: earlier.Nodes}
+	p.Nothing = "run " + earlier.Run + " has already completed this"
+	return true
+}
+
 // afterReboot returns the part of a turn that follows the reboot with a key.
 func afterReboot(t Turn, key string) Turn {
 	// The roll's own reboot is the last step of the work, so no step follows it.
