@@ -142,7 +142,11 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	}
 	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
 	v.Summary += " " + cause
-	v.Next = bad[0].fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
+	unit := "UNIT"
+	if failed := bad[0].failures.Subjects; len(failed) > 0 {
+		unit = failed[0]
+	}
+	v.Next = bad[0].fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", unit, "--node", bad[0].name)))
 	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
 	if allSilent {
 		state := "@" + c.Name + " is unreachable"
