@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // This file has what systemd and ss say about all services of a plain host, and the updates that harm a service.
@@ -93,6 +94,9 @@ func (t *tool) showAllUnits() int {
 		starts, _ := os.ReadFile(t.root + d.file(startsFile)) // A node of an earlier release has no such file.
 		t.say("\nId=%s.service\nLoadState=loaded\nUnitFileState=enabled\nWantedBy=multi-user.target\nInvocationID=%08x%024x\n",
 			name, len(starts), d.pid)
+		if d.defect(t.root, t.faults) == loops {
+			t.say("NRestarts=%d\nActiveEnterTimestamp=%s\n", len(starts), clock().Add(-time.Second).UTC().Format("Mon 2006-01-02 15:04:05 MST"))
+		}
 		t.showService(name)
 	}
 	return 0
