@@ -66,6 +66,9 @@ func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
 			c.Software = append(c.Software, s.String())
 		}
 	}
+	if r.Plan != nil && r.Plan.Roll != nil {
+		c.Drained = r.Plan.Roll.Drained
+	}
 	a, _, err := approvals.Get(tx, r.ID)
 	c.Approvers = a.Approvers()
 	return c, err

@@ -58,7 +58,7 @@ func (o otherNames) narrow(r Row) (_ Row, touches bool) {
 	var nodes []string
 	stillShares := false
 	for _, name := range o[r.Cluster] {
-		if name.Covers(r.Started) && mayChoose(r.Command, name.node) {
+		if name.Covers(r.Started) && (mayChoose(r.Command, name.node) || slices.Contains(r.drained, name.node)) {
 			nodes = append(nodes, name.node)
 			stillShares = stillShares || name.isPresent
 		}

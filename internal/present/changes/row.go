@@ -47,6 +47,7 @@ type Row struct {
 	Installed []changelog.Installation `json:"installed,omitempty"`
 
 	routine bool
+	drained []string // drained has the nodes that the run may have put back in service.
 }
 
 // resultWords says how a run has ended, or that it hasn't.
@@ -89,6 +90,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	}
 	r.Command = change.Command
 	r.Software = change.Software
+	r.drained = change.Drained
 	r.Approvers = change.Approvers
 	r.Reason = change.Reason
 	r.Cluster = x.presentName(clusterThen, r.Entry)

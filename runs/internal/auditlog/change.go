@@ -20,6 +20,8 @@ type Change struct {
 	Approvers []Principal `json:"approvers,omitempty"`
 	Software  []string    `json:"software,omitempty"` // Software has the patches, or the packages with their versions, of the plan.
 	ByHost    bool        `json:"by_host,omitempty"`  // ByHost is true if the run's end records what each host has got.
+	// Drained has the nodes that were drained at the start. A roll puts those back, also if its --node names others.
+	Drained []string `json:"drained,omitempty"`
 
 	Summary string   `json:"summary,omitempty"` // Summary is the verdict on a run that has succeeded.
 	Besides []string `json:"besides,omitempty"` // Besides says what has changed although nobody asked for it.
