@@ -95,3 +95,8 @@ func (o OldCode) WithProcesses(node string, processes []string) OldCode {
 	o.Processes = all
 	return o
 }
+
+// HidesCommandOf reports whether the run of an open item belongs to a cluster that this cluster's viewers may not see.
+func HidesCommandOf(h History, run string) bool {
+	return slices.ContainsFunc(h.Open, func(shown machine.Shown) bool { return shown.Run == run && shown.Command == "" })
+}

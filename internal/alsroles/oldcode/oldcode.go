@@ -126,6 +126,9 @@ func Warnings(c model.Cluster, p model.Plan, rs model.Results) (out model.Findin
 		if len(o.Roles) == 0 || waitsOnlyFor(o, p.PatchNames()) {
 			continue
 		}
+		if model.HidesCommandOf(c.History, o.Run) {
+			o.What = ""
+		}
 		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",
 			model.RoleWords(o.Roles), o.Run, cmp.Or(printed.QuotedName(o.What, 200), "kato patch"))
 		out = append(out, model.Finding{Level: model.Warn, Key: "loads-code", Subjects: []string{o.Run, model.AllRoleWords(o.Roles)},

@@ -107,10 +107,9 @@ func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item,
 // stillDrained quotes the command that has drained a node only if screens do, because it may be that of a hidden cluster.
 func stillDrained(c model.Cluster, node string, item machine.Item) string {
 	text := model.NodeName(node) + " is still drained"
-	isHidden := func(shown machine.Shown) bool { return shown.Run == item.Run && shown.Command == "" }
 	switch {
 	case item.Run == "":
-	case slices.ContainsFunc(c.History.Open, isHidden):
+	case model.HidesCommandOf(c.History, item.Run):
 		text += " after run " + item.Run
 	default:
 		text += " after " + model.Code(item.Command) + " in run " + item.Run

@@ -3,6 +3,8 @@ package plainhosts
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -56,7 +58,7 @@ procedures: [{name: unseal, clusters: [vault], summary: open it, effect: restart
 				if !secret.MatchString(b.Slack.Transcript(scene.Approve)) {
 					t.Fatalf("nothing has happened on @vault:\n%s", b.Transcript())
 				}
-				for _, command := range everyCommand(b, own) {
+				for _, command := range everyCommand(b, own, "web", model.HostsCluster) {
 					staysSecret(t, b, command)
 				}
 				lacks(t, b.Log(), "level=ERROR")
@@ -66,19 +68,52 @@ procedures: [{name: unseal, clusters: [vault], summary: open it, effect: restart
 	}
 }
 
-var secret = regexp.MustCompile(`.*(vault|unseal).*`)
+// withALSVault gives the core of @prod the second name @vault, with the access of withVault.
+func withALSVault(b *bubble.Bubble) string {
+	c := b.Nodes.Config("prod")
+	addresses, _ := json.Marshal(c.Addresses)
+	reach := fmt.Sprintf("core: %q, user: %s, identity_file: %q, known_hosts: %q, addresses: %s", c.Core, c.User, c.IdentityFile,
+		c.KnownHosts, addresses)
+	return fmt.Sprintf("  - {name: prod, channel: %s, reads: channel, %s}\n", scene.Prod, reach) +
+		fmt.Sprintf("  - {name: vault, channel: %s, access: {viewer: [U0ANN], operator: [U0ANN]}, %s}\n", scene.Approve, reach)
+}
 
-// everyCommand returns an example of each command: alone, on @web and on @all. Changes come last, because they may end a situation.
-func everyCommand(b *bubble.Bubble, run string) (commands []string) {
+// A patch through @vault has left the DEAs with old code.
+func TestNoCommandNamesAHiddenALSClusterInPublic(t *testing.T) {
+	sweep.Slow(t)
+	t.Parallel()
+	config := bubble.Config{Clusters: withALSVault, More: noApproval + "watch: {every: 0}"}
+	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {
+		own := b.Say(scene.Ann, "status @prod").Run
+		const patch = "/als patch install dea-memory-usage-reporting --no-restart @vault"
+		if _, err := b.Slack.Say(t.Context(), scene.Ann, scene.Approve, patch); err != nil {
+			t.Fatal(err)
+		}
+		b.Sleep(10 * time.Minute)
+		staysSecret(t, b, "plan restart dea @prod")
+		b.See("will load other code")
+		for _, command := range everyCommand(b, own, "prod", model.ALSCluster) {
+			if strings.HasSuffix(command, "@prod") {
+				staysSecret(t, b, command)
+			}
+		}
+		lacks(t, b.Home(scene.Dan), secret.String())
+	})
+}
+
+var secret = regexp.MustCompile(`.*(vault|unseal|their patches \(.?patch install).*`)
+
+// everyCommand returns an example of each command: alone, on a cluster and on @all. Changes come last, because they may end a situation.
+func everyCommand(b *bubble.Bubble, run, cluster string, kind model.ClusterKind) (commands []string) {
 	last := []string{"schedule run yearly", "schedule pause yearly"}
 	withoutCluster := regexp.MustCompile(` @\S+`)
 	for _, op := range b.Engine().Commands() {
 		command := withoutCluster.ReplaceAllString(cmp.Or(op.Example, op.Name), "")
 		command = strings.NewReplacer("k3v9t2", run, "nightly-backup", "nightly").Replace(command)
-		forms := []string{command, command + " @web", command + " @all"}
+		forms := []string{command, command + " @" + cluster, command + " @all"}
 		switch {
 		case op.Name == "unseal":
-		case !op.Builtin && !op.Kinds.Has(model.HostsCluster):
+		case !op.Builtin && !op.Kinds.Has(kind):
 			commands = append(commands, command+" @all")
 		case op.Effect(model.Request{Operation: op.Name}) == model.Read:
 			commands = append(commands, forms...)
@@ -103,7 +138,8 @@ func staysSecret(t *testing.T, b *bubble.Bubble, command string) {
 		seen = b.Say(scene.Dan, command).Text + "\n"
 	}
 	for _, m := range b.Slack.Messages(scene.Prod) {
-		if bytes.Contains(m.Blocks, []byte("vault")) || bytes.Contains(m.Blocks, []byte("unseal")) {
+		if bytes.Contains(m.Blocks, []byte("vault")) || bytes.Contains(m.Blocks, []byte("unseal")) ||
+			bytes.Contains(m.Blocks, []byte("their patches (")) {
 			seen += m.Text() + "\n" + string(m.Blocks) + "\n"
 		}
 		for _, file := range m.Files {
