@@ -40,6 +40,11 @@ func conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	for _, doubt := range doubts {
 		v.AddRemark(doubt, model.Advice{})
 	}
+	for _, f := range p.Findings {
+		if slices.Contains(v.Account.Remarks, f.Text) {
+			v.Said = append(v.Said, f.Text)
+		}
+	}
 	v = v.WithSummary()
 	v.Account = model.Account{}
 	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {

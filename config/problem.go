@@ -25,6 +25,7 @@ type report struct {
 	listed    map[[2]string]bool // The method unique remembers values in listed.
 	inherited []string           // inherited has the paths of the keys that clusters got from `defaults`.
 	entries   map[string]string  // entries has, for the path of each host, that of the entry which stands for it.
+	meant     []string           // meant has the paths of the keys that seem to be misspelt.
 	// slackKey is the first key that makes the config need Slack.
 	slackKey string
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/knadh/koanf/providers/confmap"
 	"github.com/knadh/koanf/v2"
 
+	"alsbot/config/internal/problem"
 	"alsbot/config/internal/span"
 )
 
@@ -118,6 +119,7 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 			return f.Type
 		}
 	}
+	r.meant = append(r.meant, path+"."+problem.Nearest(key, names))
 	text := fmt.Sprintf("isn't a key%s; use one of %s", suggest(key, names), strings.Join(names, ", "))
 	if isOwnKey(join(path, key)) {
 		text = "identifies one cluster or its machines, so clusters can't share it: move it to its cluster"

@@ -107,10 +107,8 @@ func (r *report) lacksShared(path string) bool {
 	if _, own := r.places[path]; own || shared == path || isOwnKey(shared) {
 		return false
 	}
-	misspelt := "(did you mean " + strings.TrimPrefix(shared, sharedSection+".") + "?)"
-	return slices.ContainsFunc(r.problems, func(p Problem) bool {
-		return p.Path == shared || p.Path == sharedSection || within(p.Path, sharedSection) && strings.Contains(p.Text, misspelt)
-	})
+	hasMistake := slices.ContainsFunc(r.problems, func(p Problem) bool { return p.Path == shared || p.Path == sharedSection })
+	return hasMistake || slices.Contains(r.meant, shared)
 }
 
 // warnOnce makes the warnings about inherited keys name `defaults`, and removes those that are the same then.

@@ -70,6 +70,7 @@ func (v *Verdict) AddRemark(text string, next Advice) {
 // WithFinding returns a successful verdict with a warning of the checks added to its summary.
 func (v Verdict) WithFinding(f Finding) Verdict {
 	v.Account = Account{Result: v.Summary}
+	v.Said = append(v.Said, f.Text)
 	v.Next = f.Fix.Or(v.Next)
 	v.AddRemark(prose.Capitalized(f.Text), Advice{})
 	v = v.WithSummary()

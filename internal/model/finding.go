@@ -30,6 +30,8 @@ type Finding struct {
 	Volatile bool `json:"volatile,omitempty"`
 	// Stops is true if the plan's Impact says the same, so that requests don't repeat it.
 	Stops bool `json:"stops,omitempty"`
+	// Nodes has the nodes that the finding is about, if Subjects doesn't name them. No approval depends on it.
+	Nodes []string `json:"-"`
 }
 
 // Findings are what the checks of a plan have found.
@@ -68,6 +70,11 @@ func (all *Findings) Add(more ...Finding) { *all = append(*all, more...) }
 // Stop adds a finding that stops the plan.
 func (all *Findings) Stop(text string, fix Advice) {
 	all.Add(Finding{Level: Stop, Text: text, Fix: fix})
+}
+
+// StopAt adds a finding about one node that stops the plan.
+func (all *Findings) StopAt(node, text string, fix Advice) {
+	all.Add(Finding{Level: Stop, Text: text, Fix: fix, Nodes: []string{node}})
 }
 
 // Warn adds a warning for the approvers.

@@ -79,6 +79,9 @@ func (p Plan) WithoutScripts() Plan {
 	return p
 }
 
+// maxNamedSubject is the length, in bytes, from which one subject is a list that the text of its finding may shorten.
+const maxNamedSubject = 60
+
 // findingsAndDetails shows the findings and the details of a plan.
 func findingsAndDetails(p Plan) string {
 	var b strings.Builder
@@ -87,7 +90,7 @@ func findingsAndDetails(p Plan) string {
 	}
 	for _, f := range p.WorstFirst() {
 		fmt.Fprintf(&b, " - %s: %s\n", f.Level, f.Text)
-		if slices.ContainsFunc(f.Subjects, func(s string) bool { return !strings.Contains(f.Text, s) }) { // The text only counts the subjects.
+		if prose.AreCounted(f.Subjects) || (len(f.Subjects) == 1 && len(f.Subjects[0]) > maxNamedSubject) {
 			fmt.Fprintf(&b, "   about: %s\n", strings.Join(f.Subjects, ", "))
 		}
 		if !f.Fix.Empty() {

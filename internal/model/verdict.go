@@ -28,6 +28,8 @@ const (
 type Verdict struct {
 	Outcome Outcome `json:"outcome"`
 	Summary string  `json:"summary"` // one sentence; of a read it is what was found
+	// Said has those of the plan's findings that the summary includes, so that a message needn't repeat them.
+	Said []string `json:"said,omitempty"`
 	// Found is the verdict as data, of an operation that says what it wants.
 	Found state.Verdict `json:"found,omitzero"`
 	// Unseen is true while Waiting for a node that can't be asked: if that lasts, the effect

@@ -57,8 +57,8 @@ func extentLines(card *card, plan model.Plan) []string {
 	if plan.Updates.NamesCVEs() {
 		lines[0] = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + lines[0])
 	}
-	if slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(plan.Brief.What, name) }) {
-		lines = append(lines, "• "+prose.UpToThree(slices.Compact(names)))
+	if names = slices.Compact(names); prose.AreCounted(names) { // The question has only their number.
+		lines = append(lines, "• "+prose.UpToThree(names))
 	}
 	return lines
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slack-go/slack"
@@ -161,7 +160,7 @@ func addFindings(card *card, r runs.Run, approved bool) {
 	}
 	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f model.Finding) bool {
 		warned := f.Level != model.Stop && (approved || !r.State.Final())
-		said := r.Verdict != nil && strings.Contains(r.Verdict.Summary, f.Text)
+		said := r.Verdict != nil && slices.Contains(r.Verdict.Said, f.Text)
 		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
 	})
 	if len(found) > 0 {

@@ -38,6 +38,14 @@ const longestCompared = 64
 // Suggest returns " (did you mean X?)" with the known word nearest to typed,
 // or "".
 func Suggest(typed string, known []string) string {
+	if best := Nearest(typed, known); best != "" {
+		return fmt.Sprintf(" (did you mean %s?)", best)
+	}
+	return ""
+}
+
+// Nearest returns the known word of which typed may be a misspelling, or "".
+func Nearest(typed string, known []string) string {
 	best := ""
 	bestDistance := max(2, len(typed)/3) + 1
 	typed = strings.ToLower(typed)
@@ -50,8 +58,5 @@ func Suggest(typed string, known []string) string {
 			best, bestDistance = candidate, distance
 		}
 	}
-	if best == "" {
-		return ""
-	}
-	return fmt.Sprintf(" (did you mean %s?)", best)
+	return best
 }

@@ -81,7 +81,8 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	}
 	n, err := instances(c, rs)
 	if err != nil {
-		p.Findings.Stop(err.Error(), model.Advise("Let the login user run %s there, or leave out --first.", model.Typed("sudo -n docker ps")))
+		p.Findings.Add(model.Finding{Level: model.Stop, Text: err.Error(), Nodes: model.Cluster{Nodes: c.NodesWith("dea")}.NodeNames(),
+			Fix: model.Advise("Let the login user run %s there, or leave out --first.", model.Typed("sudo -n docker ps"))})
 	}
 	p.Note(factInstances, strconv.Itoa(n))
 	dea := p.Roles[i].Node

@@ -85,7 +85,8 @@ func checkNewExclusions(p *model.Plan, c model.Cluster, w work, rs model.Results
 	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
 		// A pattern such as libc6:amd64 can't be matched without the node's architecture, so a node that wasn't read stops the plan.
 		if excludesByArchitecture(c, n.listedName) && !n.Described {
-			p.Findings.Stop(n.unknown())
+			clause, fix := n.unknown()
+			p.Findings.StopAt(n.listedName, clause, fix)
 			return
 		}
 		for _, planned := range w[n.listedName] {

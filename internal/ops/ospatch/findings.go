@@ -17,7 +17,8 @@ func checkNodes(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
 		switch {
 		case len(n.Problems) > 0:
-			p.Findings.Stop(explain(c, n.Problems[0], n.name()))
+			clause, fix := explain(c, n.Problems[0], n.name())
+			p.Findings.StopAt(n.listedName, clause, fix)
 		case n.Lock != "":
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: model.Advise("alsbot waits a few minutes for it, then stops.")})

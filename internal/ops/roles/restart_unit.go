@@ -100,7 +100,8 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		why, fix := whyNotRestart(c, host, look, u)
 		switch {
 		case look.Unread != "":
-			p.Findings.Stop("The services of "+host+" can't be read: "+look.Unread, model.Advise("Check that host, or add --skip %s.", host))
+			p.Findings.StopAt(host, "The services of "+host+" can't be read: "+look.Unread,
+				model.Advise("Check that host, or add --skip %s.", host))
 		case !u.Exists():
 		case why != "":
 			p.Findings.Stop("A restart of "+name+" on "+host+" "+why, fix.NeedingOtherWords())

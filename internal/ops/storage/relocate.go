@@ -256,7 +256,7 @@ func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model
 func placeFindings(probe model.Result, seen map[string]string, path, what string, quotas model.Typed) []model.Finding {
 	var out model.Findings
 	add := func(l model.Level, fix model.Advice, format string, args ...any) {
-		out = append(out, model.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix})
+		out = append(out, model.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix, Nodes: []string{probe.Node}})
 	}
 	who := model.NodeName(probe.Node)
 	switch seen["state"] {

@@ -39,7 +39,7 @@ type TargetArg struct{ Value, Word string }
 // is one.
 func (t TargetArg) Finding(probe model.Result, seen map[string]string, base string) (model.Finding, bool) {
 	stop := func(fix model.Advice, format string, args ...any) (model.Finding, bool) {
-		return model.Finding{Level: model.Stop, Text: fmt.Sprintf(format, args...), Fix: fix}, true
+		return model.Finding{Level: model.Stop, Text: fmt.Sprintf(format, args...), Fix: fix, Nodes: []string{probe.Node}}, true
 	}
 	who := model.NodeName(probe.Node)
 	if probe.Trouble != "" || probe.Exit != 0 || seen["dir"] == "" {

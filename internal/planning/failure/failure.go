@@ -52,6 +52,9 @@ func ExpectationOf(s model.Step) criterion {
 // Why says why the result of a step doesn't meet a criterion. failed is false if it does. That doesn't prove that the
 // step had its effect: only a new reading of the cluster does.
 func Why(r model.Result, by criterion) (f Cause, failed bool) {
+	stop := func(text string, fix model.Advice) model.Finding {
+		return model.Finding{Level: model.Stop, Text: text, Fix: fix, Nodes: []string{r.Node}}
+	}
 	if by.expect != nil {
 		reason, unmet := firstUnmet(*by.expect, r)
 		switch {
@@ -59,9 +62,9 @@ func Why(r model.Result, by criterion) (f Cause, failed bool) {
 			return Cause{}, false
 		case unmet.Else != "":
 			fix := model.Advice{Text: prose.Sentence(unmet.Fix)}
-			return Cause{Finding: model.Finding{Level: model.Stop, Text: reason, Fix: fix}, Reason: reason}, true
+			return Cause{Finding: stop(reason, fix), Reason: reason}, true
 		}
-		return Cause{Finding: model.Finding{Level: model.Stop, Text: by.subject + ": " + reason, Fix: r.Fix.AsSentence()}, Reason: reason}, true
+		return Cause{Finding: stop(by.subject+": "+reason, r.Fix.AsSentence()), Reason: reason}, true
 	}
 	text, fix := uncleanExit(r, by.command)
 	if text == "" && by.complete {
@@ -71,7 +74,7 @@ func Why(r model.Result, by criterion) (f Cause, failed bool) {
 		return Cause{}, false
 	}
 	_, asks := kato.Prompt(r.Output)
-	return Cause{Finding: model.Finding{Level: model.Stop, Text: text, Fix: fix}, AtPrompt: asks}, true
+	return Cause{Finding: stop(text, fix), AtPrompt: asks}, true
 }
 
 // Occurred is short for Why where the reason doesn't matter.

@@ -185,6 +185,7 @@ var RolesRun = Check{
 			// Roles that are only starting or stopping change by themselves, so an approval doesn't depend on that warning.
 			o.Volatile = probe.OnlyMoving(status)
 			if slices.ContainsFunc(status.Nodes(model.AnyRole), status.Silent) {
+				o.Nodes = slices.DeleteFunc(status.Nodes(model.AnyRole), func(node string) bool { return !status.Silent(node) })
 				o.Fix = probe.StatusAdvice(c, status).And(model.Advise("If a node is permanently gone, take it out of the cluster: run %s on the core.",
 					model.Typed("kato node remove --skip-detach IP")))
 			}
@@ -243,10 +244,11 @@ var NotInMaintenance = Check{
 // NoOtherJob checks the processes of a node, since kato has no lock. A run of
 // alsbot itself is no conflict: runs of one cluster wait for each other.
 var NoOtherJob = Check{
-	Key:  "kato-busy",
-	Name: "no other kato job is running there",
-	Why:  "kato has no lock, and two kato jobs at once interfere",
-	Fix:  model.Advise("Wait until it ends. To see who started it, run %s on NODE.", model.Typed("ps -ef")),
+	Key:    "kato-busy",
+	Name:   "no other kato job is running",
+	OnNode: true,
+	Why:    "kato has no lock, and two kato jobs at once interfere",
+	Fix:    model.Advise("Wait until it ends. To see who started it, run %s on NODE.", model.Typed("ps -ef")),
 	probes: func(_ model.Cluster, node string) []model.Step {
 		return []model.Step{probeJobs.Probe(node, []string{"ps", "-e", "-ww", "-o", "pid=", "-o", "args="}).Tolerated()}
 	},

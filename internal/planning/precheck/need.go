@@ -20,6 +20,8 @@ type Check struct {
 	Name string // Name states the precondition as a clause, such as "all roles are running".
 	Key  string // Key identifies the check's findings, and never changes.
 	Why  string // Why is a clause that says what would happen without the precondition.
+	// OnNode is true if the name says little without the nodes that were checked.
+	OnNode bool
 	// Fix is what to do if the check fails. In its text, NODE stands for the node and @CLUSTER for the cluster.
 	Fix model.Advice
 
@@ -121,7 +123,11 @@ func Probes(c model.Cluster, needs []Need) []model.Step {
 // Evaluate returns a finding for each need that isn't met, and the names of the checks that are met on all of their nodes.
 func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model.Finding, met []string) {
 	var unmet []string
+	nodes := map[string][]string{}
 	for _, n := range needs {
+		if n.OnNode {
+			nodes[n.Name] = append(nodes[n.Name], model.NodeName(n.Node))
+		}
 		if f, found := n.Finding(c, rs); found {
 			findings = append(findings, f)
 			unmet = append(unmet, n.Name)
@@ -130,21 +136,20 @@ func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model
 			met = append(met, n.Name)
 		}
 	}
-	return findings, slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
+	met = slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
+	for i, name := range met {
+		if on := prose.Unique(nodes[name]); len(on) > 0 {
+			met[i] += " on " + prose.List(on)
+		}
+	}
+	return findings, met
 }
 
-// Apply adds a finding to the plan for each need that is not met, and one note that names those that are. In the note, the
-// word "there" at the end of a check's name becomes the list of nodes.
+// Apply adds a finding to the plan for each need that is not met, and one note that names those that are.
 func Apply(p *model.Plan, c model.Cluster, needs []Need, rs model.Results) {
 	findings, met := Evaluate(c, needs, rs)
 	p.Findings = append(p.Findings, findings...)
-	var nodes []string
-	for _, n := range needs {
-		if node := model.NodeName(n.Node); strings.HasSuffix(n.Name, " there") && !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
-	}
 	if len(met) > 0 {
-		p.Notes = append(p.Notes, "Checked: "+strings.ReplaceAll(strings.Join(met, "; "), " there", " on "+prose.List(nodes))+".")
+		p.Notes = append(p.Notes, "Checked: "+strings.Join(met, "; ")+".")
 	}
 }

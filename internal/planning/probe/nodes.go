@@ -1,9 +1,7 @@
 package probe
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
@@ -61,12 +59,13 @@ func MergeUnreachable(p *model.Plan, c model.Cluster, checks model.Results) {
 	if len(nodes) == 0 {
 		return
 	}
-	var quoted []string
+	isSilent := map[string]bool{}
 	for _, node := range nodes {
-		quoted = append(quoted, regexp.QuoteMeta(node))
+		isSilent[node] = true
 	}
-	anyNode := regexp.MustCompile(`\b(` + strings.Join(quoted, "|") + `)\b`)
-	about := func(f model.Finding) bool { return anyNode.MatchString(f.Text) }
+	about := func(f model.Finding) bool {
+		return slices.ContainsFunc(slices.Concat(f.Subjects, f.Nodes), func(node string) bool { return isSilent[node] })
+	}
 	if !slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Level == model.Stop && about(f) }) {
 		return
 	}

@@ -209,7 +209,8 @@ func nextStep(r runs.Run, rows []Row) (next model.Advice) {
 		if own := row.verdict.Next.Specific(); !own.Empty() && row.State == rows[0].State {
 			next = own.Ended()
 			next.Reword = false
-			if !strings.Contains(own.Text, row.Cluster) {
+			namesCluster := func(command string) bool { return slices.Contains(strings.Fields(command), row.Cluster) }
+			if !slices.ContainsFunc(own.Commands, namesCluster) {
 				next.Text = row.Cluster + ": " + next.Text
 			}
 			break

@@ -128,10 +128,15 @@ func OnOff(on bool) string {
 
 // NameOrCount names up to three things, if that is short, and else counts them.
 func NameOrCount(names []string, noun string) string {
-	if named := english.WordSeries(names, "and"); len(names) == 1 || len(names) <= 3 && len(named) <= 60 {
-		return named
+	if AreCounted(names) {
+		return Count(len(names), noun)
 	}
-	return Count(len(names), noun)
+	return english.WordSeries(names, "and")
+}
+
+// AreCounted reports whether NameOrCount gives only the number of some things.
+func AreCounted(names []string) bool {
+	return len(names) > 3 || (len(names) > 1 && len(english.WordSeries(names, "and")) > 60)
 }
 
 // SentenceKeeping is Sentence for a text that may begin with one of some names. A host's name keeps its spelling.

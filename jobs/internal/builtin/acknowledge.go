@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"alsbot/internal/machine"
@@ -22,17 +21,9 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: model.Chang
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
 	Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
-	Detail: "If alsbot can't tell whether a run finished, the run is `lost` and blocks the cluster's queue. " +
-		"Check the cluster first: `status` and `history` show what happened. Then acknowledge the run to unblock the queue.\n" +
-		"You can also acknowledge a run in these cases:\n" +
-		"- Its node has been unreachable for 10 minutes. " +
-		"alsbot then gives up on the run, but the command may still be running there.\n" +
-		"- It started a change and didn't succeed. " +
-		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
-		"you acknowledge it.\n" +
-		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it.",
+	Detail:  acknowledgeDetail("history"),
 	AdaptToHosts: func(op *model.Operation) {
-		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1) +
+		op.Detail = acknowledgeDetail("output ID") +
 			"\n- A host has lost a service in it. The host's present services then count as normal." +
 			"\n- It is a procedure that has left a host out."
 	},
@@ -162,4 +153,17 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 	})
 	return reply.Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()),
 		Public: true}, ok, err
+}
+
+// acknowledgeDetail returns the help for all kinds of cluster. shows is a command that shows what a run has done.
+func acknowledgeDetail(shows string) string {
+	return "If alsbot can't tell whether a run finished, the run is `lost` and blocks the cluster's queue. " +
+		"Check the cluster first: `status` and `" + shows + "` show what happened. Then acknowledge the run to unblock the queue.\n" +
+		"You can also acknowledge a run in these cases:\n" +
+		"- Its node has been unreachable for 10 minutes. " +
+		"alsbot then gives up on the run, but the command may still be running there.\n" +
+		"- It started a change and didn't succeed. " +
+		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
+		"you acknowledge it.\n" +
+		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it."
 }

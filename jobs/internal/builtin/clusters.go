@@ -189,16 +189,21 @@ var dailyCommand = definition{effect: model.Read, op: model.Operation{
 	Name:    reply.Daily,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 30, Text: "the daily report"},
-	Detail: "Without a cluster, the report covers all clusters that you can see. " +
-		"alsbot checks each cluster for up to 30 seconds, and lists those that don't answer.\n" +
-		"Problems come first, with buttons. " +
-		"The details list every run, kato's commands that others ran, and the result of every scheduled time. " +
-		"They end with the hash of the newest audit log entry, which can later prove that no earlier entry was changed.\n" +
-		"To get the report every morning, add a schedule with `command: daily` and a channel. " +
-		"The details are then in the report's thread.",
+	Detail:  dailyDetail("every run, kato's commands that others ran,"),
 	Example: "daily",
 	AdaptToHosts: func(op *model.Operation) {
 		op.Summary = "report on the last day: backups, updates, health, runs, and what comes next"
-		op.Detail = strings.Replace(op.Detail, ", kato's commands that others ran,", "", 1)
+		op.Detail = dailyDetail("every run")
 	},
 }}
+
+// dailyDetail returns the help of `daily`. listed says which commands the report's details list.
+func dailyDetail(listed string) string {
+	return "Without a cluster, the report covers all clusters that you can see. " +
+		"alsbot checks each cluster for up to 30 seconds, and lists those that don't answer.\n" +
+		"Problems come first, with buttons. " +
+		"The details list " + listed + " and the result of every scheduled time. " +
+		"They end with the hash of the newest audit log entry, which can later prove that no earlier entry was changed.\n" +
+		"To get the report every morning, add a schedule with `command: daily` and a channel. " +
+		"The details are then in the report's thread."
+}

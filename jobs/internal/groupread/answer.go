@@ -133,7 +133,7 @@ func (a answer) row() *model.Verdict {
 	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
 	d.OS = nil // It has an entry for each node.
 	if d.CVE != nil {
-		hasFigures = namesEachNode(*d.CVE, printed.Printable(v.Summary, maxRow))
+		hasFigures = namesEachNode(*d.CVE) && len(v.Summary) <= maxRow
 		d.CVE = &model.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts}
 	}
 	row := &model.Verdict{Outcome: model.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
@@ -151,11 +151,11 @@ func (a answer) row() *model.Verdict {
 	return row
 }
 
-// namesEachNode reports whether a summary leaves no doubt about any node's answer: it names the nodes of all answers but one.
-func namesEachNode(reading model.CVEReading, summary string) bool {
+// namesEachNode reports whether a reading's summary leaves no doubt about any node: it names the nodes of all answers but one.
+func namesEachNode(reading model.CVEReading) bool {
 	counted := 0
 	for _, nodes := range reading.Nodes {
-		if slices.ContainsFunc(nodes, func(node string) bool { return !strings.Contains(summary, node) }) {
+		if prose.AreCounted(nodes) {
 			counted++
 		}
 	}
