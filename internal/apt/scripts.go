@@ -58,7 +58,7 @@ func ReadCommand(scope Scope, exclude []string, names ...string) []string {
 // Stage says how far InstallCommand goes.
 type Stage string
 
-// Each stage first checks that apt would install exactly the versions that are missing, and that there is room for them.
+// Check and Install first make sure that apt would install exactly the versions that are missing, and that there is room for them.
 const (
 	Check    Stage = "check"    // changes nothing, and doesn't wait for dpkg's lock
 	Download Stage = "download" // is safe to end at any time

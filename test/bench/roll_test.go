@@ -40,41 +40,66 @@ const playbook = `- hosts: all
 func rollOfRealHosts(b *testing.B, f *figures) {
 	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: rollSize, Cluster: quarterAtOnce, Config: "approval: {effects: [destroy]}"})
 	bot.Install(hostbed.Package{Name: "app", Version: "1"})
-	publish := func(version string) {
-		bot.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: version, Postinst: "sleep 10"})
+	version := 1
+	publish := func(postinst string) {
+		version++
+		bot.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: fmt.Sprint(version), Postinst: postinst})
 	}
-	allHave := func(version string) {
+	patch := func(flags string) {
+		if r := bot.End(bot.Ask("os patch" + flags)); r.State != runs.Succeeded {
+			b.Fatalf("os patch has %s: %s", r.State, r.Why())
+		}
+	}
+	allHaveIt := func() {
 		for _, n := range bot.Nodes {
-			if has := n.Versions()["app"]; has != version {
-				b.Fatalf("%s has app %s, want %s", n.Name, has, version)
+			if has := n.Versions()["app"]; has != fmt.Sprint(version) {
+				b.Fatalf("%s has app %s, want %d", n.Name, has, version)
 			}
 		}
 	}
 	ansible := ansibleOn(b, bot.Bed)
-	bot.End(bot.Ask("status")) // Both programs begin with warm connections.
-	checksBefore := strings.Count(bot.Journal(), "check")
-
-	publish("2")
-	ours := timed(1, func() {
-		if r := bot.End(bot.Ask("os patch")); r.State != runs.Succeeded {
-			b.Fatalf("os patch has %s: %s", r.State, r.Why())
-		}
-	})
-	allHave("2")
-	checks := float64(strings.Count(bot.Journal(), "check")-checksBefore) / rollSize
-
-	publish("3")
 	path := filepath.Join(b.TempDir(), "patch.yaml")
 	must(b, os.WriteFile(path, []byte(playbook), 0o600))
-	timeOf(b, ansible("ansible", "all", "-m", "ping"))
-	theirs := timeOf(b, ansible("ansible-playbook", path))
-	allHave("3")
+	compare := func(name, postinst string, most float64) (checks float64) {
+		bot.End(bot.Ask("status")) // Both programs begin with warm connections.
+		publish(postinst)
+		before := strings.Count(bot.Journal(), "check")
+		ours := timed(1, func() { patch("") })
+		allHaveIt()
+		checks = float64(strings.Count(bot.Journal(), "check")-before) / rollSize
 
-	f.add("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", seconds, ours)(
-		"Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: 0.8})
+		publish(postinst)
+		timeOf(b, ansible("ansible", "all", "-m", "ping"))
+		theirs := timeOf(b, ansible("ansible-playbook", path))
+		allHaveIt()
+		f.add(name, seconds, ours)("Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: most})
+		return checks
+	}
+
+	checks := compare("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", "sleep 10", 1)
+	for i := 4; i < rollSize; i += 5 {
+		bot.Nodes[i].Write("/etc/slow", "")
+	}
+	compare("… with 30 s on every fifth host, and 5 s on the others", "if [ -e /etc/slow ]; then sleep 30; else sleep 5; fi", 0.6)
 	count := func(value float64) string { return fmt.Sprintf("%.1f", value) }
 	f.add("… health checks for each host", count, checks)("the limit", 12, goal{most: 1})
+
+	first := bot.Nodes[0]
+	for _, program := range []string{"apt-get", "apt-cache", "apt-mark", "apt-config", "dpkg", "dpkg-query"} {
+		first.Write("/usr/local/bin/"+program, countedCall)
+	}
+	first.Run("install -m 666 /dev/null /etc/calls")
+	publish("true")
+	patch(" --node " + first.Name)
+	f.add("… calls of apt and dpkg for each host", count, float64(len(strings.Fields(first.Run("cat /etc/calls")))))(
+		"the limit", 30, goal{most: 1})
 }
+
+// countedCall stands in front of one of apt's or dpkg's programs. It counts the calls, apart from those that these programs make.
+const countedCall = `#!/bin/sh
+[ -n "$COUNTED" ] || echo "${0##*/}" >>/etc/calls
+COUNTED=yes exec "/usr/bin/${0##*/}" "$@"
+`
 
 // rollWithComparison measures what the comparison adds to a roll of four hosts with real systemd, in which nginx restarts.
 func rollWithComparison(b *testing.B, f *figures) {

@@ -2,12 +2,13 @@
 # new. $1 is "check", which changes nothing, "download", which is safe to end, or "install".
 mode=$1
 shift
-approved=$*
+approved=$* waited=''
 
 # Waits for as long as the node's DPkg::Lock::Timeout says, or else for five minutes.
 wait_for_lock() {
   holder=$(lock_holder)
   [ -n "$holder" ] || return 0
+  waited=yes
   echo "Waiting for dpkg's lock, which process $holder holds."
   patience=$(apt-config shell seconds DPkg::Lock::Timeout | sed -n "s/^seconds='\([0-9][0-9]*\)'$/\1/p")
   deadline=$(($(date +%s) + ${patience:-300}))
@@ -50,8 +51,12 @@ require_same_plan() {
   [ -z "$differing" ] || stop differs $differing
 }
 
+# The plan has just been checked, and the installation checks it again. So this asks apt only if it has a reason for doubt.
 download() {
+  [ -z "$waited" ] || { require_same_plan; check_room 1 $missing; } || return
   out=$(unlocked apt-get --download-only $flags install $missing) && return
+  require_same_plan
+  check_room 1 $missing || return
   printf '%s\n' "$out"
   gone=$(printf '%s\n' "$out" | sed -n 's/.*Failed to fetch [^ ]*\/\([^/_ ]*\)_[^/ ]*  *\(404\|File not found\).*/\1/p')
   [ -z "$gone" ] || stop gone $gone
@@ -115,11 +120,10 @@ fi
 if left=$(unfinished); then stop $left; fi
 find_missing
 if [ -n "$missing" ]; then
-  require_same_plan
   case $mode in
-    check) check_room 1 $missing || exit ;;
-    download) check_room 1 $missing && download || exit ;;
-    install) check_room 0 $missing && install_missing || exit ;;
+    check) require_same_plan; check_room 1 $missing || exit ;;
+    download) download || exit ;;
+    install) require_same_plan; check_room 0 $missing && install_missing || exit ;;
   esac
 fi
 say end

@@ -52,7 +52,7 @@ lacking() {
 # versions. It fails if the last simulation, which is in $trial, has failed.
 add_needed() {
   while :; do
-    trial=$(simulate $wanted)
+    tried='' trial=$(simulate $wanted)
     status=$? more=''
     needed="$(lacking) $(versions "$trial" | sed 's/=.*//' | tr '\n' ' ')"
     for version in $absent; do

@@ -8,7 +8,7 @@
 mode=$1 exclude=$2
 shift 2
 case $1 in --never-restart=*) never=${1#*=}; shift ;; esac
-named=$*
+named=$* tried=''
 
 # apt leaves the node's own architecture out of a package's name, and so does $named.
 if [ "$mode" != like ]; then named=$(echo " $named " | sed -E "s/:($native|all) / /g"); fi
@@ -179,7 +179,12 @@ obstacle() {
 # package is the reason, it sets $why.
 possible() {
   why=''
-  trial=$(simulate "$@") || return 1
+  # The plan usually has the very versions that were tried last.
+  if [ "$*" != "$tried" ]; then
+    tried=''
+    trial=$(simulate "$@") || return 1
+    tried=$*
+  fi
   for version in $(versions "$trial"); do
     if excluded "${version%%=*}"; then why=needs-excluded; return 1; fi
   done
