@@ -23,10 +23,17 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	machines, err := machinestore.States(tx, in.Name)
 	list := openitem.List{Cluster: in.Name, Hosts: in.IsHosts()}
 	heads := map[string]runs.Run{"": {}}
-	for _, item := range machines.Items(in.HostNames(), in.Roll.Ignore) {
+	items := machines.Items(in.HostNames(), in.Roll.Ignore)
+	ofCluster, _, unread := machinestore.ClusterItems.Get(tx, in.Name)
+	err = errors.Join(err, unread)
+	for _, item := range ofCluster {
+		if item.Kind == machine.Suspect {
+			items = append(items, machine.Shown{Node: item.Victim, Item: item.Item})
+		}
+	}
+	for _, item := range items {
 		run, known := heads[item.Run]
 		if !known {
-			var unread error
 			run, _, unread = runs.Head(tx, item.Run)
 			err = errors.Join(err, unread)
 			heads[item.Run] = run
@@ -44,6 +51,9 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		item.ByHand = item.ByHand || byHand(cfg, in, item.Node, item.Item)
 		if run.ID != "" && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
 			item.CatchUp = ""
+		}
+		if item.Kind == machine.Drained && run.ID != "" {
+			noteDrainer(cfg, in, run.Request.Cluster, &item)
 		}
 		if item.Run != "" && !mayQuote(cfg, in, run) {
 			item.RunText = ""
@@ -78,13 +88,7 @@ func byHand(cfg *config.Config, in config.Cluster, node string, item machine.Ite
 
 // neverReboots reports whether os.never_reboot lists a node under any of its names.
 func neverReboots(cfg *config.Config, node machine.Name) bool {
-	names := []machine.Name{node}
-	for _, own := range cfg.Machines().Of(node.Cluster) {
-		if own.Node == node.Node {
-			names = cfg.Machines().Names(own.ID)
-		}
-	}
-	return slices.ContainsFunc(names, func(name machine.Name) bool {
+	return slices.ContainsFunc(namesOf(cfg, node), func(name machine.Name) bool {
 		in, _ := cfg.Cluster(name.Cluster)
 		return slices.Contains(in.OS.NeverReboot, name.Node)
 	})
@@ -140,9 +144,13 @@ func (c Cluster) hasItemOf(run string, kind machine.Kind) bool {
 	return slices.ContainsFunc(c.items().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
 }
 
-// unfinishedConcerns returns the changes that haven't finished, or have left a host out.
+// unfinishedConcerns returns the changes that haven't finished, have left a host out, or have made an update suspect.
 func (c Cluster) unfinishedConcerns() concerns {
-	return asOne(slices.Concat(itemConcerns(c.items(), machine.Unfinished, Change), itemConcerns(c.items(), machine.LeftOut, Change)))
+	var list concerns
+	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
+		list = append(list, itemConcerns(c.items(), kind, Change)...)
+	}
+	return asOne(list)
 }
 
 // oldCodeConcerns returns the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.

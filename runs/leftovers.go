@@ -16,13 +16,13 @@ import (
 // unfinishedFor is how long an unfinished change is reported if nobody acknowledges it.
 const unfinishedFor = 7 * 24 * time.Hour
 
-// recordLeftovers records what a finished run leaves on its cluster: a partial change, hosts that it left out, and roles with old
-// code. A run that found nothing to do counts as a success.
+// recordLeftovers records what a finished run leaves on its cluster: a partial change, hosts that it left out, roles with old
+// code, and suspect updates. A run that found nothing to do counts as a success.
 func recordLeftovers(tx store.Tx, r *Run) error {
 	if r.Effect == model.Read || r.Request.Dry || r.Request.Cluster == "" {
 		return nil
 	}
-	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r))
+	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r), recordSuspects(tx, r))
 }
 
 // clusterItem returns the item that the run leaves on its cluster if it doesn't finish.
@@ -109,7 +109,7 @@ func (r Run) Unfinished() bool {
 func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {
 	items, _, err := machinestore.ClusterItems.Get(tx, cluster)
 	for _, item := range items {
-		if !now.Before(item.Expires) {
+		if item.Kind == machine.Suspect || !now.Before(item.Expires) {
 			continue
 		}
 		r, _, unread := records.Get(tx, item.Run)

@@ -212,8 +212,8 @@ func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {
 	return open, err
 }
 
-// EndedBefore returns the runs that ended before limit, oldest first and no more than most. It leaves out lost runs that nobody has
-// acknowledged.
+// EndedBefore returns the runs that ended before limit, oldest first and no more than most. It leaves out the runs that people
+// still have to be able to acknowledge: lost ones, and those whose updates are suspect.
 func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (old []Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		var bad error
@@ -222,8 +222,9 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 				return false
 			}
 			r, ok, err := records.Get(tx, id)
-			bad = err
-			unacknowledged := r.State == Lost && r.Settled == nil
+			hasSuspects, unread := r.hasSuspects(tx)
+			bad = errors.Join(err, unread)
+			unacknowledged := hasSuspects || (r.State == Lost && r.Settled == nil)
 			if ok && r.State.Final() && r.Ended.Before(limit) && !unacknowledged {
 				old = append(old, r)
 			}

@@ -129,6 +129,8 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 	}
 	follow := func(kind machine.Kind, before, after bool) {
 		switch {
+		case after && !before && kind == machine.Drained:
+			r.noteDrain(record, node)
 		case after && !before:
 			record.Open(r.owedItem(kind))
 		case before && !after: // The step has turned out never to have begun. What was open before the run stays open.
@@ -161,8 +163,27 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 		}
 	}
 	if now.InService && !was.InService {
-		record.Close(machine.Drained)
+		record.CloseIf(r.undrains)
 	}
+}
+
+// undrains reports whether the run's undrain steps end an item.
+func (r *Run) undrains(item machine.Item) bool {
+	return item.Kind == machine.Drained && !slices.Contains(r.Cluster.ForeignDrains, item.Run)
+}
+
+// noteDrain records that the run has drained a node. If the node was drained already, the item keeps its age, and what is known of
+// the node's health at that time.
+func (r *Run) noteDrain(record *machine.Record, node string) {
+	item := r.owedItem(machine.Drained)
+	item.WasUnwell = slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unwell && s.Step.Turn.Node == node })
+	if i := slices.IndexFunc(record.Items, r.undrains); i >= 0 {
+		old := record.Items[i]
+		item.Since = old.Since
+		item.WasUnwell = old.WasUnwell || (item.WasUnwell && old.Command != item.Command)
+	}
+	record.CloseIf(r.undrains)
+	record.Open(item)
 }
 
 // baselineOf returns the baseline that the run has taken of a host, or nil.

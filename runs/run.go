@@ -263,7 +263,9 @@ type StepRecord struct {
 	// Watched is when alsbot last attended to a step that waits. After a longer absence than ten minutes, such a step is Late too.
 	Watched time.Time   `json:"watched,omitzero"`
 	Reboot  turn.Reboot `json:"reboot,omitzero"`
-	// LeftOut is set in the first step of a turn that a roll has passed over, because its host didn't answer. That is no failure.
+	// Unwell is set in the first step of a turn whose node was unhealthy before.
+	Unwell bool `json:"unwell,omitempty"`
+	// LeftOut is set in the first step of a turn that a roll has passed over, and in a download that has led to that. That is no failure.
 	LeftOut bool `json:"left_out,omitempty"`
 	// Services is what alsbot has found out about a plain host's services in a step of a roll.
 	Services baseline.Check `json:"services,omitzero"`

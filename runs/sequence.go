@@ -35,12 +35,20 @@ type Place struct {
 	// At and Asked are the sequence's --at and the time of its request. They give the run its place in a night.
 	At    time.Time `json:"at,omitzero"`
 	Asked time.Time `json:"asked,omitzero"`
+	// Early is true if the run was requested before its turn, and waits for the clusters before it.
+	// Unattended is true if it was requested when one of those had succeeded.
+	Early      bool `json:"early,omitempty"`
+	Unattended bool `json:"unattended,omitempty"`
 }
 
 // String returns the place as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
 func (p Place) String() string {
 	text := fmt.Sprintf("%d of %d in @%s", p.Nth, p.Of, p.Group)
 	switch {
+	case p.Early && p.After != "":
+		return text + "; it follows @" + p.After
+	case p.Early:
+		return text + "; it follows the cluster before it"
 	case p.After != "":
 		return text + "; @" + p.After + " has succeeded"
 	case p.Nth > 1:

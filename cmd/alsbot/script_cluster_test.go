@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -19,6 +20,8 @@ func applySceneArg(o *scene.Options, word string) string {
 		o.Fresh = true
 	case "hosts":
 		o.OnlyWeb = true
+	case "size":
+		o.WebSize, _ = strconv.Atoi(value)
 	case "web":
 		o.Web = true
 	case "foreign":

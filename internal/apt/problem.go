@@ -26,6 +26,12 @@ const (
 	unreadable  = "unreadable"
 )
 
+// IsOfTheNode reports whether the node answers, and its apt doesn't work. It is false if only the planned versions are in doubt.
+func (p Problem) IsOfTheNode() bool {
+	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
+		"lock", "full", "download"}, p.Kind)
+}
+
 // problemOf reads "KIND DETAIL". An installation prints its output as it comes, so its error is looked up there.
 func problemOf(line string, output []byte) Problem {
 	kind, detail, _ := strings.Cut(line, " ")

@@ -1,10 +1,12 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/suspect"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -52,7 +54,7 @@ func (q question) contactBy() time.Time {
 		return time.Time{}
 	case q.Moment == AfterHooks:
 		return lastEnd(r.Steps).Add(StartBy - blip) // The command must still be in time afterwards.
-	case !q.Reading.CoreDown && (q.Moment == Approved || q.Queue.Behind > 0):
+	case !q.Reading.CoreDown && (q.Moment == Approved || q.Queue.Behind > 0 || q.Reading.CanGoOn):
 		until = since.Add(blip)
 	// A scheduled backup waits at least as long as its schedule may catch up on a missed time.
 	case scheduled && q.Backup:
@@ -78,15 +80,20 @@ func (q question) samePlan() *Answer {
 	diff := model.InSentences(model.Differences(shown, current))
 	_, stopped := current.Stopped()
 	timed := !q.run.At.IsZero()
+	if hosts := model.NewlyLeftOut(shown, current); q.Moment == AfterHooks && len(hosts) > 0 { // The run already has its steps.
+		diff = cmp.Or(diff, "it would now leave out "+prose.Series(hosts))
+	}
 	switch {
 	case diff == "":
 		return nil
+	case q.Moment == Queued && suspect.Stops(current): // The new plan fails the run, and names the way on.
+		return wait(NewPlan, q.now, "")
 	case q.Moment == AfterHooks:
 		return q.end(runs.Failed, "the cluster changed while the hooks ran: "+diff)
 	case q.Moment == Approved && shown.Nothing != "" && !stopped: // What there is to do is decided when the run is due.
 		return nil
 	// If the shown plan had nothing to do, its approval covers new work only for a command that brings service back (Resumes).
-	case q.Moment == Queued && timed && current.Nothing != "" && !stopped,
+	case q.Moment == Queued && !TimeOf(q.run).IsZero() && current.Nothing != "" && !stopped,
 		shown.Nothing != "" && (!q.approved() || q.Resumes && !stopped):
 		return wait(NewPlan, q.now, "")
 	case q.approved():

@@ -52,6 +52,8 @@ type Queue struct {
 	Behind int  // how many runs stand behind it
 	// Ahead has, for a run with --at, the runs that stood ahead of it when it joined, as they are now and in their order.
 	Ahead []runs.Run
+	// Neighbour is a run of another queue that keeps this one from being Free. One of the two restarts a host that the other's roll needs.
+	Neighbour string
 	// MissedTurn is when the run's turn came, if alsbot was down then.
 	MissedTurn time.Time
 	// LastChange is the ID of the run that was the last to change the cluster.
@@ -79,6 +81,7 @@ type Reading struct {
 	// NoContact says which node didn't answer, if that may be why there is no plan or another plan.
 	NoContact string
 	CoreDown  bool // The node that didn't answer is the core.
+	CanGoOn   bool // The plan leaves that node out.
 }
 
 // Windowed reports whether a run may start only in its cluster's maintenance windows.

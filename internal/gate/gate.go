@@ -31,13 +31,15 @@ const (
 var rules = []rule{
 	{GlassAllowed, Request, question.glassAllowed},
 	{TimeInWindow, Request, question.timeInWindow},
-	{LeadersSucceeded, Planning | Queued | Forecast, question.leadersSucceeded},
+	{LeadersSucceeded, Planning | Asking | Approved | Queued | Forecast, question.leadersSucceeded},
 	{NightInOrder, Queued, question.nightInOrder},
 	{TakesItsPlace, Queued, question.takesItsPlace},
 	{InTime, Planning | Asking | Approved | Queued | Started, question.inTime},
 	{StepInTime, Step, question.stepInTime},
 	{NoTwinRan, Asking | Approved | Queued | Forecast, question.noTwinRan},
 	{NoFailureBefore, Planning | Queued | Forecast, question.noFailureBefore},
+	{WayOutIsPlanned, Queued | Forecast, question.wayOutIsPlanned},
+	{NotOvertaken, Queued, question.notOvertaken},
 	{SameName, Queued | Forecast, question.sameName},
 	{TimeHasCome, Queued, question.timeHasCome},
 	{WindowOpen, Queued | AfterHooks, question.windowOpen},
@@ -58,13 +60,15 @@ type Rule string
 const (
 	GlassAllowed     Rule = "only what the config lists may break the glass"
 	TimeInWindow     Rule = "the time of --at lies in a window"
-	LeadersSucceeded Rule = "a schedule that takes one cluster at a time stops at the first failure"
+	LeadersSucceeded Rule = "what takes one cluster at a time stops at the first failure"
 	NightInOrder     Rule = "the commands of a night run in their order on each cluster"
 	TakesItsPlace    Rule = "a run that is due joins the queue"
 	InTime           Rule = "nothing starts long after its turn has come"
 	StepInTime       Rule = "no role stops long after the step before"
 	NoTwinRan        Rule = "the same act is not repeated unseen"
 	NoFailureBefore  Rule = "a planned restart doesn't follow a failure"
+	WayOutIsPlanned  Rule = "a night stops nothing that it won't start again"
+	NotOvertaken     Rule = "nothing stops or restarts after its night has ended"
 	SameName         Rule = "the cluster still has its name"
 	TimeHasCome      Rule = "nothing starts before its time"
 	WindowOpen       Rule = "what restarts or destroys needs an open window"
@@ -144,6 +148,7 @@ type Answer struct {
 
 	For      Need      // what a waiting run needs
 	Until    time.Time // when the wait is over, or is given up; zero if that isn't known. A forecast has when the run is due.
+	Behind   string    // the run of another queue that has to end first, or ""
 	Deadline time.Time // when a waiting run expires; zero means never
 
 	State runs.State // the state in which a run ends

@@ -28,10 +28,12 @@ const (
 // OpenFor returns how long a request for approval stays open from now. most is the config's limit.
 func OpenFor(r runs.Run, now time.Time, most time.Duration) time.Duration {
 	switch {
-	case r.At.IsZero():
+	case TimeOf(r).IsZero():
 		return most
 	case r.State == runs.Queued: // Only now, at its turn, the run has turned out to need approval.
-		return min(most, latest(r.At, now).Add(StartBy).Sub(now))
+		return min(most, latest(TimeOf(r), now).Add(StartBy).Sub(now))
+	case IsEarly(r): // Its turn may be long after that time.
+		return most
 	}
 	return min(most, r.At.Add(StartBy).Sub(now))
 }
@@ -87,10 +89,16 @@ func (q question) queueDeadline() (by time.Time, why string) {
 		return r.Queued.Add(StartBy), notInTime(r.Queued)
 	case !r.At.IsZero():
 		return q.timedDeadline()
+	case IsEarly(r) && q.Night.WaitsFor() != "": // Each of the runs that it waits for has its own limit.
 	case q.approved() || q.badWhenLate():
+		if due := latest(TimeOf(r), q.Night.lastEvent()); IsEarly(r) && due.After(since) {
+			since, what = due, "due"
+		}
 		holds := approvalHolds
 		if q.Windowed(r) {
 			holds += windowEvery
+		} else if IsEarly(r) && disrupts(r) && !q.Resumes {
+			holds = queueFor
 		}
 		return since.Add(holds), fmt.Sprintf("its turn didn't come within %.0f hours after it was %s", holds.Hours(), what)
 	}
@@ -127,12 +135,10 @@ func (q question) timedDeadline() (by time.Time, why string) {
 func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 	turn = due
 	if !q.run.Held.IsZero() { // The run has had to wait outside its queue for others of its night.
-		if q.Night.HasOpenEarlier() {
+		if q.Night.HasOpenEarlier() || q.Night.WaitsFor() != "" {
 			return turn, false
 		}
-		for _, e := range q.Night.Earlier {
-			turn = latest(turn, e.Run.Ended)
-		}
+		turn = latest(turn, q.Night.lastEvent())
 	}
 	for _, other := range q.Queue.Ahead {
 		left := other.Ended

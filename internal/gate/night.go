@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/model"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"
 )
@@ -13,8 +14,19 @@ import (
 type Night struct {
 	// Earlier has the commands of the same night that come before the run on its cluster, in their order.
 	Earlier []Earlier
-	// Leaders has the clusters that come before the run's cluster in a schedule with one_at_a_time, in their order.
+	// Later has the commands with the same --at that come after the run on its cluster.
+	Later []Later
+	// Leaders has the clusters that come before the run's cluster in a sequence, or in a schedule with one_at_a_time.
 	Leaders []Leader
+}
+
+// Later is a command that comes after a run in its night.
+type Later struct {
+	Run        runs.Run
+	Undecided  bool      // The command needs an approval that is neither given nor refused.
+	Unapproved bool      // Approvers were asked, and too few have approved.
+	Decided    time.Time // Decided is when its request was closed, if it had one.
+	Resumes    bool      // The command starts what the run stops, or ends the maintenance that the run begins.
 }
 
 // Earlier is a command that comes before a run in its night. If a sequence hasn't requested the command on this cluster, Run
@@ -24,9 +36,11 @@ type Earlier struct {
 	Backup bool // The command takes a backup.
 	// Pending is true if the command should run first, and isn't ahead in the queue. It waits for an approval, or for another cluster.
 	Pending bool
+	// Delayed is true if the command waits for its window, or for an earlier cluster that has long been unreachable.
+	Delayed bool
 }
 
-// Leader is how the same scheduled time stands on an earlier cluster of a group.
+// Leader is how the same command stands on an earlier cluster of a group.
 type Leader struct {
 	Open  bool      // The cluster's run hasn't ended, or hasn't been created yet.
 	Bad   string    // Bad is a clause that says why the cluster hasn't succeeded. It is "" if the cluster is open or has succeeded.
@@ -35,6 +49,17 @@ type Leader struct {
 
 // followBy is how long after the cluster before it a cluster of a schedule still begins. After that, nobody expects a change.
 const followBy = time.Hour
+
+// TimeOf returns the --at of a run, or that of the sequence which has requested it before its turn. Otherwise it is the zero time.
+func TimeOf(r runs.Run) time.Time {
+	if IsEarly(r) {
+		return r.Sequence.At
+	}
+	return r.At
+}
+
+// IsEarly reports whether a sequence has requested a run before its turn.
+func IsEarly(r runs.Run) bool { return r.Sequence != nil && r.Sequence.Early }
 
 // PlannedAt returns when a person or the config put a run into its night. The runs of a night have this order.
 func PlannedAt(r runs.Run) time.Time {
@@ -54,10 +79,81 @@ func (n Night) WaitsFor() string {
 			return fmt.Sprintf("run %s (`%s`), which was planned before it", e.Run.ID, e.Run.BriefWithoutTime())
 		}
 	}
+	for _, l := range n.Later {
+		if l.Undecided && (l.Resumes || !n.hasBegun()) {
+			return fmt.Sprintf("the approval of run %s (`%s`), which has the same time", l.Run.ID, l.Run.BriefWithoutTime())
+		}
+	}
 	if slices.ContainsFunc(n.Leaders, func(l Leader) bool { return l.Open }) {
 		return "the clusters before it in the group"
 	}
 	return ""
+}
+
+// hasBegun reports whether an earlier command of the night has started on the cluster.
+func (n Night) hasBegun() bool {
+	return slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.Started.IsZero() })
+}
+
+// lastEvent returns when the last thing happened for which a run of the night may have waited.
+func (n Night) lastEvent() (at time.Time) {
+	for _, e := range n.Earlier {
+		at = latest(at, e.Run.Ended)
+	}
+	for _, l := range n.Later {
+		at = latest(at, l.Decided)
+	}
+	for _, l := range n.Leaders {
+		at = latest(at, l.Ended)
+	}
+	return at
+}
+
+// ForResuming returns the night as it is for a run that brings service back. Once the night has begun on its cluster, no failure
+// on another cluster stops that run, and it waits only a little for the clusters before it.
+func (n Night) ForResuming(now time.Time) Night {
+	mayFollow := slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.State.Final() && !e.Delayed })
+	if !n.hasBegun() && !mayFollow {
+		return n
+	}
+	isPatient := now.Sub(Night{Earlier: n.Earlier}.lastEvent()) < StartBy
+	leaders := make([]Leader, len(n.Leaders))
+	for i, l := range n.Leaders {
+		leaders[i].Open = mayFollow || (l.Open && isPatient)
+	}
+	n.Leaders = leaders
+	n.Earlier = slices.DeleteFunc(slices.Clone(n.Earlier), func(e Earlier) bool { return e.Delayed })
+	return n
+}
+
+// wayOutIsPlanned ends a run that stops roles or begins maintenance, if the command that was to undo that won't run. It doesn't
+// count a command that somebody has typed again, or has cancelled although it could run.
+func (q question) wayOutIsPlanned() *Answer {
+	if q.Moment != Forecast && TimeOf(q.run).After(q.now) {
+		return nil
+	}
+	for _, l := range q.Night.Later {
+		r := l.Run
+		wontRun := r.State.Final() && r.State != runs.Succeeded && (r.State != runs.Cancelled || l.Unapproved) && !r.Mistyped()
+		replaced := slices.ContainsFunc(q.Night.Later, func(again Later) bool {
+			coversAll := again.Resumes && len(again.Run.Request.Args) == 0 && !again.Run.Request.Has(model.FlagNode)
+			return !again.Run.State.Final() && (coversAll || again.Run.BriefWithoutTime() == r.BriefWithoutTime())
+		})
+		if l.Resumes && wontRun && !replaced {
+			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to undo it, and %s", r.ID, r.BriefWithoutTime(), statewords.Of(r.State).Ended))
+		}
+	}
+	return nil
+}
+
+// notOvertaken ends the run of a sequence whose night has ended on its cluster without it. A run that needs a window may be that late.
+func (q question) notOvertaken() *Answer {
+	for _, l := range q.Night.Later {
+		if q.run.Sequence != nil && !q.Resumes && !l.Run.Started.IsZero() && (l.Resumes || (disrupts(q.run) && !q.Windowed(q.run))) {
+			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to follow it, and has already run", l.Run.ID, l.Run.BriefWithoutTime()))
+		}
+	}
+	return nil
 }
 
 // HasOpenEarlier reports whether an earlier command of the night has yet to end, so that the cluster may still change.
@@ -78,17 +174,23 @@ func (q question) nightInOrder() *Answer {
 	return wait(Others, time.Time{}, why)
 }
 
-// leadersSucceeded stops a schedule with one_at_a_time at the first cluster that hasn't succeeded. It also ends a run whose turn
-// came long ago.
+// leadersSucceeded stops a sequence, or a schedule with one_at_a_time, at the first cluster that hasn't succeeded. It also ends a run
+// whose turn came long ago.
 func (q question) leadersSucceeded() *Answer {
 	var turn time.Time
 	for _, l := range q.Night.Leaders {
+		if l.Bad != "" && q.run.Sequence != nil {
+			return q.end(runs.Void, l.Bad)
+		}
 		if l.Bad != "" {
 			return q.end(runs.Void, "the schedule takes one cluster at a time, and "+l.Bad)
 		}
 		turn = latest(turn, l.Ended)
 	}
-	hasWaitedForOthers := !q.run.Held.IsZero()
+	if !turn.IsZero() {
+		turn = q.Night.lastEvent()
+	}
+	hasWaitedForOthers := q.Moment&(Asking|Approved) == 0 && !q.run.Held.IsZero()
 	// A running alsbot puts a held run into its queue as soon as the run waits for nothing, not even for a window.
 	unattended := hasWaitedForOthers && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
 	if unattended && !turn.IsZero() && q.now.Sub(turn) > followBy {
@@ -137,7 +239,7 @@ func (q question) missingBackup() (backup runs.Run, missing bool) {
 			continue
 		}
 		replaced := slices.ContainsFunc(q.Night.Earlier[i+1:], func(later Earlier) bool {
-			return later.Run.Request.Operation == r.Request.Operation && later.Run.Asked.After(r.Ended)
+			return later.Run.Request.Operation == r.Request.Operation && !later.Run.Asked.Before(r.Ended)
 		})
 		if !replaced {
 			return r, true

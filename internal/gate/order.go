@@ -21,8 +21,8 @@ type Position struct {
 func PositionOf(r runs.Run, p Policy, schedule int) Position {
 	due := r.Asked
 	switch {
-	case !r.At.IsZero():
-		due = r.At
+	case !TimeOf(r).IsZero():
+		due = TimeOf(r)
 	case !r.Queued.IsZero(): // The run has waited for its window since then.
 		due = r.Queued
 	case !r.Slot.IsZero():
@@ -40,6 +40,9 @@ func Compare(a, b Position) int {
 func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 	if r.State == runs.Planned {
 		now = latest(now, r.Slot) // A forecast asks about a schedule's time that is still to come.
+	}
+	if IsEarly(r) {
+		now = latest(now, TimeOf(r))
 	}
 	if r.At.After(now) || !p.Windowed(r) || r.State == runs.Running { // A roll may outlast its window.
 		return latest(r.At, now)
@@ -88,10 +91,10 @@ func (q question) sameName() *Answer {
 
 // timeHasCome makes a run wait until the time of its --at.
 func (q question) timeHasCome() *Answer {
-	if !q.run.At.After(q.now) {
+	if !TimeOf(q.run).After(q.now) {
 		return nil
 	}
-	return wait(Time, q.run.At, "")
+	return wait(Time, TimeOf(q.run), "")
 }
 
 // timeInWindow ends a run that needs a maintenance window, if its --at is outside all windows.
@@ -124,7 +127,9 @@ func (q question) turnHasCome() *Answer {
 	if q.Queue.Free {
 		return nil
 	}
-	return wait(Turn, time.Time{}, "")
+	a := wait(Turn, time.Time{}, "")
+	a.Behind = q.Queue.Neighbour
+	return a
 }
 
 // announce says when a run that nothing stops is due. The windows may have changed since the request.
@@ -136,7 +141,7 @@ func (q question) announce() *Answer {
 	switch {
 	case !a.Until.After(q.now):
 		a.For = Turn
-	case a.Until.Equal(q.run.At) || a.Until.Equal(q.run.Slot):
+	case a.Until.Equal(TimeOf(q.run)) || a.Until.Equal(q.run.Slot):
 		a.For = Time
 	}
 	a.Asks = q.NeedsApproval && q.lacksVotes()

@@ -28,13 +28,14 @@ const (
 	Unfinished    Kind = "unfinished" // A change began on the machine, and didn't end with a healthy machine.
 	FailedService Kind = "service"    // A lasting service that alsbot has seen running has failed.
 	LeftOut       Kind = "left_out"   // A rolling procedure has passed the machine over.
+	Suspect       Kind = "suspect"    // The machine has failed after it got some versions or patches. This is an item of its cluster.
 	NeedsReboot   Kind = "reboot"
 	OldCode       Kind = "old_code" // Services or ALS roles run code that an update has replaced.
 	Updates       Kind = "updates"  // Security updates are waiting.
 )
 
 // Kinds lists the kinds of open item, the most urgent first.
-var Kinds = []Kind{Drained, Unfinished, FailedService, LeftOut, NeedsReboot, OldCode, Updates}
+var Kinds = []Kind{Drained, Unfinished, FailedService, LeftOut, Suspect, NeedsReboot, OldCode, Updates}
 
 // Item is something that a machine still needs.
 type Item struct {
@@ -50,6 +51,8 @@ type Item struct {
 	CatchUp string `json:"catch_up,omitempty"`
 	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
 	Owed bool `json:"owed,omitempty"`
+	// WasUnwell is true if the machine was already unhealthy when it was drained, so somebody else may have taken it out.
+	WasUnwell bool `json:"was_unwell,omitempty"`
 	// Subjects has the packages, services or roles that the item is about.
 	Subjects []string `json:"subjects,omitempty"`
 	// ALS is set if the item is about ALS roles. Package leftroles opens and closes those items.
@@ -62,6 +65,8 @@ type Item struct {
 	Blockers []string `json:"blockers,omitempty"`
 	// Unread is true if the machine only may lack security updates: Run has left it out, and nothing has read its updates since.
 	Unread bool `json:"unread,omitempty"`
+	// Unchecked is true if an update is suspect only because its run ended before the machine had passed.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// Remedy says what ends the old code of services. It is empty if `os patch` restarts at least one of them.
 	Remedy Remedy `json:"remedy,omitempty"`
 }
@@ -69,7 +74,7 @@ type Item struct {
 // Record is what a machine still needs. A machine without open items has the zero Record.
 type Record struct {
 	// Items has the most urgent item first. Each command or procedure that is unfinished has its own item, and so has each
-	// run that left ALS roles. The other kinds occur once.
+	// run that left ALS roles, and each cluster that has drained the machine. The other kinds occur once.
 	Items []Item `json:"items,omitempty"`
 	// Fixes has the clocks of the security fixes that don't run yet, the oldest first.
 	Fixes []Fix `json:"fixes,omitempty"`
@@ -132,16 +137,18 @@ func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
 	}
 }
 
-// ClusterItem is an unfinished change that belongs to a whole cluster, such as a restore that has failed.
+// ClusterItem is an unfinished change that belongs to a whole cluster, such as a restore that has failed, or a suspect update.
 type ClusterItem struct {
 	Item
+	// Victim is the node that has failed with a suspect update. The item stays if that node leaves the cluster.
+	Victim string `json:"victim,omitempty"`
 	// Operation, Target and Source say which later success ends the item. Target is "" for the whole cluster, and Source
 	// identifies the data of a run that replaces data.
 	Operation string `json:"operation"`
 	Target    string `json:"target,omitempty"`
 	Source    string `json:"source,omitempty"`
 	// Expires is when screens stop showing the item. It still keeps retention away from the backups that its run needs.
-	Expires time.Time `json:"expires"`
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // replaces reports whether an item takes the place of an older one.
@@ -151,6 +158,8 @@ func (item Item) replaces(old Item) bool {
 		return false
 	case item.ALS != nil:
 		return item.Run == old.Run && item.ALS.Node == old.ALS.Node
+	case item.Kind == Drained:
+		return item.Run == old.Run
 	case item.Kind == Unfinished, item.Kind == LeftOut:
 		return item.Command == old.Command || item.IsOfProcedure(old.Procedure)
 	}

@@ -82,6 +82,12 @@ type Cluster struct {
 	Starts time.Time `json:"starts,omitzero"`
 	// Scheduled is true if a schedule requested the run.
 	Scheduled bool `json:"scheduled,omitempty"`
+	// Unattended is true if a sequence has requested the run by itself, after an earlier cluster.
+	Unattended bool `json:"-"`
+	// Renewed is true if an earlier alsbot has planned the request, so that approvers are asked again if it does more now.
+	Renewed bool `json:"-"`
+	// ForeignDrains has the runs that have drained machines of this cluster in a way that this run's undrain steps don't undo.
+	ForeignDrains []string `json:"foreign_drains,omitempty"`
 	// Now is when it is planned, which may be days later; zero stands for Asked.
 	Now time.Time `json:"now,omitzero"`
 	// Planned is the plan that the run already has, if it is planned again; else nil. It is no part of a record.

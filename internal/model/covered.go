@@ -9,9 +9,11 @@ import (
 // Covers reports whether the run's sequence has already done its work on a node, through another cluster.
 func (c Cluster) Covers(node string) bool { return slices.Contains(c.Covered, c.StepNode(node)) }
 
+const factCovered = "covered"
+
 // CoveredFact tells approvers which nodes a plan leaves out, because its sequence has done them.
 func (c Cluster) CoveredFact() Fact {
-	return Fact{Key: "covered", Name: "done with an earlier cluster", Value: c.coveredNames()}
+	return Fact{Key: factCovered, Name: "done with an earlier cluster", Value: c.coveredNames()}
 }
 
 // AllCovered is the reason why a plan has nothing to do, if its sequence has done all its nodes.

@@ -65,6 +65,8 @@ type OSNode struct {
 	Fixes     machine.FixReading `json:"-"`
 	// Changed has the planned packages that the run has installed on the node. It is nil if the run can't tell.
 	Changed []string `json:"-"`
+	// Untouched has the planned packages that an installation is known to have left as they were.
+	Untouched []string `json:"-"`
 }
 
 // CVEReading says how far the fix of one CVE has come on each node.

@@ -94,3 +94,14 @@ func (p Plan) Stopped() (Finding, bool) {
 	}
 	return Finding{}, false
 }
+
+// IsSeen reports whether a person sees a warning about a subject before the run starts. People see only the first plan of their
+// own request, so a later plan must have had the warning before.
+func IsSeen(c Cluster, key, subject string) bool {
+	if c.Scheduled || c.Unattended {
+		return false
+	}
+	return c.Planned == nil || slices.ContainsFunc(c.Planned.Findings, func(f Finding) bool {
+		return f.Key == key && slices.Contains(f.Subjects, subject)
+	})
+}

@@ -23,6 +23,10 @@ func Differences(shown, now Plan) []string {
 	if align := Lookup(shown.Operation).AlignPlan; align != nil {
 		shown = align(shown, now)
 	}
+	if hosts := NewlyLeftOut(shown, now); len(hosts) > 0 {
+		shown = withoutHosts(shown, hosts)
+		now = withoutHosts(now, hosts)
+	}
 	shownFacts := shown.Facts
 	presentFacts := now.Facts
 	otherVersion := shown.Version != now.Version
@@ -31,6 +35,13 @@ func Differences(shown, now Plan) []string {
 		presentFacts = sharedFacts(shown.Facts, now.Facts)
 	}
 	diff := append(factDifferences(now.Operation, shownFacts, presentFacts), targetDifferences(shown.Targets, now.Targets)...)
+	if otherVersion && shown.Roll != nil && now.Roll != nil {
+		for _, node := range now.Roll.Ailing {
+			if !slices.Contains(shown.Roll.Ailing, node) && !slices.Contains(shown.Roll.Drained, node) {
+				diff = append(diff, "it includes "+NodeName(node)+", which is out of service")
+			}
+		}
+	}
 	if !otherVersion {
 		diff = append(diff, worseFindings(shown.Findings, now.Findings)...)
 		if shown.Backup != "" && now.Backup == "" {

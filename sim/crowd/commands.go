@@ -140,6 +140,8 @@ func (c *Crowd) install(h *Host, stage string, hasPackages bool) work {
 	switch {
 	case stage == "check" || !hasPackages:
 		return prints("apt:end\n")
+	case stage == "download" && h.Offline:
+		return work{end: func() (string, int) { return "apt:problem download E: Failed to fetch\n", 1 }}
 	case stage == "download":
 		begin := func() {
 			c.downloads++

@@ -39,6 +39,8 @@ type Host struct {
 
 	// SickAfterBoot and FailsToInstall make a turn fail.
 	SickAfterBoot, FailsToInstall bool
+	// Offline makes its download fail.
+	Offline bool
 	// InstallTakes replaces InstallTime, unless it is zero.
 	InstallTakes time.Duration
 

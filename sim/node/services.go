@@ -145,6 +145,15 @@ func (c *Cluster) StartService(ip, name string) error {
 	return d.start(c.disk.path(ip))
 }
 
+// StopService ends the process of a service of a node, as a person does who begins a repair.
+func (c *Cluster) StopService(ip, name string) error {
+	d, exists := daemonNamed(name)
+	if !exists {
+		return fmt.Errorf("a simulated node has no service %s", name)
+	}
+	return d.setMaps(c.disk.path(ip), nil)
+}
+
 // EndedServices returns the services of a node that have no process, because their restart has failed.
 func (c *Cluster) EndedServices(ip string) []string {
 	return slices.DeleteFunc(units(), func(unit string) bool { return !hasEnded(c.disk.path(ip), unit) })

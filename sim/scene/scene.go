@@ -55,6 +55,8 @@ type Options struct {
 	Stages bool
 	// Web adds the cluster @web of three plain hosts, with the channel #web. OnlyWeb makes it the only cluster.
 	Web, OnlyWeb bool
+	// WebSize gives @web another number of hosts.
+	WebSize int
 	// WebStaging adds @web-staging with its channel. It has one plain host, and needs no approval.
 	WebStaging bool
 	// Outsiders adds a guest and a person of another organization, who are in
@@ -128,7 +130,11 @@ func (s *Scene) nodes(o Options) (err error) {
 		}
 	}
 	if o.Web || o.OnlyWeb {
-		if s.Web, err = node.Start(node.Options{Dir: filepath.Join(o.Dir, "web"), Hosts: true, Pace: o.Pace}); err != nil || o.OnlyWeb {
+		web := node.Options{Dir: filepath.Join(o.Dir, "web"), Hosts: true, Pace: o.Pace}
+		for i := range o.WebSize {
+			web.Nodes = append(web.Nodes, node.Spec{IP: fmt.Sprint("web", i+1)})
+		}
+		if s.Web, err = node.Start(web); err != nil || o.OnlyWeb {
 			s.Cluster = s.Web
 			return err
 		}
@@ -282,7 +288,7 @@ func hostsConfig(cluster, role string, c *node.Cluster, channel string) string {
       drain: [{name: leave the pool, run: [touch, draining]}]
       healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5s}]
       undrain: [{name: join the pool, run: [rm, -f, draining]}]
-      observe: 1s
+      observe: 1s # This shortens each roll: the default is 30s.
 `
 }
 

@@ -20,9 +20,14 @@ func requestHeadline(r runs.Run, room int) string {
 	at := ""
 	if !r.At.IsZero() {
 		at = ", " + r.Cluster.TitleTime(r.At)
+	} else if isEarly(r) {
+		at = ", after " + r.Cluster.TitleTime(r.Sequence.At)
 	}
 	return phrase.Shorten(question, room-utf8.RuneCountInString(at)) + at
 }
+
+// isEarly reports whether a sequence with a start time has requested a run before its turn.
+func isEarly(r runs.Run) bool { return r.Sequence != nil && r.Sequence.Early }
 
 // startsLater reports whether a run was requested for later, and has neither started nor ended.
 func startsLater(r runs.Run) bool {
@@ -31,7 +36,7 @@ func startsLater(r runs.Run) bool {
 
 // nothingToDoYet explains that a request for later would have nothing to do if it ran now. It returns "" for other requests.
 func nothingToDoYet(r runs.Run) string {
-	if r.At.IsZero() || r.Plan == nil || r.Plan.Nothing == "" {
+	if (r.At.IsZero() && !isEarly(r)) || r.Plan == nil || r.Plan.Nothing == "" {
 		return ""
 	}
 	return impact.NothingYet(r.Request, *r.Plan)

@@ -114,7 +114,7 @@ func hasWarning(m runs.Member) bool { return m.State == runs.Succeeded && m.Warn
 // memberLines says which clusters are done, where the one stands whose turn it is, and which are untouched.
 func memberLines(card *card, v RunStatus) (lines [][]span) {
 	var warned, turn [][]span
-	var done, idle, later, concerned []string
+	var done, idle, asking, later, concerned []string
 	now := v.Run.Turn()
 	for i, m := range v.Run.Members {
 		switch name := memberName(m); {
@@ -127,6 +127,11 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 			idle = append(idle, name)
 		case i == now:
 			turn = append(turn, turnLine(card, v, m))
+		case m.State == runs.Awaiting:
+			asking = append(asking, name)
+		// A cluster that was requested before its turn may have started, or be known to stop the sequence.
+		case m.Began, m.Run != "" && m.State.Final() && !v.Run.State.Final() && len(turn) <= maxWarnedLines:
+			turn = append(turn, turnLine(card, RunStatus{}, m))
 		default:
 			later = append(later, name)
 		}
@@ -145,7 +150,8 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 	if v.Run.MayHaveRun {
 		rest = "not known"
 	}
-	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn, list("•", later, rest))
+	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn,
+		list("🔐", asking, "waiting for approval"), list("•", later, rest))
 }
 
 // turnLine says where the member stands whose turn it is. For an open request, it says who can approve it, and where.

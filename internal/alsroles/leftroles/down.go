@@ -38,6 +38,12 @@ func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p mode
 	})
 }
 
+// NodesLeftDown returns the nodes on which RecordRun counts a role as down.
+func NodesLeftDown(p model.Plan, verdict *model.Verdict) []string {
+	_, down := rolesAfter(p, verdict)
+	return nodesOf(down)
+}
+
 // rolesAfter returns the roles that a plan wants running, and those of them that weren't seen running afterwards. It leaves out a
 // role that somebody had stopped before the run, unless the run has changed its state.
 func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.RoleOnNode) {

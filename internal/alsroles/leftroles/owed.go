@@ -12,8 +12,9 @@ import (
 )
 
 // NoteOwed adds to a plan what earlier runs of its operation still owe: roles that they left down, and restarts that they promised.
-// continues is true for a retry and for a member of a sequence. Such a run is stopped, because its success would say that the earlier
-// work is done. Any other run is only warned. The cluster's records must already reflect the plan's checks, whose results are seen.
+// continues is true for a retry, and for a run on whose success further clusters wait. Such a run is stopped, because its success
+// would say that the earlier work is done. Any other run is only warned.
+// The cluster's records must already reflect the plan's checks, whose results are seen.
 func NoteOwed(p *model.Plan, c model.Cluster, seen model.Results, continues bool) {
 	if _, stopped := p.Stopped(); stopped || p.Effect == model.Read {
 		return

@@ -39,7 +39,7 @@ type Statement struct {
 	// Do is the command to type next, and Advice is a sentence that offers it.
 	Do     model.Typed
 	Advice model.Advice
-	// OnlyShows is true if Do shows more about the item, and does nothing to end it.
+	// OnlyShows is true if Do only shows or accepts the item, and is no step of a repair.
 	OnlyShows bool
 	// AtWork is true for work in progress.
 	AtWork bool
@@ -66,7 +66,7 @@ func (l List) Statements() []Statement {
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
-		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.ALS != nil:
+		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.Kind == machine.Suspect, item.Foreign, item.ALS != nil:
 			key.run = item.Run
 		case item.Kind == machine.FailedService:
 			key.services = prose.JoinAll(item.Subjects)
@@ -185,11 +185,17 @@ func (l List) word(items []machine.Shown) Statement {
 		s.beginsWithName = first.Node != model.Core
 		s.Text = fmt.Sprintf("%s %s still drained", nodes, prose.IsOrAre(len(names)))
 		// A retry also finishes the change that has drained the node, so it comes first until somebody has acknowledged that run.
-		if first.ByHand || l.awaitsRetry(first) {
+		if first.ByHand || (l.awaitsRetry(first) && !first.Abandoned) {
 			next("When "+names[0]+" is healthy", l.finish(first))
 		} else {
-			next("To put "+names[0]+" back in service", onCluster("undrain", first.Node))
+			next("To put "+names[0]+" back in service", l.undrain(first))
 		}
+
+	case first.Kind == machine.Suspect:
+		s.Label = "suspect update"
+		first.Subjects = subjects
+		s.Text = SuspectClause(first.Item, nodes)
+		show("If the update is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
 
 	case first.Node == "":
 		s.Text = runWords(first) + " " + statewords.Of(first.RunState).Halfway
@@ -289,6 +295,34 @@ func (l List) word(items []machine.Shown) Statement {
 		next("To install the updates", onCluster("os", "patch"))
 	}
 	return s
+}
+
+// SuspectClause says that the versions or patches of an item are suspect, and why. Several versions are named only by their packages.
+func SuspectClause(item machine.Item, victims string) string {
+	what := "the update " + item.Subjects[0] + " is"
+	if len(item.Subjects) > 1 {
+		var names []string
+		for _, version := range item.Subjects {
+			name, _, _ := strings.Cut(version, " ")
+			names = append(names, name)
+		}
+		what = "the updates " + prose.Series(names) + " are"
+	}
+	if item.Unchecked {
+		return fmt.Sprintf("%s suspect: run %s ended before it had checked %s", what, item.Run, victims)
+	}
+	return fmt.Sprintf("%s suspect: %s failed with %s in run %s", what, victims, itOrThem(len(item.Subjects)), item.Run)
+}
+
+// undrain returns the command that puts a drained node back in service. For a hidden cluster, only its run can be named.
+func (l List) undrain(item machine.Shown) model.Typed {
+	switch {
+	case !item.Foreign || item.Abandoned:
+		return model.Cluster{Name: l.Cluster}.Command("undrain", item.Node)
+	case item.DrainedAs.Cluster != "":
+		return model.Cluster{Name: item.DrainedAs.Cluster}.Command("undrain", item.DrainedAs.Node)
+	}
+	return model.Typed("retry " + item.Run)
 }
 
 // finish returns the command that completes the turn of an item's run.

@@ -62,8 +62,16 @@ type Roll struct {
 	// Named has the hosts that --node names one by one, and Skipped those of --skip.
 	Named   []string `json:"named,omitempty"`
 	Skipped []string `json:"skipped,omitempty"`
-	// LeftOut has the hosts that the request is about and that get no turn: they are skipped, unreachable, or stay drained.
-	LeftOut []string `json:"left_out,omitempty"`
+	// LeftOut has the hosts that the request is about and that get no turn: they are skipped, unfit, or stay drained.
+	// Absences says why each is unfit.
+	LeftOut  []string           `json:"left_out,omitempty"`
+	Absences map[string]Absence `json:"absences,omitempty"`
+	// Ailing has the nodes that may have their turns while they are unhealthy, although that puts them into service.
+	Ailing []string `json:"ailing,omitempty"`
+	// Needed has the nodes at which the same command has stopped before. The roll doesn't go on without them.
+	Needed []string `json:"needed,omitempty"`
+	// Elsewhere has the nodes that another cluster has drained, and that stay drained after their turns.
+	Elsewhere []string `json:"elsewhere,omitempty"`
 	// Alone has the nodes that run steps for the turns of others, such as a load balancer. No other turn is at work beside theirs.
 	Alone []string `json:"alone,omitempty"`
 	// Command is the request without its hosts, cluster and time. It is the start of the command that catches up on LeftOut.
@@ -78,6 +86,23 @@ type Roll struct {
 	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
 	Accepted map[string][]baseline.Hazard `json:"accepted,omitempty"`
 }
+
+// Absence is the reason why a host is unfit for a turn.
+type Absence string
+
+// The reasons.
+const (
+	Unreachable Absence = ""
+	Unhealthy   Absence = "unhealthy"
+	AptFails    Absence = "apt"
+)
+
+// These are the keys of the facts and findings that change when a roll leaves a host out.
+const (
+	KeyOrder    = "roll-order"
+	KeyLeftOut  = "roll-left-out"
+	KeyMinority = "roll-minority"
+)
 
 // AtOnce returns how many nodes may be out of service at once. It is 1 for a plan that is no guarded roll, whose Roll is nil.
 func (r *Roll) AtOnce() int {
@@ -125,7 +150,7 @@ const (
 	Untouched State = "untouched"
 	Begun     State = "begun" // In a run that has ended, the roll has stopped at this node.
 	Done      State = "done"
-	LeftOut   State = "left_out" // The host didn't answer when its turn had come, and the roll went on without it.
+	LeftOut   State = "left_out" // The host was unfit when its turn had come, and the roll went on without it.
 )
 
 // Progress is what a roll has done to one node.

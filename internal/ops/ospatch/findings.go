@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 
@@ -13,12 +14,14 @@ import (
 const keptPrefix = "os-first:"
 
 // checkNodes stops a plan for each node that has a problem, and warns of a held lock.
-func checkNodes(p *model.Plan, c model.Cluster, nodes []node) {
+func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
+	skip := roll.OfferSkip(r, c, namesOf(nodes, hasSickApt))
 	for _, n := range nodes {
 		switch {
 		case len(n.Problems) > 0:
 			clause, fix := explain(c, n.Problems[0], n.name())
-			p.Findings.StopAt(n.listedName, clause, fix)
+			p.Findings.StopAt(n.listedName, clause, fix.And(skip))
+			skip = model.Advice{}
 		case n.Lock != "":
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: model.Advise("alsbot waits a few minutes for it, then stops.")})
@@ -31,7 +34,7 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
 		p.Findings.Stop(clause, fix)
 	}
-	checkNodes(p, c, nodes)
+	checkNodes(p, r, c, nodes)
 	held := leftOut(r, nodes)
 	// With --like, the versions come from an earlier run, and count only on the releases that it has patched.
 	if c.Like != nil {
@@ -136,7 +139,6 @@ func leftOut(r model.Request, nodes []node) string {
 
 // checkBound adds the facts and findings of a plan that is bound to the versions of an earlier one.
 func checkBound(p *model.Plan, c model.Cluster, w work, rs model.Results) {
-	checkNodes(p, c, readNodes(c, rs, stepCheck, w.nodes(c)))
 	checkNewExclusions(p, c, w, rs)
 	// Only the first plan has read the updates, so its facts and findings about them are taken over.
 	for _, f := range c.Planned.Facts {

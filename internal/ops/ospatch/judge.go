@@ -15,6 +15,9 @@ import (
 func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	w := workOf(p)
+	for _, name := range roll.LeftOut(p, rs) {
+		delete(w, name)
+	}
 	var installed []node
 	var patched []string
 	installations := resultsOf(rs, stepInstall)
@@ -65,7 +68,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	}
 	remarkOnRepeatedNeed(&v, c, rs, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
-	return conclude(v, c, p, rs)
+	return conclude(v, r, c, p, rs)
 }
 
 // judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
@@ -73,7 +76,7 @@ func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	v, after := afterwards(r, c, p, rs)
 	v.Account.Result = rebootResult(p, rs)
 	remarkOnRepeatedNeed(&v, c, rs, after, roll.Rebooted(p, rs))
-	return conclude(v, c, p, rs)
+	return conclude(v, r, c, p, rs)
 }
 
 // afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
@@ -94,7 +97,7 @@ func afterwards(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 }
 
 // conclude adds the problem of the script that has stopped a run, if one has, and how far the roll has come.
-func conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+func conclude(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	i := slices.IndexFunc(rs, isFailedScript)
 	if i < 0 {
 		return roll.Conclude(v, c, p, rs)
@@ -121,6 +124,9 @@ func conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 	}
 	v.Account.Touched = []string{"Nothing was installed on any node"}
 	v.Next = fix.Specific().And(model.Advise("To try again, type %s.", model.Typed("retry "+c.Run)))
+	if FailedByItself(failed) {
+		v.Next = v.Next.And(roll.OfferSkip(r.Plain(), c, []string{name}))
+	}
 	return v.WithSummary()
 }
 
@@ -128,7 +134,7 @@ func conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 func isFailedScript(r model.Result) bool {
 	switch r.Key {
 	case stepDownload.Key:
-		return !r.OK()
+		return !r.OK() && !r.LeftOut
 	case stepInstall.Key, stepIdle.Key, stepRestart.Key:
 		return r.Trouble == "" && r.Exit != 0
 	}

@@ -151,16 +151,20 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if err != nil {
 		return p, err
 	}
-	choice = choice.Reachable(c, rs)
-	names := choice.Nodes
 	w, bound := boundWork(c)
+	read, asked := stepRead, choice.Nodes
+	if bound {
+		read, asked = stepCheck, w.nodes(c)
+	}
+	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, read, asked))
+	names := choice.Nodes
 	for _, name := range choice.LeftOut {
 		delete(w, name)
 	}
-	var nodes []node
 	var restarts []string
 	foreseen := roll.Foresee(c, rs)
 	if bound {
+		checkNodes(&p, r, c, nodes)
 		checkBound(&p, c, w, rs)
 		restarts = restartsOf(*c.Planned)
 		p.Updates = c.Planned.Updates
@@ -168,7 +172,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			p.Updates = completeUpdates(c, w, rs)
 		}
 	} else {
-		nodes = withHazards(c, readNodes(c, rs, stepRead, names), foreseen)
+		nodes = withHazards(c, nodes, foreseen)
 		checkFresh(&p, r, c, nodes)
 		stopIfDown(&p, c, nodes)
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
@@ -246,11 +250,14 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true})
+	p.Steps = slices.DeleteFunc(p.Steps, func(s model.Step) bool { return s.Parallel && slices.Contains(p.Roll.LeftOut, s.Node) })
 }
 
 // nothingToInstall says why a request leads to no installation.
 func nothingToInstall(r model.Request, c model.Cluster, p model.Plan) string {
 	switch {
+	case len(p.Roll.LeftOut) > len(p.Roll.Skipped):
+		return "the hosts that aren't left out need nothing"
 	case c.Like != nil: // With --like, only the versions of another run count.
 		return nothingLike(c, p.Facts)
 	case len(r.Args) > 0:

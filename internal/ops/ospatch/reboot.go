@@ -46,11 +46,9 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if err != nil {
 		return p, err
 	}
-	choice = choice.Reachable(c, rs)
-	names := choice.Nodes
-	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(names, name) })
-	nodes := readNodes(c, rs, stepRead, inOrder)
-	checkNodes(&p, c, nodes)
+	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(choice.Nodes, name) })
+	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepRead, inOrder))
+	checkNodes(&p, r, c, nodes)
 	c = withReading(&p, c, nodes, rs, !r.Has(flagAll))
 	for i := range p.OS.Nodes {
 		p.OS.Nodes[i].Unlisted = true
@@ -75,7 +73,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	roll.Plan(&p, c, rs, reboots)
 	switch {
 	case len(p.Steps) > 0:
-		p.Verify = readsOf(c, stepAfter, names, apt.List)
+		p.Verify = readsOf(c, stepAfter, choice.Nodes, apt.List)
 		p.Notes = p.DurationNote(c)
 		p.Brief = withChecks(rebootBrief(c, p), foreseen.CheckLine(c, p))
 	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"alsbot/internal/apt"
 	"alsbot/internal/apt/changelog"
 	"alsbot/internal/model"
 )
@@ -75,6 +76,12 @@ func noteInstallations(reading *model.OSReading, w work, installed, after []node
 		i := position[during.listedName]
 		noted := &reading.Nodes[i]
 		noted.Newer = slices.Sorted(maps.Keys(during.Newer))
+		for _, p := range w[during.listedName] {
+			has, exists := after[i].Installed[p.Name]
+			if after[i].Described && (!exists || (has.State == "installed" && has.Version != p.Version)) {
+				noted.Untouched = append(noted.Untouched, p.Name)
+			}
+		}
 		// An installation that was killed has printed no list, and only the later reading says what it has done.
 		listed := len(during.Changed) > 0 || len(during.Problems) == 0
 		if !listed && !after[i].Described {
@@ -93,6 +100,14 @@ func noteInstallations(reading *model.OSReading, w work, installed, after []node
 
 // IsInstallation reports whether a step of `os patch` installs packages.
 func IsInstallation(s model.Step) bool { return s.Key == stepInstall.Key }
+
+// InstalledBy returns the versions of a step that installs packages.
+func InstalledBy(s model.Step) (all []model.Software) {
+	for _, one := range apt.PackagesOf(s.Argv) {
+		all = append(all, model.Software{Name: one.Name, Version: one.Version})
+	}
+	return all
+}
 
 // UpdatesOf returns the packages of a plan by node. A plan of an earlier alsbot has no old versions.
 func UpdatesOf(c model.Cluster, p model.Plan) *changelog.Planned {

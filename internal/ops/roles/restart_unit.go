@@ -88,7 +88,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if err != nil {
 		return p, err
 	}
-	choice = choice.Reachable(c, rs)
+	choice = choice.Fit(c, rs)
 	name := baseline.Short(unitOf(r))
 	var down, up []roll.Turn
 	var off, running, followers []string

@@ -54,6 +54,11 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 		p.Nothing = "no run has left " + name + " drained"
 		return p, nil
 	}
+	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere && !roll.CanUndrain(c, node) {
+		f.Level = model.Stop
+		p.Findings.Add(f)
+		return p, nil
+	}
 	if f, unwell := roll.Unwell(c, node, rs); unwell {
 		f.Text += ". It stays drained"
 		f.Fix = f.Fix.Or(model.Advise("Repair %s first.", name)).And(model.Advise("Then type %s.", c.Command("undrain", node)))
@@ -82,6 +87,9 @@ func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) mod
 		return roll.Conclude(model.Verdict{}, c, p, rs)
 	}
 	v := model.Verdict{Outcome: model.Succeeded, Account: model.Account{Result: model.NodeName(node) + " is back in service"}}
+	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere {
+		v.AddRemark(f.Text, f.Fix)
+	}
 	for _, s := range unfinished(c, node) {
 		v.AddRemark(s.Sentence(), s.Advice)
 	}

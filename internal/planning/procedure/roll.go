@@ -22,7 +22,7 @@ func (p Procedure) choose(r model.Request, c model.Cluster, rs model.Results) (r
 	if rs == nil {
 		return choice, err
 	}
-	return choice.Reachable(c, rs), err
+	return choice.Fit(c, rs), err
 }
 
 // concerned returns a test for the nodes on which a procedure's checks and verifications run. Those of a roll leave out the hosts

@@ -1,6 +1,11 @@
 package roll
 
-import "slices"
+import (
+	"slices"
+
+	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
+)
 
 // This file decides which node may have its turn next. Planning and the running roll both ask Fleet.Next.
 
@@ -21,6 +26,13 @@ type Host struct {
 	Roles []string
 	Stage Stage
 
+	// Untried has what its turn brings, such as versions, and what no host has survived in this roll.
+	Untried []string
+
+	OnlyWell  bool // Its turn would put it into service, so it gets none while it is unwell.
+	Needed    bool // The roll doesn't pass it over.
+	Elsewhere bool // Another cluster keeps it drained, so it does nothing for its roles.
+
 	Returns bool // Its turn has no work, and only puts it back in service.
 	Alone   bool // It runs steps for the turns of others, so no other turn may be at work beside its own.
 	Named   bool // --node names it, so it may go even as the last working host of a role.
@@ -28,11 +40,14 @@ type Host struct {
 
 	Drained bool // An earlier run has left it drained or without a service, and no turn has brought it back yet.
 	Unwell  bool // It has failed its last check.
-	Silent  bool // It is unwell because it doesn't answer, so it can't have a turn now.
+	Silent  bool // It is unwell because it doesn't answer.
 }
 
 // isOut reports whether the node serves nobody at present.
 func (h Host) isOut() bool { return h.Stage == AtWork || h.Drained || h.Unwell }
+
+// isUnfit reports whether the node can't have a turn now.
+func (h Host) isUnfit() bool { return h.Silent || (h.Unwell && h.OnlyWell) }
 
 // Fleet is the state of a roll.
 type Fleet struct {
@@ -48,7 +63,7 @@ const (
 	Complete    Reason = iota // No turn is waiting.
 	MayGo                     // The node may have its turn now.
 	Busy                      // A turn that is at work has to end first.
-	PassOver                  // The node doesn't answer, nobody else is waiting, and the budget has room for it to stay out.
+	PassOver                  // The node is unfit, nobody else is waiting, and the budget has room for it to stay out.
 	NoRoom                    // Nodes that are out of service use up the budget.
 	Relapsed                  // A node has become unwell after its turn.
 	LastOfARole               // The node is the last working host of a role.
@@ -66,6 +81,7 @@ type Decision struct {
 //
 //   - Nodes that are at work, drained, unhealthy or unreachable all use the budget, unless they are skipped.
 //   - Nodes that an earlier run has left come first. The first turn with work goes alone.
+//   - Two turns at once share no version that no host has survived yet.
 //   - A node that is unwell after its turn stops the roll.
 //   - Of the hosts that share a role, at most half are out at once. One turn is allowed in any case, but not that of the last working host.
 //   - A node that is unwell already may go without room in the budget, since that takes nothing away. Healthy nodes are preferred.
@@ -84,7 +100,11 @@ func (f Fleet) Next() Decision {
 		return Decision{Reason: MayGo, Host: first}
 	case all.relapsed >= 0:
 		return Decision{Reason: Relapsed, Host: first, Cause: all.relapsed}
-	case next.Drained && !next.Silent && (!next.Alone || all.atWork == 0):
+	case next.Needed && next.isUnfit():
+		return Decision{Reason: NoRoom, Host: first, Cause: first}
+	case next.Drained && !next.isUnfit() && all.isTrying(next):
+		return busy
+	case next.Drained && !next.isUnfit() && (!next.Alone || all.atWork == 0):
 		return Decision{Reason: MayGo, Host: first}
 	case all.bringsBack:
 		return busy
@@ -107,19 +127,60 @@ func (f Fleet) Next() Decision {
 	return Decision{Reason: NoRoom, Host: first, Cause: first}
 }
 
+// WouldGo returns the nodes whose turns may begin together, if no check brings news.
+func (f Fleet) WouldGo() (nodes []string) {
+	f.Hosts = slices.Clone(f.Hosts)
+	for next := f.Next(); next.Reason == MayGo; next = f.Next() {
+		f.Hosts[next.Host].Stage = AtWork
+		nodes = append(nodes, f.Hosts[next.Host].Name)
+	}
+	return nodes
+}
+
+// MatesOf returns the hosts that have to keep the roles of some nodes working. Of a large role, one such host is enough to check.
+func (f Fleet) MatesOf(nodes []string) (mates []string) {
+	leaving := setOf(nodes)
+	var roles []string
+	staying := map[string][]string{}
+	for _, h := range f.Hosts {
+		for _, role := range h.Roles {
+			if leaving[h.Name] {
+				roles = append(roles, role)
+			} else if !h.isOut() && !h.Elsewhere {
+				staying[role] = append(staying[role], h.Name)
+			}
+		}
+	}
+	for _, role := range prose.Unique(roles) {
+		hosts := staying[role]
+		if len(hosts) >= model.FewHosts {
+			// Taking a different host for each turn spreads the checks.
+			at := len(f.count().waiting) % len(hosts)
+			hosts = hosts[at : at+1]
+		}
+		mates = append(mates, hosts...)
+	}
+	return mates
+}
+
 // nextHealthy decides about the waiting nodes that are in service. found is false if there is none.
 func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
-	othersWait := slices.ContainsFunc(all.waiting, func(i int) bool { return !f.Hosts[i].Alone && !f.Hosts[i].Silent })
+	othersWait := slices.ContainsFunc(all.waiting, func(i int) bool { return !f.Hosts[i].Alone && !f.Hosts[i].isUnfit() })
 	for _, i := range all.waiting {
 		h := f.Hosts[i]
 		if h.isOut() || h.Alone && (othersWait || all.atWork > 0) {
+			continue
+		}
+		if all.isTrying(h) {
+			d = Decision{Reason: Busy, Host: i}
+			found = true
 			continue
 		}
 		if all.used >= f.Budget {
 			return Decision{Reason: NoRoom, Host: i, Cause: all.firstOut}, true
 		}
 		full := slices.IndexFunc(h.Roles, func(role string) bool { return !all.roles[role].canSpare(h) })
-		if full < 0 {
+		if full < 0 || h.Elsewhere {
 			return Decision{Reason: MayGo, Host: i}, true
 		}
 		if !found {
@@ -130,13 +191,13 @@ func (f Fleet) nextHealthy(all tally) (d Decision, found bool) {
 	return d, found
 }
 
-// nextUnwell returns the first waiting node if it is out of service and answers, or else -1. A node that goes last isn't counted as
-// first. Nor is one that doesn't answer, while the budget has room.
+// nextUnwell returns the first waiting node if it is out of service and fit, or else -1. A node that goes last isn't counted as
+// first. Nor is one that is unfit, while the budget has room.
 func (f Fleet) nextUnwell(all tally) int {
 	for _, i := range all.waiting {
 		switch h := f.Hosts[i]; {
-		case h.Silent && all.used < f.Budget, h.Alone && !h.isOut():
-		case h.isOut() && !h.Silent:
+		case h.isUnfit() && all.used < f.Budget, h.Alone && !h.isOut():
+		case h.isOut() && !h.isUnfit() && !all.isTrying(h):
 			return i
 		default:
 			return -1
@@ -153,10 +214,16 @@ type tally struct {
 	firstOut int // firstOut uses the budget, and isn't at work.
 	relapsed int
 	roles    map[string]*roleTally
+	trying   map[string]bool // trying has what is untried in the turns at work.
 
 	proven     bool // A turn with work has finished.
 	exclusive  bool // A node that goes alone is at work.
 	bringsBack bool // A node that an earlier run has drained is at work.
+}
+
+// isTrying reports whether a host would get something untried that a turn at work has too.
+func (all *tally) isTrying(h Host) bool {
+	return len(all.trying) > 0 && slices.ContainsFunc(h.Untried, func(trial string) bool { return all.trying[trial] })
 }
 
 // roleTally counts the hosts that share a role.
@@ -171,13 +238,16 @@ func (r roleTally) canSpare(h Host) bool {
 }
 
 func (f Fleet) count() tally {
-	all := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}}
+	all := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}, trying: map[string]bool{}}
 	for i, h := range f.Hosts {
 		switch h.Stage {
 		case Waiting:
 			all.waiting = append(all.waiting, i)
 		case AtWork:
 			all.atWork++
+			for _, trial := range h.Untried {
+				all.trying[trial] = true
+			}
 			all.exclusive = all.exclusive || h.Alone
 			all.bringsBack = all.bringsBack || h.Drained
 		case Finished:
@@ -206,7 +276,7 @@ func (all *tally) addToRoles(h Host) {
 			all.roles[name] = role
 		}
 		role.hosts++
-		if h.isOut() {
+		if h.isOut() || h.Elsewhere {
 			role.out++
 		}
 		if h.Stage == AtWork {

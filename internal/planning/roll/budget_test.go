@@ -90,7 +90,7 @@ func TestNextBreaksNoRuleAndNeverWaitsForNothing(t *testing.T) {
 			case d.Reason == PassOver && f.Hosts[d.Host].Silent:
 				f.Hosts[d.Host].Stage = NoTurn
 			case len(atWork) > 0:
-				f.Hosts[atWork[random.IntN(len(atWork))]].Finish()
+				f.Finish(atWork[random.IntN(len(atWork))])
 			case d.Reason == Busy || d.Reason == PassOver:
 				t.Fatalf("seed %d: the decision is %+v with nothing at work: %+v", seed, d, f)
 			default:
@@ -121,7 +121,7 @@ func TestAHealthyFleetFillsItsBudget(t *testing.T) {
 			wave = append(wave, d.Host)
 		}
 		for _, i := range wave {
-			f.Hosts[i].Finish()
+			f.Finish(i)
 		}
 		waves = append(waves, len(wave))
 	}

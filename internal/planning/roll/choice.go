@@ -7,6 +7,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/text/prose"
 )
@@ -17,12 +18,13 @@ import (
 type Choice struct {
 	// Nodes has the nodes to work on.
 	Nodes []string
-	// LeftOut has the hosts that the request is about, and that are skipped or unreachable.
+	// LeftOut has the hosts that the request is about, and that are skipped or unfit.
 	LeftOut []string
 
-	named   []string // named has the hosts that --node names one by one.
-	skipped []string
-	command string // command is the request without its hosts, cluster and time.
+	named    []string // named has the hosts that --node names one by one.
+	skipped  []string
+	absences map[string]turn.Absence
+	command  string // command is the request without its hosts, cluster and time.
 }
 
 // Choose returns the nodes that --node and --skip choose. It refuses an unknown host or role, and a choice that leaves nothing.
@@ -113,30 +115,7 @@ func withoutHosts(r model.Request) string {
 	return model.Command(bare)
 }
 
-// Reachable returns the choice without the plain hosts that don't answer, if the budget has room for them and for one turn.
-// Otherwise they stay, and stop the plan. rs has the results of Checks.
-//
-// A host that the run's first plan has left out stays out, because approvers haven't seen any work for it.
-func (choice Choice) Reachable(c model.Cluster, rs model.Results) Choice {
-	if !c.IsHosts() {
-		return choice
-	}
-	var absent []string
-	if c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0 {
-		absent = slices.Clone(c.Planned.Roll.LeftOut)
-	}
-	dead := without(only(c.NodeNames(), rs.Unreached()), choice.skipped)
-	if len(dead) < c.Roll.MaxUnavailable {
-		absent = append(absent, dead...)
-	}
-	if rest := without(choice.Nodes, absent); len(rest) > 0 {
-		choice.LeftOut = only(c.NodeNames(), slices.Concat(choice.LeftOut, only(choice.Nodes, absent)))
-		choice.Nodes = rest
-	}
-	return choice
-}
-
-// Excludes reports whether the request must do without a host, because it is skipped or unreachable.
+// Excludes reports whether the request must do without a host, because it is skipped or unfit.
 func (choice Choice) Excludes(node string) bool {
 	return slices.Contains(choice.skipped, node) || slices.Contains(choice.LeftOut, node)
 }
@@ -146,7 +125,7 @@ func noteLeftOut(p *model.Plan, c model.Cluster) {
 	if len(p.Roll.LeftOut) == 0 {
 		return
 	}
-	p.Facts = append(p.Facts, model.Fact{Key: "roll-left-out", Name: "left out", Value: strings.Join(p.Roll.LeftOut, ", ")})
+	p.Facts = append(p.Facts, model.Fact{Key: turn.KeyLeftOut, Name: "left out", Value: strings.Join(p.Roll.LeftOut, ", ")})
 	f := model.Finding{Level: model.Warn, Key: findingLeftOut, Subjects: p.Roll.LeftOut, Text: leftOutText(*p.Roll, p.Roll.LeftOut)}
 	if len(p.Steps) == 0 { // No verdict will follow.
 		f.Fix = catchUp(c, *p.Roll, p.Roll.LeftOut)
@@ -155,19 +134,25 @@ func noteLeftOut(p *model.Plan, c model.Cluster) {
 }
 
 // findingLeftOut is the key of the warning that names the hosts which a plan leaves out.
-const findingLeftOut = "roll-left-out"
+const findingLeftOut = turn.KeyLeftOut
 
 // leftOutText names some hosts that a roll leaves out, each with its reason.
 func leftOutText(r turn.Roll, hosts []string) string {
 	skipped := only(hosts, r.Skipped)
-	drained := without(only(hosts, r.Drained), skipped)
+	drained := without(only(hosts, slices.Concat(r.Drained, r.Elsewhere)), skipped)
 	var parts []string
 	add := func(some []string, why string) {
 		if len(some) > 0 {
 			parts = append(parts, nodeList(some)+" ("+why+")")
 		}
 	}
-	add(without(hosts, slices.Concat(skipped, drained)), "unreachable")
+	unfit := map[turn.Absence][]string{}
+	for _, host := range without(hosts, slices.Concat(skipped, drained)) {
+		unfit[r.Absences[host]] = append(unfit[r.Absences[host]], host)
+	}
+	add(unfit[turn.Unreachable], "unreachable")
+	add(unfit[turn.Unhealthy], "unhealthy")
+	add(unfit[turn.AptFails], "apt fails")
 	add(drained, "still drained")
 	add(skipped, "--skip")
 	return "Left out: " + strings.Join(parts, ", ")
@@ -196,19 +181,35 @@ func LeftOut(p model.Plan, rs model.Results) []string {
 			hosts = append(hosts, r.Node)
 		}
 	}
-	return hosts
+	return prose.Unique(hosts)
 }
 
-// OfferSkip lets a finding whose subjects are unreachable hosts offer the same request without them.
-func OfferSkip(f *model.Finding, r model.Request, c model.Cluster) {
+// withAbsences returns a roll with the reasons for which it has left hosts out since its start.
+func withAbsences(r turn.Roll, rs model.Results) turn.Roll {
+	all := map[string]turn.Absence{}
+	maps.Copy(all, r.Absences)
+	for _, res := range rs {
+		switch {
+		case res.LeftOut && res.Cause == cause.Unhealthy:
+			all[res.Node] = turn.Unhealthy
+		case res.LeftOut && res.Exit != 0:
+			all[res.Node] = turn.AptFails
+		}
+	}
+	r.Absences = all
+	return r
+}
+
+// OfferSkip offers the same request without some hosts that can't have a turn. The advice is empty if that wouldn't help.
+func OfferSkip(r model.Request, c model.Cluster, hosts []string) (offer model.Advice) {
 	choice, err := Choose(r, c)
-	dead := without(only(c.NodeNames(), f.Subjects), choice.skipped)
-	needed := len(only(delegates(c), f.Subjects)) > 0
+	dead := without(only(c.NodeNames(), hosts), choice.skipped)
+	needed := len(only(delegates(c), hosts)) > 0
 	// The new request is no retry, so it has to name the hosts that the runs before it haven't done.
 	done := NodesIn(turn.Done, c.History.Rolls.Nodes)
 	rest := without(choice.Nodes, slices.Concat(dead, done))
-	if err != nil || len(dead) == 0 || len(rest) == 0 || needed {
-		return
+	if err != nil || len(dead) == 0 || len(rest) == 0 || needed || !c.IsHosts() {
+		return offer
 	}
 	r.Cluster = c.Name
 	r.Flags = maps.Clone(r.Flags)
@@ -220,10 +221,9 @@ func OfferSkip(f *model.Finding, r model.Request, c model.Cluster) {
 		r.Flags[model.FlagNode] = []string{strings.Join(without(choice.Nodes, done), ",")}
 	}
 	if len(r.Flag(model.FlagSkip))+len(r.Flag(model.FlagNode)) > maxTypedHosts {
-		return
+		return offer
 	}
-	f.Fix = model.Offer("To go on without "+nodeList(dead)+", type %s.", model.Typed(model.Command(r))).
-		And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
+	return model.Offer("To go on without "+nodeList(dead)+", type %s.", model.Typed(model.Command(r)))
 }
 
 // only returns those of some nodes that a list has too.

@@ -22,6 +22,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	named := setOf(p.Roll.Named)
 	skipped := setOf(p.Roll.Skipped)
 	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
+	trials := trialsOf(p)
 	listed := map[string]bool{}
 	f := Fleet{Budget: p.Roll.AtOnce()}
 	add := func(node string, stage Stage, returns bool) {
@@ -30,7 +31,9 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 		}
 		listed[node] = true
 		f.Hosts = append(f.Hosts, Host{Name: node, Roles: roles[node], Stage: stage, Returns: returns,
-			Alone: slices.Contains(p.Roll.Alone, node), Named: named[node], Skipped: skipped[node], Drained: drained[node]})
+			Alone: slices.Contains(p.Roll.Alone, node), Named: named[node], Skipped: skipped[node], Drained: drained[node],
+			OnlyWell: undrains(c, node) && !slices.Contains(p.Roll.Ailing, node), Needed: slices.Contains(p.Roll.Needed, node),
+			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), Untried: trials[node]})
 	}
 	for i := range p.Steps {
 		if part := p.Steps[i].Turn; part.Node != "" { // Only a turn with work begins with the check of the other nodes.
@@ -41,6 +44,39 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 		add(node, NoTurn, false)
 	}
 	return f
+}
+
+// trialsOf returns what the turn of each node puts to the test: its versions, and a boot with each of them. A turn without
+// packages brings code to life that was installed earlier, so all those turns share one trial.
+func trialsOf(p model.Plan) map[string][]string {
+	if p.Updates == nil {
+		return nil
+	}
+	mayReboot := map[string]bool{}
+	for i := range p.Steps {
+		mayReboot[p.Steps[i].Turn.Node] = mayReboot[p.Steps[i].Turn.Node] || p.Steps[i].Reboots
+	}
+	trials := map[string][]string{}
+	for _, group := range p.Updates.Groups {
+		var versions []string
+		for _, i := range group.Packages {
+			versions = append(versions, p.Updates.Packages[i].Name+"="+p.Updates.Packages[i].New)
+		}
+		if len(versions) == 0 {
+			versions = []string{"earlier updates"}
+		}
+		withBoots := slices.Clone(versions)
+		for _, version := range versions {
+			withBoots = append(withBoots, "boot with "+version)
+		}
+		for _, node := range group.Nodes {
+			trials[node] = versions
+			if mayReboot[node] {
+				trials[node] = withBoots
+			}
+		}
+	}
+	return trials
 }
 
 // See notes the health of the nodes that were checked. A node that is at work keeps its state, because it is down on purpose.
@@ -54,8 +90,14 @@ func (f Fleet) See(checked map[string]Health) {
 	}
 }
 
-// Finish notes that a node's turn is complete, which leaves it healthy and in service.
-func (h *Host) Finish() {
+// Finish notes that a node's turn is complete. The node is healthy and in service, and has survived its trials.
+func (f Fleet) Finish(host int) {
+	h := &f.Hosts[host]
+	if survived := setOf(h.Untried); len(survived) > 0 {
+		for i := range f.Hosts {
+			f.Hosts[i].Untried = slices.DeleteFunc(slices.Clone(f.Hosts[i].Untried), func(trial string) bool { return survived[trial] })
+		}
+	}
 	h.Stage = Finished
 	h.Drained = false
 	h.Unwell = false
@@ -72,7 +114,7 @@ func (f Fleet) Obstacle(d Decision, checked map[string]Health) string {
 	if cause.Unwell {
 		text = checked[cause.Name].clause(cause.Name)
 	}
-	if d.Reason == NoRoom && f.Budget > 1 {
+	if d.Reason == NoRoom && f.Budget > 1 && f.count().used >= f.Budget {
 		text += fmt.Sprintf(". %d hosts are out of service, and roll.max_unavailable allows %d", f.count().used, f.Budget)
 	}
 	return text
@@ -85,7 +127,7 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	for _, h := range f.Hosts {
 		// A turn can't heal a node if it has no work, or if the same work has already failed there.
 		failedThere := stoppedAt(c, h.Name) != "" && !mayRepair(*p, h.Name)
-		if h.Stage == Waiting && h.Unwell && (h.Returns || h.Silent || failedThere) {
+		if h.Stage == Waiting && h.Unwell && (h.Returns || h.isUnfit() || failedThere) {
 			p.Findings.Add(unwellFinding(c, h.Name, checked[h.Name].clause(h.Name), checked[h.Name].Fix))
 			return
 		}
@@ -94,7 +136,7 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	for d := f.Next(); d.Reason != Complete; d = f.Next() {
 		switch d.Reason {
 		case MayGo:
-			f.Hosts[d.Host].Finish()
+			f.Finish(d.Host)
 		case LastOfARole:
 			host := f.Hosts[d.Host].Name
 			p.Findings.Add(model.Finding{Level: model.Stop, Key: "roll-last", Subjects: []string{host}, Text: f.Obstacle(d, checked),
@@ -124,13 +166,13 @@ func roleWarnings(f Fleet) (found []model.Finding) {
 	f.Hosts = slices.Clone(f.Hosts)
 	for i := range f.Hosts {
 		if h := &f.Hosts[i]; h.Stage == Waiting && h.Drained { // It is back before any other host leaves service.
-			h.Finish()
+			f.Finish(i)
 		}
 	}
 	roles := f.count().roles
 	warned := map[string]bool{}
 	for _, h := range f.Hosts {
-		if h.Stage != Waiting || h.isOut() {
+		if h.Stage != Waiting || h.isOut() || h.Elsewhere {
 			continue
 		}
 		for _, name := range h.Roles {
@@ -144,7 +186,7 @@ func roleWarnings(f Fleet) (found []model.Finding) {
 					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", h.Name, name)})
 				continue
 			}
-			found = append(found, model.Finding{Level: model.Warn, Key: "roll-minority", Subjects: []string{name},
+			found = append(found, model.Finding{Level: model.Warn, Key: turn.KeyMinority, Subjects: []string{name},
 				Text: fmt.Sprintf("During a turn, %d of the %d hosts with the role %s are out of service", role.out+1, role.hosts, name)})
 		}
 	}
@@ -162,7 +204,7 @@ func unwellWarnings(f Fleet) (found []model.Finding) {
 	if len(names) == 0 {
 		return nil
 	}
-	return []model.Finding{{Level: model.Warn, Key: "roll-unwell-before", Subjects: names, Volatile: true,
+	return []model.Finding{{Level: model.Warn, Key: findingUnwellBefore, Subjects: names, Volatile: true,
 		Text: nodeList(names) + " " + prose.IsOrAre(len(names)) + " already unhealthy"}}
 }
 

@@ -71,9 +71,10 @@ func longestPatience(c model.Cluster) (longest time.Duration) {
 
 // Health is what the checks have found of one node. The zero value is a healthy node.
 type Health struct {
-	Why    string // Why says, as a clause, what is wrong. A state that can't be read is wrong too.
-	Fix    model.Advice
-	Silent bool // alsbot couldn't run a command on the node.
+	Why     string // Why says, as a clause, what is wrong. A state that can't be read is wrong too.
+	Fix     model.Advice
+	Silent  bool // alsbot couldn't run a command on the node.
+	Unasked bool // The host that runs a check for the node doesn't answer.
 }
 
 // clause says that a node isn't healthy, and why. It returns "" for a healthy node.
@@ -149,7 +150,7 @@ func failedCheck(checks []model.Step, rs model.Results) Health {
 		case s.Key == probeBoot.Key:
 			return Health{Why: f.Reason, Fix: f.Fix, Silent: true}
 		default:
-			return Health{Why: "the check “" + s.Name + "” failed (" + f.Reason + ")", Fix: f.Fix}
+			return Health{Why: "the check “" + s.Name + "” failed (" + f.Reason + ")", Fix: f.Fix, Unasked: r.Unreachable}
 		}
 	}
 	return Health{}

@@ -19,15 +19,45 @@ func leftItems(c model.Cluster, node string) []machine.Item {
 	})
 }
 
-// drainedItem returns the item of a node that was left drained.
+// drainedItem returns the item of a node that was left drained. One that this cluster can end comes first.
 func drainedItem(c model.Cluster, node string) (item machine.Item, drained bool) {
-	return machine.Record{Items: leftItems(c, node)}.Find(machine.Drained)
+	for _, one := range leftItems(c, node) {
+		if one.Kind == machine.Drained && (!drained || isForeign(c, item)) {
+			item = one
+			drained = true
+		}
+	}
+	return item, drained
 }
 
-// Drained returns the nodes that were left drained, in the order of a roll.
+// isForeign reports whether an item says that another cluster has drained a node, in a way that this cluster doesn't undo.
+func isForeign(c model.Cluster, item machine.Item) bool {
+	return item.Kind == machine.Drained && slices.Contains(c.ForeignDrains, item.Run)
+}
+
+// CanUndrain reports whether a node was left drained, and this cluster's undrain steps put it back.
+func CanUndrain(c model.Cluster, node string) bool {
+	item, drained := drainedItem(c, node)
+	return drained && !isForeign(c, item)
+}
+
+// DrainedElsewhere returns a warning if a node stays drained whatever this cluster does.
+func DrainedElsewhere(c model.Cluster, node string) (f model.Finding, found bool) {
+	for _, item := range c.History.Open {
+		if isForeign(c, item.Item) && item.Node == c.StepNode(node) && !item.AtWork {
+			return model.Finding{Level: model.Warn, Key: findingDrained, Subjects: []string{node}, Volatile: true,
+				Text: "Another cluster has drained " + model.NodeName(node) + " in run " + item.Run + ", so it stays drained",
+				Fix:  model.Advise("To put it back in service, type %s.", model.Typed(item.Next))}, true
+		}
+	}
+	return f, false
+}
+
+// Drained returns the nodes that were left drained, in the order of a roll. Those of DrainedElsewhere count only if this cluster
+// has undrain steps too, which may be for the same load balancer.
 func Drained(c model.Cluster) (nodes []string) {
 	for _, node := range Order(c) {
-		if _, drained := drainedItem(c, node); drained {
+		if item, drained := drainedItem(c, node); drained && (!isForeign(c, item) || undrains(c, node)) {
 			nodes = append(nodes, node)
 		}
 	}
@@ -37,7 +67,7 @@ func Drained(c model.Cluster) (nodes []string) {
 // Owed returns what earlier runs of the requested command have promised a node, and haven't done.
 func Owed(c model.Cluster, node string) machine.Record {
 	return machine.Record{Items: slices.DeleteFunc(leftItems(c, node), func(item machine.Item) bool {
-		return !item.Owed || item.Command != c.History.Rolls.Command
+		return !item.Owed || isForeign(c, item) || item.Command != c.History.Rolls.Command
 	})}
 }
 
@@ -65,38 +95,50 @@ func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) 
 		held, _ := heldBaseline(c, node)
 		unproven := held != nil && p.Roll.Compares
 		isLeft := drained || unproven || stoppedAt(c, node) != ""
+		if slices.ContainsFunc(leftItems(c, node), func(left machine.Item) bool { return isForeign(c, left) }) {
+			p.Roll.Elsewhere = append(p.Roll.Elsewhere, node)
+		}
 		if !isLeft || choice.Excludes(node) {
 			continue
 		}
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
 		switch {
-		case drained && c.Scheduled && item.Command != c.History.Rolls.Command: // Nobody has seen this request.
+		case drained && !mayReturn(c, node):
 			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
 			if i >= 0 {
 				p.Roll.LeftOut = append(p.Roll.LeftOut, node)
 				turns = slices.Delete(turns, i, i+1)
 			}
 			continue
+		case i < 0 && !unproven && stoppedAt(c, node) == "" && !slices.Contains(p.Roll.Drained, node): // A turn would change nothing.
 		case i < 0:
 			idle = append(idle, Turn{Node: node})
 		case drained, unproven:
 			busy = append(busy, turns[i])
 			turns = slices.Delete(turns, i, i+1)
 		}
-		if drained {
-			p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-drained", Subjects: []string{node}, Volatile: true,
+		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
+			p.Findings.Add(f)
+		} else if drained {
+			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingDrained, Subjects: []string{node}, Volatile: true,
 				Text: stillDrained(c, node, item) + ". This run first puts it back in service"})
 		}
 	}
 	return slices.Concat(idle, busy, turns)
 }
 
-// keepDrained adds the finding about a node that another command has drained. It stops a plan that has work, if the budget has no
+// keepDrained adds the finding about a drained node that the run must not put back. It stops a plan that has work, if the budget has no
 // room beside that node.
 func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item, hasWork bool) {
 	f := model.Finding{Level: model.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
 		Text: stillDrained(c, node, item) + ". A schedule doesn't put it back in service",
 		Fix:  model.Advise("Check %s, then type %s.", model.NodeName(node), c.Command("undrain", node))}
+	if !c.Scheduled {
+		f.Text = stillDrained(c, node, item) + ". Nobody has seen that in this request, so the run doesn't put it back in service"
+	}
+	if other, elsewhere := DrainedElsewhere(c, node); elsewhere {
+		f.Fix = other.Fix
+	}
 	if hasWork && c.Roll.MaxUnavailable <= 1 {
 		f.Level = model.Stop
 		f.Text += ", and takes no other node out"

@@ -35,7 +35,7 @@ type Turn struct {
 
 // Work is what an operation wants of a roll.
 type Work struct {
-	Choice Choice // Choice is the result of Choice.Reachable.
+	Choice Choice // Choice is the result of Choice.Fit.
 	Turns  []Turn // in the order of the roll; leave out the nodes that need nothing
 	// Repeats is for work that the checks can't see as done, such as `os reboot --all`. A retry then leaves out what the earlier
 	// run has done.
@@ -48,7 +48,7 @@ type Work struct {
 }
 
 // FactOrder is the key of the fact that lists the nodes in their order.
-const FactOrder = "roll-order"
+const FactOrder = turn.KeyOrder
 
 var (
 	stepOthers  = model.StepID{Key: "roll-others", Label: "check that the other nodes are healthy"}
@@ -87,7 +87,8 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
 	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
-		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted}
+		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted,
+		Absences: w.Choice.absences}
 	byNode := rs.ByNode()
 	turns := remaining(p, c, byNode, w)
 	for i := range turns {
@@ -115,7 +116,9 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	}
 	stopIfStillLacking(p, c, rs, turns)
 	if _, stopped := p.Stopped(); !stopped {
-		tryOut(p, c, ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...))
+		checked := ChecklistOf(c, p.Health).Read(rs, c.NodeNames()...)
+		noteFitness(p, c, turns, checked)
+		tryOut(p, c, checked)
 	}
 }
 

@@ -256,7 +256,9 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 		if v.Next.Empty() && s.Turn.Phase == turn.Healthy {
 			v.Next = model.Advise("Repair %s.", model.NodeName(s.Turn.Node))
 		}
-		v.Next = v.Next.And(model.Advise("To go on from there, type %s.", model.Typed("retry "+c.Run)))
+		if r.Cause != cause.Suspect { // A retry would install the suspect update.
+			v.Next = v.Next.And(model.Advise("To go on from there, type %s.", model.Typed("retry "+c.Run)))
+		}
 	}
 	v = v.WithAccount()
 	if back := backInService(p, rs); v.Outcome == model.Succeeded && len(back) > 0 {
@@ -267,7 +269,12 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 	}
 	remarkOnServices(&v, c, p, rs)
 	if hosts := LeftOut(p, rs); len(hosts) > 0 {
-		v.AddRemark(leftOutText(*p.Roll, hosts), catchUp(c, *p.Roll, hosts))
+		v.AddRemark(leftOutText(withAbsences(*p.Roll, rs), hosts), catchUp(c, *p.Roll, hosts))
+	}
+	for _, node := range cmp.Or(p.Roll, &turn.Roll{}).Elsewhere {
+		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
+			v.AddRemark(f.Text, f.Fix)
+		}
 	}
 	for _, sentence := range NeedingReboot(c, p, rs) {
 		v.AddRemark(sentence, model.Advice{})
@@ -317,7 +324,10 @@ const maxCell = 300
 
 // backInService returns the nodes that an earlier roll has left drained, and whose turn is complete now.
 func backInService(p model.Plan, rs model.Results) []string {
-	return slices.DeleteFunc(Done(p, rs), func(node string) bool { return p.Roll == nil || !slices.Contains(p.Roll.Drained, node) })
+	if p.Roll == nil {
+		return nil
+	}
+	return without(only(Done(p, rs), p.Roll.Drained), p.Roll.Elsewhere)
 }
 
 // whyStopped says why a step has stopped the roll. It begins with a node's name where it can, which must keep its spelling.

@@ -21,6 +21,16 @@ func Unwell(c model.Cluster, node string, rs model.Results) (f model.Finding, un
 	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{node}, Text: h.clause(node), Fix: h.Fix}, h.Why != ""
 }
 
+// HasRecovered reports whether a node is healthy, and in no crash loop. rs must have the results of ChecksOf.
+func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
+	if _, unwell := Unwell(c, node, rs); unwell {
+		return false
+	}
+	held, _ := heldBaseline(c, node)
+	look, _ := rs.Of(probeHeld, node)
+	return held == nil || len(held.Recheck(LookIn(look), RulesOf(c))) == 0
+}
+
 // PlanReturn adds the end of a node's turn to a plan: the health check and the undrain steps. The other nodes don't matter.
 func PlanReturn(p *model.Plan, c model.Cluster, node string) {
 	const lastTurn = true

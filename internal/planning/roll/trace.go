@@ -10,7 +10,7 @@ type Trace struct {
 	Drained   bool // A drain step may have reached the node.
 	Changed   bool // A step that changes the machine may have reached it.
 	Healthy   bool // The node has passed its checks after the work.
-	Relapsed  bool // The node had passed, and has lost a part of its baseline since.
+	Relapsed  bool // The node had passed, and has failed a check or lost a part of its baseline since.
 	InService bool // The undrain steps have succeeded. Without such steps, the node is in service once it is healthy.
 	// Rebooted is true if the node has shown a new boot ID. RebootDue is true if it has asked for a reboot, and hasn't had it.
 	Rebooted, RebootDue bool
@@ -35,6 +35,7 @@ func TraceOf(steps []model.Step, rs model.Results) (t Trace) {
 			t.Relapsed = r.Services.Relapsed
 		case turn.Healthy:
 			t.Healthy = passed(s, r, ran)
+			t.Relapsed = t.Relapsed || r.Services.Relapsed
 		case turn.Undrain:
 			hasUndrain = true
 			t.InService = undrained(s, steps, rs)

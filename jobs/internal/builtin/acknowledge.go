@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -63,11 +66,14 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)
 	accepted, unaccepted := acceptServices(tx, r)
 	excused, unexcused := machinestore.CloseAll(tx, func(item machine.Item) bool { return item.Kind == machine.LeftOut && item.Run == r.ID })
-	switch err = errors.Join(err, unread, unaccepted, unexcused); {
+	released, unreleased := releaseSuspects(tx, r)
+	switch err = errors.Join(err, unread, unaccepted, unexcused, unreleased); {
 	case err != nil:
 		return ans, err
 	case accepted != "" && (r.Settled != nil || !leftUnfinished):
 		text = fmt.Sprintf("Run %s is acknowledged. %sTo go on, type `retry %[1]s`.", r.ID, accepted)
+	case released != "" && r.Settled != nil:
+		text = fmt.Sprintf("Run %s is acknowledged.", r.ID)
 	case r.State == runs.Lost && r.Settled != nil:
 		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
 			runs.ErrUnchanged
@@ -76,7 +82,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	case leftUnfinished && r.State.Final() && r.State != runs.Lost && r.Settled == nil:
 		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. %sTo check now, type `status @%s`.",
 			r.ID, accepted, r.Request.Cluster)
-	case r.Unfinished(), excused && r.State != runs.Lost:
+	case r.Unfinished(), (excused || released != "") && r.State != runs.Lost:
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:
 		if why := whyNotGiveUp(r, d.At); why != "" {
@@ -85,6 +91,9 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		i := r.InFlight()
 		text = fmt.Sprintf("Gave up on run %s: its outcome is unknown, and the %s. ", r.ID, queue) +
 			"Its command may still run on " + r.Steps[i].Step.Node + "; alsbot checks every 10 minutes and will post the result here."
+		if als.InstallsSoftware(r.Request) {
+			text += " Its updates are suspect until that node is healthy, or you acknowledge the run again."
+		}
 		since := r.Unheard.Format("2006-01-02 15:04 MST")
 		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))
 	}
@@ -92,8 +101,24 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	if r.State == runs.Lost {
 		r.Next = model.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), model.Typed("output "+r.ID))
 	}
-	return reply.Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
+	return reply.Answer{Text: text + released, Public: true}, errors.Join(runs.Dequeue(tx, r),
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+}
+
+// releaseSuspects ends the suspicion of the updates of a run, and of the runs that it continues. It returns a sentence that names
+// them, with a blank in front, or "" if there are none.
+func releaseSuspects(tx store.Tx, r *runs.Run) (sentence string, err error) {
+	if !r.State.Final() || r.Request.Cluster == "" {
+		return "", nil
+	}
+	continued, unread := runs.Continued(tx, *r)
+	released, err := machinestore.Release(tx, r.Request.Cluster, func(item machine.ClusterItem, _ string) bool {
+		return item.Run == r.ID || slices.ContainsFunc(continued, func(earlier runs.Run) bool { return earlier.ID == item.Run })
+	})
+	if len(released) > 0 {
+		sentence = " It no longer keeps schedules from installing " + prose.Series(released) + "."
+	}
+	return sentence, errors.Join(err, unread)
 }
 
 // queueWithout says whether a cluster's queue stays blocked once a run is acknowledged.
@@ -165,5 +190,6 @@ func acknowledgeDetail(shows string) string {
 		"- It started a change and didn't succeed. " +
 		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
 		"you acknowledge it.\n" +
+		"- A machine has failed with its updates. Schedules then install those updates again.\n" +
 		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it."
 }

@@ -1,11 +1,15 @@
 package builtin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
+	"alsbot/als/when"
+	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/policy"
@@ -64,10 +68,13 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	hadItsTurn := hasUsedItsTime(r) || !r.Started.IsZero() || r.State == runs.Failed && !r.Queued.IsZero() && r.Ended.After(r.At)
 	if time.Now().Before(r.At) {
 		req = r.Request
-	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour && !hadItsTurn {
+	} else if at := gate.TimeOf(r); time.Now().Before(at) {
+		req.Flags = map[string][]string{model.FlagAt: {when.Full(at)}}
+		maps.Copy(req.Flags, r.Request.Flags)
+	} else if !at.IsZero() && time.Since(at) > time.Hour && !hadItsTurn {
 		// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
 		req.Reason = ""
-		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(model.FlagAt),
+		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
 			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(model.Command(req)))}
 	}
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {

@@ -38,7 +38,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 	}
 	defer c.Kick(seq.ID)
 	ans.Text = fmt.Sprintf("Run %s requests no further cluster. %s", seq.ID, sequence.Progress(seq))
-	if i := seq.Turn(); i < len(seq.Members) && seq.Members[i].Run != "" {
+	if i := seq.Turn(); i < len(seq.Members) && seq.Members[i].Run != "" && !seq.Members[i].State.Final() {
 		m := seq.Members[i]
 		there, err := c.cancelStored(ctx, m.Run, d)
 		ans.Text += " On @" + m.Cluster + ": " + there.Text

@@ -10,7 +10,9 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/undrain"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/promotion"
@@ -38,6 +40,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c), OwnBootID: ownBootID(),
+		Unattended: r.Sequence != nil && r.Sequence.Unattended,
 	}
 	if c.IsHosts() {
 		cluster.Kato = ""
@@ -83,6 +86,12 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	}); err != nil {
 		return cluster, err
 	}
+	for _, item := range cluster.History.Open {
+		// Once the cluster that has drained a host no longer lists it, `undrain` in any cluster puts the host back.
+		if item.Foreign && (!item.Abandoned || op.Name != undrain.Undrain.Name) && !slices.Contains(cluster.ForeignDrains, item.Run) {
+			cluster.ForeignDrains = append(cluster.ForeignDrains, item.Run)
+		}
+	}
 	if op.AnyCluster { // The request may name a backup of another cluster.
 		if err := errors.Join(p.addForeignBackups(ctx, op, r, &cluster.History), p.mayImport(ctx, op, r)); err != nil {
 			return cluster, err
@@ -107,8 +116,8 @@ func expectedStart(r runs.Run) time.Time {
 	case r.Plan == nil && r.ID == PreviewID(r.By, r.Asked): // A preview and its run must get the same plan.
 		start = r.Asked
 	}
-	if r.At.After(start) {
-		return r.At
+	if at := gate.TimeOf(r); at.After(start) {
+		return at
 	}
 	return start
 }

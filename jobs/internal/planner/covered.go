@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/internal/machine"
 	"alsbot/runs"
 	"alsbot/store"
@@ -40,8 +41,9 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 		return nil, err
 	}
 	done := map[string]bool{}
-	for _, m := range seq.Members {
-		done[m.Cluster] = m.State == runs.Succeeded && m.Command == seq.Members[place.Nth-1].Command
+	for i, m := range seq.Members {
+		willBeDone := gate.IsEarly(r) && i < place.Nth-1 // Such a run starts only if the clusters before it succeed.
+		done[m.Cluster] = (m.State == runs.Succeeded || willBeDone) && m.Command == seq.Members[place.Nth-1].Command
 	}
 	for _, own := range machines.Of(c.Name) {
 		hadWork := func(other machine.Name) bool {

@@ -62,8 +62,9 @@ func offerSkip(op model.Operation, req model.Request, c model.Cluster, plan *mod
 		return
 	}
 	forHosts, _ := model.Catalogue{op}.For(model.HostsCluster).Find(op.Name)
-	if slices.ContainsFunc(forHosts.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip }) {
-		roll.OfferSkip(&plan.Findings[0], req, c)
+	takesSkip := slices.ContainsFunc(forHosts.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
+	if offer := roll.OfferSkip(req, c, plan.Findings[0].Subjects); takesSkip && !offer.Empty() {
+		plan.Findings[0].Fix = offer.And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
 	}
 }
 

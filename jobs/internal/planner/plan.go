@@ -13,12 +13,16 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/alsroles/leftroles"
+	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/access"
@@ -124,11 +128,27 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 			&model.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
 				Next: model.Advise("To see what it does now, type %s.", model.Typed("help "+op.Name))}
 	}
+	var awaitTurn []machine.ClusterItem
+	if als.InstallsSoftware(r.Request) || op.Name == status.Status.Name {
+		if awaitTurn, err = p.ReviewSuspects(ctx, r); err != nil {
+			return model.Cluster{}, model.Plan{}, err
+		}
+	}
+	cluster, plan, err := p.readAndPlan(ctx, op, r)
+	if err == nil && als.InstallsSoftware(r.Request) {
+		err = p.noteSuspects(ctx, cluster, &plan, awaitTurn)
+	}
+	return cluster, plan, err
+}
+
+// readAndPlan makes the plan of an operation from the present state of its cluster.
+func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Run) (model.Cluster, model.Plan, error) {
 	cluster, err := p.clusterOf(ctx, op, r)
 	if err != nil {
 		return cluster, model.Plan{}, err
 	}
 	cluster.Planned = r.Plan
+	cluster.Renewed = r.Plan != nil && r.Plan.Version != p.Version && p.Rules.NeedsApproval(r)
 	var found model.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)
@@ -168,7 +188,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	if seen, err = p.checkContact(ctx, op, cluster, &plan, seen); err != nil {
 		return cluster, plan, err
 	}
-	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil)
+	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
 	plan.NoteElsewhere(cluster, seen)
 	plan.SayUnreachableOnce(cluster, seen)
 	offerSkip(op, r.Request, cluster, &plan)
@@ -224,10 +244,25 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 	if !r.At.IsZero() {
 		plan.Facts = append(plan.Facts, model.Fact{Key: model.FlagAt, Name: "start", Value: r.Request.Flag(model.FlagAt)})
 	}
+	p.warnOfLaterBackup(r, plan)
 	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
 		return err
 	}
 	return p.addWarnings(ctx, r, cluster.History.Rolls.Run, plan)
+}
+
+// warnOfLaterBackup warns if a disruptive run has the time of a scheduled backup. People expect that backup to protect the run.
+func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
+	at := gate.TimeOf(r)
+	disrupts := r.Effect == model.Restart || r.Effect == model.Destroy
+	if !disrupts || !time.Now().Before(at) || p.Rules.GatePolicy(r).Resumes {
+		return
+	}
+	if s, found := p.Rules.BackupAt(r.Request.Cluster, at); found {
+		plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-later", Volatile: true,
+			Text: "The scheduled backup " + s.Name + " has the same time, and comes after this run",
+			Fix:  model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(s.Command))})
+	}
 }
 
 // settleWithMachines records what the checks of a plan have read of the machines. It stops a retry that would call its work done

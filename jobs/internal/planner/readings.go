@@ -23,6 +23,9 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 	began := time.Now().UTC().Round(0)
 	r := runs.Run{Asked: began, Request: model.Request{Operation: "status", Cluster: cluster}, Effect: model.Read}
 	op, err := OperationOf(p.Commands, r)
+	if err == nil {
+		_, err = p.ReviewSuspects(ctx, r)
+	}
 	if err != nil {
 		return model.Verdict{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/suspect"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"
@@ -29,7 +30,8 @@ func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r run
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		others, err := p.decisionsOn(tx, r)
 		own, _, unread := runs.GetApproval(tx, r.ID)
-		plan.Findings = append(rejectionWarning(others, own.Votes), plan.Findings...)
+		afterSuspect := slices.IndexFunc(plan.Findings, func(f model.Finding) bool { return f.Key == suspect.FindingKey }) + 1
+		plan.Findings = slices.Insert(plan.Findings, afterSuspect, rejectionWarning(others, own.Votes)...)
 		return errors.Join(err, unread)
 	})
 	return cluster, plan, err

@@ -56,6 +56,27 @@ func (p Rules) ScheduleOf(r runs.Run) int {
 	return p.Config.ScheduleOn(r.By.ID, r.Request.Cluster)
 }
 
+// TakesOneAtATime reports whether a run belongs to a schedule that takes one cluster of a group at a time.
+func (p Rules) TakesOneAtATime(r runs.Run) bool {
+	i := p.ScheduleOf(r)
+	return i >= 0 && p.Config.Schedules[i].OneAtATime
+}
+
+// BackupAt returns a schedule that takes a backup of a cluster at exactly a time.
+func (p Rules) BackupAt(cluster string, at time.Time) (s config.Schedule, found bool) {
+	for _, s := range p.Config.Schedules {
+		if s.Cluster != cluster {
+			continue
+		}
+		r, refused := ScheduledRun(p.Config, p.Commands, s)
+		times, err := timetable.Parse(s.Cron, s.Timezone)
+		if refused == nil && err == nil && !r.Request.Dry && p.TakesBackup(r) && times.Next(at.Add(-time.Second)).Equal(at) {
+			return s, true
+		}
+	}
+	return s, false
+}
+
 // TakesBackup reports whether a run makes a new backup.
 func (p Rules) TakesBackup(r runs.Run) bool {
 	isExport := als.OperationOf(r.Request).Earlier // Only an export compares its archive with earlier ones.

@@ -92,6 +92,8 @@ func (p Rules) StartClause(r runs.Run) string {
 	switch at := gate.StartsAt(r, now, p.GatePolicy(r)); {
 	case now.Before(r.At):
 		return " on " + r.Request.Flag(model.FlagAt)
+	case gate.IsEarly(r):
+		return " after the clusters before it, from " + FormatOpening(at) + " on"
 	case at.After(now):
 		return " when its window opens, at " + FormatOpening(at)
 	}

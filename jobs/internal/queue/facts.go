@@ -64,11 +64,15 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	}
 	if !r.Queued.IsZero() && r.State != runs.Running {
 		f.Queue, queueErr = queueFacts(tx, r)
+		if queueErr == nil && f.Queue.Free {
+			f.Queue.Neighbour, queueErr = q.neighbourAtWork(tx, r)
+			f.Queue.Free = f.Queue.Neighbour == ""
+		}
 		if queueErr == nil {
 			f.Queue.Ahead, queueErr = q.withoutNeedless(tx, f.Queue.Ahead)
 		}
 	}
-	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 {
+	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 || (gate.IsEarly(r) && r.State == runs.Awaiting) {
 		f.Night, nightErr = q.nightOf(tx, r)
 	}
 	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.

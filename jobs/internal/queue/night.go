@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
+	"alsbot/internal/model"
 	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -21,7 +23,7 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 	if runs.NightOf(r).IsZero() {
 		return night, nil
 	}
-	earlier, err := q.earlierInNight(tx, r)
+	earlier, later, err := q.othersInNight(tx, r)
 	if err != nil {
 		return night, err
 	}
@@ -33,40 +35,136 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 		return night, err
 	}
 	for _, other := range earlier {
+		delayed, err := q.isDelayed(tx, other)
+		if err != nil {
+			return night, err
+		}
 		night.Earlier = append(night.Earlier, gate.Earlier{
 			Run:     other,
 			Backup:  q.Rules.TakesBackup(other),
 			Pending: q.isPending(other, r, queued),
+			Delayed: delayed,
 		})
 	}
+	if night.Later, err = q.laterFacts(tx, r, later); err != nil {
+		return night, err
+	}
 	night.Leaders, err = q.leadersOf(tx, r)
+	if q.Rules.GatePolicy(r).Resumes {
+		night = night.ForResuming(time.Now())
+	}
 	return night, err
 }
 
-// earlierInNight returns the runs that come before a run in its night and in its queue, in their order.
-func (q *Manager) earlierInNight(tx store.Tx, r runs.Run) (earlier []runs.Run, err error) {
+// stuckAfter is how long a cluster stays stopped or in maintenance while an earlier cluster of its group is unreachable in mid-run.
+const stuckAfter = 30 * time.Minute
+
+// isDelayed is gate.Earlier.Delayed.
+func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
+	now := time.Now()
+	sequence := r.ID
+	switch {
+	case r.State.Final(), r.State == runs.Running, now.Before(runs.NightOf(r)):
+		return false, nil
+	case !gate.IsDue(r, now, q.Rules.GatePolicy(r)):
+		return true, nil
+	case r.Sequence != nil:
+		sequence = r.Sequence.Run
+	case !isStandIn(r):
+		return false, nil
+	}
+	seq, _, err := runs.Get(tx, sequence)
+	if err != nil || seq.Turn() == len(seq.Members) || seq.Members[seq.Turn()].State != runs.Running {
+		return false, err
+	}
+	atWork, _, err := runs.Head(tx, seq.Members[seq.Turn()].Run)
+	return !atWork.Unheard.IsZero() && now.Sub(atWork.Unheard) > stuckAfter, err
+}
+
+// isStandIn reports whether a run comes from unrequestedMember.
+func isStandIn(r runs.Run) bool { return r.Text == "" }
+
+// laterFacts says how the commands stand that come after a run in its night. Schedules are independent of the later ones.
+func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) (facts []gate.Later, err error) {
+	if !r.Slot.IsZero() {
+		return nil, nil
+	}
+	for _, other := range later {
+		a, _, unread := runs.GetApproval(tx, other.ID)
+		err = errors.Join(err, unread)
+		willAsk := other.State == runs.Planned && !isStandIn(other) && q.Rules.NeedsApproval(other)
+		l := gate.Later{Run: other, Undecided: willAsk || other.State == runs.Awaiting, Resumes: resumes(other.Request, r.Request)}
+		l.Unapproved = len(a.Votes) < a.Quorum
+		switch {
+		case len(a.Votes) > 0 && a.State == runs.ApprovalGiven:
+			l.Decided = a.Votes[len(a.Votes)-1].At
+		case other.Ended.Before(a.Expires):
+			l.Decided = other.Ended
+		case other.State.Final():
+			l.Decided = a.Expires
+		}
+		facts = append(facts, l)
+	}
+	return facts, err
+}
+
+// resumes reports whether a request starts a role that an earlier one stops, or ends the maintenance that it begins.
+func resumes(later, earlier model.Request) bool {
+	undo, do := als.OperationOf(later), als.OperationOf(earlier)
+	if do.SetsMode != "" {
+		return !do.Resumes && undo.SetsMode != "" && undo.Resumes
+	}
+	// A request that names no role or no node is about all.
+	overlap := func(a, b []string) bool {
+		return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
+	}
+	sameRoles := overlap(later.Args, earlier.Args) && overlap(later.Flags[model.FlagNode], earlier.Flags[model.FlagNode])
+	return do.RoleAction == model.StopsRoles && undo.RoleAction == model.StartsRoles && sameRoles
+}
+
+// othersInNight returns the runs that come before and after a run in its night and in its queue, in their order.
+func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.Run, err error) {
 	ids, err := runs.OfNight(tx, r.Request.Cluster, runs.NightOf(r))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	all := []runs.Run{r}
 	for _, id := range ids {
 		if id == r.ID || r.Sequence != nil && id == r.Sequence.Run {
 			continue
 		}
 		other, found, err := runs.Get(tx, id)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if found && other.IsSequence() {
 			other, found = q.unrequestedMember(other, r.Request.Cluster)
 		}
 		sameKind := other.Slot.IsZero() == r.Slot.IsZero() // Both runs come from schedules, or neither does.
-		if found && sameKind && runs.QueueOf(other.Request) == runs.QueueOf(r.Request) && q.compareInNight(other, r) < 0 {
-			earlier = append(earlier, other)
+		if found && sameKind && runs.QueueOf(other.Request) == runs.QueueOf(r.Request) {
+			all = append(all, other)
 		}
 	}
-	slices.SortFunc(earlier, q.compareInNight)
-	return earlier, nil
+	slices.SortFunc(all, q.compareInNight)
+	q.moveRetypedBackups(all)
+	own := slices.IndexFunc(all, func(one runs.Run) bool { return one.ID == r.ID })
+	return all[:own], all[own+1:], nil
+}
+
+// moveRetypedBackups gives a backup the position of one that had ended without starting when it was typed.
+func (q *Manager) moveRetypedBackups(night []runs.Run) {
+	replaced := map[string]bool{}
+	for i, again := range night {
+		at := slices.IndexFunc(night[:i], func(old runs.Run) bool {
+			wasDropped := old.State.Final() && old.Started.IsZero() && !old.Ended.After(gate.PlannedAt(again))
+			return wasDropped && !replaced[old.ID] && old.Request.Operation == again.Request.Operation
+		})
+		if at >= 0 && again.Slot.IsZero() && q.Rules.TakesBackup(again) {
+			replaced[night[at].ID] = true
+			copy(night[at+2:], night[at+1:i])
+			night[at+1] = again
+		}
+	}
 }
 
 func (q *Manager) compareInNight(a, b runs.Run) int {
@@ -116,8 +214,7 @@ func (q *Manager) isPending(earlier, r runs.Run, queued []string) bool {
 
 // scheduleMembers returns the members of a run's schedule if that schedule takes one cluster at a time, and otherwise nil.
 func (q *Manager) scheduleMembers(r runs.Run) (members []config.Schedule) {
-	i := q.Rules.ScheduleOf(r)
-	if i < 0 || !q.Config.Schedules[i].OneAtATime {
+	if !q.Rules.TakesOneAtATime(r) {
 		return nil
 	}
 	for _, s := range q.Config.Schedules {
@@ -128,8 +225,12 @@ func (q *Manager) scheduleMembers(r runs.Run) (members []config.Schedule) {
 	return members
 }
 
-// leadersOf says how a run's scheduled time stands on the clusters that come before the run's cluster.
+// leadersOf says how a run's command stands on the clusters that come before the run's cluster.
 func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err error) {
+	if gate.IsEarly(r) {
+		leader, err := leaderIn(tx, *r.Sequence)
+		return []gate.Leader{leader}, err
+	}
 	for _, s := range q.scheduleMembers(r) {
 		if s.Cluster == r.Request.Cluster {
 			break
@@ -141,6 +242,23 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 		leaders = append(leaders, leader)
 	}
 	return leaders, nil
+}
+
+// leaderIn says how a sequence stands on all clusters before a place. The sequence's record decides, so that a run starts only
+// when its sequence has moved on to it.
+func leaderIn(tx store.Tx, place runs.Place) (gate.Leader, error) {
+	seq, found, err := runs.Get(tx, place.Run)
+	own := place.Nth - 1
+	switch turn := seq.Turn(); {
+	case err != nil:
+		return gate.Leader{}, err
+	case !found, seq.State.Final(), turn < own && seq.Members[turn].State.Final() && seq.Members[turn].State != "":
+		return gate.Leader{Bad: "run " + place.Run + " has stopped before this cluster"}, nil
+	case turn < own, seq.Cancel != nil: // A sequence that is cancelled cancels this run too.
+		return gate.Leader{Open: true}, nil
+	}
+	before, _, err := runs.Get(tx, seq.Members[own-1].Run)
+	return succeeded(before), err
 }
 
 // leaderAt says how one time of a schedule stands on one cluster. The text names no cluster, because the readers of a later
@@ -174,20 +292,25 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case r.State != runs.Succeeded:
 		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
 	}
-	if n := len(r.Steps); n > 0 && r.Steps[n-1].Late { // The command ended on its node while alsbot was away.
-		return gate.Leader{Ended: r.Steps[n-1].Ended}, nil
-	}
-	return gate.Leader{Ended: r.Ended}, nil
+	return succeeded(r), nil
 }
 
-// WakeNight makes the open runs of a night ask the gate again. Call it after one of that night's runs or sequences has ended.
-func (q *Manager) WakeNight(ctx context.Context, ended runs.Run) {
-	night := runs.NightOf(ended)
+// succeeded returns the leader whose run has succeeded.
+func succeeded(r runs.Run) gate.Leader {
+	if n := len(r.Steps); n > 0 && r.Steps[n-1].Late { // The command ended on its node while alsbot was away.
+		return gate.Leader{Ended: r.Steps[n-1].Ended}
+	}
+	return gate.Leader{Ended: r.Ended}
+}
+
+// WakeNight makes the open runs of a night ask the gate again. Call it after one of that night's runs or sequences has moved on.
+func (q *Manager) WakeNight(ctx context.Context, moved runs.Run) {
+	night := runs.NightOf(moved)
 	if night.IsZero() {
 		return
 	}
-	clusters := runs.ClustersOf(ended)
-	for _, s := range q.scheduleMembers(ended) {
+	clusters := runs.ClustersOf(moved)
+	for _, s := range q.scheduleMembers(moved) {
 		clusters = append(clusters, s.Cluster)
 	}
 	var waiting []string
@@ -198,7 +321,7 @@ func (q *Manager) WakeNight(ctx context.Context, ended runs.Run) {
 			for _, id := range ids {
 				state, _, unread := runs.ActiveState(tx, id)
 				err = errors.Join(err, unread)
-				if state == runs.Queued {
+				if (state == runs.Queued || state == runs.Awaiting) && id != moved.ID {
 					waiting = append(waiting, id)
 				}
 			}
@@ -206,7 +329,7 @@ func (q *Manager) WakeNight(ctx context.Context, ended runs.Run) {
 		return err
 	})
 	if err != nil && ctx.Err() == nil {
-		q.Log.Error("reading the runs of a night", "run", ended.ID, "error", err)
+		q.Log.Error("reading the runs of a night", "run", moved.ID, "error", err)
 	}
 	for _, id := range waiting {
 		q.Kick(id)

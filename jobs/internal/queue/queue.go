@@ -160,6 +160,8 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 		return "waiting: " + identity.RenameAdvice(r.Request.Cluster, c.Name), nil
 	case ans.Ends():
 		return "won't start: " + ans.Why, nil
+	case ans.For == gate.Time && gate.IsEarly(r):
+		return "waiting for its time, and for the clusters before it", nil
 	case ans.For == gate.Time:
 		return "starts" + q.Rules.StartClause(r) + ", if the cluster is still as planned", nil
 	case ans.For == gate.Window:
@@ -168,6 +170,9 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	night, err := q.nightOf(tx, r)
 	if others := night.WaitsFor(); others != "" || err != nil {
 		return "waiting for " + others, err
+	}
+	if other, err := q.neighbourAtWork(tx, r); other != "" || err != nil {
+		return "waiting for run " + other + ", because one of the two restarts a host that the other needs", err
 	}
 	return q.describePosition(tx, r)
 }

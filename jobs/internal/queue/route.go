@@ -42,16 +42,13 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 			return err
 		}
 		workLater, err := mayHaveWorkLater(tx, *r)
-		if err != nil || !workLater && !night.HasOpenEarlier() {
+		if err != nil || !workLater && !night.HasOpenEarlier() && (!gate.IsEarly(*r) || night.WaitsFor() == "") {
 			endWithNothingToDo(r)
 			return err
 		}
 		// Approvers can't judge a plan without steps, unless the command only brings service back.
 		// For any other command they are asked when it is due and has something to do.
 		asks = asks && q.Rules.GatePolicy(*r).Resumes
-		if r.At.IsZero() && night.HasOpenEarlier() { // On the later clusters of a group, approvers are asked in the night's order.
-			asks = false
-		}
 	}
 	switch {
 	case asks:
@@ -81,7 +78,7 @@ func (q *Manager) routeRead(r *runs.Run) {
 // mayHaveWorkLater reports whether a run that has nothing to do now may have something to do at its turn, as `maintenance off` has
 // behind `maintenance on`. It is false behind a lost run, which may block the queue for days.
 func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
-	if time.Now().Before(r.At) {
+	if time.Now().Before(gate.TimeOf(r)) {
 		return true, nil
 	}
 	q, err := queueFacts(tx, r)

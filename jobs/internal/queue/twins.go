@@ -19,8 +19,8 @@ import (
 
 // isTwin reports whether another run makes a run needless. Runs for two different times are not twins.
 func (q *Manager) isTwin(other, r runs.Run) bool {
-	otherTime := cmp.Or(other.At, other.Slot)
-	twoTimes := !r.At.IsZero() && !otherTime.IsZero() && !otherTime.Equal(r.At)
+	otherTime := cmp.Or(gate.TimeOf(other), other.Slot)
+	twoTimes := !gate.TimeOf(r).IsZero() && !otherTime.IsZero() && !otherTime.Equal(gate.TimeOf(r))
 	switch {
 	case !mayBeTwin(other, r) || twoTimes:
 		return false

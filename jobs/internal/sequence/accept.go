@@ -133,7 +133,8 @@ func (c *Conductor) frozenLater(tx store.Tx, seq runs.Run) (string, error) {
 		if refused != nil || seq.Members[i].State == runs.Succeeded {
 			continue
 		}
-		r.At = seq.At // No member starts before this time.
+		r.Sequence.Early = false // The forecast assumes that its turn has come.
+		r.At = seq.At            // No member starts before this time.
 		if ans, err := c.Queues.Forecast(tx, r); err != nil {
 			return "", err
 		} else if ans.Rule == gate.NotFrozen {

@@ -28,8 +28,7 @@ const (
 	lookUpAgain = 15 * time.Second
 )
 
-// request creates the run of member i, or stops the sequence if that run would be refused. The run and its entry in the sequence
-// are one transaction, and its ID follows from the sequence's.
+// request creates the run of member i, or stops the sequence if that run would be refused.
 func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause time.Duration, err error) {
 	r, err := c.admitted(ctx, seq, i)
 	if errors.Is(err, errNoLookup) {
@@ -41,7 +40,12 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 	} else if err != nil {
 		return 0, err
 	}
-	err = c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
+	return 0, c.create(ctx, seq, i, r)
+}
+
+// create stores the run of member i together with its entry in the sequence.
+func (c *Conductor) create(ctx context.Context, seq runs.Run, i int, r runs.Run) error {
+	err := c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
 		fresh := r // The store may call this function again.
 		seq.Members[i] = standing(seq.Members[i], r, nil, "")
 		return errors.Join(runs.Record(tx, runs.System, "continued", seq.ID, fmt.Sprintf("run %s on @%s", r.ID, r.Request.Cluster)),
@@ -50,7 +54,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 	if err == nil {
 		c.Kick(r.ID)
 	}
-	return 0, err
+	return err
 }
 
 var errNoLookup = errors.New("alsbot can't look up the requester's access in Slack")
@@ -88,6 +92,9 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 		return err
 	} else if restored {
 		return &model.Refusal{Text: "alsbot's store was restored since this was requested"}
+	}
+	if i > seq.Turn() {
+		return nil
 	}
 	came := seq.Asked
 	if !isFirst(seq, i) {
@@ -146,7 +153,8 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 	if seq.Request.Has(model.FlagAt) && isFirst(seq, i) {
 		req = withStart(req, seq.Request.Flag(model.FlagAt))
 	}
-	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked}
+	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked,
+		Early: i > seq.Turn(), Unattended: i == seq.Turn() && !isFirst(seq, i)}
 	origin := seq.Origin
 	if m.Hidden { // The run's messages go to the cluster's own channel.
 		origin = runs.Origin{}

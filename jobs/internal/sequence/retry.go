@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/gate"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
@@ -74,6 +75,12 @@ func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
 func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if old.State == runs.Succeeded {
 		return nil
+	}
+	if gate.IsEarly(old) && !c.Queues.Rules.GatePolicy(old).Resumes {
+		if seq, _, err := c.Ledger.Load(ctx, old.Sequence.Run); err == nil && !seq.State.Final() {
+			return model.NothingStarted(model.Refusal{Text: "by itself, this wouldn't wait for the earlier clusters of run " + seq.ID,
+				Next: model.Advise("To ask for all of them again, type %s and then %s", model.Typed("cancel "+seq.ID), model.Typed("retry "+seq.ID))})
+		}
 	}
 	m := runs.Member{Cluster: old.Request.Cluster, Command: actOf(old.Request)}
 	done, err := c.doneSince(ctx, m, old.Asked)

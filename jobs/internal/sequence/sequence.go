@@ -38,18 +38,29 @@ type Conductor struct {
 // transaction, and follows from the stored records alone.
 func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Duration, err error) {
 	i := seq.Turn()
-	switch {
-	case i == len(seq.Members):
+	if i == len(seq.Members) {
 		return 0, c.change(ctx, seq, succeed)
-	case seq.Members[i].Run != "":
-		return c.follow(ctx, seq, i)
-	case seq.Cancel != nil:
-		return 0, c.change(ctx, seq, stop)
 	}
-	return c.request(ctx, seq, i)
+	moved, open, err := c.followEarly(ctx, seq)
+	m := seq.Members[i]
+	stops := hasEnded(m) || (m.Run == "" && seq.Cancel != nil)
+	switch {
+	case moved || err != nil:
+		return 0, err
+	case stops && open: // The gate ends the runs of the later members, unless they have to bring service back.
+		return driver.MaxSleep, nil
+	case stops:
+		return 0, c.change(ctx, seq, stop)
+	case m.Run == "":
+		return c.request(ctx, seq, i)
+	}
+	if requested, err := c.requestEarly(ctx, seq); requested || err != nil {
+		return 0, err
+	}
+	return c.follow(ctx, seq, i)
 }
 
-// follow copies the state of a member's run into the sequence. It stops the sequence if that run has ended without success.
+// follow copies the state of a member's run into the sequence.
 func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time.Duration, err error) {
 	r, a, err := c.Ledger.Load(ctx, seq.Members[i].Run)
 	if errors.As(err, new(*runs.NotFoundError)) {
@@ -68,15 +79,13 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 	if !r.State.Final() {
 		return driver.MaxSleep, c.show(ctx, seq, i, now)
 	}
-	return 0, c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
+	defer c.Queues.WakeNight(ctx, seq)
+	return 0, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
 		seq.Members[i] = now
-		if seq.Cancel == nil {
+		if seq.Cancel == nil && r.State == runs.Succeeded && (seq.At.IsZero() || !c.Queues.Rules.GatePolicy(r).Resumes) {
 			seq.Cancel = r.Cancel // A run that succeeds in spite of its cancellation stops the sequence too.
 		}
-		if r.State == runs.Succeeded {
-			return nil
-		}
-		return stop(tx, seq)
+		return nil
 	})
 }
 
@@ -118,12 +127,13 @@ func standsAlike(a, b runs.Member) bool {
 	return a.Run == b.Run && a.State == b.State && a.Note == b.Note
 }
 
-// refuse stops a sequence at a member that gets no run. why is a clause.
+// refuse records that a member gets no run, which stops the sequence. why is a clause.
 func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string) error {
-	return c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
+	defer c.Queues.WakeNight(ctx, seq)
+	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
 		seq.Members[i].State = runs.Void
 		seq.Members[i].Note = "didn't start, because " + why
-		return stop(tx, seq)
+		return nil
 	})
 }
 
@@ -143,6 +153,13 @@ func succeed(_ store.Tx, seq *runs.Run) error {
 func stop(tx store.Tx, seq *runs.Run) error {
 	i := seq.Turn()
 	m := seq.Members[i]
+	if m.Run != "" && seq.Cancel == nil {
+		r, _, err := runs.Get(tx, m.Run)
+		if err != nil {
+			return err
+		}
+		seq.Cancel = r.Cancel
+	}
 	seq.State = runs.Failed
 	seq.Remark = ""
 	seq.Next = wayOn(*seq, m)

@@ -14,6 +14,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/suspect"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
@@ -235,8 +236,10 @@ func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gat
 	var away *reach.UnreachableError
 	var node *executor.Error
 	switch {
+	case err == nil && suspect.Stops(plan): // A dead victim is no reason to wait.
 	case err == nil:
 		out.NoContact, out.CoreDown = missingNodes(r, plan)
+		out.CanGoOn = leavesOutMore(r, plan) && !planner.IsStopped(plan)
 		if out.NoContact != "" && cluster.IsHosts() && len(plan.Unreached) == len(cluster.Nodes) {
 			out.NoContact = "@" + cluster.Name + " is unreachable"
 			out.CoreDown = true
@@ -263,13 +266,18 @@ func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 	if r.Plan != nil {
 		missing = slices.DeleteFunc(slices.Clone(missing), func(node string) bool { return slices.Contains(r.Plan.Unreached, node) })
 	}
-	switch differs := planner.IsStopped(plan) || r.Plan != nil && len(model.Differences(*r.Plan, plan)) > 0; {
+	switch differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || r.Plan != nil && len(model.Differences(*r.Plan, plan)) > 0; {
 	case !differs || len(missing) == 0:
 		return "", false
 	case slices.Contains(missing, model.Core):
 		return "@" + r.Request.Cluster + " is unreachable", true
 	}
 	return missing[0] + " is unreachable", false
+}
+
+// leavesOutMore reports whether a new plan leaves out a host that the run's plan has.
+func leavesOutMore(r runs.Run, plan model.Plan) bool {
+	return r.Plan != nil && len(model.NewlyLeftOut(*r.Plan, plan)) > 0
 }
 
 // AdoptPlan gives a run the plan of a new reading, if there is one. That plan must do the same as the run's plan. The run is then

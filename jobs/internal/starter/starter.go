@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"alsbot/config"
@@ -63,6 +64,7 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 		return 0, err
 	case ans.Starts() && moment == gate.Approved:
 		d.Rights = found.Rights // If the run's turn has come already, they are fresh enough for its start.
+		s.Queues.WakeNight(ctx, r)
 	case ans.For == gate.Turn:
 		err = s.showWait(ctx, d)
 	case ans.For == gate.Others:
@@ -150,7 +152,10 @@ func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 // closeRequest queues a run that has its approvals. It gets its present plan in the same transaction: otherwise the
 // check before its start would compare with an older plan than was approved.
 func (s *Starter) closeRequest(tx store.Tx, r *runs.Run, a runs.Approval, found gate.Found) error {
-	if r.Plan.Nothing == "" { // Otherwise what there is to do is decided when the run is due.
+	// A run without work, or with a host that may be back by its time, gets its new plan when it is due.
+	mayRecover := found.Reading != nil && found.Reading.CanGoOn && s.Rules.StartsIn(*r) > 0
+	r.Waited = r.Waited || mayRecover
+	if r.Plan.Nothing == "" && !mayRecover {
 		AdoptPlan(r, found.Reading)
 	}
 	a.State = runs.ApprovalGiven
@@ -167,7 +172,9 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 	case gate.Others:
 		return hold(tx, r)
 	case gate.Turn:
-		if r.Waited { // The wait is already on record.
+		if ans.Behind != "" && !r.At.IsZero() && !slices.Contains(r.Ahead, ans.Behind) { // Its lateness counts from that run's end.
+			r.Ahead = append(r.Ahead, ans.Behind)
+		} else if r.Waited { // The wait is already on record.
 			return runs.ErrUnchanged
 		}
 		r.Waited = true

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 
 	"alsbot/executor"
-	"alsbot/internal/model"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
@@ -151,34 +150,4 @@ func (all *lanes) finish() {
 	for len(all.atWork) > 0 {
 		all.awaitEnd()
 	}
-}
-
-// downloadsAtOnce is how many hosts download at once. They usually share one mirror.
-const downloadsAtOnce = 32
-
-// isDownload reports whether a step of a run prepares its host without disturbing it, and may run beside those of other hosts.
-func isDownload(r *runs.Run, i int) bool { return r.Effect != model.Read && r.Steps[i].Step.Parallel }
-
-// download runs the steps from first up to end on many hosts at once. After a failure or a cancel, no further one begins.
-func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
-	all := w.newLanes(d, r)
-	for i := first; i < end; i++ {
-		if len(all.atWork) == downloadsAtOnce {
-			all.awaitEnd()
-		}
-		if !r.Steps[i].Ended.IsZero() {
-			continue
-		}
-		if err := w.refresh(ctx, r); err != nil {
-			all.err = cmp.Or(all.err, err)
-			break
-		}
-		if !isLeft(r.Steps[i], all.halted.Load() || r.Cancel != nil) {
-			continue
-		}
-		l := all.newLane(i, i+1)
-		all.start(l, func() error { return all.runStep(ctx, l, 0) })
-	}
-	all.finish()
-	return all.lost, all.err
 }

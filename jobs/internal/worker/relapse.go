@@ -3,6 +3,7 @@ package worker
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -10,8 +11,10 @@ import (
 
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
+	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
 
@@ -94,17 +97,34 @@ func (ro *rolling) recoveryPatience() time.Duration {
 	return 2 * roll.RulesOf(ro.run.Cluster).Recovery()
 }
 
-// checkAtTheEnd looks once more at all hosts that have passed. If one has lost something and doesn't recover, its comparison fails
-// after all. That fails the run, and leaves the baseline in the host's record.
+// checkAtTheEnd looks once more at all hosts that have passed. A host that has failed since, and doesn't recover, fails the run.
 func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
-	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
 	later := ro.run.Steps[ro.turns[len(ro.turns)-1].end:]
 	checkedBefore := slices.ContainsFunc(later, func(s runs.StepRecord) bool { return s.Sent })
-	if len(hosts) == 0 || ro.run.Cancel != nil || checkedBefore || ro.w.movedNode(*ro.run, looksAt(hosts)) != "" {
+	if checkedBefore || ro.w.movedNode(*ro.run, ro.run.Plan.Health) != "" {
 		return nil
+	}
+	if ro.run.Cancel != nil { // People often cancel because a host has failed, and its update must still get the blame.
+		return ro.checkHealthAtTheEnd(ctx, ctx)
 	}
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
+	if err := ro.compareAtTheEnd(ctx, waiting); err != nil {
+		return err
+	}
+	err := ro.checkHealthAtTheEnd(ctx, waiting)
+	if err == nil && errors.Is(context.Cause(waiting), driver.ErrCancelled) {
+		return cmp.Or(ro.w.refresh(ctx, ro.run), ro.checkHealthAtTheEnd(ctx, ctx))
+	}
+	return err
+}
+
+// compareAtTheEnd fails the comparison of each host that has lost something. That leaves the baseline in the host's record.
+func (ro *rolling) compareAtTheEnd(ctx, waiting context.Context) error {
+	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
+	if len(hosts) == 0 {
+		return nil
+	}
 	_, err := await(waiting, ro.recoveryPatience(), func() (string, bool, error) {
 		seen, err := ro.w.Prober.Probe(waiting, ro.run.Cluster, looksAt(hosts))
 		hosts = ro.relapsedAmong(hosts, seen)
@@ -124,6 +144,53 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 		s.Services.Lost = h.lost
 		s.Services.Relapsed = true
 		s.Trouble = ro.w.explainLosses(waiting, ro.run, h.name, &s.Services)
+		if err := ro.w.putStep(ctx, ro.run.ID, *s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkHealthAtTheEnd fails the health check of each node that the roll has worked on, and that is no longer healthy. If the work
+// has failed on a node, it checks none, because that node may be the cause.
+func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
+	beforeOrAfterWork := []turn.Phase{turn.Others, turn.Drain, turn.Baseline, turn.Undrain, turn.Pause}
+	hasFailedAtWork := func(s runs.StepRecord) bool { return s.Bad() && !slices.Contains(beforeOrAfterWork, s.Step.Turn.Phase) }
+	if slices.ContainsFunc(ro.run.Steps, hasFailedAtWork) {
+		return nil
+	}
+	var nodes []string
+	checks := map[string]*runs.StepRecord{}
+	for i, at := range ro.turns {
+		h := ro.fleet.Hosts[i]
+		check := &ro.run.Steps[at.first+inPhase(ro.run.Steps[at.first:at.end], turn.Healthy)]
+		if check.Exit != nil && !h.Returns {
+			nodes = append(nodes, h.Name)
+			checks[h.Name] = check
+		}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	var health map[string]roll.Health
+	_, err := await(waiting, checks[nodes[0]].Step.Patience, func() (string, bool, error) {
+		seen, err := ro.w.Prober.Probe(waiting, ro.run.Cluster, ro.checklist.Probes(nodes...))
+		health = ro.checklist.Read(seen, nodes...)
+		nodes = slices.DeleteFunc(nodes, func(node string) bool { return health[node].Why == "" || (health[node].Unasked && ro.halted.Load()) })
+		if len(nodes) == 0 {
+			return "", false, err
+		}
+		hasWaitedBefore := ro.halted.Load() && ro.health[nodes[0]].Why != ""
+		return "a node has relapsed", !hasWaitedBefore && ro.run.Cancel == nil, err
+	})
+	if err != nil || waiting.Err() != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	for _, node := range nodes {
+		s := checks[node]
+		s.Services.Relapsed = true
+		s.Cause = cause.Unhealthy
+		s.Trouble = model.NodeName(node) + " had passed its turn, but isn't healthy: " + health[node].Why
 		if err := ro.w.putStep(ctx, ro.run.ID, *s); err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/driver"
@@ -110,7 +111,7 @@ func (ro *rolling) resumeTurns(ctx context.Context) {
 		case begun && left:
 			ro.startTurn(ctx, host)
 		case begun:
-			ro.fleet.Hosts[host].Finish() // If the turn has failed, the roll is halted, and nobody asks the fleet.
+			ro.fleet.Finish(host) // If the turn has failed, the roll is halted, and nobody asks the fleet.
 			ro.noteTrials(steps)
 		}
 	}
@@ -135,7 +136,7 @@ func (ro *rolling) noteEndedTurns() {
 // noteEnd counts a lane's host as healthy. If its turn has failed instead, the roll is halted, and nobody asks the fleet.
 func (ro *rolling) noteEnd(l *lane) {
 	h := &ro.fleet.Hosts[ro.hostOf[l.first]]
-	h.Finish()
+	ro.fleet.Finish(ro.hostOf[l.first])
 	ro.noteTrials(l.run.Steps)
 	ro.finished = append(ro.finished, h.Name)
 	delete(ro.health, h.Name)
@@ -208,14 +209,14 @@ func (ro *rolling) isOpen(ctx context.Context) (bool, error) {
 	return !ro.halted.Load() && ro.run.Cancel == nil && !inDoubt, nil
 }
 
-// checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes that it has
-// checked. If no turn may begin any more, it stops the roll at the turn of the host next.
-func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (checked []string, err error) {
+// checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes for whose
+// turns that is enough. If no turn may begin any more, it stops the roll at the turn of the host next.
+func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []string, err error) {
 	if begins, err := ro.w.maySend(ctx, ro.run, ro.turns[next].first); !begins || err != nil {
 		ro.halted.Store(true)
 		return nil, err
 	}
-	checked = ro.dueForCheck()
+	checked, ready := ro.dueForCheck()
 	passed := ro.passedAmong(checked)
 	probes := append(ro.checklist.Probes(checked...), looksAt(passed)...)
 	if moved := ro.w.movedNode(*ro.run, probes); moved != "" {
@@ -241,39 +242,56 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (checked []st
 	for _, node := range checked {
 		ro.checkedAt[node] = began
 	}
+	// A host that has failed may not be the only one, and changes who may go.
+	hasFailed := func(h roll.Host) bool { return h.Stage != roll.AtWork && !h.Unwell && ro.health[h.Name].Why != "" }
+	if len(ready) < len(checked) && slices.ContainsFunc(ro.fleet.Hosts, hasFailed) {
+		ready = nil
+	}
 	ro.fleet.See(ro.health)
+	if err := ro.stopIfSuspect(ctx, next); err != nil || ro.halted.Load() {
+		return nil, err
+	}
 
 	// The gate is asked last, so that its answer is new when a node leaves service.
 	ans, err := ro.w.Recheck.Queues.ConsultGate(ctx, *ro.run, gate.NextNode, gate.Found{})
 	if err == nil && ans.Ends() {
 		return nil, ro.stop(ctx, next, errors.New(ans.Why))
 	}
-	return checked, err
+	return ready, err
 }
 
-// dueForCheck returns the nodes to check before the next turns: those that would go, those that finished last, and those whose
-// last check is too old. If none would go, it also returns the nodes that are in the way.
-func (ro *rolling) dueForCheck() (nodes []string) {
-	trial := roll.Fleet{Budget: ro.fleet.Budget, Hosts: slices.Clone(ro.fleet.Hosts)}
-	blocked := true
-	for next := trial.Next(); next.Reason == roll.MayGo; next = trial.Next() {
-		trial.Hosts[next.Host].Stage = roll.AtWork
-		blocked = false
+// stopIfSuspect stops the roll at the turn of a host if one of its updates has become suspect in another cluster since the plan.
+func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
+	found, err := ro.w.Recheck.Planner.SuspectsIn(ctx, ro.run.Request.Cluster, *ro.run.Plan)
+	for _, u := range found {
+		if u.Since.After(ro.run.Cluster.Now) {
+			ro.run.Steps[ro.turns[next].first].Cause = cause.Suspect
+			return ro.stop(ctx, next, &model.Refusal{Text: u.Clause(), Next: u.WayOn()})
+		}
 	}
-	recent := ro.finished[max(0, len(ro.finished)-recentHosts):]
+	return err
+}
+
+// dueForCheck returns the nodes to check before the next turns: those that would go, their role mates, those that finished last,
+// and those whose last check is too old. If none would go, it adds the nodes that are in the way. ready has those that may then go.
+func (ro *rolling) dueForCheck() (nodes, ready []string) {
+	ready = ro.fleet.WouldGo()
+	due := slices.Concat(ready, ro.fleet.MatesOf(ready), ro.finished[max(0, len(ro.finished)-recentHosts):])
 	checksAll := len(ro.fleet.Hosts) <= model.FewHosts || !ro.run.Cluster.IsHosts()
-	for i, h := range ro.fleet.Hosts {
+	for _, h := range ro.fleet.Hosts {
 		countsForNothing := h.Skipped && len(h.Roles) == 0
 		if h.Stage == roll.AtWork || countsForNothing {
 			continue
 		}
-		wouldGo := trial.Hosts[i].Stage == roll.AtWork
 		outdated := time.Since(ro.checkedAt[h.Name]) > healthHolds
-		if checksAll || wouldGo || outdated || blocked && h.Unwell || slices.Contains(recent, h.Name) {
+		if checksAll || outdated || (len(ready) == 0 && h.Unwell) || slices.Contains(due, h.Name) {
 			nodes = append(nodes, h.Name)
 		}
 	}
-	return nodes
+	if checksAll {
+		return nodes, nodes
+	}
+	return nodes, ready
 }
 
 // startChecked starts the turns that may begin, as long as their nodes have just been checked. It returns the first decision that it
@@ -286,7 +304,7 @@ func (ro *rolling) startChecked(ctx context.Context, checked []string, began tim
 		}
 		if check := &ro.run.Steps[ro.turns[next.Host].first]; check.Step.Turn.Phase == turn.Others {
 			*check = runs.StepRecord{Step: check.Step, ID: check.ID, Blob: check.Blob, Sent: true, Exit: new(int),
-				Started: began, Ended: time.Now().UTC().Round(0)}
+				Started: began, Ended: time.Now().UTC().Round(0), Unwell: ro.fleet.Hosts[next.Host].Unwell}
 		}
 		ro.startTurn(ctx, next.Host)
 	}
@@ -300,11 +318,14 @@ func (ro *rolling) stop(ctx context.Context, host int, why error) error {
 	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, why)
 }
 
-// passOver records that a host gets no turn, because it doesn't answer.
+// passOver records that a host gets no turn, because it is unfit.
 func (ro *rolling) passOver(ctx context.Context, host int) error {
 	h := &ro.fleet.Hosts[host]
 	h.Stage = roll.NoTurn
 	first := ro.turns[host].first
 	ro.run.Steps[first].LeftOut = true
+	if !h.Silent {
+		ro.run.Steps[first].Cause = cause.Unhealthy
+	}
 	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, errors.New(ro.health[h.Name].Why))
 }

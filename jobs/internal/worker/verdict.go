@@ -30,6 +30,9 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
 	defer stop()
 	verdict, err := w.verify(ctx, probing, op, r, results)
+	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
+		_, err = w.Recheck.Planner.ReviewSuspects(ctx, r)
+	}
 	if err != nil || ctx.Err() != nil {
 		return err
 	}

@@ -106,7 +106,7 @@ func TestAHostThatFailsSoonAfterItsTurnStopsTheRoll(t *testing.T) {
 		id := s.start("os patch")
 		s.untilDrained("web3")
 		s.Change("web1", isSick)
-		s.ends(id, runs.Failed, "The roll stopped before web4: web1 isn't healthy")
+		s.ends(id, runs.Failed, "web1 had passed its turn, but isn't healthy")
 		s.only("touched", "web1 web2 web3", func(h crowd.Host) bool { return h.Installs > 0 })
 	})
 }

@@ -33,13 +33,13 @@ func katoRan(t *testing.T, cluster *direct.Cluster, want int, words ...string) {
 	}
 }
 
-func TestAPatchThatIsApprovedAfterItsBackupFailedDoesNotStart(t *testing.T) {
+func TestAPatchThatIsApprovedLateStillNeedsItsBackup(t *testing.T) {
 	sweep.Slow(t)
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		must(t, b.Nodes.Fault("export", "truncated"))
 		ids := planOnCommandLine(b, "export cluster @prod", "patch install @prod")
 		b.SleepUntil(night)
-		b.See(`export cluster[^\n]*@prod  failed`)
+		b.See(`waiting for the approval of run ` + ids[1])
 		b.Press(scene.Bob, "Approve", ids[1])
 		matches(t, b.Ended(ids[1], runs.Void).Trouble, "came before it")
 		katoRan(t, b.Nodes, 0, "patch", "install")
@@ -86,8 +86,8 @@ func TestANightThatStopsAndStartsARoleLeavesItRunning(t *testing.T) {
 		decide(t, b, ids[0], 0, "Approve")
 		b.SleepUntil(night.Add(time.Minute))
 		decide(t, b, ids[0], 1, "Approve")
-		b.Ended(ids[0], runs.Succeeded)
 		approveAll(t, b, 5*time.Minute)
+		b.Ended(ids[0], runs.Succeeded)
 		b.Ended(ids[1], runs.Succeeded)
 		for _, cluster := range []string{"@prod", "@fresh"} {
 			matches(t, b.Ended(b.Do("status "+cluster).Run, runs.Succeeded).Verdict.Summary, `All \d+ roles on \d nodes are running`)

@@ -60,7 +60,9 @@ func planNight(b *bubble.Bubble, commands ...string) (ids []string) {
 func TestTheSecondClusterKeepsTheOrderOfTheNight(t *testing.T) {
 	withBoth(t, "", func(t *testing.T, b *bubble.Bubble) {
 		ids := planNight(b, "stop mysql @both", "start mysql @both")
-		approveAll(t, b, time.Minute)
+		decide(t, b, ids[0], 0, "Approve")
+		decide(t, b, ids[1], 0, "Approve")
+		decide(t, b, ids[1], 1, "Approve")
 		b.SleepUntil(night.Add(30 * time.Minute))
 		matches(t, b.Run(ids[1]).Members[1].Note, "waiting for run .*stop mysql.*planned before it")
 		b.Stop()

@@ -6,6 +6,12 @@
 //  3. no machine is changed against a rule of any of its names, or by two runs at once (rules_test.go);
 //  4. alsbot accepts a valid config, and does what it has advised once the machines are repaired (episodes_test.go).
 //
+// Weeks of their own hold three laws about nights in which nobody watches (nights_test.go):
+//
+//  1. an update that breaks every host within its turn reaches at most one host of a cluster until a person acts;
+//  2. no night ends with a healthy cluster stopped or in maintenance, if its plan would have ended that;
+//  3. no unseen run puts a host into service that somebody else took out.
+//
 // To run it:
 //
 //	go test ./test/simulated/truth                           # a sample of the usual weeks

@@ -375,9 +375,14 @@ func (w *week) scheduledPatch(c cluster) {
 	} else if c.machines[0].isALS() {
 		return
 	}
+	w.schedule(j)
+}
+
+// schedule has a schedule request a job in the next night, and waits for the end of its runs.
+func (w *week) schedule(j *job) {
 	at := nextNight().Add(5 * time.Minute)
-	const schedule = "schedules: [{name: nightly, cluster: %s, cron: \"%d %d %d %d *\", command: %s}]\n"
-	text := fmt.Sprintf(schedule, c.name, at.Minute(), at.Hour(), at.Day(), at.Month(), j.command.text)
+	const schedule = "schedules: [{name: nightly, cluster: %s, cron: \"%d %d %d %d *\", command: %s, one_at_a_time: %t}]\n"
+	text := fmt.Sprintf(schedule, j.target, at.Minute(), at.Hour(), at.Day(), at.Month(), j.command.text, j.inOrder)
 	if !w.reload(func(l *layout) { l.extra = text }) {
 		return
 	}

@@ -112,7 +112,7 @@ func (w *week) checkResult(r *request) {
 func (w *week) checkLeftOut(r *request, m *machine) {
 	w.note(sawSkipped, m == r.job.skipped)
 	w.note(sawDeadLeftOut, m != r.job.skipped)
-	wasOut := w.wire.wasEver(m, r.end.Asked, r.end.Ended, func(s state) bool { return s.down || s.drained })
+	wasOut := w.wire.wasEver(m, r.end.Asked, r.end.Ended, func(s state) bool { return s.down || s.drained || s.sick })
 	if !r.end.Verdict.Concern || m != r.job.skipped && !wasOut {
 		w.wrong("%s has left out %s without a reason or without a warning. The result: %s", r, m, resultOf(r.end))
 	}

@@ -68,22 +68,39 @@ var sights = []sight{sawSuccess, sawRetry, sawFailedRetry, sawSequence, sawPlann
 	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS, sawRestart, sawTwoAtOnce, sawSkipped, sawDeadLeftOut,
 	sawBadUpdate}
 
+// season is a kind of week.
+type season struct {
+	usual  int // usual is how many weeks a whole sweep plays.
+	sights []sight
+	live   func(*week)
+}
+
 func TestTruth(t *testing.T) {
+	playAll(t, season{usual: usualWeeks, sights: sights, live: func(w *week) {
+		for range *length {
+			w.Sleep(time.Duration(1+w.random.IntN(72)) * time.Hour)
+			pick(w, episodes)(w)
+		}
+		w.checkListOfChanges(w.anyCluster())
+	}})
+}
+
+func playAll(t *testing.T, of season) {
 	var mu sync.Mutex
 	seen := map[sight]int{}
 	played := 0
 	t.Cleanup(func() {
-		for _, s := range sights {
+		for _, s := range of.sights {
 			t.Logf("%5d × %s", seen[s], s)
-			if seen[s] == 0 && played >= usualWeeks && *firstSeed == 1 {
+			if seen[s] == 0 && played >= of.usual && *firstSeed == 1 {
 				t.Errorf("this happened in no week, so the checks prove nothing about it: %s", s)
 			}
 		}
 	})
-	for _, seed := range seeds(t) {
+	for _, seed := range seeds(t, of.usual) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
-			w := play(t, seed)
+			w := play(t, seed, of.live)
 			mu.Lock()
 			defer mu.Unlock()
 			played++
@@ -95,9 +112,9 @@ func TestTruth(t *testing.T) {
 }
 
 // seeds returns the seeds that the flags ask for. Without flags, they are a sample of the usual weeks.
-func seeds(t *testing.T) []uint64 {
+func seeds(t *testing.T, usual int) []uint64 {
 	var all []uint64
-	for i := range uint64(cmp.Or(*weeks, usualWeeks)) {
+	for i := range uint64(cmp.Or(*weeks, usual)) {
 		all = append(all, *firstSeed+i)
 	}
 	if *weeks > 0 {
@@ -141,7 +158,7 @@ var alsNodes = node.Options{Pace: time.Second, Nodes: []node.Spec{
 }}
 
 // play plays the week of a seed.
-func play(t *testing.T, seed uint64) *week {
+func play(t *testing.T, seed uint64, live func(*week)) *week {
 	w := &week{seed: seed, random: rand.New(rand.NewPCG(seed, 0)), wire: &wire{}}
 	w.requests = map[string]*request{}
 	w.reported = map[string]bool{}
@@ -167,11 +184,7 @@ func play(t *testing.T, seed uint64) *week {
 		defer w.printStory()
 		defer w.wire.cuts.Wait()
 		w.tell("the config has %s", w.layout)
-		for range *length {
-			w.Sleep(time.Duration(1+w.random.IntN(72)) * time.Hour)
-			pick(w, episodes)(w)
-		}
-		w.checkListOfChanges(w.anyCluster())
+		live(w)
 		w.must(w.wire.trouble())
 	})
 	return w

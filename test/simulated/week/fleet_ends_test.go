@@ -21,8 +21,8 @@ func (f *fleet) checkEnds() {
 	}
 	for _, seq := range f.sequences {
 		f.checkSequence(seq)
-		if n := len(seq.members); n > 0 {
-			seq.began = seq.members[0].began
+		if first := seq.memberOn(seq.clusters[0]); first != nil {
+			seq.began = first.began
 		}
 		f.checkTold(seq.request, f.Run(seq.id), messages)
 	}
@@ -30,17 +30,16 @@ func (f *fleet) checkEnds() {
 
 // checkSequence checks that a sequence has succeeded if and only if all its clusters have, and that it hasn't stopped for nothing.
 func (f *fleet) checkSequence(seq *change) {
-	run, n := f.Run(seq.id), len(seq.members)
-	noneFailed := n == 0 || f.succeeded(seq.members[n-1])
-	whole := noneFailed && n == len(seq.clusters)
+	run, n := f.Run(seq.id), f.doneBy(seq, time.Now())
+	whole := n == len(seq.clusters)
 	switch {
 	case whole != (run.State == runs.Succeeded):
-		f.fail("%s is %s, after it has requested %d of %d clusters", seq, run.State, n, len(seq.clusters))
-	case !whole && noneFailed && seq.refused == "" && !f.obstructed(seq.clusters[n], span{seq.asked, run.Ended.Add(1)}):
+		f.fail("%s is %s, with a success on %d of %d clusters", seq, run.State, n, len(seq.clusters))
+	case !whole && seq.memberOn(seq.clusters[n]) == nil && seq.refused == "" && !f.obstructed(seq.clusters[n], span{seq.asked, run.Ended.Add(1)}):
 		f.fail("%s has stopped before @%s, and nothing was in its way: %s", seq, seq.clusters[n], run.Why())
 	}
 	f.note(wentThrough, whole && n > 1)
-	f.note(stoppedEarly, n < len(seq.clusters))
+	f.note(stoppedEarly, len(seq.members) < len(seq.clusters))
 }
 
 // obstructed reports whether something may have kept a run on a cluster from being requested or from starting during a time.

@@ -69,23 +69,41 @@ func (f *fleet) meetRuns() {
 	f.met = time.Now()
 }
 
-// addMember checks that a sequence requests its clusters in order, each once, and each after the one before has succeeded.
+// addMember checks that a sequence requests each of its clusters once. Without --at, it does so after those before have succeeded.
 func (f *fleet) addMember(seq, c *change) {
-	n := len(seq.members)
+	n := slices.Index(seq.clusters, c.target)
 	f.tellAt(c.asked, "%s requests %s on @%s", seq, c, c.target)
 	switch {
-	case n == len(seq.clusters) || seq.clusters[n] != c.target || seq.command != c.command:
-		f.fail("%s is member %d of %s, which has the clusters %v", c, n+1, seq, seq.clusters)
+	case n < 0 || seq.command != c.command || seq.memberOn(c.target) != nil:
+		f.fail("%s is a further member of %s, which has the clusters %v", c, seq, seq.clusters)
 	case seq.refused != "":
 		f.fail("%s was requested although %s was %s", c, seq, seq.refused)
-	case n > 0 && (!f.succeeded(seq.members[n-1]) || f.Run(seq.members[n-1].id).Ended.After(c.asked)):
-		f.fail("%s was requested before %s had succeeded", c, seq.members[n-1])
+	case seq.at.IsZero() && f.doneBy(seq, c.asked) < n:
+		f.fail("%s was requested before the earlier clusters had succeeded", c)
 	}
-	if c.by, c.reasoned = seq.by, seq.reasoned; n == 0 {
-		c.at = seq.at
-	}
+	c.by = seq.by
+	c.reasoned = seq.reasoned
+	c.at = seq.at
 	f.note(outlivedRestart, f.restarted.After(seq.asked))
 	seq.members = append(seq.members, c)
+}
+
+// memberOn returns the run that a sequence has requested on a cluster, or nil.
+func (c *change) memberOn(cluster string) *change {
+	if i := slices.IndexFunc(c.members, func(m *change) bool { return m.target == cluster }); i >= 0 {
+		return c.members[i]
+	}
+	return nil
+}
+
+// doneBy returns how many of a sequence's first clusters had succeeded at a time.
+func (f *fleet) doneBy(seq *change, at time.Time) int {
+	for n, cluster := range seq.clusters {
+		if m := seq.memberOn(cluster); m == nil || !f.succeeded(m) || f.Run(m.id).Ended.After(at) {
+			return n
+		}
+	}
+	return len(seq.clusters)
 }
 
 func (f *fleet) begin(c *change, sent command) {
@@ -131,6 +149,8 @@ func (f *fleet) lacksConsent(c *change) string {
 		return "it was " + c.refused
 	case i >= 0 && f.sequences[i].refused != "":
 		return "its sequence was " + f.sequences[i].refused
+	case i >= 0 && f.doneBy(f.sequences[i], c.began) < slices.Index(f.sequences[i].clusters, c.target):
+		return "an earlier cluster of its sequence hasn't succeeded"
 	case c.schedule == "" && !f.member(operatorGroup, c.by):
 		return nameOf(c.by) + ", who requested it, is no operator"
 	}

@@ -1,0 +1,35 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"alsbot/internal/model/turn"
+)
+
+// This file lets an approval hold for a roll that has to leave out a further host. Such a roll does less, and nothing else.
+
+// NewlyLeftOut returns the hosts that the present plan of a roll leaves out, and the shown plan doesn't.
+func NewlyLeftOut(shown, now Plan) []string {
+	if shown.Roll == nil || now.Roll == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(now.Roll.LeftOut), func(host string) bool { return slices.Contains(shown.Roll.LeftOut, host) })
+}
+
+// withoutHosts returns a plan without the steps for some hosts, and without all that depends on which hosts have turns.
+func withoutHosts(p Plan, hosts []string) Plan {
+	changing := []string{turn.KeyOrder, turn.KeyLeftOut, turn.KeyMinority, factCovered}
+	p.Facts = slices.DeleteFunc(slices.Clone(p.Facts), func(f Fact) bool { return slices.Contains(changing, f.Key) })
+	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), func(f Finding) bool { return slices.Contains(changing, f.Key) })
+	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) })
+	for i, s := range slices.Backward(p.Steps) {
+		if s.Turn.Phase == turn.Pause { // The turn that is now the last has no pause.
+			p.Steps = slices.Delete(p.Steps, i, i+1)
+		}
+		if s.Turn.Node != "" {
+			break
+		}
+	}
+	return p
+}

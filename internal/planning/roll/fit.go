@@ -1,0 +1,114 @@
+package roll
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+)
+
+// This file says which hosts are fit for a turn. Each plan of a run asks it, and gives the answers to the running roll.
+
+// These warnings tell a person that a request includes a node which is out of service.
+const (
+	findingDrained      = "roll-drained"
+	findingUnwellBefore = "roll-unwell-before"
+)
+
+// undrains reports whether a node's turn has undrain steps.
+func undrains(c model.Cluster, node string) bool {
+	return slices.ContainsFunc(c.Roll.Undrain, func(t model.Task) bool { return isFor(c, t, node) })
+}
+
+// mayReturn reports whether a run may give a turn to a node that is drained or unhealthy. Somebody may be repairing that node, so
+// a person must have seen it in the request, unless the same command has drained it while it was healthy.
+func mayReturn(c model.Cluster, node string) bool {
+	item, drained := drainedItem(c, node)
+	if c.Renewed {
+		return true
+	}
+	if !drained {
+		return !undrains(c, node) || model.IsSeen(c, findingUnwellBefore, node)
+	}
+	isOwn := item.Command == c.History.Rolls.Command && !item.WasUnwell && !isForeign(c, item)
+	return isOwn || model.IsSeen(c, findingDrained, node) || (!undrains(c, node) && !c.Scheduled)
+}
+
+// isOwnVictim reports whether the same command has stopped at a node, and the run must not go on without that node. Only a
+// person's new request may, and an unseen run once the earlier run is acknowledged.
+func isOwnVictim(c model.Cluster, node string) bool {
+	run := stoppedAt(c, node)
+	changesOS := func(command string) bool { return strings.HasPrefix(command, "os ") }
+	for _, item := range leftItems(c, node) { // A reboot brings to life what a patch has installed, so the two count as one command.
+		if item.Kind == machine.Unfinished && changesOS(item.Command) && changesOS(c.History.Rolls.Command) {
+			run = cmp.Or(run, item.Run)
+		}
+	}
+	if run == "" {
+		return false
+	}
+	isAcknowledged := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool { return item.Run == run && item.Acknowledged })
+	return slices.Contains(c.History.Rolls.Continued, run) || (!isAcknowledged && !model.IsSeen(c, findingLeftOut, node))
+}
+
+// Fit returns the choice without the plain hosts that can't have a turn, if the budget has room for them and for one turn.
+// Otherwise they stay, and stop the plan. rs has the results of Checks, and withoutApt the hosts whose apt fails.
+//
+// A host that an earlier plan of the run has left out stays out, because approvers haven't seen any work for it.
+func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string) Choice {
+	if !c.IsHosts() {
+		return choice
+	}
+	unfit := map[string]turn.Absence{}
+	for _, host := range only(choice.Nodes, FailedHosts(c, rs)) {
+		if !mayReturn(c, host) {
+			unfit[host] = turn.Unhealthy
+		}
+	}
+	for _, host := range withoutApt {
+		unfit[host] = turn.AptFails
+	}
+	for _, host := range without(only(c.NodeNames(), rs.Unreached()), choice.skipped) {
+		unfit[host] = turn.Unreachable
+	}
+	if len(unfit) >= c.Roll.MaxUnavailable {
+		clear(unfit)
+	}
+	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return isOwnVictim(c, host) })
+	if c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0 {
+		for _, host := range c.Planned.Roll.LeftOut {
+			unfit[host] = c.Planned.Roll.Absences[host]
+		}
+	}
+	absent := slices.Collect(maps.Keys(unfit))
+	if rest := without(choice.Nodes, absent); len(rest) > 0 && len(absent) > 0 {
+		choice.LeftOut = only(c.NodeNames(), slices.Concat(choice.LeftOut, only(choice.Nodes, absent)))
+		choice.Nodes = rest
+		choice.absences = unfit
+	}
+	return choice
+}
+
+// noteFitness records which of a plan's nodes may have their turns while they are unhealthy, and which the roll can't do without.
+func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[string]Health) {
+	for _, t := range turns {
+		_, drained := drainedItem(c, t.Node)
+		if (drained || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
+			p.Roll.Ailing = append(p.Roll.Ailing, t.Node)
+		}
+		if stoppedAt(c, t.Node) != "" {
+			p.Roll.Needed = append(p.Roll.Needed, t.Node)
+		}
+	}
+}
+
+// MayLeaveOut reports whether a roll that has yet to begin its turns can do without some hosts.
+func MayLeaveOut(c model.Cluster, p model.Plan, hosts []string) bool {
+	out := len(hosts) + len(without(p.Roll.LeftOut, p.Roll.Skipped))
+	isNeeded := len(only(hosts, p.Roll.Needed)) > 0
+	return c.IsHosts() && out < p.Roll.AtOnce() && len(hosts) < len(turnsOf(p)) && !isNeeded
+}

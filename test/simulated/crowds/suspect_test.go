@@ -1,0 +1,122 @@
+package crowds
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/sim/bubble"
+	"alsbot/sim/crowd"
+	"alsbot/sim/scene"
+)
+
+// hourly returns a setup with four hosts in @web and two in @edge. A schedule patches one cluster at each half hour.
+func hourly(cluster string) setup {
+	return setup{hosts: crowd.New().Add(4, "web").Add(2, "lb"), budget: "2",
+		more: `schedules: [{name: nightly, cluster: ` + cluster + `, cron: "30 * * * *", command: os patch}]` + "\n"}
+}
+
+// nextScheduled waits for the next time of that schedule, and returns its run.
+func (s site) nextScheduled() string {
+	s.SleepUntil(time.Now().Add(30 * time.Minute).Truncate(time.Hour).Add(30*time.Minute + time.Second))
+	return s.Runs()[0].ID
+}
+
+// breakWeb1 runs an update that leaves web1 unhealthy, and returns its run.
+func (s site) breakWeb1() string {
+	s.Change("web1", func(h *crowd.Host) { h.SickAfterBoot = true })
+	return s.ends(s.start("os patch"), runs.Failed).ID
+}
+
+func isRepaired(h *crowd.Host)       { h.Sick = false }
+func gotTheUpdate(h crowd.Host) bool { return h.Installs > 0 }
+
+func TestAHostThatAnUpdateHasKilledStopsTheNextNight(t *testing.T) {
+	onSite(t, hourly("web"), func(s site) {
+		first := s.breakWeb1()
+		s.Change("web1", isDown)
+		s.ends(s.nextScheduled(), runs.Failed, "library0", "web1 failed with them in run "+first, "acknowledge "+first)
+		s.only("updated", "web1", gotTheUpdate)
+		s.says(s.Say(scene.Ann, "acknowledge "+first).Text, "no longer keeps schedules from installing library0 3.0.2-1~deb12u2")
+		s.Ended(s.nextScheduled(), runs.Succeeded)
+		s.only("updated", "web1 web2 web3 web4", gotTheUpdate)
+	})
+}
+
+func TestASuspicionEndsOnlyWithTheVersionOnAHealthyVictim(t *testing.T) {
+	with := hourly("edge")
+	onSite(t, with, func(s site) {
+		config := s.setup.config()
+		config.Store = "keep_runs: 1h"
+		s.Reload(config)
+		first := s.breakWeb1()
+		s.Change("web1", func(h *crowd.Host) { h.Sick, h.Patched = false, false })
+		s.Sleep(3 * time.Hour)
+		s.ends(s.ask("status"), runs.Succeeded, "are suspect")
+		s.says(s.Ended(s.nextScheduled(), runs.Failed).Trouble, "web1 of @web failed")
+		s.Ended(first, runs.Failed) // Retention has kept it, so that it can be acknowledged.
+		s.Change("web1", func(h *crowd.Host) { h.Patched = true })
+		s.ask("status")
+		s.Ended(s.nextScheduled(), runs.Succeeded)
+	})
+}
+
+func TestOnlyARequestThatHasShownTheWarningInstallsASuspect(t *testing.T) {
+	onSite(t, setup{hosts: hourly("").hosts}, func(s site) {
+		onEdge := func(command string) string {
+			id := s.Say(scene.Ann, command+" @edge").Run
+			s.Sleep(10 * time.Second)
+			return id
+		}
+		earlier := s.approve(onEdge("os patch --at 30m"))
+		first := s.breakWeb1()
+		s.Sleep(30 * time.Minute)
+		s.ends(earlier, runs.Failed, "are suspect", "acknowledge "+first)
+		knowing := onEdge("os patch")
+		s.says(s.Run(knowing).Plan.Warnings()[0].Text, "web1 of @web failed")
+		s.says(s.message(scene.Approve, knowing), "are suspect")
+		s.ends(s.approve(knowing), runs.Succeeded)
+		s.Change("web1", isRepaired)
+		s.ends(s.start("retry "+first), runs.Succeeded)
+		if status := s.ends(s.ask("status"), runs.Succeeded); len(status.Verdict.Data.OpenItems) > 0 {
+			s.t.Errorf("something is still open: %s", status.Verdict.Summary)
+		}
+		s.VerifyAudit()
+	})
+}
+
+func TestAHiddenVictimHoldsNothingBack(t *testing.T) {
+	onSite(t, hourly("edge"), func(s site) {
+		s.breakWeb1()
+		config := s.setup.config()
+		open := config.Clusters
+		config.Clusters = func(b *bubble.Bubble) string {
+			return strings.Replace(open(b), "name: web,", "name: web, access: {viewer: [U0ANN]},", 1)
+		}
+		s.Reload(config)
+		s.Ended(s.nextScheduled(), runs.Succeeded)
+	})
+}
+
+func TestARollStopsWhenItsUpdateFailsInAnotherCluster(t *testing.T) {
+	onSite(t, hourly("all"), func(s site) {
+		s.Change("web1", func(h *crowd.Host) { h.SickAfterBoot = true })
+		s.Change("lb1", func(h *crowd.Host) { h.InstallTakes = 5 * time.Minute })
+		s.nextScheduled()
+		s.See("The roll stopped before lb2.*are suspect.*Repair web1 of @web")
+		s.only("updated", "web1 lb1", gotTheUpdate)
+	})
+}
+
+func TestACancelDoesNotHideTheVictim(t *testing.T) {
+	with := hourly("edge")
+	with.roll = crowd.Roll + ", pause: 10m"
+	onSite(t, with, func(s site) {
+		id := s.start("os patch")
+		s.Sleep(5 * time.Minute)
+		s.Change("web1", isDown)
+		s.Say(scene.Ann, "cancel "+id)
+		s.ends(s.nextScheduled(), runs.Failed, "web1 of @web failed")
+	})
+}
