@@ -45,9 +45,10 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 		version++
 		bot.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: fmt.Sprint(version), Postinst: postinst})
 	}
+	// This waits for the message, as a person does. Polling the run's record would take processor time from the hosts.
 	patch := func(flags string) {
-		if r := bot.End(bot.Ask("os patch" + flags)); r.State != runs.Succeeded {
-			b.Fatalf("os patch has %s: %s", r.State, r.Why())
+		if result := bot.Shown(bot.Ask("os patch"+flags), "  (succeeded|failed) · "); !strings.Contains(result, "succeeded") {
+			b.Fatal(result)
 		}
 	}
 	allHaveIt := func() {
