@@ -31,9 +31,10 @@ else stop sudo "$(sudo_error "$refusal")"; fi
 # Runs env as root, with the login's proxy. sudo drops those variables, and sudo-rs ignores -E. The values travel on the input,
 # because they may contain a password, and sudo writes its arguments into the log.
 root_env() {
-  proxies=$(env | grep -iE '^(http|https|ftp|all|no)_proxy=') || { root env "$@"; return; }
+  [ -n "$proxies" ] || { root env "$@"; return; }
   printf '%s\n' "$proxies" | root sh -c 'while IFS= read -r proxy; do export "$proxy"; done; exec env "$@" </dev/null' sh "$@"
 }
+proxies=$(env | grep -iE '^(http|https|ftp|all|no)_proxy=')
 native=$(dpkg --print-architecture) || stop dpkg
 
 # Old versions of apt refuse flags that they don't know, and ignore such settings. So everything new is a setting.

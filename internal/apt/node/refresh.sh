@@ -109,7 +109,8 @@ refresh() (
   exec 9<"$own"
   flock -w 200 9 || { echo 'another refresh is still running'; exit 1; }
   if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ] && [ ! -e "$own/incomplete" ]; then exit 0; fi
-  printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success | quietly tee "$own/apt.conf" || exit
+  no_hooks=$(printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success)
+  [ "$(cat "$own/apt.conf" 2>/dev/null)" = "$no_hooks" ] || printf '%s\n' "$no_hooks" | quietly tee "$own/apt.conf" || exit
   if update_lists || { failed=$(failed_sources) && follow_system && update_lists; }; then
     [ ! -e "$own/incomplete" ] || quietly rm "$own/incomplete" || exit
     quietly touch "$own/refreshed"
