@@ -11,7 +11,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS 2>/dev/null)
 
 .PHONY: help go build alsdemo install simnode demo demo-replicas quick test race check lint bench faults soak fuzz
-.PHONY: test-vm generate pictures package release-check tools clean
+.PHONY: race-rolls test-vm generate pictures package release-check tools clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -77,7 +77,11 @@ race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 	$(RACE) scripts/test ./test/simulated/week -race -args -weeks 2
-	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -args -hosts 40
+	@$(MAKE) --no-print-directory race-rolls ROLLS='Forty|Failure|NoNewTurn|Pause|Crashes|Power|UnknownOutcome|DrainsOne|Unfit|Cancel'
+
+# `race` takes the tests in which turns disturb each other. `release-check` takes all.
+race-rolls:
+	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -run '$(ROLLS)' -args -hosts 40
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
