@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
 )
 
 // FindingKey is the key of the finding that a plan installs a suspect update.
@@ -52,7 +53,7 @@ func Note(p *model.Plan, c model.Cluster, found []Update) {
 	if len(found) == 0 {
 		return
 	}
-	f := model.Finding{Level: model.Warn, Key: FindingKey, Volatile: true, Text: found[0].Clause(),
+	f := model.Finding{Level: model.Warn, Key: FindingKey, Volatile: true, Text: prose.Capitalized(found[0].Clause()),
 		Fix: model.Advise("To see what happened, type %s.", model.Typed("run "+found[0].Run))}
 	for _, u := range found {
 		f.Subjects = append(f.Subjects, u.Run)

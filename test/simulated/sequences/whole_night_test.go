@@ -126,7 +126,8 @@ func TestABackupThatIsTypedAgainKeepsItsPlace(t *testing.T) {
 }
 
 func TestARequestWarnsThatTheScheduledBackupComesAfterIt(t *testing.T) {
-	withBoth(t, `schedules: [{name: nightly, cluster: prod, cron: "20 9 * * *", command: export cluster}]`, func(t *testing.T, b *bubble.Bubble) {
+	const nightly = `schedules: [{name: nightly, cluster: prod, cron: "20 9 * * *", command: export cluster}]`
+	withBoth(t, nightly, func(t *testing.T, b *bubble.Bubble) {
 		b.Say(scene.Ann, "restart router --at 09:21 @prod")
 		planNight(b, "restart router @fresh")
 		if strings.Contains(b.Transcript(), "scheduled backup") {

@@ -32,10 +32,11 @@ func (f *fleet) checkEnds() {
 func (f *fleet) checkSequence(seq *change) {
 	run, n := f.Run(seq.id), f.doneBy(seq, time.Now())
 	whole := n == len(seq.clusters)
+	noneFailed := !whole && seq.memberOn(seq.clusters[n]) == nil
 	switch {
 	case whole != (run.State == runs.Succeeded):
 		f.fail("%s is %s, with a success on %d of %d clusters", seq, run.State, n, len(seq.clusters))
-	case !whole && seq.memberOn(seq.clusters[n]) == nil && seq.refused == "" && !f.obstructed(seq.clusters[n], span{seq.asked, run.Ended.Add(1)}):
+	case noneFailed && seq.refused == "" && !f.obstructed(seq.clusters[n], span{seq.asked, run.Ended.Add(1)}):
 		f.fail("%s has stopped before @%s, and nothing was in its way: %s", seq, seq.clusters[n], run.Why())
 	}
 	f.note(wentThrough, whole && n > 1)
