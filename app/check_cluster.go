@@ -14,6 +14,7 @@ import (
 	"alsbot/app/internal/survey"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/precheck"
 )
 
 // maxSkew is the largest allowed error of a node's clock. Beyond it, the
@@ -128,7 +129,7 @@ func (c *checker) preconditions(cluster model.Cluster, rs model.Results) {
 		if f, amiss := need.Finding(cluster, rs); amiss {
 			c.say("warn", what, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
 		} else {
-			c.say("ok", what, "%s", need.Name)
+			c.say("ok", what, "%s", precheck.Clause(need.Check))
 		}
 	}
 }

@@ -123,7 +123,7 @@ func numberedKey(key string, i int) string {
 func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model.Finding {
 	var out model.Findings
 	stop := func(fix model.Advice, format string, args ...any) {
-		out.Stop(fmt.Sprintf(format, args...), fix)
+		out.StopAt(a.Node, fmt.Sprintf(format, args...), fix)
 	}
 	others := model.Advise("To see others, type %s.", c.Command("backups"))
 	switch state := archives.States(rs, archives.ListID, []backups.Archive{a})[a.Run]; {

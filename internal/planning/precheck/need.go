@@ -31,6 +31,14 @@ type Check struct {
 	read func(c model.Cluster, node string, rs model.Results) model.Finding
 }
 
+// Clause states the precondition for a line that has already named the node.
+func Clause(c Check) string {
+	if c.OnNode {
+		return c.Name + " there"
+	}
+	return c.Name
+}
+
 // unseenKey begins the key of a finding which says that a precondition couldn't be checked.
 const unseenKey = "unseen"
 

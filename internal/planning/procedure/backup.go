@@ -91,7 +91,7 @@ func (f *neededFile) provide(out *model.Plan, c model.Cluster, values model.Plac
 		lost := a.Place() + " is " + state
 		f.Archive.Seen = state
 		if len(a.GoodCopies()) == 0 {
-			out.Findings.Stop(fmt.Sprintf("%s, and backup %s has no copy", lost, a.Run), archives.SeeBackups(c))
+			out.Findings.StopAt(a.Node, fmt.Sprintf("%s, and backup %s has no copy", lost, a.Run), archives.SeeBackups(c))
 			return values, nil, nil
 		}
 		out.Notes = append(out.Notes, lost+", so alsbot uses a copy.")
