@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model/cause"
+	"alsbot/internal/planning/suspect"
 )
 
 // Mistyped reports whether a person's command was refused for its wording before it began. The run is recorded as failed, but
@@ -25,11 +26,19 @@ func (r *Run) Misworded() bool {
 func (r *Run) completeCause() {
 	switch {
 	case r.State != Failed, r.Cause.Code != "":
+	case r.isHeldBack():
+		r.Cause.Code = cause.Suspect
 	case r.Misworded():
 		r.Cause.Code = cause.Wording
 	default:
 		r.Cause.Code = cause.Other
 	}
+}
+
+// isHeldBack reports whether a suspect update has stopped the run, in its plan or between two turns.
+func (r *Run) isHeldBack() bool {
+	betweenTurns := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Cause == cause.Suspect })
+	return betweenTurns || (r.Plan != nil && suspect.Stops(*r.Plan))
 }
 
 // deriveEarlierCause gives a code to a run that a release before 1.3.0 has failed without a plan. Those releases advised a retry

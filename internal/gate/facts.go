@@ -81,7 +81,7 @@ type Reading struct {
 	// NoContact says which node didn't answer, if that may be why there is no plan or another plan.
 	NoContact string
 	CoreDown  bool // The node that didn't answer is the core.
-	CanGoOn   bool // The plan leaves that node out.
+	CanGoOn   bool // The new plan leaves out the host that didn't answer.
 }
 
 // Windowed reports whether a run may start only in its cluster's maintenance windows.

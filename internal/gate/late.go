@@ -32,7 +32,7 @@ func OpenFor(r runs.Run, now time.Time, most time.Duration) time.Duration {
 		return most
 	case r.State == runs.Queued: // Only now, at its turn, the run has turned out to need approval.
 		return min(most, latest(TimeOf(r), now).Add(StartBy).Sub(now))
-	case IsEarly(r): // Its turn may be long after that time.
+	case IsEarly(r): // The turn of a later cluster may come long after the sequence's --at.
 		return most
 	}
 	return min(most, r.At.Add(StartBy).Sub(now))

@@ -18,7 +18,7 @@ const (
 const (
 	Cancelled Code = "cancelled"
 	Unhealthy Code = "unhealthy" // The node hasn't passed its checks in time.
-	Suspect   Code = "suspect"   // An update of the run has become suspect in another cluster.
+	Suspect   Code = "suspect"   // An update of the run is suspect. The run gets this code too.
 	Held      Code = "held"      // The command has ended, and the check after it has stopped the run.
 )
 

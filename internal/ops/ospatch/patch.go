@@ -256,8 +256,8 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 // nothingToInstall says why a request leads to no installation.
 func nothingToInstall(r model.Request, c model.Cluster, p model.Plan) string {
 	switch {
-	case len(p.Roll.LeftOut) > len(p.Roll.Skipped):
-		return "the hosts that aren't left out need nothing"
+	case slices.ContainsFunc(p.Roll.LeftOut, func(host string) bool { return !slices.Contains(p.Roll.Skipped, host) }):
+		return "apt has none of these updates for the hosts that can have a turn"
 	case c.Like != nil: // With --like, only the versions of another run count.
 		return nothingLike(c, p.Facts)
 	case len(r.Args) > 0:

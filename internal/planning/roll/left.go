@@ -134,7 +134,7 @@ func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item,
 		Text: stillDrained(c, node, item) + ". A schedule doesn't put it back in service",
 		Fix:  model.Advise("Check %s, then type %s.", model.NodeName(node), c.Command("undrain", node))}
 	if !c.Scheduled {
-		f.Text = stillDrained(c, node, item) + ". Nobody has seen that in this request, so the run doesn't put it back in service"
+		f.Text = stillDrained(c, node, item) + ". This run doesn't put it back in service"
 	}
 	if other, elsewhere := DrainedElsewhere(c, node); elsewhere {
 		f.Fix = other.Fix

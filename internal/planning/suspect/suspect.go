@@ -64,6 +64,9 @@ func Note(p *model.Plan, c model.Cluster, found []Update) {
 			f.Fix = u.WayOn()
 		}
 	}
+	if f.Level == model.Stop { // The other findings may offer a way around the victim, such as --skip.
+		p.Findings = nil
+	}
 	p.Findings = slices.Insert(p.Findings, 0, f)
 }
 

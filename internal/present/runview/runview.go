@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"
@@ -120,7 +121,8 @@ func (v *View) addCommands(r runs.Run) {
 	hasBetterWay := suggestsChange(r)
 	mayRepeat := !r.Misworded() && !wasReplaced(r) && r.Repeats() && (!hasBetterWay || comparesServices(r))
 	v.Acknowledge = r.State == runs.Lost && r.Settled == nil
-	v.Retry = mayRepeat && !v.Acknowledge && !isFollowUp
+	wouldSpread := r.Cause.Code == cause.Suspect // A retry is a new request, and would install the suspect update.
+	v.Retry = mayRepeat && !v.Acknowledge && !isFollowUp && !wouldSpread
 	v.Output = r.Printed() > 0 && (v.Acknowledge || !isFollowUp)
 	v.OffersFirst = hasBetterWay && r.State != runs.Lost
 }

@@ -92,7 +92,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		text = fmt.Sprintf("Gave up on run %s: its outcome is unknown, and the %s. ", r.ID, queue) +
 			"Its command may still run on " + r.Steps[i].Step.Node + "; alsbot checks every 10 minutes and will post the result here."
 		if als.InstallsSoftware(r.Request) {
-			text += " Its updates are suspect until that node is healthy, or you acknowledge the run again."
+			text += " Updates that it has begun to install there are suspect until the node is healthy, or you acknowledge the run again."
 		}
 		since := r.Unheard.Format("2006-01-02 15:04 MST")
 		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))

@@ -42,7 +42,7 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 	}
 	done := map[string]bool{}
 	for i, m := range seq.Members {
-		willBeDone := gate.IsEarly(r) && i < place.Nth-1 // Such a run starts only if the clusters before it succeed.
+		willBeDone := gate.IsEarly(r) && i < place.Nth-1 // An early run starts only if the clusters before it succeed.
 		done[m.Cluster] = (m.State == runs.Succeeded || willBeDone) && m.Command == seq.Members[place.Nth-1].Command
 	}
 	for _, own := range machines.Of(c.Name) {

@@ -59,7 +59,7 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 // stuckAfter is how long a cluster stays stopped or in maintenance while an earlier cluster of its group is unreachable in mid-run.
 const stuckAfter = 30 * time.Minute
 
-// isDelayed is gate.Earlier.Delayed.
+// isDelayed reports whether a run waits for its window, or for an earlier cluster that has long been unreachable.
 func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 	now := time.Now()
 	sequence := r.ID

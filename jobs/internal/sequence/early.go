@@ -11,7 +11,7 @@ import (
 // This file has the members of a sequence with --at whose runs are requested before their turns. Their approvers are then asked by
 // day, and what brings service back doesn't depend on other clusters. The gate keeps those runs in the group's order.
 
-// requestEarly creates the run of one such member, and reports whether it has. A member that would be refused waits for its turn.
+// requestEarly creates the run of one member before its turn, and reports whether it has. A member that would be refused waits for its turn.
 func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested bool, err error) {
 	if seq.At.IsZero() || seq.Cancel != nil {
 		return false, nil
@@ -31,7 +31,7 @@ func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested b
 	return false, nil
 }
 
-// followEarly copies the states of those members' runs into the sequence. moved is true if one of them is news, and open if one
+// followEarly copies the states of the later members' runs into the sequence. moved is true if one of them is news, and open if one
 // of them has yet to end.
 func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (moved, open bool, err error) {
 	members := slices.Clone(seq.Members)

@@ -172,7 +172,7 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 	case gate.Others:
 		return hold(tx, r)
 	case gate.Turn:
-		if ans.Behind != "" && !r.At.IsZero() && !slices.Contains(r.Ahead, ans.Behind) { // Its lateness counts from that run's end.
+		if ans.Behind != "" && !r.At.IsZero() && !slices.Contains(r.Ahead, ans.Behind) { // Lateness counts from the neighbour's end.
 			r.Ahead = append(r.Ahead, ans.Behind)
 		} else if r.Waited { // The wait is already on record.
 			return runs.ErrUnchanged

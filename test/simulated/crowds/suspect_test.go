@@ -1,6 +1,7 @@
 package crowds
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -118,5 +119,30 @@ func TestACancelDoesNotHideTheVictim(t *testing.T) {
 		s.Change("web1", isDown)
 		s.Say(scene.Ann, "cancel "+id)
 		s.ends(s.nextScheduled(), runs.Failed, "web1 of @web failed")
+	})
+}
+
+// The config of `init` has no steps under roll, and a budget of one. alsbot restarts between the nights.
+func TestTheSecondNightWithoutAnyRollSteps(t *testing.T) {
+	with := hourly("web")
+	with.budget = "1"
+	with.roll = "drain: []"
+	onSite(t, with, func(s site) {
+		first := s.nextScheduled()
+		s.until("the installation on web1", func() bool { return gotTheUpdate(s.Host("web1")) })
+		s.Sleep(10 * time.Second)
+		s.Change("web1", isDown)
+		s.ends(first, runs.Failed)
+		s.Stop()
+		s.Start()
+		s.Ended(s.nextScheduled(), runs.Failed)
+		held := s.See("web1 failed with them in run " + first + ".*Nothing was installed")
+		if slices.Contains(held.Buttons(), "Retry") || strings.Contains(held.Text(), "--skip") {
+			s.t.Errorf("the message offers to install the suspect update:\n%s", held.Text())
+		}
+		s.only("updated", "web1", gotTheUpdate)
+		s.Change("web1", isUp)
+		s.Ended(s.nextScheduled(), runs.Succeeded)
+		s.allPatchedBut("lb1 lb2")
 	})
 }

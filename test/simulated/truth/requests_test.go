@@ -20,7 +20,7 @@ type job struct {
 	skipped *machine // what --skip names
 	planned bool     // planned is true if the request has --at.
 	nightly bool     // a schedule has requested it
-	inOrder bool     // that schedule has one_at_a_time
+	inOrder bool     // inOrder is true if the job's schedule has one_at_a_time.
 	began   time.Time
 }
 
