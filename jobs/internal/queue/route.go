@@ -43,7 +43,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		}
 		workLater, err := mayHaveWorkLater(tx, *r)
 		if err != nil || !workLater && !night.HasOpenEarlier() && (!gate.IsEarly(*r) || night.WaitsFor() == "") {
-			endWithNothingToDo(r)
+			EndWithNothingToDo(r)
 			return err
 		}
 		// Approvers can't judge a plan without steps, unless the command only brings service back.
@@ -64,7 +64,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 func (q *Manager) routeRead(r *runs.Run) {
 	switch {
 	case r.Plan.Nothing != "":
-		endWithNothingToDo(r)
+		EndWithNothingToDo(r)
 	case r.Request.Dry:
 		r.State = runs.Succeeded
 		r.Verdict = &model.Verdict{Outcome: model.Succeeded,
@@ -87,7 +87,8 @@ func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 	return q.Joined && len(lost) == 0 && (!q.Free || q.LastChange != r.Cluster.Changed), errors.Join(err, unread)
 }
 
-func endWithNothingToDo(r *runs.Run) {
+// EndWithNothingToDo lets a run succeed whose plan has no work.
+func EndWithNothingToDo(r *runs.Run) {
 	v := WithWorstFinding(model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.

@@ -130,6 +130,9 @@ func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, 
 			return s.handleWait(tx, r, a, ans, found)
 		case moment == gate.Approved:
 			return s.closeRequest(tx, r, a, found)
+		case moment == gate.Queued && r.Plan.Nothing != "": // The runs ahead have left the queue without changing anything.
+			queue.EndWithNothingToDo(r)
+			return nil
 		case moment == gate.Queued:
 			AdoptPlan(r, found.Reading)
 			queue.MarkRunning(r)
