@@ -61,7 +61,7 @@ OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% interna
 SUITES = test test/bench test/releases test/system/hosts $(addprefix test/simulated/,crowds truth week)
 PLAIN = $(call only,als als/% config deploy report $(SUITES) $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
-RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/system/faults $(MODULE)/test/system/systemd,$(ALL))
+RACED = $(filter-out $(PLAIN) $(LONG) $(addprefix $(MODULE)/test/system/,faults systemd databases),$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 quick test race check: export GOGC = 400
@@ -95,7 +95,8 @@ check: ## as root, what CI runs: all tests with whole sweeps, the race detector 
 	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(PLAIN))" -p 4 -parallel 4 & others=$$!; \
 	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
 	@$(MAKE) --no-print-directory race
-	scripts/test ./deploy & packages=$$!; scripts/test ./test/system/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
+	scripts/test "./deploy ./test/system/databases" -p 1 -parallel 2 & packages=$$!; \
+	scripts/test ./test/system/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
 	@nice scripts/lint & lint=$$!; scripts/test ./test/system/faults; faults=$$?; wait $$lint && exit $$faults
 
 lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet

@@ -298,7 +298,17 @@ clusters:
       max_age: 14d
     # Where backups go, and how long they stay. See docs/backups.md.
     backup:
-      # The directory on the node for backups. Default: the login user's home directory.
+      # What `backup` saves on a cluster with `kind: hosts`. Each entry has one of postgresql,
+      # mariadb and paths. `on` has hosts and role:NAME; without it, every host has the source.
+      # `exclude` has patterns of files, or of databases under `all`. Default: none.
+      # See docs/host-backups.md. Example:
+      #   sources:
+      #     - {postgresql: all, on: db1}
+      #     - {mariadb: [wiki], on: "role:db"}
+      #     - {paths: [/etc, /var/www], exclude: ["*.log"]}
+      sources: []
+      # The directory on the node for backups. Default: /var/backups/alsbot if there are sources,
+      # and otherwise the login user's home directory.
       directory: /mnt/nas
       # Where alsbot copies every verified backup: a directory on the alsbot host,
       # s3://bucket/prefix, or a list of these. A directory must exist and belong to alsbot's user.

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/logs"
 	"alsbot/internal/ops/maintenance"
@@ -43,6 +44,8 @@ var Operations = model.Catalogue{
 	backup.ExportNode,
 	restore.ImportCluster,
 	restore.ImportNode,
+	hostbackup.Take,
+	hostbackup.Restore,
 	backup.List,
 	backup.Verify,
 	backup.Fetch,

@@ -32,6 +32,7 @@ func monitored(t *testing.T) (*config.Config, *app.App) {
 	cfg := play(t)
 	cfg.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "patch status",
 		Report: config.ReportDaily}}
+	cfg.Hooks = []config.Hook{{Around: "export cluster", After: []config.Step{{Name: "dump", On: "core", Produces: "/mnt/nas/{RUN}"}}}}
 	st, err := app.OpenStore(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -40,6 +41,10 @@ func monitored(t *testing.T) (*config.Config, *app.App) {
 	if err := st.Update(t.Context(), func(tx store.Tx) error {
 		reboot := func(s *machine.State) { s.Left.Open(machine.Item{Kind: machine.NeedsReboot, Since: at}) }
 		if err := machinestore.Update(tx, machine.Name{Cluster: "prod", Node: "core"}, reboot); err != nil {
+			return err
+		}
+		dump := backups.Archive{Run: "bbbbbbbbbb", Operation: "export cluster", File: "dump", Node: "core", Path: "/d", Verdict: "verified", At: at}
+		if err := (store.Bucket[backups.Archive]{Name: "backups"}).Put(tx, "prod/0", dump); err != nil {
 			return err
 		}
 		return store.Bucket[backups.Archive]{Name: "backups"}.Put(tx, "prod/"+at.UTC().Format("20060102T150405.000000000Z"), backups.Archive{

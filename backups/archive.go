@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/internal/model/source"
 )
 
 // Archive describes the archive that an export made, and what alsbot knows of
@@ -58,6 +59,12 @@ type Archive struct {
 	// procedure's. Of is then the run's ID.
 	File string `json:"file,omitempty"`
 	Of   string `json:"of,omitempty"`
+	// Source is set for the file of one of backup.sources. File then has the part's name, and Files counts its tables, accounts
+	// or files. Unpacked is how many bytes the data took on its host.
+	Source   *source.Part `json:"source,omitempty"`
+	Unpacked int64        `json:"unpacked,omitempty"`
+	// Leftover is the path at which a failed step may have left an unfinished file.
+	Leftover string `json:"leftover,omitempty"`
 
 	// Later exports are compared with these fields. Members has the first two parts of the members' paths. It is nil if they are
 	// unknown or too many.
@@ -79,6 +86,8 @@ type Archive struct {
 	// Restored is when a rehearsal last restored it; zero if none has.
 	Restored    time.Time     `json:"restored,omitzero"`
 	RestoreTook time.Duration `json:"restore_took,omitempty"`
+	// NotRestored is when a rehearsal on a plain host has last failed to load the file.
+	NotRestored time.Time `json:"not_restored,omitzero"`
 	// Copies are the other places where the archive is.
 	Copies []Copy `json:"copies,omitempty"`
 	// Held is true if retention must keep the archive because a run needs it: an open run names it, it is the source of the last
@@ -118,6 +127,9 @@ func (a Archive) With(news Archive) Archive {
 	}
 	if news.Restored.After(a.Restored) {
 		a.Restored, a.RestoreTook = news.Restored, news.RestoreTook
+	}
+	if news.NotRestored.After(a.NotRestored) {
+		a.NotRestored = news.NotRestored
 	}
 	if news.Path != "" { // The archive was moved.
 		a.Path = news.Path
@@ -205,6 +217,9 @@ func (a Archive) Taken() time.Time {
 // Series names the group of archives that can replace one another. Retention
 // removes an archive only in favour of a later one of its series.
 func (a Archive) Series() string {
+	if a.Source != nil {
+		return a.File + " on " + a.Node
+	}
 	if a.File != "" {
 		return strings.TrimSpace(a.File+" of "+a.Operation+" "+a.Contents) + " on " + kato.NodeName(a.Node)
 	}
@@ -216,10 +231,10 @@ func (a Archive) Series() string {
 }
 
 // Origin names the run that made the archive, and the export's contents or
-// node if they were chosen.
+// node if they were chosen. For a file, it names the backup's own ID and its node.
 func (a Archive) Origin() string {
 	if a.File != "" {
-		return "run " + a.Of + ", " + a.File
+		return "backup " + a.Run + ", " + a.File + " on " + kato.NodeName(a.Node)
 	}
 	if a.Operation == "export cluster" && a.Contents == "" {
 		return "run " + a.Run

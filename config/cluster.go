@@ -52,6 +52,7 @@ func (c Cluster) checkSharable(r *report, p string) {
 		r.channel(p+".approvals", c.Approvals)
 	}
 	c.Backup.check(r, p+".backup")
+	c.checkSources(r, p+".backup.sources")
 }
 
 // checkFormerNames checks that what is on record under a former name belongs to one cluster. Another cluster

@@ -176,6 +176,9 @@ type Backup struct {
 	MaxSize Size          `koanf:"max_size"` // MaxSize limits one archive.
 	// A size or duration is reported if it is below Band times the usual value, or above the usual value divided by Band.
 	Band float64 `koanf:"band"`
+
+	// Sources has the databases and paths that `backup` saves on plain hosts.
+	Sources []Source `koanf:"sources" json:",omitempty"`
 }
 
 // Places are where copies of backups go: directories of the alsbot host, and

@@ -74,8 +74,9 @@ func paths(prefix string, t reflect.Type) (all []string) {
 	if t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}
-	// The example shows hosts in a comment, and the keys of a step only once, in its procedure.
-	if t == reflect.TypeFor[config.Host]() || t == reflect.TypeFor[config.Step]() && prefix != "procedures.steps." {
+	// The example shows hosts and sources in comments, and the keys of a step only once, in its procedure.
+	if t == reflect.TypeFor[config.Host]() || t == reflect.TypeFor[config.Source]() ||
+		t == reflect.TypeFor[config.Step]() && prefix != "procedures.steps." {
 		return []string{strings.TrimSuffix(prefix, ".")}
 	}
 	if t.Kind() != reflect.Struct || t == reflect.TypeFor[config.Window]() || t == reflect.TypeFor[config.Bastion]() ||
@@ -121,6 +122,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 	got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
 	got.OS.NeverRestart = nil
 	got.Roll.Ignore = nil
+	got.Backup.Sources = nil
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("cluster: got %+v, want %+v", got, want)
 	}

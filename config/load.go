@@ -86,6 +86,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	r.slackKey = c.slackKey(tree)
 	c.withoutSlack = r.slackKey == ""
 	c.complete()
+	r.completeSources(c)
 	r.checkShared()
 	r.check(c)
 	c.expandGroups()

@@ -79,7 +79,7 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 	switch {
 	case t == placesType && n.Value == "":
 		return nil
-	case t == placesType, t.Kind() == reflect.Slice && strings.HasSuffix(path, "].for"):
+	case t == placesType, t.Kind() == reflect.Slice && (strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")):
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
 	case hasShortForm(t):
 		text, _ := r.singleValue(file, path, n, reflect.TypeFor[string]()).(string)

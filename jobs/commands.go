@@ -8,6 +8,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
 	"alsbot/jobs/internal/builtin"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -17,6 +18,9 @@ import (
 // hooks that can't be used. A config with only plain hosts gets only their commands.
 func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 	all = slices.Clone(builtin.Operations)
+	if !configured.HaveSources(cfg.Clusters...) {
+		all = model.WithoutSources(all)
+	}
 	for i, p := range cfg.Procedures {
 		own := placed(cfg, p)
 		all = withoutOverridden(all, own)
@@ -40,7 +44,7 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 
 // placed returns a procedure as an operation of those clusters on which it can run.
 func placed(cfg *config.Config, p config.Procedure) model.Operation {
-	op := planner.Procedure(p).Operation().WithCommonFlags()
+	op := configured.Procedure(p).Operation().WithCommonFlags()
 	if !cfg.HasHosts() {
 		return op
 	}
@@ -116,7 +120,7 @@ func rival(all model.Catalogue, procedure model.Operation) string {
 	name := procedure.Name
 	for _, op := range all {
 		// A config for plain hosts may have a procedure such as `nodes check` or `restart nginx` from before they had those commands.
-		free := !op.AvailableOn(model.HostsCluster) || op.Name == "nodes" || op.Name == "restart"
+		free := !op.AvailableOn(model.HostsCluster) || op.NeedsSources || op.Name == "nodes" || op.Name == "restart"
 		apart := procedure.Kinds == model.OnHosts && free && op.Name != name
 		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
 			return op.Name

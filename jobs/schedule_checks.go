@@ -66,7 +66,7 @@ func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) 
 			return err
 		}
 	}
-	if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !policy.IsScratch(cfg, s.Cluster) {
+	if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !c.IsHosts() && !policy.IsScratch(cfg, s.Cluster) {
 		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
 			s.Command, s.Cluster)
 	}

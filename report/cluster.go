@@ -10,6 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/records/series"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -27,8 +28,12 @@ type Cluster struct {
 	// Hosts has the names of plain hosts, and is empty for ALS. BackupProcedures has the procedures that back those hosts up.
 	Hosts            []string `json:"hosts,omitempty"`
 	BackupProcedures []string `json:"backup_procedures,omitempty"`
+	// Sources is true if the hosts have backup.sources.
+	Sources bool `json:"sources,omitempty"`
+	// Series has the series of files that sources, procedures and hooks make.
+	Series []series.State `json:"series,omitempty"`
 
-	// Backup is the last good backup of the whole cluster.
+	// Backup is the last good backup of the whole cluster. On plain hosts, it is that of the most overdue series, or else the newest.
 	Backup *runs.Backup `json:"backup"`
 	// Former is the last good backup of a former core. It is set only if Backup is nil.
 	Former *runs.Backup `json:"former,omitempty"`
@@ -149,13 +154,18 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 	errs = append(errs, err)
 	c.Contact, err = ReadContact(tx, c.Name)
 	errs = append(errs, err)
+	all, err := runs.Backups(tx, c.Name)
+	errs = append(errs, err)
+	c.Series, err = series.Read(tx, cfg, in, all, now)
+	errs = append(errs, err)
 	if in.IsHosts() {
 		c.Hosts = in.HostNames()
-		c.BackupProcedures = backupProcedures(cfg, in)
-		errs = append(errs, c.readProduced(tx, now))
+		c.BackupProcedures = series.Procedures(cfg, in)
+		c.Sources = len(in.Backup.Sources) > 0
+		c.readProduced(all, now)
 	} else {
 		c.PatchesSince, err = patchesSince(tx, c.Name)
-		errs = append(errs, err, c.readBackups(tx, cfg, now))
+		errs = append(errs, err, c.readBackups(tx, cfg, all, now))
 	}
 	c.Watches, err = c.watched(tx, now)
 	errs = append(errs, err)
@@ -195,7 +205,7 @@ func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 }
 
 // readBackups fills in the fields that come from the records of the cluster's backups.
-func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) error {
+func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, all []runs.Backup, now time.Time) error {
 	newest, newestErr := runs.NewestBackup(tx, c.Name)
 	if newest != nil {
 		newest.Members = nil // The list of an archive's files is large, and no report needs it.
@@ -209,7 +219,6 @@ func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) er
 	} else {
 		c.Former, formerErr = runs.FormerBackup(tx, c.Name)
 	}
-	all, allErr := runs.Backups(tx, c.Name)
 	core, coreErr := runs.Core(tx, c.Name)
 	rehearses := slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Scratch })
 	for _, b := range all {
@@ -228,5 +237,5 @@ func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) er
 			c.Exports = append(c.Exports, b)
 		}
 	}
-	return errors.Join(newestErr, lastErr, formerErr, allErr, coreErr)
+	return errors.Join(newestErr, lastErr, formerErr, coreErr)
 }

@@ -24,6 +24,8 @@ type Concern struct {
 	Do       model.Typed `json:"do,omitempty"`
 	Critical bool        `json:"critical,omitempty"`
 	Late     bool        `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
+	// Series has a line for each overdue series, so that the channel hears of a further one.
+	Series string `json:"series,omitempty"`
 }
 
 // These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.
@@ -120,6 +122,7 @@ func (c Cluster) recorded(now time.Time) []Concern {
 	if c.HasBackups() {
 		c.judgeBackups(&list, now)
 	}
+	c.judgeSeries(&list, now)
 	if len(c.Archives) > 0 {
 		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))
 	}
@@ -135,9 +138,7 @@ func (c Cluster) recorded(now time.Time) []Concern {
 func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	good := c.Backup
 	newest := c.Newest
-	if c.IsHosts() {
-		c.judgeLastFile(list)
-	} else if good != nil && newest != nil && newest.At.After(good.At) && newest.Verdict != "verified" {
+	if !c.IsHosts() && good != nil && newest != nil && newest.At.After(good.At) && newest.Verdict != "verified" {
 		became := "is " + newest.Verdict
 		if newest.Verdict == "failed" {
 			became = "failed"
@@ -149,6 +150,7 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 		list.add(Backup, "backups", "%s", c.Former.OfFormerCore()).Critical = true
 	case good == nil:
 		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
+	case c.IsHosts() && len(c.Series) > 1 && len(c.overdue(now)) > 0: // judgeSeries names the series.
 	case c.Limit > 0 && now.Sub(good.At) > c.Limit:
 		late := list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s",
 			prose.Age(now, good.At), prose.Duration(c.Limit))
@@ -157,7 +159,7 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	if good == nil {
 		return
 	}
-	c.judgeCopies(list, now)
+	c.judgeCopies(list, append(slices.Clip(c.Exports), *good), now)
 	if last, usual, ok := c.usual(func(a runs.Backup) int64 { return a.Size }); ok && c.outside(last, usual) {
 		list.add(sizes, "backups @"+c.Name, "its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
 	}
@@ -170,9 +172,9 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	}
 }
 
-// judgeCopies judges the last backup that has all its copies, or has had the time to get them.
-func (c Cluster) judgeCopies(list *concerns, now time.Time) {
-	for _, b := range slices.Backward(append(slices.Clip(c.Exports), *c.Backup)) {
+// judgeCopies judges the last of some backups that has all its copies, or has had the time to get them.
+func (c Cluster) judgeCopies(list *concerns, all []runs.Backup, now time.Time) {
+	for _, b := range slices.Backward(all) {
 		have := b.Reachable()
 		switch {
 		case have >= c.Places: // Each location of the config has its copy.

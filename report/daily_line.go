@@ -39,6 +39,9 @@ func (d Day) osSuffix(now time.Time) string {
 // backupWords says how the last backup went: "backup 03:04 UTC, 1.2 GiB, verified, 2 copies". If the last export isn't good, the
 // last good backup has only its age, unless whole is true.
 func (d Day) backupWords(now time.Time, whole bool) string {
+	if d.IsHosts() && len(d.Series) > 1 && d.Backup != nil {
+		return d.seriesWords(now)
+	}
 	good := d.Backup
 	newest := d.Newest
 	if newest == nil || newest.Verdict == "verified" || good != nil && !newest.At.After(good.At) {
@@ -69,14 +72,7 @@ func (d Day) goodBackup(now time.Time, withAge bool) string {
 	if !b.Restored.IsZero() {
 		text += ", restored in a rehearsal"
 	}
-	switch have := b.Reachable(); {
-	case have < d.Places:
-		text += fmt.Sprintf(", %d of %d copies", have, d.Places)
-	case have == 1:
-		text += ", 1 copy"
-	case have > 1:
-		text += fmt.Sprintf(", %d copies", have)
-	}
+	text += copiesWords(b.Reachable(), d.Places)
 	if b.Unseen() != "" { // alsbot can reach neither the archive nor a copy now.
 		text += ", out of reach"
 	}
@@ -125,6 +121,11 @@ func together(fine []judgedDay, now time.Time, names int) string {
 		if b := c.Backup; b != nil && cmp.Or(b.Begun, b.At).Before(oldest) {
 			oldest = cmp.Or(b.Begun, b.At)
 		}
+		for _, s := range c.Series {
+			if s.Good != nil && !s.Due.IsZero() && s.Good.Taken().Before(oldest) {
+				oldest = s.Good.Taken()
+			}
+		}
 		if c.Patches != nil {
 			waiting.Names = append(waiting.Names, c.Patches.Names...)
 			waiting.Waiting = max(waiting.Waiting, c.Patches.Waiting)
@@ -134,4 +135,17 @@ func together(fine []judgedDay, now time.Time, names int) string {
 	waiting.Names = slices.Compact(waiting.Names)
 	waiting.Waiting = max(waiting.Waiting, len(waiting.Names))
 	return "Their backups are verified, and at most " + prose.Age(now, oldest) + " old · " + patchWords(&waiting, names)
+}
+
+// copiesWords counts the copies of a backup, behind other words about it.
+func copiesWords(have, places int) string {
+	switch {
+	case have < places:
+		return fmt.Sprintf(", %d of %d copies", have, places)
+	case have == 1:
+		return ", 1 copy"
+	case have > 1:
+		return fmt.Sprintf(", %d copies", have)
+	}
+	return ""
 }

@@ -6,53 +6,41 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/records/series"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
-	"alsbot/store"
 )
 
 // This file has what differs for a cluster of plain hosts. Its part Roles says whether the hosts are healthy, and its part Patches
-// is about the operating system. It has no maintenance mode, and only a procedure can back it up.
+// is about the operating system. It has no maintenance mode, and only sources and procedures back it up.
 
 // IsHosts reports whether the cluster consists of plain hosts.
 func (c Cluster) IsHosts() bool { return len(c.Hosts) > 0 }
 
 // HasBackups reports whether alsbot can back the cluster up.
-func (c Cluster) HasBackups() bool { return !c.IsHosts() || len(c.BackupProcedures) > 0 }
+func (c Cluster) HasBackups() bool { return !c.IsHosts() || c.Sources || len(c.BackupProcedures) > 0 }
 
 // BackUp returns the command that backs the cluster up; "" if there is none.
 func (c Cluster) BackUp() model.Typed {
 	switch {
 	case !c.IsHosts():
 		return model.Typed("export cluster @" + c.Name)
+	case c.Sources:
+		return model.Typed(hostbackup.Take.Name + " @" + c.Name)
 	case c.HasBackups():
 		return model.Typed(c.BackupProcedures[0] + " @" + c.Name)
 	}
 	return ""
 }
 
-// backupProcedures returns the names of the procedures that produce a file on a cluster of plain hosts.
-func backupProcedures(cfg *config.Config, in config.Cluster) (names []string) {
-	produces := func(s config.Step) bool { return s.Produces != "" && s.On != "core" }
-	for _, p := range cfg.Procedures {
-		if (len(p.Clusters) == 0 || slices.Contains(p.Clusters, in.Name)) && slices.ContainsFunc(p.Steps, produces) {
-			names = append(names, p.Name)
-		}
-	}
-	return names
-}
-
-// readProduced fills in the backups of plain hosts: the files that their procedures have produced.
-func (c *Cluster) readProduced(tx store.Tx, now time.Time) error {
-	if !c.HasBackups() {
-		return nil
-	}
-	all, err := runs.Backups(tx, c.Name)
+// readProduced fills in the backups of plain hosts: the files of their sources and procedures.
+func (c *Cluster) readProduced(all []runs.Backup, now time.Time) {
 	for _, b := range all {
 		// File is empty for an archive of kato. A time in the future comes from a wrong clock.
-		if b.File == "" || !slices.Contains(c.BackupProcedures, b.Operation) || b.At.After(now.Add(time.Minute)) {
+		isWanted := slices.Contains(c.BackupProcedures, b.Operation) || (b.Source != nil && c.Sources)
+		if b.File == "" || !isWanted || b.At.After(now.Add(time.Minute)) {
 			continue
 		}
 		if wrong := b.ReadingTrouble(now.AddDate(0, 0, -1)); wrong != "" {
@@ -66,14 +54,9 @@ func (c *Cluster) readProduced(tx store.Tx, now time.Time) error {
 			c.Newest = &b
 		}
 	}
-	return err
-}
-
-// judgeLastFile adds a concern if the last run that produced files has produced one that isn't verified.
-func (c Cluster) judgeLastFile(list *concerns) {
-	if n := c.Newest; c.Backup != nil && n != nil && n.Verdict != "verified" {
-		run := cmp.Or(n.Of, n.Run)
-		list.add(export, "run "+run, "its last backup, run %s, is %s", run, n.Verdict)
+	// The worst series speaks for the cluster.
+	if i := slices.IndexFunc(c.overdue(now), func(s series.State) bool { return s.Good != nil }); i >= 0 {
+		c.Backup = c.overdue(now)[i].Good
 	}
 }
 
@@ -83,7 +66,7 @@ func (h *Health) forHosts(c Cluster) {
 	h.Patches.word = "updates"
 	h.Patches.Check = model.Typed(readOS + " @" + c.Name)
 	h.Maintenance = Part{Name: h.Maintenance.Name, State: Good, absent: true}
-	h.Backup.absent = !c.HasBackups()
+	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0
 }
 
 // hostsLine returns the line of plain hosts in the daily report. With whole, it has the age of the backup.

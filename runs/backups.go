@@ -46,15 +46,12 @@ func recordResults(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
-	if r.Verdict == nil {
-		return nil
-	}
 	var seen, made []Backup
-	for _, b := range r.Verdict.Archives {
+	for _, b := range slices.Concat(r.archives(), r.failedFiles()) {
 		if r.By.ID != UnknownAccount {
 			b.By = string(r.By.Source) + " " + r.By.ID
 		}
-		if !b.Restored.IsZero() {
+		if !b.Restored.IsZero() && !r.Cluster.IsHosts() {
 			b.RestoreTook = took
 		}
 		// A backup that is already on record has an ID. One that this run has made has none yet.
@@ -144,7 +141,7 @@ func idOf(r *Run, b Backup) string {
 	if b.File == "" {
 		return r.ID
 	}
-	return NewID(r.ID + "/file/" + b.Node + b.Path)
+	return NewID(r.ID + "/file/" + b.Node + cmp.Or(b.Path, "/"+b.File))
 }
 
 // addBackup records a new archive or file, and marks an earlier backup at the same path as replaced. If the earlier backup was
@@ -164,7 +161,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 		b.Of = r.ID
 		b.Contents = strings.Join(r.Request.Args, " ")
 	}
-	if b.Path != "" {
+	if b.Path != "" && b.File == "" { // The path of a file has its run's ID, so it replaces none.
 		gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
 			samePlace := old.Path == b.Path && old.Node == b.Node && old.Gone == ""
@@ -241,6 +238,11 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		if r.Effect != model.Read && r.After == "" {
 			for _, word := range r.Request.Args {
 				held[cmp.Or(r.checksumAt(word), word)] = true
+			}
+			if r.Plan != nil {
+				if accounts := r.Plan.FactByKey(archives.FactAccounts).Value; accounts != "" {
+					held[accounts] = true
+				}
 			}
 		}
 		return nil

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	maxArchives = 1000 // An operation gets at most this many archives, which its run stores.
-	maxScopes   = 1000 // An operation gets at most this many durations.
-	maxSizes    = 7    // A new backup is compared with the sizes of this many verified backups.
+	maxArchives  = 1000   // An operation gets at most this many archives, which its run stores.
+	maxHostFiles = 25_000 // Plain hosts may have this many files: a thousand series under the default retention.
+	maxScopes    = 1000   // An operation gets at most this many durations.
+	maxSizes     = 7      // A new backup is compared with the sizes of this many verified backups.
 )
 
 // History returns what the store knows about an operation on a cluster. withArchives adds the existing archives and the last good
@@ -58,6 +59,7 @@ func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h 
 	withMembers := map[string]int{} // withMembers counts, by node, the archives that have kept their list of members.
 	baselineComplete := false
 	passedGoodBackup := false
+	passedSeries := map[string]bool{}
 	err = backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 		// An export's own request names its path, which doesn't hold the earlier archive there.
 		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
@@ -87,7 +89,12 @@ func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h 
 			passedGoodBackup = true
 		}
 		if withArchives {
-			listArchive(&h, req, b, passedGoodBackup)
+			superseded := passedGoodBackup
+			if b.File != "" {
+				superseded = passedSeries[b.Series()] && (b.Leftover == "" || b.Gone != "")
+				passedSeries[b.Series()] = true
+			}
+			listArchive(&h, req, b, superseded)
 		}
 		return withArchives || earlier || !baselineComplete
 	})
@@ -100,7 +107,7 @@ func listArchive(h *model.History, req model.Request, b Backup, superseded bool)
 	requested := slices.Contains(req.Args, b.Run)
 	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0)
 	recentFailure := b.Verdict == backups.Failed && !superseded
-	hasRoom := len(h.Archives) < maxArchives
+	hasRoom := len(h.Archives) < maxArchives || (b.File != "" && model.IsHostName(b.Node) && len(h.Archives) < maxHostFiles)
 	switch {
 	case requested, hasRoom && (exists || recentFailure):
 		h.Archives = append(h.Archives, b)
@@ -151,7 +158,7 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 				if b.AcceptedBy != "" { // Sizes from before an accepted backup are no baseline.
 					alike[of] = maxSizes
 				}
-				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
+				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size, Files: b.Files})
 			}
 			return true
 		})

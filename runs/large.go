@@ -25,9 +25,12 @@ var (
 	stepsByHost = store.Bucket[[]placedStep]{Name: "runs.steps"} // The key is ID/host.
 )
 
-// isStoredInParts reports whether the run is on a large cluster, or is a daily report with the facts of many hosts.
+// isStoredInParts reports whether the run is on a large cluster, is about many backups of plain hosts, or is a daily report
+// with the facts of many hosts.
 func (r *Run) isStoredInParts() bool {
-	return r.Cluster.IsLarge() || r.Verdict != nil && len(r.Verdict.Data.Night) > pieces.Size
+	const fewBackups, fewSeries = 100, 10
+	manyBackups := len(r.Cluster.History.Archives) > fewBackups || (r.Plan != nil && len(r.Plan.Series) > fewSeries)
+	return r.Cluster.IsLarge() || (r.Cluster.IsHosts() && manyBackups) || r.Verdict != nil && len(r.Verdict.Data.Night) > pieces.Size
 }
 
 // layout is in the outline of a run whose other parts have their own records.
@@ -50,6 +53,7 @@ func divide(r Run) (outline, rest packedRun) {
 	parts := Run{Plan: r.Plan, Verdict: r.Verdict}
 	shape := &layout{Steps: len(r.Steps), Roll: r.Plan != nil && r.Plan.Roll != nil}
 	exchangeHosts(&r.Cluster, &parts.Cluster)
+	moveBackups(&r.Cluster.History, &parts.Cluster.History)
 	r.Plan = nil
 	r.Steps = nil
 	if r.Verdict != nil { // RenameAll changes the commands of the advice, and finds them only in the outline.
@@ -65,6 +69,14 @@ func exchangeHosts(a, b *model.Cluster) {
 	a.OS.ExcludeOn, b.OS.ExcludeOn = b.OS.ExcludeOn, a.OS.ExcludeOn
 	a.OS.NeverRestartOn, b.OS.NeverRestartOn = b.OS.NeverRestartOn, a.OS.NeverRestartOn
 	a.History.Rolls, b.History.Rolls = b.History.Rolls, a.History.Rolls
+}
+
+// moveBackups moves the backups of one history to another. 1.2.0 has stored them in the outline, where they then stay.
+func moveBackups(from, to *model.History) {
+	to.Archives = append(to.Archives, from.Archives...)
+	to.Files = append(to.Files, from.Files...)
+	from.Archives = nil
+	from.Files = nil
 }
 
 // placedSteps returns the steps of a run by the keys of their records.
@@ -114,6 +126,7 @@ func complete(tx store.Tx, outline packedRun) (Run, error) {
 	}
 	parts := stored.run()
 	exchangeHosts(&r.Cluster, &parts.Cluster)
+	moveBackups(&parts.Cluster.History, &r.Cluster.History)
 	r.Plan = parts.Plan
 	if r.Verdict != nil && parts.Verdict != nil {
 		parts.Verdict.Next = r.Verdict.Next

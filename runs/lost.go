@@ -40,6 +40,9 @@ func (r *Run) Lose(i int, why string) {
 	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.notCleaned(i)
 	r.Next = model.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
 		r.ShownBy(), model.Typed("output "+r.ID), model.Typed("acknowledge "+r.ID))
+	if r.Plan != nil && !r.Plan.IfLost.Empty() {
+		r.Next = r.Next.Ended().And(r.Plan.IfLost)
+	}
 }
 
 // LostStep returns the index of the first step with an unknown outcome; -1 if there is none.

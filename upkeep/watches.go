@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/config"
@@ -84,6 +85,10 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 		about.Since = now
 	}
 	reported, err := u.inDaily(tx, c.Name)
+	told := strings.Split(was.Series, "\n")
+	if about.Series != "" && slices.ContainsFunc(strings.Split(about.Series, "\n"), func(s string) bool { return !slices.Contains(told, s) }) {
+		known = false // A further series is overdue.
+	}
 	if !known || !reported && !lately(was.Told, now) {
 		about.Told = now
 		since := ""

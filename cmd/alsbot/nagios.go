@@ -18,6 +18,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/monitor"
+	"alsbot/internal/records/series"
 	"alsbot/internal/text/prose"
 	"alsbot/report"
 )
@@ -196,16 +197,19 @@ func (f finding) withAge(w report.Cluster, now time.Time) finding {
 // backupFinding returns the figures of the last backup. The state comes from the cluster's health, where a missing backup, or one
 // older than twice backup.max_age, is critical.
 func backupFinding(w report.Cluster, now time.Time) finding {
-	if !w.HasBackups() {
-		return finding{state: nagiosUnknown, text: "no procedure produces a backup of " + w.Name + ": add one, or remove this check"}
+	if !w.HasBackups() && !slices.ContainsFunc(w.Series, func(s series.State) bool { return s.IsOverdue(now) || s.HasFailed() }) {
+		return finding{state: nagiosUnknown, text: "no procedure produces a backup of " + w.Name + ": add one or set backup.sources, or remove this check"}
 	}
 	if w.Backup == nil {
 		return finding{}
 	}
 	age := now.Sub(w.Backup.At)
 	where := w.Backup.Path
+	if w.IsHosts() {
+		where = w.Backup.Place()
+	}
 	if !w.Backup.OnNode() {
-		where = "run " + w.Backup.Run + ", of which only copies are left"
+		where = "backup " + w.Backup.Run + ", of which only copies are left"
 	}
 	return finding{
 		text: fmt.Sprintf("the last verified backup of %s is %s old%s: %s", w.Name, age.Round(time.Minute), w.Backup.LeftOut(), where),

@@ -22,6 +22,8 @@ func applySceneArg(o *scene.Options, word string) string {
 		o.OnlyWeb = true
 	case "size":
 		o.WebSize, _ = strconv.Atoi(value)
+	case "sources":
+		o.Sources = true
 	case "web":
 		o.Web = true
 	case "foreign":

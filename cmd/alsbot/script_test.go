@@ -42,6 +42,7 @@ import (
 //	                                   sue of another organization, to the people and to every group; with foreign, kato
 //	                                   prints every layout that the simulator invented in a second style
 //	scene hosts size=N                 @web has the hosts web1 to webN
+//	scene hosts sources                the hosts of @web back up their /srv/shop
 //	scene hosts, scene web             @web, with the plain hosts web1 to web3, is the only cluster, and $CHANNEL is #web; or it
 //	                                   stands beside @prod. Words about nodes take a host's name for IP
 //	cluster prod|fresh|web             choose the cluster that the words about nodes and kato mean from now on

@@ -47,7 +47,8 @@
     - {name: read the whole dump, on: role:filesystem, run: [pg_restore, -f, /dev/null, *dump], limit: 2h}
 
 # If the dump on the NAS is missing or damaged, alsbot sends its own copy to the node. This needs
-# backup.fetch in the config. Tables that aren't in the dump stay as they are.
+# backup.fetch in the config. Tables that aren't in the dump stay, but lose their foreign keys,
+# because those would keep the other tables from being replaced. All happens in one transaction.
 - name: customers restore
   summary: replace the tables of the external customers database with those of a dump
   effect: destroy
@@ -57,7 +58,20 @@
     - {name: read the whole dump, on: role:filesystem, run: [pg_restore, -f, /dev/null, "{DUMP}"], limit: 2h}
     - name: restore the dump
       on: role:filesystem
-      run: [pg_restore, -w, -h, db1, -U, alsbot, --clean, --if-exists, --single-transaction, -d, customers, "{DUMP}"]
+      run:
+        - bash
+        - -c
+        - set -o pipefail; (echo "$1"; pg_restore --clean --if-exists -f - "$2" && echo "commit;") | (shift 2; psql "$@")
+        - restore
+        - >-
+          begin; select format('alter table %s drop constraint %I', conrelid::regclass, conname)
+          from pg_constraint where contype = 'f' and conparentid = 0 \gexec
+        - "{DUMP}"
+        - -Xqw
+        - --set=ON_ERROR_STOP=1
+        - --host=db1
+        - --username=alsbot
+        - customers
       limit: 4h
   verify:
     - name: count the customers

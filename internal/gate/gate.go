@@ -48,6 +48,7 @@ var rules = []rule{
 	{RightsHold, Approved | Queued | AfterHooks, question.rightsHold},
 	{InContact, Planning | Approved | Queued | AfterHooks, question.inContact},
 	{SamePlan, Approved | Queued | AfterHooks, question.samePlan},
+	{BackedUp, Queued, question.backedUp},
 	{WayBack, Queued, question.wayBack},
 	{HasApprovals, Asking | Approved | Queued, question.hasApprovals},
 	{Announce, Forecast, question.announce},
@@ -77,6 +78,7 @@ const (
 	RightsHold       Rule = "requester and approvers still have their access"
 	InContact        Rule = "no contact is a reason to wait"
 	SamePlan         Rule = "what starts is what was shown"
+	BackedUp         Rule = "a roll leaves out the hosts whose backups have failed in its night"
 	WayBack          Rule = "the backup that could undo the run is still recent"
 	HasApprovals     Rule = "what is guarded has its approvals"
 	Announce         Rule = "a run that is coming starts when it is due"

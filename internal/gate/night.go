@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"
 )
@@ -34,6 +35,8 @@ type Later struct {
 type Earlier struct {
 	Run    runs.Run
 	Backup bool // The command takes a backup.
+	// Lacking has the hosts on which a backup of sources has failed, if it has succeeded on all others.
+	Lacking []string
 	// Pending is true if the command should run first, and isn't ahead in the queue. It waits for an approval, or for another cluster.
 	Pending bool
 	// Delayed is true if the command waits for its window, or for an earlier cluster that has long been unreachable.
@@ -209,13 +212,17 @@ func (q question) noFailureBefore() *Answer {
 	if q.Moment != Forecast && night.After(q.now) {
 		return nil
 	}
-	if backup, missing := q.missingBackup(); missing {
-		return q.endAfter(backup)
+	for _, e := range q.Night.missingBackups(q.run) {
+		if len(e.Lacking) == 0 { // Otherwise the rule backedUp decides, by the run's plan.
+			return q.endAfter(e.Run)
+		}
 	}
 	if !q.run.Slot.IsZero() { // Schedules are independent of each other, apart from their backups.
 		return nil
 	}
-	others := slices.Clone(q.Queue.Ahead)
+	others := slices.DeleteFunc(slices.Clone(q.Queue.Ahead), func(ahead runs.Run) bool {
+		return slices.ContainsFunc(q.Night.Earlier, func(e Earlier) bool { return e.Run.ID == ahead.ID && len(e.Lacking) > 0 })
+	})
 	for _, e := range q.Night.Earlier {
 		neverApproved := e.Run.State == runs.Expired && e.Run.Queued.IsZero()
 		if !e.Backup && !neverApproved {
@@ -230,22 +237,50 @@ func (q question) noFailureBefore() *Answer {
 	return nil
 }
 
-// missingBackup returns an earlier backup of the night that has ended without success. A backup doesn't count if a later one of the
+// backedUp ends a disruptive run unless it is a roll without the hosts whose backups have failed in its night.
+func (q question) backedUp() *Answer {
+	plan := q.run.Plan
+	if q.Reading != nil {
+		plan = &q.Reading.Plan
+	}
+	for _, e := range q.Night.missingBackups(q.run) {
+		isLacking := func(s model.Step) bool { return slices.Contains(e.Lacking, s.Turn.Node) }
+		if disrupts(q.run) && !q.Resumes && (plan.Roll == nil || slices.ContainsFunc(plan.Steps, isLacking)) {
+			end := q.endAfter(e.Run)
+			end.Why += " on " + prose.NameOrCount(e.Lacking, "host")
+			if plan.Roll != nil && plan.Roll.AtOnce() <= len(e.Lacking) {
+				end.Why += ". roll.max_unavailable has no room to leave hosts out"
+			}
+			return end
+		}
+	}
+	return nil
+}
+
+// Unprotected returns the hosts that a disruptive run has to leave out, because their backups have failed in its night.
+func (n Night) Unprotected(r runs.Run) (hosts []string) {
+	for _, e := range n.missingBackups(r) {
+		hosts = append(hosts, e.Lacking...)
+	}
+	return hosts
+}
+
+// missingBackups returns the backups before a run that have ended without success. A backup doesn't count if a later one of the
 // same command replaces it, or if it had ended before the run was planned.
-func (q question) missingBackup() (backup runs.Run, missing bool) {
-	for i, e := range q.Night.Earlier {
+func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
+	for i, e := range n.Earlier {
 		r := e.Run
-		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || r.Ended.Before(PlannedAt(q.run)) {
+		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || r.Ended.Before(PlannedAt(run)) {
 			continue
 		}
-		replaced := slices.ContainsFunc(q.Night.Earlier[i+1:], func(later Earlier) bool {
+		replaced := slices.ContainsFunc(n.Earlier[i+1:], func(later Earlier) bool {
 			return later.Run.Request.Operation == r.Request.Operation && !later.Run.Asked.Before(r.Ended)
 		})
 		if !replaced {
-			return r, true
+			missing = append(missing, e)
 		}
 	}
-	return runs.Run{}, false
+	return missing
 }
 
 // endAfter makes a run void because another run before it has ended without success.

@@ -40,10 +40,14 @@ func aliased(c model.Catalogue, word string) (model.Operation, bool) {
 // meant: `backup verify` starts no export, and `restore node` takes no host named node for an old core.
 func byAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 	isNodeFlag := func(w word) bool { return !w.quoted && strings.HasPrefix(w.text, "--"+model.FlagNode) }
-	if len(words) == 0 || slices.ContainsFunc(words, isNodeFlag) {
+	if len(words) == 0 {
 		return model.Operation{}, false
 	}
 	op, ok := aliased(c, words[0].text)
+	takesNode := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagNode })
+	if !takesNode && slices.ContainsFunc(words, isNodeFlag) {
+		return model.Operation{}, false
+	}
 	if !ok || len(words) == 1 {
 		return op, ok
 	}

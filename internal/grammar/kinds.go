@@ -38,6 +38,10 @@ func ParseForAnyKind(text string, c model.Catalogue) (model.Request, error) {
 	return req, err
 }
 
+func isOnAllHosts(op model.Operation) bool {
+	return op.AvailableOn(model.HostsCluster) && !op.NeedsSources
+}
+
 // absentOnHosts refuses a command of alsbot that plain hosts don't have, and names their commands. It returns nil for other words.
 func (p *parser) absentOnHosts(words []word) error {
 	if !p.catalogue.IsForHosts() {
@@ -45,7 +49,7 @@ func (p *parser) absentOnHosts(words []word) error {
 	}
 	everything := parser{catalogue: model.Registered()}
 	op, _, err := everything.operation(words)
-	if err != nil || op.AvailableOn(model.HostsCluster) {
+	if err != nil || isOnAllHosts(op) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
 	}
 	return p.refuseOnHosts(op)
@@ -58,7 +62,7 @@ func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
 	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
 		return nil
 	}
-	if longer, ok := model.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !longer.AvailableOn(model.HostsCluster) {
+	if longer, ok := model.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !isOnAllHosts(longer) {
 		return p.refuseOnHosts(longer)
 	}
 	return nil
@@ -73,8 +77,8 @@ func (p *parser) refuseOnHosts(op model.Operation) error {
 		subject = "@" + p.req.Cluster + " has"
 		next = "It has %s. To see all commands, type %s."
 	}
-	if op.Name == "export cluster" {
-		next = "To take a backup, run a procedure with a step that `produces` a file. " + next
+	if op.Name == "export cluster" || op.Name == "import cluster" || op.NeedsSources {
+		next = "To take a backup, run a procedure with a step that `produces` a file, or set backup.sources in the config. " + next
 	}
 	if op.RoleAction != "" {
 		next = strings.Replace(next, "They have", "Plain hosts have", 1)

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/internal/model/source"
 	"alsbot/internal/text/prose"
 )
 
@@ -49,6 +50,10 @@ type Cluster struct {
 	Kind ClusterKind `json:"kind,omitempty"`
 	Roll Roll        `json:"roll,omitzero"`
 	OS   OS          `json:"os,omitzero"`
+	// Sources has the cluster's backup.sources, for an operation on backups.
+	Sources []source.Source `json:"sources,omitempty"`
+	// Unprotected has the hosts whose backup has failed earlier in the run's night.
+	Unprotected []string `json:"-"`
 	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. A node with that ID must not be rebooted.
 	OwnBootID string `json:"own_boot_id,omitempty"`
 

@@ -38,6 +38,34 @@ func (c Catalogue) For(kind ClusterKind) Catalogue {
 	return own
 }
 
+// WithoutSources returns a catalogue in which plain hosts lack the operations that need backup.sources.
+func WithoutSources(c Catalogue) Catalogue {
+	if !slices.ContainsFunc(c, func(op Operation) bool { return op.NeedsSources && op.Kinds != OnALS }) {
+		return c
+	}
+	c = slices.DeleteFunc(slices.Clone(c), func(op Operation) bool { return op.NeedsSources && op.Kinds == OnHosts })
+	for i := range c {
+		if c[i].NeedsSources {
+			c[i].Kinds = OnALS
+		}
+	}
+	return c
+}
+
+// OnHostsAs returns an operation whose name stands for another command on plain hosts.
+func OnHostsAs(command string, op Operation) Operation {
+	op.HostsCommand = command
+	return op
+}
+
+// OnKind returns an operation as a kind of cluster has it.
+func OnKind(op Operation, kind ClusterKind) Operation {
+	if kind == HostsCluster && op.Kinds == OnBoth {
+		return op.forHosts()
+	}
+	return op
+}
+
 // IsForHosts reports whether For has made the catalogue for plain hosts.
 func (c Catalogue) IsForHosts() bool {
 	// For marks every operation as OnHosts, even alsbot's own commands, which otherwise never have that mark.
@@ -55,7 +83,7 @@ func (op Operation) forHosts() Operation {
 	op.Flags = slices.Clone(op.Flags)
 	op.Params = slices.Clone(op.Params)
 	for i, f := range op.Flags {
-		if f.Name == FlagNode {
+		if f.Name == FlagNode && f.Kind != KindHosts {
 			op.Flags[i].Kind = KindHost
 			op.Example = strings.ReplaceAll(op.Example, exampleOf[KindIP], exampleOf[KindHost])
 		}

@@ -145,6 +145,8 @@ type Operation struct {
 	AdaptToHosts func(*Operation)
 	// HostsCommand names the operation that this one's name stands for on plain hosts; "" if there is none.
 	HostsCommand string
+	// NeedsSources is true if plain hosts have the operation only with backup.sources.
+	NeedsSources bool
 	// Clusters are the only ones that have the operation; none stands for all.
 	Clusters []string
 	// Who has the Slack IDs of the people and user groups who may request it, if their

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"alsbot/als/state"
+	"alsbot/backups"
 	"alsbot/internal/apt/changelog"
+	"alsbot/internal/model/source"
 	"alsbot/internal/model/turn"
 )
 
@@ -78,8 +80,25 @@ type Plan struct {
 	// Roll is set for a guarded roll. Health then has the probes that show whether nodes are healthy, each once.
 	Roll   *turn.Roll `json:"roll,omitempty"`
 	Health []Step     `json:"health,omitempty"`
+	// Series has each series that the run backs up or rehearses, also those for which it has no step.
+	Series []SeriesWork `json:"series,omitempty"`
+	// IfLost says where the data is, and how to get it back, if the run's outcome is unknown.
+	IfLost Advice `json:"if_lost,omitzero"`
 	// Earlier is what a release before 1.0.0 noted for the verdict, in place of Before.
 	Earlier earlierNotes `json:"hints,omitzero"`
+}
+
+// SeriesWork is what a plan does about one part of a source on one host.
+type SeriesWork struct {
+	Node string      `json:"node"`
+	Part source.Part `json:"part"`
+	// Path and Mount say where a new backup goes. Backup is the ID of the one that is rehearsed.
+	Path   string         `json:"path,omitempty"`
+	Mount  *backups.Mount `json:"mount,omitempty"`
+	Backup string         `json:"backup,omitempty"`
+	// Obstacle says, as a clause, why the plan has no step for the series. Fix says what to do about that.
+	Obstacle string `json:"obstacle,omitempty"`
+	Fix      Advice `json:"mend,omitzero"`
 }
 
 // Target is how alsbot reaches a node and what it runs there, as the config

@@ -37,13 +37,16 @@ type Step struct {
 	Always bool `json:"always,omitempty"`
 	// Tolerate lets the plan continue if the step's exit status is not 0.
 	Tolerate bool `json:"tolerate,omitempty"`
+	// Harmless marks a command that changes no live data. If its outcome is unknown, it has failed, and the run needs no person.
+	Harmless bool `json:"harmless,omitempty"`
 	// Produces is set on the step that alsbot adds after a task with Task.Produces. It is the path of that task's file, whose
 	// size and checksum this step reads to record a backup.
 	Produces string `json:"produces,omitempty"`
 	// Repeatable marks a read that may run again at no cost. It may use a plain
 	// exec instead of the durable protocol.
 	Repeatable bool `json:"repeatable,omitempty"`
-	// Parallel lets a step run together with the same step on other nodes: a procedure's read (see RunsWith), or a download.
+	// Parallel lets a step run together with the same step on other nodes: a procedure's read (see RunsWith), a download
+	// or a backup. The steps of one host keep their order.
 	Parallel bool `json:"parallel,omitempty"`
 	// Last marks a check that runs when all others of its list have ended, so
 	// that its answer is as new as it can be: others may take hours. If none does, the planner runs it with them, unless it is VeryLast.
@@ -138,7 +141,7 @@ func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
 // Halves reports whether the step, if it is interrupted, may leave the cluster half changed. Reads, hooks and steps that
 // only handle temporary files never do.
 func (s Step) Halves(operation string, effect Effect) bool {
-	if effect == Read || s.Repeatable || s.OfHook() || s.Key == StepPrepare.Key || s.Key == StepClean.Key {
+	if effect == Read || s.Repeatable || s.Harmless || s.OfHook() || s.Key == StepPrepare.Key || s.Key == StepClean.Key {
 		return false
 	}
 	partial := Lookup(operation).LeavesPartialChange

@@ -24,12 +24,13 @@ var (
 	guardedPath = regexp.MustCompile(`/(?:usr/)?s?bin/(` + strings.Join(guarded(), "|") + `)\b`)
 	fixedSearch = regexp.MustCompile(`(PATH=(?:["']|\\0047)?)/`)
 	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/(?:locks| )|/boot/|/run/systemd/system\b|` + containerSigns +
-		`|/usr/share/doc/\$|/var/(?:cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
+		`|/usr/share/doc/\$|/srv/shop\b|/var/(?:backups/alsbot\b|cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
 	plainPath = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
 )
 
 // confine rewrites a command before it runs on the node whose directory is place. Absolute paths of guarded commands, a PATH
-// that begins with a directory of the real machine, the boot ID, the processes and the files of apt then lead to the node's own.
+// that begins with a directory of the real machine, the boot ID, the processes, the files of apt, the backups and /srv/shop
+// then lead to the node's own.
 func confine(place, command string) string {
 	command = replaceAtWordStart(command, guardedPath, place+"/sbin/${1}")
 	command = replaceAtWordStart(command, fixedSearch, "${1}"+place+"/sbin:/")

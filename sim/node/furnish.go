@@ -39,7 +39,12 @@ func furnish(root, user string, plain bool) error {
 	for _, name := range guarded() {
 		files["sbin/"+name] = files["usr/bin/"+name]
 	}
-	if !plain {
+	if plain { // This is something to back up.
+		if err := os.MkdirAll(filepath.Join(root, "srv/shop"), 0o755); err != nil {
+			return err
+		}
+		files["srv/shop/index.html"] = "<h1>The shop on " + filepath.Base(root) + "</h1>\n"
+	} else {
 		files["home/bin/kato"] = files["usr/bin/kato"]
 	}
 	delete(files, "usr/bin/kato")

@@ -55,6 +55,8 @@ type Options struct {
 	Stages bool
 	// Web adds the cluster @web of three plain hosts, with the channel #web. OnlyWeb makes it the only cluster.
 	Web, OnlyWeb bool
+	// Sources gives the plain hosts the key WebSources.
+	Sources bool
 	// WebSize gives @web another number of hosts.
 	WebSize int
 	// WebStaging adds @web-staging with its channel. It has one plain host, and needs no approval.
@@ -257,12 +259,16 @@ func (s *Scene) yaml(o Options) string {
 	if s.Fresh != nil {
 		one("fresh", Fresh, s.Fresh)
 	}
+	sources := ""
+	if o.Sources {
+		sources = WebSources
+	}
 	if s.WebStaging != nil {
-		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, WebStaging))
+		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, WebStaging) + sources)
 		w("    reads: %s\n    approval: {effects: []}", cmp.Or(o.Reads, "channel"))
 	}
 	if s.Web != nil {
-		b.WriteString(WebConfig(s.Web, Web))
+		b.WriteString(WebConfig(s.Web, Web) + sources)
 		w("    reads: %s", cmp.Or(o.Reads, "channel"))
 		if !o.OnlyWeb {
 			w("    approvals: %s", Approve)
@@ -271,6 +277,9 @@ func (s *Scene) yaml(o Options) string {
 	b.WriteString(o.Extra)
 	return b.String()
 }
+
+// WebSources is a further key for WebConfig. It backs up a directory that each simulated host has for itself.
+const WebSources = "    backup: {sources: [{paths: [/srv/shop]}]}\n"
 
 // WebConfig returns the entry of @web in a config's list of clusters. More keys may follow, indented by four spaces.
 // A drained host has the file draining in its user's home. A host is healthy unless it has the fault unhealthy.

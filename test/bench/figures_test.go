@@ -41,7 +41,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"read", warmRead, true}, {"start", startUp, true},
 		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
 		{"history", history, false}, {"changes", changesOfALongLog, false},
-		{"output", output, false}, {"backups", backups, false},
+		{"output", output, false}, {"backups", backups, false}, {"database", backupOfADatabase, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
 		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
 		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},

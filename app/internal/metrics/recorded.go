@@ -54,13 +54,19 @@ var (
 	// The members of a schedule on a group have one more label. Describe leaves them out, because it allows one set of labels for a name.
 	ofMember = newScheduleDescs("schedule", "cluster")
 
-	backupAge   = desc("backup_age_seconds", "Age of the last verified backup. Absent if the cluster has no verified backup.", "cluster")
+	backupAge = desc("backup_age_seconds", "Age of the last verified backup, or of the most overdue series on plain hosts. "+
+		"Absent if the cluster has no verified backup.", "cluster")
 	backupMax   = desc("backup_max_age_seconds", "Age at which a backup is overdue (`backup.max_age` in the config).", "cluster")
 	backupLevel = desc("backup_level", "State of the newest backup: 0 is failed or damaged, 1 is suspect, 2 is verified, "+
 		"3 is restored in a rehearsal. Absent if the cluster has no backup.", "cluster")
 	backupSize   = desc("backup_bytes", "Size of the last verified backup.", "cluster")
 	backupCopies = desc("backup_copies", "Number of undamaged copies of the last verified backup that alsbot can reach. "+
 		"The archive on the node isn't counted.", "cluster")
+	seriesAge = desc("backup_series_age_seconds", "Age of the last verified backup of one series, such as a database on a host. "+
+		"Absent if it has none.", "cluster", "node", "series")
+	seriesOverdue = desc("backup_series_overdue", "1 if the series is overdue, and else 0.", "cluster", "node", "series")
+	seriesFailed  = desc("backup_series_failed", "1 if the newest backup of the series has failed or is suspect, and else 0.",
+		"cluster", "node", "series")
 	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
 		"`kind` is backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 	openItem = desc("open_item_seconds", "How long a node has had an open item. Absent if it has none. "+
@@ -103,7 +109,8 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
 		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
-		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, openItem, health, healthAge, coreUnreachable,
+		backupAge, backupMax, backupLevel, backupSize, backupCopies, seriesAge, seriesOverdue, seriesFailed,
+		watched, openItem, health, healthAge, coreUnreachable,
 		fixAge, fixMax, outboxRows, outboxAge, storeSize,
 	} {
 		ch <- d
@@ -233,8 +240,9 @@ func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 		s.gauge(backupCopies, float64(last.Reachable()), c.Name)
 	}
 	if known.Newest != nil {
-		s.gauge(backupLevel, level(*known.Newest), c.Name)
+		s.gauge(backupLevel, worstLevel(known), c.Name)
 	}
+	s.series(known)
 	for _, w := range known.Watches {
 		s.gauge(watched, s.since(w.Since), c.Name, w.Kind)
 	}
@@ -270,6 +278,29 @@ func (s scrape) openItems(c report.Cluster) {
 	for key, age := range ages {
 		s.gauge(openItem, age, c.Name, key.node, key.kind, key.state)
 	}
+}
+
+// series reports each series of backup files.
+func (s scrape) series(c report.Cluster) {
+	oneIf := map[bool]float64{true: 1}
+	for _, one := range c.Series {
+		if one.Good != nil {
+			s.gauge(seriesAge, s.since(one.Good.At), c.Name, one.Host, one.Name)
+		}
+		s.gauge(seriesOverdue, oneIf[one.IsOverdue(s.now)], c.Name, one.Host, one.Name)
+		s.gauge(seriesFailed, oneIf[one.HasFailed()], c.Name, one.Host, one.Name)
+	}
+}
+
+// worstLevel returns the level of a cluster's newest backup. On plain hosts, that of a failed or suspect series comes first.
+func worstLevel(c report.Cluster) float64 {
+	worst := level(*c.Newest)
+	for _, one := range c.Series {
+		if c.IsHosts() && one.HasFailed() {
+			worst = min(worst, level(runs.Backup{Verdict: one.Last}))
+		}
+	}
+	return worst
 }
 
 // level returns the value of the metric backupLevel for a backup.

@@ -21,6 +21,12 @@ func HomeCommand(id, name string) string { return fmt.Sprintf(homeCommands[id], 
 // RestoreCommand returns the command that restores a cluster from the backup of a run.
 func RestoreCommand(run, cluster string) string { return "import cluster " + run + " @" + cluster }
 
+// ChooseRestore returns the command whose form asks which backup of plain hosts to restore.
+func ChooseRestore(cluster string) string { return "backups restore @" + cluster }
+
+// RehearseAll returns the command that rehearses the last backups of plain hosts.
+func RehearseAll(cluster string) string { return "backups rehearse latest @" + cluster }
+
 // IsRunButton reports whether an action ID is itself the name of a command that takes a run's ID.
 func IsRunButton(id string) bool {
 	return id == Retry || id == Output || id == Acknowledge || id == Cancel
@@ -36,7 +42,7 @@ var labels = []struct{ command, label string }{
 	{"run ", "Show run "},
 	{"export cluster @", "Back up @"}, {"status @", "Check @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
 	{"os status @", "Updates of @"}, {"os patch @", "Patch @"}, {"os reboot @", "Reboot @"}, {"undrain ", "Undrain "},
-	{"retry ", "Retry run "},
+	{"retry ", "Retry run "}, {"backups take @", "Back up @"}, {"backups rehearse ", "Rehearse "},
 }
 
 // Label returns a short button label for a command, or the command itself if it has none.

@@ -135,6 +135,10 @@ func (c clusterHealth) buttons() []slack.BlockElement {
 			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+restore, buttonRestore, false))
 		}
 	}
+	if c.operator && c.Sources && c.Backup != nil { // The person chooses the backup in the form.
+		buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+action.ChooseRestore(c.Name), buttonRestore, false),
+			button(action.FormPrefix+"-rehearse", action.NoRun+" "+action.RehearseAll(c.Name), buttonRehearse, false))
+	}
 	return buttons
 }
 

@@ -222,6 +222,7 @@ const (
 	buttonReview      = "Review"
 	buttonStatus      = "Status"
 	buttonRestore     = "Restore…"
+	buttonRehearse    = "Rehearse…"
 	buttonBackUp      = "Back up"
 	buttonPause       = "Pause"
 	buttonResume      = "Resume"

@@ -95,6 +95,7 @@ const (
 	Unreachable Absence = ""
 	Unhealthy   Absence = "unhealthy"
 	AptFails    Absence = "apt"
+	NoBackup    Absence = "backup"
 )
 
 // These are the keys of the facts and findings that change when a roll leaves a host out.

@@ -66,7 +66,9 @@ const exportDetail = "kato writes the archive to a private directory next to FIL
 	"alsbot refuses to export if the directory's filesystem was mounted at the last export and isn't mounted now."
 
 // ExportCluster is `export cluster`, which backs up the whole cluster.
-var ExportCluster = exportOp("export cluster", "back up the whole cluster to an archive, and verify the archive", nil).WithAlias("backup").
+var ExportCluster = model.OnHostsAs(archives.TakeSources,
+	exportOp("export cluster", "back up the whole cluster to an archive, and verify the archive", nil)).
+	WithAlias("backup").
 	WithListing(model.TopicBackup, 10, "take a backup")
 
 // ExportNode is `export node`, which backs up one node.

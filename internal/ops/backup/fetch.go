@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -38,11 +39,15 @@ var Fetch = model.Operation{
 		"It also does this automatically after every verified backup.\n" +
 		"A copy gets its final name only when its SHA-256 matches the archive's. " +
 		"If an unencrypted copy to a directory is interrupted, alsbot resumes it.\n" +
-		"If backup.age_recipients is set, alsbot encrypts each copy before writing it.",
+		"If backup.age_recipients is set, alsbot encrypts each copy before writing it.\n" +
+		"On plain hosts, the ID of a run stands for all verified files of that run.",
 	Proof:   "the copy has the recorded size and SHA-256.",
 	Example: "backups fetch k3v9t2 @prod",
 	Params:  archives.IDParam,
 	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+		if files := filesToFetch(r, c); len(files) > 0 {
+			return archives.Probes(c, archives.ListID, files), nil
+		}
 		a, err := fetchable(r, c)
 		if err != nil {
 			return nil, err
@@ -67,6 +72,9 @@ func fetchable(r model.Request, c model.Cluster) (backups.Archive, error) {
 
 func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
+	if files := filesToFetch(r, c); len(files) > 0 {
+		return planFetchAll(p, c, files, rs), nil
+	}
 	a, err := fetchable(r, c)
 	if err != nil {
 		return p, err
@@ -82,15 +90,8 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			continue
 		}
 		i := len(p.Steps)
-		save := &model.Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
-		if len(c.Recipients) > 0 {
-			save.Name += backups.SealedSuffix
-		}
-		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", i), Name: "to", Value: save.Place()})
-		id := fetchStep(i)
-		p.Steps = append(p.Steps, model.Step{Key: id.Key, Name: id.Label, Node: a.Node,
-			Argv:       model.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10)),
-			Repeatable: true, Tolerate: true, Limit: archives.FetchLimit, Save: save})
+		p.Steps = append(p.Steps, copyStep(fetchStep(i), c, a, to))
+		p.Facts = append(p.Facts, model.Fact{Key: numberedKey("to", i), Name: "to", Value: p.Steps[i].Save.Place()})
 	}
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, model.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
@@ -103,7 +104,18 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	return p, nil
 }
 
-// fetchStep returns the step that makes the i-th copy.
+// copyStep returns the step that copies an archive to one location.
+func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.Host) model.Step {
+	send := model.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10))
+	s := id.Probe(a.Node, send).Tolerated().WithLimit(archives.FetchLimit)
+	s.Save = &model.Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
+	if len(c.Recipients) > 0 {
+		s.Save.Name += backups.SealedSuffix
+	}
+	return s
+}
+
+// fetchStep returns the ID of the step that makes the i-th copy.
 func fetchStep(i int) model.StepID {
 	if i == 0 {
 		return stepFetch
@@ -130,7 +142,7 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 	case state == backups.Missing:
 		stop(others, "%s is gone", a.Place())
 	case state == backups.Altered:
-		stop(others, "%s isn't the archive that run %s made", a.Place(), a.Run)
+		stop(others, "%s isn't the archive that run %s made", a.Place(), cmp.Or(a.Of, a.Run))
 	case !archives.IsPresent(state):
 		stop(model.Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."),
 			"%s can't be reached", a.Place())
@@ -192,7 +204,7 @@ func lastCopy(h model.History, dir string) (last backups.Copy) {
 // can happen because people choose file names.
 func copyName(c model.Cluster, a backups.Archive) string {
 	// An encrypted copy can't be compared with an existing file, so it needs a name of its own.
-	if len(c.Recipients) > 0 {
+	if len(c.Recipients) > 0 || a.Source != nil {
 		return archives.OwnCopyName(a)
 	}
 	name := archives.LocalName(a)
@@ -205,6 +217,9 @@ func copyName(c model.Cluster, a backups.Archive) string {
 // judgeFetch succeeds only if every copy was made. Those that were made
 // are on record in any case.
 func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	if files := filesToFetch(r, c); len(files) > 0 {
+		return judgeFetchAll(r, c, files, p, rs)
+	}
 	a, err := archives.OnNode(c, r.Arg(0))
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
@@ -265,7 +280,7 @@ func fetchedCopy(c model.Cluster, a backups.Archive, want model.Save, res model.
 	case res.Exit == exitFileGone:
 		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), model.Advise("To see others, type %s.", c.Command("backups"))
 	case res.Exit == exitFileDiffers || seen["state"] == "different":
-		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), a.Run),
+		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), cmp.Or(a.Of, a.Run)),
 			model.Advise("To read it again, type %s.", c.Command("backups", "verify", a.Run))
 	case res.Exit != 0 || seen["state"] != "saved" || seen["sha256"] != a.SHA256:
 		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, failure.LastWords(res.Output)),

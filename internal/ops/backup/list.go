@@ -36,8 +36,10 @@ var List = model.Operation{
 	Judge: judgeList,
 	Kinds: model.OnBoth,
 	AdaptToHosts: func(op *model.Operation) {
-		op.Detail = "A backup is a file that a step of a procedure or hook declares with `produces`.\n" +
-			"The column PLACES shows where each backup is: on the host that made it, on the alsbot host, or in S3. " +
+		op.Flags = []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
+			{Name: flagOf, Kind: model.KindName, Label: "Database or directory", Help: "only the backups with this word in the column WHAT"}}
+		op.Detail = "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
+			"The column PLACES shows where each backup is: on the host that made it (`node`), with `alsbot`, or in `s3`. " +
 			"A question mark means that the location didn't answer.\n" +
 			"To check a backup again, type `backups verify ID`. A second table shows why each backup is kept."
 	},
@@ -52,7 +54,7 @@ func retainable(all []backups.Archive, states map[string]string) []backups.Archi
 // maxListed limits the archives in a list, since a message is limited too.
 const maxListed = 30
 
-func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	all := archives.Listed(c)
 	if len(all) == 0 {
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
@@ -60,13 +62,16 @@ func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 		if c.IsHosts() {
 			v.Concern = false
 			v.Summary = "@" + c.Name + " has no backups yet."
-			v.Next = archives.TakeOneOnHosts
+			v.Next = archives.TakeOneOnHosts(c)
 		}
 		return v
 	}
 	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
 	c, news := archives.WithStates(c, states)
 	all = archives.Listed(c)
+	if c.IsHosts() {
+		return listOfHosts(r, c, states, news)
+	}
 	shown := all[:min(len(all), maxListed)]
 	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}}
 	for _, a := range shown {
@@ -80,12 +85,20 @@ func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
 	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
+	return withConcerns(v, c, all)
+}
+
+// withConcerns marks a list as a concern if the last backup is too old, or an archive isn't on its node as recorded.
+func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model.Verdict {
 	last := archives.LastGood(c)
-	v.Concern = last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
+	v.Concern = v.Concern || last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
 	if last != nil {
 		v.Data.Unseen = last.Unseen()
 	}
 	for _, a := range backups.OnNodes(all) {
+		if archives.HasLeft(c, a) {
+			continue
+		}
 		// Away is set if the check couldn't tell whether the archive is on its node.
 		if !a.OnNode() || !a.Away.IsZero() {
 			v.Concern = true
@@ -182,7 +195,7 @@ func placeRemarks(c model.Cluster, shown []backups.Archive) string {
 			switch {
 			case !one.Good():
 				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, archives.PlaceOf(c, one), c.FormatTime(one.SeenAt))
-			case !one.Away.IsZero():
+			case !one.Away.IsZero() && (!one.Original || !c.IsHosts()):
 				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", a.Run, archives.PlaceOf(c, one), c.FormatTime(one.Away))
 			}
 		}

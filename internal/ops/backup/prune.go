@@ -19,6 +19,9 @@ import (
 // continues.
 const maxPruned = 50
 
+// maxPruneNotes limits the archives of which a plan says why they stay.
+const maxPruneNotes = 200
+
 var stepPrune = model.StepID{Key: "prune", Label: "remove what retention does not keep"}
 
 // Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
@@ -36,7 +39,8 @@ var Prune = model.Operation{
 		"The last verified archive always stays. " +
 		"So does an archive whose file name a person chose; a file name in a schedule doesn't count.\n" +
 		"alsbot removes only its own, unchanged archives: regular files in the backup directory that have the recorded size " +
-		"and SHA-256.",
+		"and SHA-256.\n" +
+		"It also removes the unfinished file of a failed step with `produces`, once that step has run again.",
 	Proof:   "the files are gone when alsbot checks again.",
 	Example: "plan backups prune @prod",
 	Asks:    "Delete old backups of {@}: {total}",
@@ -54,19 +58,24 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		return p, model.Refuse(model.Advise("Set clusters[].backup.keep, and restart alsbot."),
 			"retention is off for @%s: every value in its backup.keep is 0", c.Name)
 	}
-	all := backups.OnNodes(c.History.Archives)
+	all := slices.DeleteFunc(backups.OnNodes(c.History.Archives), func(a backups.Archive) bool { return archives.HasLeft(c, a) })
 	states := archives.States(rs, archives.ListID, all)
 	there := retainable(all, states)
 	fates := backups.Retain(c.Keep, there, retentionTime(c.Asked, all, rs))
 	going := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
 	slices.SortFunc(going, backups.Older)
-	going = going[:min(len(going), maxPruned)]
+	most := maxPruned
+	if c.IsHosts() { // Each night adds a file to every series.
+		most += 2 * len(archives.NewestGood(c))
+	}
+	going = going[:min(len(going), most)]
+	planLeftovers(&p, c, rs)
 	if silent := silentNodes(all, states); len(silent) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unseen-archives", Subjects: silent,
 			Text: "no answer from " + prose.List(silent) + ", so alsbot removes no archives there",
 			Fix:  model.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
 	}
-	if len(going) == 0 {
+	if len(going) == 0 && len(p.Steps) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep,
 			prose.Count(len(there), "archive"))
 		return p, nil
@@ -87,7 +96,7 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 				why = "not in the backup directory"
 			}
 			p.Notes = append(p.Notes, a.Place()+" is left alone: "+why)
-		case !fates[a.Run].Go:
+		case !fates[a.Run].Go && len(p.Notes) < maxPruneNotes:
 			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
 		}
 	}
@@ -216,5 +225,5 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if alreadyGone > 0 {
 		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(alreadyGone, "archive"))
 	}
-	return v
+	return withLeftovers(v, c, p, rs)
 }

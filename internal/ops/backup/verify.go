@@ -58,6 +58,7 @@ var Verify = model.Operation{
 	AdaptToHosts: func(op *model.Operation) {
 		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host. " +
 			"If that file is gone, alsbot reads the best copy. The SHA-256 must match the record."
+		op.Flags[0].Help = "the copy to read: `node`, `alsbot` or `s3`, as `backups` shows it"
 	},
 }
 

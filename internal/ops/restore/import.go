@@ -57,7 +57,8 @@ var legacyFlags = []model.Flag{
 }
 
 // ImportCluster is `import cluster`, which wipes the cluster's data and replaces it with that of a backup or an old core.
-var ImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil).
+var ImportCluster = model.OnHostsAs(archives.RestoreSource,
+	importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil)).
 	WithAlias("restore").
 	WithListing(model.TopicBackup, 30, "WIPE and restore")
 

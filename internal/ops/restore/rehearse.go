@@ -10,6 +10,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
@@ -22,7 +23,7 @@ import (
 const flagFrom = "from"
 
 // Rehearse is `backups rehearse`, which imports a backup into a scratch cluster and records that it can be restored.
-var Rehearse = model.Operation{
+var Rehearse = hostbackup.AlsoOnHosts(model.Operation{
 	Name: "backups rehearse", Family: archives.Family, Effect: model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
@@ -54,7 +55,7 @@ var Rehearse = model.Operation{
 	Judge: judgeRehearsal,
 
 	ChooseLatest: rehearsal, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
-}
+})
 
 // isRehearsal reports whether a request is a rehearsal.
 func isRehearsal(r model.Request) bool { return r.Operation == opRehearseName }

@@ -30,6 +30,7 @@ type Delivery struct {
 	Node            string
 	To              string // To is the target path as a person typed it, or "".
 	Dir, Base, Temp string
+	nth             int    // nth tells the deliveries of one plan apart.
 	real            string // real is Dir with its links resolved. ReadTarget sets it.
 }
 
@@ -39,12 +40,12 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 	see := model.Advise("To see the backups, type %s.", c.Command("backups"))
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
 	if i < 0 {
-		return backups.Archive{}, model.Refuse(see, "there is no backup with the ID %s: a backup has the ID of the run that exported it", id)
+		return backups.Archive{}, model.Refuse(see, "there is no backup with the ID %s", id)
 	}
 	a := c.History.Archives[i]
 	switch {
 	case a.Path == "":
-		return a, model.Refuse(see, "the export of run %s failed and left no archive", id)
+		return a, leftNothing(c, a)
 	// Without a good copy, only the original is left. Its node must be on record, and it must be unchanged there.
 	case len(a.GoodCopies()) == 0 && (a.Node == "" || !a.OnNode()):
 		again := model.Advice{}
@@ -59,8 +60,16 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 
 // Probe returns the step that inspects the target. If a file of the archive's size is there, the step computes its SHA-256.
 func (t Delivery) Probe() model.Step {
-	return probePut.Probe(t.Node, model.Script(MountScript+TargetScript+backupsPutProbe, "alsbot-look", t.Dir, t.Base, t.Temp,
+	return t.own(probePut).Probe(t.Node, model.Script(MountScript+TargetScript+backupsPutProbe, "alsbot-look", t.Dir, t.Base, t.Temp,
 		strconv.FormatInt(t.Archive.Size, 10))).WithLimit(model.ReadLimit)
+}
+
+// own returns the ID that a step has in this delivery.
+func (t Delivery) own(id model.StepID) model.StepID {
+	if t.nth == 0 {
+		return id
+	}
+	return id.For(strconv.Itoa(t.nth+1), "")
 }
 
 // Target returns the path that the archive gets.
@@ -72,7 +81,7 @@ func (t *Delivery) ReadTarget(rs model.Results) (there bool, mount backups.Mount
 	stop := func(fix model.Advice, format string, args ...any) {
 		out.Stop(fmt.Sprintf(format, args...), fix)
 	}
-	probe, ok := rs.Of(probePut, "")
+	probe, ok := rs.Of(t.own(probePut), "")
 	if !ok {
 		stop(model.Advise("Try again."), "alsbot didn't check the target's directory")
 		return false, mount, out
@@ -131,7 +140,7 @@ func (t Delivery) LoadStep() model.Step {
 	}
 	argv := model.Script(backupsPut, "alsbot-put", path.Join(t.real, t.Temp, "archive.tgz"), t.Target(), strconv.FormatInt(a.Size, 10),
 		a.SHA256)
-	return model.Step{Key: stepPut.Key, Name: stepPut.Label, Node: t.Node, Argv: argv, Repeatable: true, Limit: FetchLimit, Load: load}
+	return model.Step{Key: t.own(stepPut).Key, Name: stepPut.Label, Node: t.Node, Argv: argv, Repeatable: true, Limit: FetchLimit, Load: load}
 }
 
 // Secrets warns if a backup, which contains passwords and keys, goes to a node other than the core. The core has them anyway.
@@ -179,13 +188,18 @@ func Doubts(a backups.Archive) []model.Finding {
 // DeliveryVerdict judges the steps that transfer a backup to a node. It also reports copies that turned out altered or missing.
 func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
-	res, _ := rs.Of(stepPut, "")
+	var res model.Result
+	for _, s := range p.Steps {
+		if s.Load != nil && s.Load.Archive == a.Run {
+			res, _ = rs.Find(s.ResultKey(), model.AnyNode)
+		}
+	}
 	seen := model.KeyValues(res.Output)
 	news := backups.Archive{Run: a.Run, Cluster: a.Cluster}
 	bad := []string{}
 	wrong := func(key string) bool { return seen[key] == backups.Altered || seen[key] == backups.Missing }
 	for _, s := range p.Steps {
-		if s.Load == nil {
+		if s.Load == nil || s.Load.Archive != a.Run {
 			continue
 		}
 		for i, made := range s.Load.Copies {

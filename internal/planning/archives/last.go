@@ -100,7 +100,20 @@ func LastGood(c model.Cluster) *backups.Archive {
 }
 
 // TakeOneOnHosts says how plain hosts get a backup.
-var TakeOneOnHosts = model.Advise("To take one, run a procedure with a step that `produces` a file.")
+func TakeOneOnHosts(c model.Cluster) model.Advice {
+	if len(c.Sources) > 0 {
+		return model.Offer("To take one, type %s.", c.Command(TakeSources))
+	}
+	return model.Advise("To take one, set backup.sources in the config, or run a procedure with a step that `produces` a file.")
+}
+
+// leftNothing refuses the ID of a backup that has failed.
+func leftNothing(c model.Cluster, a backups.Archive) error {
+	if a.File != "" {
+		return model.Refuse(SeeBackups(c), "backup %s failed and left no file", a.Run)
+	}
+	return model.Refuse(SeeBackups(c), "the export of run %s failed and left no archive", a.Run)
+}
 
 // LastBackup says how old the last verified backup is.
 func LastBackup(c model.Cluster) string {
@@ -125,13 +138,19 @@ func LastBackup(c model.Cluster) string {
 func Recorded(c model.Cluster, id string) (backups.Archive, error) {
 	see := SeeBackups(c)
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
+	if files := FilesOf(c, id); i < 0 && len(files) > 0 {
+		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of a backup: %s.", Choices(files)), "%s is the ID of a run", id)
+	}
+	if i < 0 && c.IsHosts() {
+		return backups.Archive{}, model.Refuse(see, "@%s has no backup with the ID %s", c.Name, id)
+	}
 	if i < 0 {
 		return backups.Archive{}, model.Refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that made it",
 			c.Name, id)
 	}
 	a := c.History.Archives[i]
 	if a.Path == "" {
-		return a, model.Refuse(see, "the export of run %s failed and left no archive", id)
+		return a, leftNothing(c, a)
 	}
 	return a, nil
 }
@@ -148,8 +167,10 @@ func OnNode(c model.Cluster, id string) (backups.Archive, error) {
 	switch {
 	case err != nil:
 		return a, err
+	case HasLeft(c, a):
+		return a, model.Refuse(SeeBackups(c), "backup %s is on %s, which is no longer in the config", id, a.Node)
 	case a.Gone != "":
-		return a, model.Refuse(SeeBackups(c), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone,
+		return a, model.Refuse(SeeBackups(c), "backup %s is no longer on its node: it was %s at %s", id, a.Gone,
 			c.FormatTime(a.GoneAt))
 	case a.Node == "":
 		return a, model.Refuse(model.Advise("To take a new one, type %s.", c.Command("export", "cluster")),

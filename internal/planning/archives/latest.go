@@ -20,10 +20,6 @@ func WithBackupID(op model.Operation, r model.Request, c model.Cluster) (model.R
 		return op.ChooseLatest(r, c)
 	}
 	id, err := LatestBackup(r, c, op.AnyCluster)
-	// A procedure's parameter takes a produced file, and not one of kato's archives.
-	if op.Params[i].TakesBackup() {
-		id, err = latestFile(op.Params[i], c)
-	}
 	if err != nil {
 		return r, err
 	}
@@ -47,7 +43,7 @@ func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, e
 		return last.Run, nil
 	}
 	if c.IsHosts() {
-		return "", model.Refuse(TakeOneOnHosts, "@%s has no verified backup yet", c.Name)
+		return "", model.Refuse(TakeOneOnHosts(c), "@%s has no verified backup yet", c.Name)
 	}
 	next := model.Advise("To take one, type %s.", c.Command("export", "cluster"))
 	if takesOthers {
@@ -56,36 +52,66 @@ func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, e
 	return "", model.Refuse(next, "@%s has no verified backup of the whole cluster yet", c.Name)
 }
 
-// latestFile returns the ID of the newest verified file that fits a procedure's parameter. If its run has produced several
-// that fit, it refuses to choose.
-func latestFile(p model.Param, c model.Cluster) (string, error) {
-	for _, a := range Listed(c) {
-		if fits, _ := path.Match(p.Files, path.Base(a.Path)); fits && a.File != "" && a.Good() && !a.At.After(c.PlannedAt()) {
-			_, err := NamedBackup(p, c, a.Of)
-			return a.Run, err
-		}
+// LatestFile returns the ID of the newest verified file that fits a procedure's parameter. A host that has such a file gets its
+// own. If the file's run has produced several that fit, LatestFile refuses to choose.
+func LatestFile(p model.Param, c model.Cluster, host string) (string, error) {
+	fitting := slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
+		return !fits(p, a) || !a.Good() || a.At.After(c.PlannedAt())
+	})
+	if len(fitting) == 0 {
+		return "", model.Refuse(SeeBackups(c), "@%s has no verified backup named %s yet", c.Name, p.Files)
 	}
-	return "", model.Refuse(SeeBackups(c), "@%s has no verified backup named %s yet", c.Name, p.Files)
+	newest := PreferHost(c, fitting, host)[0]
+	a, err := NamedBackup(p, c, newest.Of, host)
+	if err == nil && a.Run != newest.Run {
+		err = model.Refuse(SeeBackups(c), "%s has no verified backup named %s", host, p.Files)
+	}
+	return newest.Run, err
+}
+
+func fits(p model.Param, a backups.Archive) bool {
+	matches, _ := path.Match(p.Files, path.Base(a.Path))
+	return matches && a.File != ""
+}
+
+// PreferHost returns those of some backups that a plain host has made, or all of them if it has made none.
+func PreferHost(c model.Cluster, all []backups.Archive, host string) []backups.Archive {
+	own := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.Node != host })
+	if !c.IsHosts() || len(own) == 0 {
+		return all
+	}
+	return own
+}
+
+// Choices lists some backups for a person who has to choose one.
+func Choices(all []backups.Archive) string {
+	var lines []string
+	for _, a := range all {
+		lines = append(lines, a.Run+" for "+a.File+" on "+model.NodeName(a.Node))
+	}
+	return prose.List(lines)
 }
 
 // NamedBackup returns the file that a parameter's value names: by its own ID, or by that of the run that produced it.
-func NamedBackup(p model.Param, c model.Cluster, id string) (backups.Archive, error) {
-	var named, fitting []string
+// Among the files of a run, a plain host gets its own.
+func NamedBackup(p model.Param, c model.Cluster, id, host string) (backups.Archive, error) {
+	var named []string
+	var fitting []backups.Archive
 	for _, a := range c.History.Archives {
 		// A produced file has its own ID in Run, and that of its run in Of. A record without a path has no file.
 		if a.Run != id && a.Of != id || a.Path == "" {
 			continue
 		}
 		named = append(named, path.Base(a.Path))
-		if fits, _ := path.Match(p.Files, path.Base(a.Path)); fits && a.File != "" {
-			fitting = append(fitting, a.Run)
+		if fits(p, a) {
+			fitting = append(fitting, a)
 		}
 	}
-	switch {
+	switch fitting = PreferHost(c, fitting, host); {
 	case len(fitting) == 1:
-		return Usable(c, fitting[0])
+		return Usable(c, fitting[0].Run)
 	case len(fitting) > 1:
-		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of one of them: %s.", prose.List(fitting)),
+		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of one of them: %s.", Choices(fitting)),
 			"run %s produced %s", id, prose.Count(len(fitting), "file"))
 	case len(named) > 0:
 		return backups.Archive{}, model.Refuse(SeeBackups(c),

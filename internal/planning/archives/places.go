@@ -13,6 +13,12 @@ import (
 // OnItsNode is the word for the place where the export left an archive.
 const OnItsNode = "node"
 
+// These words stand for a directory on the alsbot host. Among plain hosts, "host" would mean one of them. People may type either.
+const (
+	onAlsbot      = "alsbot"
+	onAlsbotOfALS = "host"
+)
+
 // Place is a directory that holds copies. Word is its short name in commands and messages, such as host, s3 or host-2.
 type Place struct{ Word, Dir string }
 
@@ -25,7 +31,10 @@ func CopyPlaces(c model.Cluster) []Place {
 		if slices.ContainsFunc(all, func(p Place) bool { return p.Dir == dir }) {
 			return
 		}
-		word := "host"
+		word := onAlsbot
+		if !c.IsHosts() {
+			word = onAlsbotOfALS
+		}
 		if strings.HasPrefix(dir, "s3://") {
 			word = "s3"
 		}
@@ -80,7 +89,7 @@ func CopyToRead(c model.Cluster, a backups.Archive, place string) (*backups.Copy
 		return &best, nil
 	}
 	for i, one := range a.Copies {
-		if PlaceOf(c, one) == place {
+		if strings.Replace(PlaceOf(c, one), onAlsbotOfALS, onAlsbot, 1) == strings.Replace(place, onAlsbotOfALS, onAlsbot, 1) {
 			return &a.Copies[i], nil
 		}
 	}

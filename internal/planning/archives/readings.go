@@ -61,6 +61,9 @@ func Batches(id model.StepID, all []backups.Archive) []Batch {
 func Probes(c model.Cluster, id model.StepID, all []backups.Archive) []model.Step {
 	var steps []model.Step
 	for _, b := range Batches(id, all) {
+		if HasLeft(c, b.Archives[0]) {
+			continue
+		}
 		args := []string{c.BackupDir}
 		for _, a := range b.Archives {
 			args = append(args, a.Path)

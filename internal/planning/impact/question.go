@@ -9,6 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
@@ -43,6 +44,12 @@ func Question(r model.Request, c model.Cluster, p model.Plan) string {
 		if a.Run == r.Arg(0) || model.FromArchive(r) && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
 			values["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
 		}
+	}
+	if file := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool {
+		return r.Definition != "" && a.File != "" && slices.Contains(r.Args, a.Run)
+	}); file >= 0 && c.IsHosts() {
+		a := c.History.Archives[file]
+		return fmt.Sprintf("Run %s on %s with %s's backup of %s", r.Operation, values.Fill("{target}"), a.Node, c.FormatTime(a.Taken()))
 	}
 	unfilled := func(name string) bool { return values[name] == nil }
 	if op.Asks == "" || slices.ContainsFunc(placeholderPattern.FindAllString(op.Asks, -1), unfilled) {

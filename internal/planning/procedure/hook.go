@@ -104,7 +104,7 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 			continue
 		}
 		r, ran := rs.Find(s.Key, s.Node)
-		s.Name = configuredName(s)
+		s.Name = ConfiguredName(s)
 		f, failed := failure.Why(r, failure.ExpectationOf(s))
 		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
 			continue
@@ -130,5 +130,5 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 // hookPrefix begins the name of a hook's step. Stored plans have it, so it never changes.
 const hookPrefix = "hook "
 
-// configuredName returns the name that the config gives to a step.
-func configuredName(s model.Step) string { return strings.TrimPrefix(s.Name, hookPrefix) }
+// ConfiguredName returns the name that the config gives to a step.
+func ConfiguredName(s model.Step) string { return strings.TrimPrefix(s.Name, hookPrefix) }

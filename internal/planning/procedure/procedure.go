@@ -63,7 +63,7 @@ func (p Procedure) Operation() model.Operation {
 		},
 		Plan: p.plan, Definition: model.DigestOf(p)[:12], Leaves: func(model.Request) bool { return p.checksParams() },
 		Archives: slices.ContainsFunc(p.Params, model.Param.TakesBackup),
-		Judge:    judgeConfigured,
+		Judge:    judgeConfigured, ChooseLatest: p.chooseLatest,
 	}
 	words := []string{p.Name}
 	op.Params = slices.Clone(p.Params)

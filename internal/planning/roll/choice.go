@@ -153,6 +153,7 @@ func leftOutText(r turn.Roll, hosts []string) string {
 	add(unfit[turn.Unreachable], "unreachable")
 	add(unfit[turn.Unhealthy], "unhealthy")
 	add(unfit[turn.AptFails], "apt fails")
+	add(unfit[turn.NoBackup], "backup failed")
 	add(drained, "still drained")
 	add(skipped, "--skip")
 	return "Left out: " + strings.Join(parts, ", ")

@@ -69,6 +69,9 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 			unfit[host] = turn.Unhealthy
 		}
 	}
+	for _, host := range only(choice.Nodes, c.Unprotected) {
+		unfit[host] = turn.NoBackup
+	}
 	for _, host := range withoutApt {
 		unfit[host] = turn.AptFails
 	}

@@ -4,12 +4,14 @@ package followup
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -31,7 +33,11 @@ func Made(r *runs.Run) Backups {
 	if r.After != "" {
 		return Backups{}
 	}
-	return Backups{of: r, ids: runs.NewBackups(r)}
+	ids := runs.NewBackups(r)
+	if r.Request.Operation == archives.TakeSources && len(ids) > 0 { // One run copies all files.
+		ids = []string{r.ID}
+	}
+	return Backups{of: r, ids: ids}
 }
 
 // Accepted returns a suspect backup of a run that an approver has accepted.
@@ -39,13 +45,18 @@ func Accepted(r *runs.Run, id string) Backups {
 	return Backups{of: r, ids: []string{id}, occasion: "/accepted/" + id}
 }
 
+// mayNeedRuns reports whether the run has made a backup, or may have left an unfinished file.
+func (b Backups) mayNeedRuns() bool {
+	return len(b.ids) > 0 || (b.of != nil && slices.ContainsFunc(b.of.Steps, func(s runs.StepRecord) bool { return s.Step.Produces != "" }))
+}
+
 // Create records the runs that the config wants after the backups.
 func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
-	if len(b.ids) == 0 {
+	if !b.mayNeedRuns() {
 		return nil
 	}
 	c, _ := cfg.Cluster(b.of.Request.Cluster)
-	archives, err := runs.Backups(tx, c.Name)
+	all, err := runs.Backups(tx, c.Name)
 	if err != nil {
 		return err
 	}
@@ -54,7 +65,9 @@ func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
 			err = errors.Join(err, runs.Create(tx, b.run(fetch, id)))
 		}
 	}
-	if backups.Prunable(backups.Keep(c.Backup.Keep), archives, time.Now()) {
+	all = slices.DeleteFunc(all, func(a runs.Backup) bool { return archives.HasLeft(b.of.Cluster, a) })
+	keep := backups.Keep(c.Backup.Keep)
+	if (len(b.ids) > 0 && backups.Prunable(keep, all, time.Now())) || (!keep.Off() && len(archives.Leftovers(all)) > 0) {
 		err = errors.Join(err, runs.Create(tx, b.run(prune)))
 	}
 	return err
@@ -62,8 +75,10 @@ func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
 
 // Kick calls kick with the ID of each run that Create may have recorded.
 func (b Backups) Kick(kick func(id string)) {
-	for _, id := range b.ids {
+	if b.mayNeedRuns() {
 		kick(b.runID(prune))
+	}
+	for _, id := range b.ids {
 		kick(b.runID(fetch, id))
 	}
 }

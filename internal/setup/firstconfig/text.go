@@ -36,6 +36,13 @@ const healthCheck = `    # alsbot updates one host at a time, and continues only
     #   healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5m}]
 `
 
+const backupSources = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/host-backups.md.
+    # backup:
+    #   sources:
+    #     - {paths: [/etc]}
+    #     - {postgresql: all, on: %s}
+`
+
 const schedules = `
 # Commands that run by themselves, without approval. The times are in UTC.
 # schedules:
@@ -94,7 +101,7 @@ func (c *cluster) text() string {
 	for _, h := range c.hosts {
 		line("      - %s", h.text(login, key))
 	}
-	return b.String() + healthCheck
+	return b.String() + healthCheck + fmt.Sprintf(backupSources, quoted(c.hosts[0].name))
 }
 
 // text returns a host's entry, with only what differs from its name and from its cluster.

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/planning/configured"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -123,6 +124,9 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 // Catalogue returns the operations without the procedures that exist only on other clusters. If all these clusters consist of
 // plain hosts, it returns only their operations.
 func (cs Clusters) Catalogue(all model.Catalogue) model.Catalogue {
+	if !configured.HaveSources(cs...) {
+		all = model.WithoutSources(all)
+	}
 	if cs.onlyHosts() {
 		all = all.For(model.HostsCluster)
 	}
@@ -138,7 +142,7 @@ func (cs Clusters) onlyHosts() bool {
 // CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
 // commands of all kinds of cluster that the person may see.
 func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.Catalogue, named, channel string) model.Catalogue {
-	if !rs.Config.HasHosts() || all.IsForHosts() {
+	if !rs.Config.HasHosts() || (all.IsForHosts() && !configured.HaveSources(rs.Config.Clusters...)) {
 		return all
 	}
 	if g, ok, _ := rs.ResolveGroup(ctx, by, named); ok && g.Clusters.onlyHosts() { // The command reports a failed lookup.

@@ -146,6 +146,8 @@ func lastBackupWords(c report.Cluster) string {
 	switch {
 	case !c.HasBackups():
 		return "not set up"
+	case c.Backup != nil && c.IsHosts():
+		return ago(c.Backup.At) + " (backup " + c.Backup.Run + " of " + c.Backup.Node + ")"
 	case c.Backup != nil:
 		return ago(c.Backup.At) + " (run " + c.Backup.Run + c.Backup.LeftOut() + ")"
 	case c.Former != nil:

@@ -15,6 +15,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/restore"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -123,6 +124,9 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		}
 	}
 	const noPrefix = ""
+	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == restore.Rehearse.Name && !op.Scratch {
+		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
+	}
 	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
 	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.
 		for _, c := range seen {
@@ -163,15 +167,27 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 	slices.Reverse(archives)
 	for _, b := range archives {
 		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
+		if b.File != "" && model.IsHostName(b.Node) {
+			label = fmt.Sprintf("%s, %s: %s", b.At.UTC().Format("2 Jan 15:04 MST"), b.Node, b.File)
+		}
 		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
 			b.Seen = ""
 			label += ", was missing"
 		}
-		if b.Good() {
+		if b.Good() && fitsForm(*f, b) {
 			addChoice(f, model.NamesBackup, b.Run, prefix+label)
 		}
 	}
 	return err
+}
+
+// fitsForm reports whether a form's command can take a backup. Only the restores of plain hosts take a source, and they take nothing else.
+func fitsForm(f reply.Form, b runs.Backup) bool {
+	op, _ := f.Operations.Find(f.Request.Operation)
+	if op.NeedsSources && op.Kinds == model.OnHosts {
+		return b.Source != nil
+	}
+	return b.Source == nil || !op.AnyCluster
 }
 
 func addChoice(f *reply.Form, what model.Named, value, label string) {

@@ -6,9 +6,9 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
-	"alsbot/jobs/internal/reach"
 	"alsbot/jobs/reply"
 )
 
@@ -57,9 +57,10 @@ func (b *Builder) canTake(g access.Group, op model.Operation, req model.Request)
 	if effect := op.Effect(req); effect == model.Destroy || effect != model.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}
-	kindHasCommand := map[model.ClusterKind]bool{} // The catalogue of each kind of cluster is built only once.
+	type sort struct{ hosts, sources bool }
+	kindHasCommand := map[sort]bool{} // The catalogue of each kind of cluster is built only once.
 	for _, c := range g.Clusters {
-		kind := reach.KindOf(c)
+		kind := sort{c.IsHosts(), configured.HaveSources(c)}
 		if _, known := kindHasCommand[kind]; !known {
 			_, kindHasCommand[kind] = grammar.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
 		}

@@ -10,6 +10,7 @@ import (
 	"alsbot/copies"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
@@ -82,6 +83,17 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 		return err
 	}); err != nil {
 		return err
+	}
+	if len(found) == 1 && found[0].Source != nil { // A database is restored together with the accounts of its server.
+		if err := p.Store.View(ctx, func(tx store.Tx) error {
+			all, err := runs.Backups(tx, found[0].Cluster)
+			if accounts, ok := hostbackup.AccountsOf(all, found[0]); ok {
+				found = append(found, accounts)
+			}
+			return err
+		}); err != nil {
+			return err
+		}
 	}
 	for _, b := range found {
 		ok, err := p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh)
@@ -248,4 +260,16 @@ func readCopyDirectory(dir string) model.Host {
 		}
 	}
 	return h
+}
+
+// keepBackupsForVerdict leaves in a cluster's history the backups with which the run of a plan is judged.
+func (p *Planner) keepBackupsForVerdict(ctx context.Context, op model.Operation, req model.Request, c *model.Cluster,
+	plan model.Plan) (err error) {
+	if c.IsHosts() && op.Archives && op.Name != backup.List.Name {
+		c.History.Archives = archives.NeededForVerdict(req, *c, plan)
+	}
+	if op.Name == archives.TakeSources || slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
+		c.History.Files, err = p.Ledger.Files(ctx, req)
+	}
+	return err
 }

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/undrain"
+	"alsbot/internal/planning/configured"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/promotion"
@@ -32,6 +33,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := RequireOperation(op, c); err != nil {
 		return cluster, err
 	}
+	op = model.OnKind(op, reach.KindOf(c))
 	cluster = model.Cluster{
 		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
 		Asked: r.Asked,
@@ -61,6 +63,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		cluster.Agent = agent(p.Config.Monitoring.NewRelic)
 	}
 	if op.Archives {
+		cluster.Sources = configured.Sources(c)
 		cluster.Recipients = c.Backup.AgeRecipients
 		for _, dir := range c.Backup.Fetch {
 			cluster.CopyTo = append(cluster.CopyTo, p.copyDirectory(dir))
@@ -69,7 +72,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := p.findMissing(ctx, op, r); err != nil {
 		return cluster, err
 	}
-	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
+	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier && !c.IsHosts()); err != nil {
 		return cluster, err
 	}
 	// An archive of an unknown cluster may be this cluster's, under a former name.
@@ -79,6 +82,9 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	})
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		if cluster.History.Open, err = report.OpenItems(tx, p.Config, c); err != nil {
+			return err
+		}
+		if cluster.Unprotected, err = p.Queues.Unprotected(tx, r); err != nil {
 			return err
 		}
 		cluster.Changed, err = runs.LastChange(tx, c.Name)

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/reach"
@@ -19,7 +20,7 @@ import (
 func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
 	tasks := func(steps []config.Step) (out []model.Task) {
 		for _, s := range steps {
-			t := task(s, c.SecretOf(s))
+			t := configured.Task(s, c.SecretOf(s))
 			t.On = delegateOf(cfg, c, s)
 			t.For = s.For
 			out = append(out, t)
@@ -76,7 +77,8 @@ var ownBootID = sync.OnceValue(func() string {
 
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
 func RequireOperation(op model.Operation, c config.Cluster) error {
-	if op.AvailableOn(reach.KindOf(c)) && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
+	lacksSources := op.NeedsSources && c.IsHosts() && !configured.HaveSources(c)
+	if op.AvailableOn(reach.KindOf(c)) && !lacksSources && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
 		return nil
 	}
 	return &model.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",

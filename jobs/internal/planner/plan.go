@@ -199,10 +199,8 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
 		return cluster, plan, err
 	}
-	if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
-		if cluster.History.Files, err = p.Ledger.Files(ctx, r.Request); err != nil {
-			return cluster, plan, err
-		}
+	if err := p.keepBackupsForVerdict(ctx, op, r.Request, &cluster, plan); err != nil {
+		return cluster, plan, err
 	}
 	plan.Findings = append(found.Findings, plan.Findings...)
 	plan.Version = p.Version

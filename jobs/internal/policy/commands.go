@@ -3,6 +3,7 @@ package policy
 import (
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
 )
 
 // CommandsOn returns the commands that a cluster has. If the config has no such cluster, it returns all.
@@ -10,6 +11,8 @@ func CommandsOn(cfg *config.Config, all model.Catalogue, cluster string) model.C
 	switch c, ok := cfg.Cluster(cluster); {
 	case !ok:
 		return all
+	case c.IsHosts() && !configured.HaveSources(c):
+		return model.WithoutSources(all).For(model.HostsCluster)
 	case c.IsHosts():
 		return all.For(model.HostsCluster)
 	}

@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/timetable"
+	"alsbot/internal/timetable"
 	"alsbot/runs"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/policy"
-	"alsbot/jobs/internal/timetable"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"

@@ -12,6 +12,8 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -42,6 +44,7 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 		night.Earlier = append(night.Earlier, gate.Earlier{
 			Run:     other,
 			Backup:  q.Rules.TakesBackup(other),
+			Lacking: lacking(other),
 			Pending: q.isPending(other, r, queued),
 			Delayed: delayed,
 		})
@@ -54,6 +57,24 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 		night = night.ForResuming(time.Now())
 	}
 	return night, err
+}
+
+// lacking returns the hosts on which a failed backup of sources has left a series without a verified file.
+func lacking(r runs.Run) []string {
+	if r.State != runs.Failed || r.Request.Operation != archives.TakeSources || r.Verdict == nil {
+		return nil
+	}
+	return hostbackup.Lacking(*r.Plan, *r.Verdict)
+}
+
+// Unprotected returns the hosts that a run has to leave out, because their backups have failed in its night.
+func (q *Manager) Unprotected(tx store.Tx, r runs.Run) ([]string, error) {
+	c, _ := q.Config.Cluster(r.Request.Cluster)
+	if len(c.Backup.Sources) == 0 || r.Effect == model.Read || r.Effect == model.Change || q.Rules.GatePolicy(r).Resumes {
+		return nil, nil
+	}
+	night, err := q.nightOf(tx, r)
+	return night.Unprotected(r), err
 }
 
 // stuckAfter is how long a cluster stays stopped or in maintenance while an earlier cluster of its group is unreachable in mid-run.

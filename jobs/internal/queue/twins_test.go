@@ -14,6 +14,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
+	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 )
 
@@ -36,6 +37,7 @@ var acts = map[string][]string{
 	"upgrade node":    {"--node 10.0.0.12", "--node 10.0.0.13"},
 	"import cluster":  {"$BACKUP", "$OLDER", "$BACKUP --exclude-droplets"},
 	"import node":     {"$BACKUP", "$OLDER", "$BACKUP --node 10.0.0.11"},
+	"backups restore": {"latest --node web1 @web", "latest --node web2 @web"},
 	"restart":         {"", "dea", "router", "dea router", "dea --node 10.0.0.12", "dea --node 10.0.0.13"},
 	"stop":            {"", "dea", "router", "dea --node 10.0.0.12", "dea --node 10.0.0.13"},
 	"start":           {"", "mysql", "router"},
@@ -69,7 +71,7 @@ func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 
 func TestOtherArgumentsOrOtherNodesMakeAnotherAct(t *testing.T) {
 	sweep.Slow(t)
-	options := bubble.Options{Web: true, Config: bubble.Config{More: "approval: {effects: [destroy]}\n" + procedures}}
+	options := bubble.Options{Web: true, Config: bubble.Config{More: scene.WebSources + "approval: {effects: [destroy]}\n" + procedures}}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		fill := prepareCluster(t, b)
 		for _, operation := range slices.Sorted(maps.Keys(acts)) {
@@ -121,6 +123,7 @@ func prepareCluster(t *testing.T, b *bubble.Bubble) *strings.Replacer {
 		must(b.Nodes.AddDevice(address, "/dev/sdb", node.Device{Size: 100 << 30}))
 		must(b.Nodes.AddDevice(address, "/dev/sdc", node.Device{Size: 100 << 30}))
 	}
+	b.Ended(b.Do("backup @web").Run, runs.Succeeded)
 	older := do("export cluster " + b.Nodes.Path("10.0.0.11", "/mnt/ebs/older.tgz"))
 	b.Sleep(time.Minute)
 	newer := do("export cluster")

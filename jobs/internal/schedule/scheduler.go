@@ -16,8 +16,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/queue"
-	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -13,8 +13,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/policy"
-	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
 	"alsbot/store"
 )

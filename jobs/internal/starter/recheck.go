@@ -286,6 +286,11 @@ func AdoptPlan(r *runs.Run, now *gate.Reading) {
 	if now == nil {
 		return
 	}
+	// A backup may find other databases after its hooks, and the steps of a run that has begun are fixed.
+	onSameNode := func(own runs.StepRecord, s model.Step) bool { return own.Step.Node == s.Node }
+	if len(r.Steps) > 0 && !slices.EqualFunc(r.Steps, now.Plan.Steps, onSameNode) {
+		return
+	}
 	r.Cluster = now.Cluster
 	r.Plan = &now.Plan
 	r.Digest = now.Plan.Digest()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/roll"
@@ -14,7 +15,7 @@ import (
 	"alsbot/runs"
 )
 
-// This file runs the downloads that come before a roll.
+// This file runs the work that disturbs no host, on many hosts at once: the downloads before a roll, and backups.
 
 // downloadsAtOnce is how many hosts download at once. They usually share one mirror.
 const downloadsAtOnce = 32
@@ -57,7 +58,8 @@ func (w *Worker) dispensable(ctx context.Context, r *runs.Run, downloads []runs.
 	}
 	results, err := w.results(ctx, failed)
 	concernsAll := slices.ContainsFunc(results, func(res model.Result) bool { return !ospatch.FailedByItself(res) })
-	if len(hosts) == 0 || concernsAll || r.Cancel != nil || !roll.MayLeaveOut(r.Cluster, *r.Plan, slices.Concat(earlier, hosts)) {
+	if len(hosts) == 0 || concernsAll || r.Cancel != nil || r.Plan.Roll == nil ||
+		!roll.MayLeaveOut(r.Cluster, *r.Plan, slices.Concat(earlier, hosts)) {
 		return nil, err
 	}
 	return hosts, err
@@ -79,23 +81,37 @@ func leaveOut(r *runs.Run, hosts []string, now time.Time) {
 // downloadUntilFailure runs the downloads that are left. After a failure or a cancel, no further one begins.
 func (w *Worker) downloadUntilFailure(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
 	all := w.newLanes(d, r)
-	for i := first; i < end; i++ {
+	for i, next := first, first; i < end; i = next {
+		for next < end && r.Steps[next].Step.Node == r.Steps[i].Step.Node {
+			next++
+		}
 		if len(all.atWork) == downloadsAtOnce {
 			all.awaitEnd()
 		}
-		if !r.Steps[i].Ended.IsZero() {
+		if !r.Steps[next-1].Ended.IsZero() {
 			continue
 		}
 		if err := w.refresh(ctx, r); err != nil {
 			all.err = cmp.Or(all.err, err)
 			break
 		}
-		if !isLeft(r.Steps[i], all.halted.Load() || r.Cancel != nil) {
+		hasBegun := !r.Steps[i].Ended.IsZero()
+		if !hasBegun && !isLeft(r.Steps[i], all.halted.Load() || r.Cancel != nil) {
 			continue
 		}
-		l := all.newLane(i, i+1)
-		all.start(l, func() error { return all.runStep(ctx, l, 0) })
+		l := all.newLane(i, next)
+		all.start(l, func() error { return all.runInOrder(ctx, l) })
 	}
 	all.finish()
 	return all.lost, all.err
+}
+
+// runInOrder runs all steps of a lane, unless its host stops answering.
+func (all *lanes) runInOrder(ctx context.Context, l *lane) error {
+	for i := range l.run.Steps {
+		if err := all.runStep(ctx, l, i); err != nil || l.run.Steps[i].Cause == cause.Unreachable {
+			return err
+		}
+	}
+	return nil
 }

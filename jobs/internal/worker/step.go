@@ -81,6 +81,10 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	}
 	cancelled := r.Cancel != nil && !record.Step.Always // A cancel doesn't end a clean-up step.
 	exit, err := send(ctx, d, recorder, cancelled)
+	if ctx.Err() == nil && exit.State == executor.Lost && record.Step.Harmless && !errors.Is(recorder.cutReason(), driver.ErrEnded) {
+		recorder.showLink(nil)
+		return executor.Exit{}, w.endStep(ctx, r, i, executor.Exit{}, errors.New(exit.Why))
+	}
 	if ctx.Err() != nil || exit.State == executor.Lost {
 		return exit, nil
 	}

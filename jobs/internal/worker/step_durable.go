@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/executor"
+	"alsbot/internal/model/cause"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -16,6 +17,12 @@ import (
 // watchAtLeast is the least time that a step is watched before it counts as too slow. Just after alsbot starts, the clock of its
 // host may be wrong.
 const watchAtLeast = 10 * time.Minute
+
+// harmlessPatience is how long a harmless step waits for its node. It ends before a person may give up on the run, which would
+// lose the results of the other hosts.
+const harmlessPatience = GiveUpAfter - time.Minute
+
+var errSilent = errors.New("the host has stopped answering")
 
 // runDurably starts a step on its node or attaches to it, and guards it until
 // it ends.
@@ -50,6 +57,10 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *ste
 	exit, err := w.Runner.Run(gctx, recorder.target, recorder.command(secret), recorder)
 	detach()
 	<-watched
+	if errors.Is(recorder.cutReason(), errSilent) {
+		recorder.rec.Cause = cause.Unreachable
+		return executor.Exit{State: executor.Lost, Why: errSilent.Error()}, nil
+	}
 	if errors.Is(recorder.cutReason(), driver.ErrEnded) {
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
 	}
@@ -170,6 +181,11 @@ func (g *guard) watch(ctx context.Context) {
 				why = reach.TooSlow(g.recorder.limit(), nil)
 			}
 		case <-tick.C:
+			if g.recorder.rec.Step.Harmless && g.recorder.silentFor() > harmlessPatience {
+				g.recorder.setCut(errSilent)
+				g.detach()
+				return
+			}
 			why = g.recorder.unansweredPrompt()
 		}
 		g.why = cmp.Or(g.why, why)

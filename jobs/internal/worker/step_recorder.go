@@ -44,6 +44,7 @@ type stepRecorder struct {
 	grew      time.Time  // the time of the last output
 	cut       error      // why the step was ended
 	lost      bool       // the node was unreachable
+	silent    time.Time  // since when the node is unreachable; zero while it answers
 	claimed   bool       // the node has begun the command
 }
 
@@ -251,6 +252,7 @@ func (k *stepRecorder) showLink(err error) {
 		k.remark(err.Error()) // The error is alsbot's own, not the node's.
 		return
 	}
+	k.noteContact(err == nil)
 	k.amend(func(r *runs.Run) {
 		if err == nil {
 			k.setRemark(r, "")
@@ -269,6 +271,10 @@ func (k *stepRecorder) showLink(err error) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.lost = true
+		if k.rec.Step.Harmless {
+			r.Remark += ". If the host isn't back by " + k.silent.Add(harmlessPatience).UTC().Format("15:04 MST") + ", its step fails"
+			return
+		}
 		if by := k.startBy(); !k.maybeSent && !k.claimed && !by.IsZero() {
 			r.Remark += ". It will start by " + by.UTC().Format("15:04 MST") + ", or not at all"
 		}
@@ -276,6 +282,26 @@ func (k *stepRecorder) showLink(err error) {
 			"this gives up on the run and unblocks the @%s queue",
 			r.Unheard.Format("2006-01-02 15:04 MST"), r.Unheard.Add(GiveUpAfter).Format("15:04 MST"), r.ID, r.Request.Cluster)
 	})
+}
+
+func (k *stepRecorder) noteContact(answers bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if answers {
+		k.silent = time.Time{}
+	} else if k.silent.IsZero() {
+		k.silent = time.Now()
+	}
+}
+
+// silentFor returns how long the node has been unreachable, or 0 if it answers.
+func (k *stepRecorder) silentFor() time.Duration {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.silent.IsZero() {
+		return 0
+	}
+	return time.Since(k.silent)
 }
 
 // lostContact reports whether the node has been unreachable during the step.

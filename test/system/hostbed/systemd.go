@@ -21,6 +21,8 @@ var (
 	systemdPackages string
 	//go:embed servers.packages
 	serverPackages string
+	//go:embed databases.packages
+	databasePackages string
 	//go:embed systemd_disk.sh
 	systemdDiskScript string
 	//go:embed systemd_boot.sh
@@ -43,6 +45,12 @@ func NewSystemd(t testing.TB, suite string, names ...string) *Bed {
 func NewServers(t testing.TB, suite string, names ...string) *Bed {
 	t.Helper()
 	return newSystemd(t, "servers", suite, systemdPackages+serverPackages, names)
+}
+
+// NewDatabases is NewSystemd for nodes that also run PostgreSQL and MariaDB, and have some further packages.
+func NewDatabases(t testing.TB, suite, further string, names ...string) *Bed {
+	t.Helper()
+	return newSystemd(t, "databases", suite, systemdPackages+databasePackages+further, names)
 }
 
 func newSystemd(t testing.TB, rootName, suite, packages string, names []string) *Bed {

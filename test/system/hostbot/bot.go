@@ -36,6 +36,9 @@ type Options struct {
 	Systemd string
 	// Servers makes them those of hostbed.NewServers.
 	Servers bool
+	// Databases makes them those of hostbed.NewDatabases, with the further Packages.
+	Databases bool
+	Packages  string
 	// Balancer adds the cluster @edge. Its one host, lb1, is the last node of the bed.
 	Balancer bool
 	// Etcd has the endpoints of the store. Without any, the store is a file.
@@ -82,6 +85,9 @@ func Start(t testing.TB, o Options) *Bot {
 
 func newBed(t testing.TB, o Options, names []string) *hostbed.Bed {
 	t.Helper()
+	if o.Databases {
+		return hostbed.NewDatabases(t, o.Systemd, o.Packages, names...)
+	}
 	if o.Servers {
 		return hostbed.NewServers(t, o.Systemd, names...)
 	}
@@ -171,12 +177,15 @@ func (b *Bot) Restart() {
 	b.Await("the start of alsbot", func() bool { return b.Slack.Sockets() > 0 && b.get("/runs", new(any)) == nil })
 }
 
-// Reconfigure restarts alsbot with the config of other options. The hosts must be the same.
+// Reconfigure restarts alsbot with the config of other options. They may have fewer hosts, but no others.
 func (b *Bot) Reconfigure(o Options) {
 	b.t.Helper()
 	b.must(os.WriteFile(b.path("config.yaml"), []byte(b.config(o)), 0o600))
 	b.Restart()
 }
+
+// PID returns the ID of alsbot's process.
+func (b *Bot) PID() int { return b.process.Process.Pid }
 
 // Kill ends alsbot with SIGKILL, if it runs.
 func (b *Bot) Kill() {

@@ -1,0 +1,142 @@
+// Package source describes the data of plain hosts that alsbot backs up by itself: databases and paths.
+package source
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Kind says which program holds the data.
+type Kind string
+
+// The kinds of sources. They are also the keys in the config.
+const (
+	PostgreSQL Kind = "postgresql"
+	MariaDB    Kind = "mariadb"
+	Paths      Kind = "paths"
+)
+
+// Title returns the name of a database server's product.
+func (k Kind) Title() string { return map[Kind]string{PostgreSQL: "PostgreSQL", MariaDB: "MariaDB"}[k] }
+
+// Source is one entry of backup.sources.
+type Source struct {
+	Kind Kind `json:"kind"`
+	// Names has databases or paths. It is empty for all databases.
+	Names   []string `json:"names,omitempty"`
+	Exclude []string `json:"exclude,omitempty"`
+	// On has hosts and role:NAME. It is empty for all hosts.
+	On []string `json:"on,omitempty"`
+}
+
+// IsOn reports whether a host with some roles has the source.
+func (s Source) IsOn(host string, roles []string) bool {
+	return len(s.On) == 0 || slices.ContainsFunc(s.On, func(word string) bool {
+		role, isRole := strings.CutPrefix(word, "role:")
+		return word == host || (isRole && slices.Contains(roles, role))
+	})
+}
+
+// Covers reports whether a part belongs to the source.
+func (s Source) Covers(p Part) bool {
+	switch {
+	case s.Kind != p.Kind:
+		return false
+	case s.Kind == Paths:
+		return slices.Equal(s.Names, p.Paths)
+	case p.Database == "":
+		return true
+	}
+	isExcluded := slices.ContainsFunc(s.Exclude, func(pattern string) bool {
+		matches, _ := path.Match(pattern, p.Database) // The config has checked the pattern.
+		return matches
+	})
+	return !isExcluded && (len(s.Names) == 0 || slices.Contains(s.Names, p.Database))
+}
+
+// Named returns the parts that the config alone tells. They have no server.
+func (s Source) Named() (parts []Part) {
+	if s.Kind == Paths || len(s.Names) == 0 {
+		return []Part{{Kind: s.Kind, Paths: s.Names}}
+	}
+	for _, name := range s.Names {
+		parts = append(parts, Part{Kind: s.Kind, Database: name})
+	}
+	return parts
+}
+
+// Part is what one backup file holds: a database, the accounts of a database server, or the paths of a source.
+// A part with none of the three stands for the databases of a server that couldn't be listed.
+type Part struct {
+	Kind     Kind     `json:"kind"`
+	Server   string   `json:"server,omitempty"` // Server is Debian's name of a PostgreSQL cluster, such as 15/main.
+	Database string   `json:"database,omitempty"`
+	Accounts bool     `json:"accounts,omitempty"`
+	Paths    []string `json:"paths,omitempty"`
+}
+
+// Includes reports whether another part is this one, or belongs to it. What this part leaves empty fits everything.
+func (p Part) Includes(other Part) bool {
+	fits := func(own, theirs string) bool { return own == "" || own == theirs }
+	return p.Kind == other.Kind && fits(p.Server, other.Server) && fits(p.Database, other.Database) && slices.Equal(p.Paths, other.Paths)
+}
+
+// Name returns the part's name for people. The backups of a series have the same name, so its form must never change.
+func (p Part) Name() string {
+	server := strings.TrimSpace(p.Kind.Title() + " " + p.Server)
+	switch {
+	case p.Kind == Paths:
+		var paths []string
+		for _, one := range p.Paths {
+			paths = append(paths, Quoted(one))
+		}
+		return strings.Join(paths, " + ")
+	case p.Accounts:
+		return p.Unit() + "s of " + server
+	case p.Database == "":
+		return server
+	}
+	return Quoted(p.Database) + " (" + server + ")"
+}
+
+// Unit returns the noun for what is counted in the part.
+func (p Part) Unit() string {
+	switch {
+	case p.Kind == Paths:
+		return "file"
+	case !p.Accounts:
+		return "table"
+	case p.Kind == PostgreSQL:
+		return "role"
+	}
+	return "user"
+}
+
+var plainName = regexp.MustCompile(`^[A-Za-z0-9_/][A-Za-z0-9_/.-]*$`)
+
+// Quoted returns the name of a database or a path as a message can show it. Different names stay different.
+func Quoted(name string) string {
+	if plainName.MatchString(name) {
+		return name
+	}
+	return strings.ReplaceAll(strconv.Quote(name), "`", `\x60`)
+}
+
+// Present returns the parts that a host's sources have, as far as the parts of its last backup tell. What the config has gained
+// since then is added, as Named returns it.
+func Present(sources []Source, last []Part) []Part {
+	parts := slices.DeleteFunc(slices.Clone(last), func(p Part) bool {
+		return !slices.ContainsFunc(sources, func(s Source) bool { return s.Covers(p) })
+	})
+	for _, s := range sources {
+		for _, named := range s.Named() {
+			if !slices.ContainsFunc(parts, named.Includes) {
+				parts = append(parts, named)
+			}
+		}
+	}
+	return parts
+}

@@ -1,0 +1,101 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
+)
+
+const flagOf = "of"
+
+// listOfHosts is the answer of `backups` on plain hosts. It names each backup's host, and speaks of each series.
+func listOfHosts(r model.Request, c model.Cluster, states map[string]string, news []backups.Archive) model.Verdict {
+	all := archives.Listed(c)
+	chosen := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
+		return (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)) || !strings.Contains(a.File, r.Flag(flagOf))
+	})
+	slices.SortStableFunc(chosen, func(a, b backups.Archive) int { return cmp.Or(b.Taken().Compare(a.Taken()), a.At.Compare(b.At)) })
+	shown := chosen[:min(len(chosen), maxListed)]
+	rows := hostRows(c, shown)
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: news}
+	v.Account.Result = archives.LastBackup(c)
+	if newest := ofPresentSeries(c); len(newest) > 1 {
+		oldest := newest[len(newest)-1]
+		v.Account.Result = fmt.Sprintf("%d series have a good backup. The oldest is that of %s: %s old.", len(newest), oldest.Series(),
+			prose.Age(c.Asked, oldest.Taken()))
+	}
+	v.Account.Result += " " + prose.Count(len(all)+c.History.Older, "backup") + " of @" + c.Name
+	if len(chosen) < len(all) {
+		v.Account.Result += fmt.Sprintf(", and %d of them fit", len(chosen))
+	}
+	if n := len(chosen) - len(shown) + c.History.Older; n > 0 {
+		v.Report += fmt.Sprintf("and %d older: choose with --node HOST and --of NAME\n", n)
+	}
+	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
+	noteSeries(&v, c)
+	return withConcerns(v.WithSummary(), c, all)
+}
+
+// ofPresentSeries returns the newest good backup of each series, without those of dropped databases and of hosts that have left.
+func ofPresentSeries(c model.Cluster) []backups.Archive {
+	present := map[string]bool{}
+	for _, a := range archives.LastRound(c.History.Archives) {
+		present[a.Series()] = true
+	}
+	return slices.DeleteFunc(archives.NewestGood(c), func(a backups.Archive) bool {
+		return archives.HasLeft(c, a) || (a.Source != nil && !present[a.Series()])
+	})
+}
+
+// hostRows returns the table of some backups. Programs read the columns of procedures' files by their position, so the host
+// comes last there. alsbot names the files of sources itself, and their names would only make the lines too long.
+func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
+	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE", "HOST"}}
+	const file = 6
+	for _, a := range shown {
+		row := append(backupRow(c, a), a.Node)
+		if a.Source != nil {
+			row[file] = a.File
+		}
+		rows = append(rows, row)
+	}
+	if len(c.Sources) > 0 {
+		rows[0][file] = "WHAT"
+		for i, row := range rows {
+			rows[i] = slices.Concat([]string{row[0], row[file+1], row[file]}, row[1:file])
+		}
+	}
+	return rows
+}
+
+// noteSeries names the series whose last backup isn't good, and the hosts that couldn't be asked.
+func noteSeries(v *model.Verdict, c model.Cluster) {
+	var bad, silent, gone []string
+	for _, a := range archives.LastRound(c.History.Archives) {
+		if a.Verdict != backups.Verified && !archives.HasLeft(c, a) {
+			bad = append(bad, a.Series())
+		}
+	}
+	for _, a := range backups.OnNodes(c.History.Archives) {
+		if archives.HasLeft(c, a) {
+			gone = append(gone, a.Node)
+		} else if !a.Away.IsZero() {
+			silent = append(silent, a.Node)
+		}
+	}
+	if len(bad) > 0 {
+		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(bad), model.Advice{})
+	}
+	if len(silent) > 0 {
+		v.AddRemark("The files on "+prose.NameOrCount(prose.Unique(silent), "host")+" can't be reached", model.Advice{})
+	}
+	if len(gone) > 0 {
+		v.Account.Remarks = append(v.Account.Remarks, "No longer in the config: "+prose.UpToThree(prose.Unique(gone)))
+	}
+}

@@ -1,0 +1,168 @@
+package hostbackup
+
+import (
+	"fmt"
+	"path"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/archives"
+)
+
+// This file says which series a host has now. Whatever a source names, or had last time, is backed up, fails, or is remarked on.
+
+// These are the keys of the findings that a backup's result repeats.
+const (
+	findingLeftOut = "not-backed-up"
+	findingEnded   = "series-ended"
+)
+
+// ofRestore matches the names of the databases that a restore loads or keeps.
+var ofRestore = regexp.MustCompile(`(^alsbot_loading_|` + keptMark + `)[a-z0-9]{10}$`)
+
+// listing has the series of one host.
+type listing struct {
+	host
+	series   []model.SeriesWork
+	excluded map[string][]string // excluded has the patterns for paths, by the name of their part.
+	remarks  model.Findings
+
+	last []source.Part // last has the series of the host's last backup.
+}
+
+// listSeries compares a host with its sources and its recorded backups, of which the newest come first.
+func listSeries(h host, sources []source.Source, recorded []backups.Archive) *listing {
+	l := &listing{host: h, excluded: map[string][]string{}}
+	for _, a := range archives.LastRound(recorded) {
+		l.last = append(l.last, *a.Source)
+	}
+	l.checkMount(recorded)
+	for _, s := range sources {
+		switch servers := h.serversOf(s.Kind); {
+		case l.obstacle.isSet():
+			l.fail(s, s.Named(), l.obstacle)
+		case s.Kind == source.Paths:
+			l.addPaths(s)
+		case !slices.ContainsFunc(servers, func(one server) bool { return !one.retired }):
+			l.fail(s, s.Named(), obstacle{"no " + s.Kind.Title() + " runs there", model.Advise("Start it, or correct `on` in backup.sources.")})
+		default:
+			l.addDatabases(s, servers)
+		}
+	}
+	for _, part := range l.last {
+		isWanted := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Covers(part) })
+		if part.Database != "" && isWanted && !l.has(part) && !l.isClosed(part) {
+			l.remark(findingEnded, "The database %s no longer exists on %s. Its backups stay", part.Name(), h.host)
+		}
+	}
+	return l
+}
+
+// checkMount keeps backups off the disk below a filesystem that is no longer mounted.
+func (l *listing) checkMount(recorded []backups.Archive) {
+	i := slices.IndexFunc(recorded, func(a backups.Archive) bool { return a.Mount != nil && path.Dir(a.Path) == l.dir })
+	if i >= 0 && recorded[i].Hidden(l.mount.Point) {
+		l.obstacle = obstacle{"nothing is mounted at " + recorded[i].Mount.Point + ", where the last backup went",
+			model.Advise("Mount it again, or set another backup.directory.")}
+	}
+}
+
+// addPaths adds the paths of a source. If two sources have the same paths, only what both exclude is left out.
+func (l *listing) addPaths(s source.Source) {
+	part := s.Named()[0]
+	before, twice := l.excluded[part.Name()]
+	l.excluded[part.Name()] = slices.DeleteFunc(slices.Clone(s.Exclude), func(p string) bool { return twice && !slices.Contains(before, p) })
+	l.add(part, obstacle{})
+}
+
+func (l *listing) addDatabases(s source.Source, servers []server) {
+	unknown := obstacle{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
+	for _, one := range servers {
+		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })
+		switch {
+		case !one.obstacle.isSet():
+			l.addServer(s, one)
+		case one.retired:
+			l.remark(findingLeftOut, "%s on %s (stopped, and not started at boot)", one.Name(), l.host.host)
+		case len(s.Names) == 0 || hadDatabase:
+			l.fail(s, []source.Part{one.Part}, one.obstacle)
+			fallthrough
+		default:
+			unknown = one.obstacle
+		}
+	}
+	l.fail(s, slices.DeleteFunc(s.Named(), l.has), unknown)
+}
+
+// addServer adds the databases that a source has on a running server, and that server's accounts.
+func (l *listing) addServer(s source.Source, one server) {
+	isAll := len(s.Names) == 0
+	isUsed := isAll
+	for _, name := range one.databases {
+		part := one.Part
+		part.Database = name
+		switch {
+		case !s.Covers(part):
+		case isAll && ofRestore.MatchString(name):
+			l.remark(findingLeftOut, "%s on %s (from a restore; drop it when you no longer need it)", source.Quoted(name), l.host.host)
+		case isAll && l.isClosed(part):
+			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
+		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+			part.Database = strings.ToValidUTF8(name, "?")
+			l.add(part, obstacle{"its name has a character that can't be printed", model.Advise("Rename the database, or exclude it.")})
+		default:
+			l.add(part, obstacle{})
+			isUsed = true
+		}
+	}
+	if isUsed {
+		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true}, obstacle{})
+	}
+}
+
+// fail adds what some parts of a source stand for, as failed. Those are the series of the last backup, if it has any.
+func (l *listing) fail(s source.Source, scopes []source.Part, why obstacle) {
+	for _, scope := range scopes {
+		known := slices.DeleteFunc(slices.Clone(l.last), func(p source.Part) bool { return !scope.Includes(p) || !s.Covers(p) })
+		if len(known) == 0 {
+			known = []source.Part{scope}
+		}
+		for _, part := range known {
+			l.add(part, why)
+		}
+	}
+}
+
+// add adds a series, unless another source has done so.
+func (l *listing) add(part source.Part, why obstacle) {
+	if !slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part, part) }) {
+		l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Obstacle: why.why, Fix: why.fix})
+	}
+}
+
+// has reports whether any series belongs to a part.
+func (l *listing) has(part source.Part) bool {
+	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return part.Includes(work.Part) })
+}
+
+// isClosed reports whether a database may exist, but accepts no connections.
+func (l *listing) isClosed(part source.Part) bool {
+	return slices.ContainsFunc(l.servers, func(s server) bool {
+		return s.Includes(part) && (s.retired || slices.Contains(s.closed, part.Database))
+	})
+}
+
+func (l *listing) remark(key, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if key == findingLeftOut {
+		text = "Left out: " + text
+	}
+	l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text})
+}

@@ -1,0 +1,89 @@
+# Each script begins with this file. Then come the functions of one kind of source, and last the action.
+# The scripts run as the login user, who owns the backups, and use sudo for single commands.
+# shellcheck disable=SC2034 # The files that follow use the variables.
+LC_ALL=C
+PATH=$PATH:/usr/sbin:/sbin
+export LC_ALL PATH
+umask 077
+cd / || exit
+
+# The tag stands for one host of one cluster. Several hosts may share the backup directory.
+dir=$1 tag=$2 run=$3
+shift 3
+temp=$dir/.alsbot-$tag-$run
+staging=alsbot_loading_$run
+
+say() { printf '%s=%s\n' "$1" "$2"; }
+hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
+bytes() { stat -c %s -- "$1"; }
+
+# complaint TEXT prints the first error in a program's output. The other lines may quote rows or passwords.
+complaint() { printf '%s\n' "$1" | awk 'NF && !first { first = $0 } /ERROR|FATAL|rror:/ { first = $0; exit } END { print first }' | cut -b 1-400; }
+
+# fail PROBLEM [TEXT] ends the script.
+fail() {
+	say problem "$1"
+	[ -z "${2-}" ] || say why "$(complaint "$2")"
+	exit 1
+}
+
+# must PROBLEM COMMAND... puts the command's output into $said, and ends the script if the command fails.
+must() {
+	problem=$1
+	shift
+	said=$("$@" 2>&1) || fail "$problem" "$said"
+}
+
+# as USER COMMAND... runs a command as another user.
+as() {
+	case $(id -u):$1 in
+	0:root) shift && "$@" ;;
+	0:*) (user=$1 && shift && exec runuser -u "$user" -- "$@") ;;
+	*:root) shift && sudo -n "$@" ;;
+	*) sudo -n -u "$@" ;;
+	esac
+}
+
+# room PATH prints how many bytes alsbot may write there. A tenth of the filesystem stays free, but no more than 5 GiB.
+room() (
+	path=$1
+	until [ -e "$path" ]; do path=$(dirname -- "$path"); done
+	df -P -k -- "$path" | awk 'NR == 2 { spare = $2 / 10; if (spare > 5242880) spare = 5242880; left = ($4 - spare) * 1024 }
+		END { printf "%.0f\n", (left > 0 ? left : 0) }'
+)
+
+# local_dir prints the directory in which files are unpacked. A file server may not let root set their owners.
+local_dir() {
+	case $(stat -f -c %T -- "$dir" 2>/dev/null) in
+	nfs* | cifs | smb* | fuse*) echo /var/backups ;;
+	*) echo "$dir" ;;
+	esac
+}
+
+# discard DIRECTORY ends the processes that work in a temporary directory, and removes it. Only its owner's rights are used,
+# because everybody can write to /var/tmp.
+discard() {
+	owner=$(stat -c %U -- "$1" 2>/dev/null) || return 0
+	case $owner in postgres | mysql | root) ;; *) [ "${1%/*}" != /var/tmp ] || return 0 && owner=root ;; esac
+	# shellcheck disable=SC2016
+	as "$owner" sh -c '
+		for try in $(seq 100); do
+			found=$(find /proc/[0-9]*/cwd -maxdepth 0 -lname "*/${1##*/}/server*" 2>/dev/null | cut -d / -f 3)
+			[ -n "$found" ] || ! rm -rf --one-file-system -- "$1" 2>/dev/null || exit 0
+			signal=QUIT
+			[ "$try" -lt 50 ] || signal=KILL
+			kill -s $signal $found 2>/dev/null
+			sleep 0.2
+		done
+		exit 1' discard "$1"
+}
+
+# sweep removes the temporary directories of all runs on this host. Only one run works on a host at a time.
+sweep() {
+	for parent in /var/tmp /var/lib/postgresql /var/backups "$dir"; do
+		for left in "$parent/.alsbot-$tag"-*; do
+			[ -e "$left" ] || continue
+			{ [ "$left" = "$temp" ] && rm -rf -- "$left"; } || discard "$left" || rm -rf -- "$left" || fail cleanup "$left"
+		done
+	done
+}

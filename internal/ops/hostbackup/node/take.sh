@@ -1,0 +1,45 @@
+# Writes one backup under a temporary name, reads all of it back, and then gives it its name.
+# shellcheck disable=SC2154 # The files before this one set the variables.
+file=$1 most=$2
+shift 2
+part=$temp/${file##*/}
+trap 'rm -f -- "$part"' EXIT
+trap 'exit 143' TERM
+must directory touch -- "$part"
+
+# store appends its input to the file. It measures the disk again after each 64 MiB, because the database writes there too.
+store() {
+	size=0
+	while :; do
+		blocks=$(($(room "$dir") / 65536))
+		[ "$blocks" -gt 0 ] || return 3
+		[ "$blocks" -le 1024 ] || blocks=1024
+		dd bs=65536 count="$blocks" iflag=fullblock status=none >>"$part" || return 5
+		full=$((size + blocks * 65536))
+		size=$(bytes "$part")
+		[ "$size" -le "$most" ] || return 4
+		[ "$size" = "$full" ] || return 0
+	done
+}
+
+measure "$@"
+# The shell reports only the last status of a pipe, so the dump prints a line when it has succeeded.
+said=$({ { dump "$@" && echo alsbot-dumped >&2; } | store; } 2>&1)
+case $?:$said in
+0:*alsbot-dumped) ;;
+3:*) fail room ;;
+4:*) fail size ;;
+*) fail dump "$(printf '%s\n' "$said" | grep -v '^tar: Removing leading\|file changed as we read it$')" ;;
+esac
+say changed "$(printf '%s\n' "$said" | grep -c 'file changed as we read it$\|File shrank by\|File removed before')"
+
+[ -s "$part" ] || fail damaged 'the file is empty'
+{ sha256sum <"$part" && sync -- "$part"; } >"$temp/sum" &
+summing=$!
+must damaged inspect "$part"
+printf '%s\n' "$said" | grep '^[a-z]*=[0-9]*$'
+wait $summing || fail dump 'the file could not be written to disk'
+must directory mv -T -- "$part" "$file"
+sync -- "$dir"
+say size "$(bytes "$file")"
+say sha256 "$(cut -b 1-64 "$temp/sum")"

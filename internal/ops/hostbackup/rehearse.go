@@ -1,0 +1,179 @@
+package hostbackup
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
+)
+
+// AlsoOnHosts gives `backups rehearse` to plain hosts. There it needs no scratch cluster, and destroys nothing.
+func AlsoOnHosts(onALS model.Operation) model.Operation {
+	op := onALS
+	op.Kinds = model.OnBoth
+	op.NeedsSources = true
+	op.AdaptToHosts = adaptRehearsal
+	op.AlignPlan = withPresentSeries
+	of := func(c model.Cluster) model.Operation {
+		if c.IsHosts() {
+			return rehearsal
+		}
+		return onALS
+	}
+	op.ChooseLatest = func(r model.Request, c model.Cluster) (model.Request, error) { return of(c).ChooseLatest(r, c) }
+	op.Checks = func(r model.Request, c model.Cluster) ([]model.Step, error) { return of(c).Checks(r, c) }
+	op.Plan = func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+		return of(c).Plan(r, c, rs)
+	}
+	op.Judge = func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+		return of(c).Judge(r, c, p, rs)
+	}
+	return op
+}
+
+// rehearsal has the functions of `backups rehearse` on plain hosts. `latest` stays in the request, and means every series.
+var rehearsal = model.Operation{
+	ChooseLatest: func(r model.Request, _ model.Cluster) (model.Request, error) { return r, nil },
+	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+		if r.Arg(0) == model.Latest {
+			return lookAtSources(r, c)
+		}
+		return lookAtTarget(r, c)
+	},
+	Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+		if r.Arg(0) == model.Latest {
+			return planRehearsalOfAll(r, c, rs)
+		}
+		return planRehearsal(r, c, rs)
+	},
+	Judge: judgeRehearsal,
+}
+
+func adaptRehearsal(op *model.Operation) {
+	op.Effect = model.FixedEffect(model.Change)
+	op.Scratch = false
+	op.AnyCluster = false
+	op.Summary = "load a backup into a throw-away server or directory, and count what is there"
+	op.Detail = "`latest` stands for the last verified backup of every series. A schedule can run it.\n" +
+		"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded."
+	op.Proof = "the backup loads without an error. `backups` then shows it as `restored`."
+	op.Example = "backups rehearse latest @web"
+	common := slices.DeleteFunc(op.Flags, func(f model.Flag) bool { return !f.Common })
+	op.Flags = append([]model.Flag{
+		{Name: model.FlagNode, Kind: model.KindHost, Help: "with an ID, the host that rehearses it; with `latest`, only this host's backups"},
+		serverFlag}, common...)
+}
+
+// emptyServer is the room that a throw-away database server takes with its logs.
+const emptyServer = 200 << 20
+
+// rehearse returns the step that rehearses one file. accounts is the zero Archive if the file needs none.
+func (s site) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
+	need := unpackedSize(file)
+	if part.Kind != source.Paths {
+		need = prose.AddSizes(need, emptyServer)
+	}
+	return s.act(stepOf("rehearse", *file.Source), "rehearse", part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
+		accounts.Path, accounts.SHA256)
+}
+
+func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
+	t, err := findTarget(&p, r, c, rs)
+	if err != nil || isStopped(p) {
+		return p, err
+	}
+	t.supply(&p, c, rs)
+	p.Series = []model.SeriesWork{{Node: t.site.host, Part: *t.backup.Source, Backup: t.backup.Run}}
+	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}), t.after)
+	return p, nil
+}
+
+func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
+	hosts, err := hostsWithSources(r, c)
+	if err != nil {
+		return p, err
+	}
+	p.Facts = []model.Fact{sourcesFact(c)}
+	newest := map[string]backups.Archive{}
+	for _, a := range archives.NewestGood(c) {
+		newest[a.Series()] = a
+	}
+	round := archives.LastRound(c.History.Archives)
+	byNode := rs.ByNode()
+	for _, name := range hosts {
+		h := readHost(c, name, byNode[name])
+		var steps []model.Step
+		for _, part := range partsToRehearse(sourcesOn(c, name), name, round) {
+			a, isGood := newest[backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()]
+			into, why := h.serverFor(part, r.Flag(flagServer))
+			if !isGood {
+				why = obstacle{"it has no verified backup", archives.TakeOneOnHosts(c)}
+			}
+			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part, Backup: a.Run, Obstacle: why.why, Fix: why.fix})
+			if !why.isSet() {
+				accounts, _ := AccountsOf(c.History.Archives, a)
+				part.Server = into.Server
+				steps = append(steps, h.rehearse(part, a, accounts))
+			}
+		}
+		if len(steps) > 0 {
+			p.Steps = append(p.Steps, h.lane(steps)...)
+		}
+	}
+	warnOfObstacles(&p, "No test restore of")
+	return p, nil
+}
+
+// partsToRehearse returns the series that a host's sources had in its last backup, and those that no backup has had yet.
+func partsToRehearse(sources []source.Source, host string, round []backups.Archive) (parts []source.Part) {
+	for _, a := range round {
+		if a.Node == host {
+			parts = append(parts, *a.Source)
+		}
+	}
+	return source.Present(sources, parts)
+}
+
+func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	rows := [][]string{{"HOST", "WHAT", "BACKUP", "RESULT"}}
+	byNode := rs.ByNode()
+	var failed failures
+	restored := 0
+	for _, work := range p.Series {
+		seen, why := outcomeOf(work, byNode[work.Node])
+		a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
+		if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
+			why = obstacle{why: "nothing was there after it was loaded"}
+		}
+		result := backups.Failed
+		if why.isSet() {
+			failed.add(work, why)
+		} else {
+			restored++
+			result = contents(work.Part, seen)
+			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
+		}
+		switch problem := seen["problem"]; {
+		case problem == problemLoad && seen["full"] == "":
+			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
+		case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
+			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
+		}
+		rows = append(rows, []string{work.Node, work.Part.Name(), work.Backup, result})
+	}
+	if restored > 0 {
+		v.Account.Result = fmt.Sprintf("%d of %s restored in a test", restored, prose.Count(len(p.Series), "backup"))
+	}
+	v.Account.Touched = []string{v.Account.Result, "No live data was touched"}
+	failed.report(&v, "No test restore of")
+	noteSweeps(&v, rs)
+	return archives.WithSupply(withTable(v, rows), c, p, rs)
+}

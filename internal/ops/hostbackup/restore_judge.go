@@ -1,0 +1,111 @@
+package hostbackup
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// judgeRestore says where the new and the old data are. For the old data it trusts only a new list of the databases.
+func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	work := p.Series[0]
+	what := work.Part.Name() + " on " + work.Node
+	kept := keptName(work.Part.Database, c.Run)
+	now, unread := readHost(c, work.Node, rs).serverFor(work.Part, "")
+	isKept := slices.Contains(now.databases, kept)
+	undo := model.Advise("To put the old data back, type %s.", undoCommand(r, c))
+	swap, began := rs.Of(stepSwitch, work.Node)
+	counted, _ := rs.Of(probeCount, work.Node)
+
+	v := model.Verdict{Outcome: model.Failed, Whole: true}
+	why := firstFailure(rs)
+	v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
+	v.Next = why.fix
+	switch {
+	case began && swap.OK() && counted.OK() && model.KeyValues(counted.Output)["count"] != "":
+		v = restored(r, c, p, what+": "+contents(work.Part, model.KeyValues(counted.Output)))
+	case began && swap.OK():
+		v.Outcome = model.Unconfirmed
+		v.Account.Wrong = []string{"the restore of " + what + " has ended, but its data couldn't be read afterwards"}
+		v.Next = p.IfLost.Ended()
+	case isKept:
+		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
+	case began && !swap.NotBegun && (unread.isSet() || now.obstacle.isSet()):
+		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
+		v.Next = p.IfLost.Ended()
+	case p.FactByKey(factKept).Value != "":
+		v.Account.Touched = []string{"The old data is whole, and still live as " + source.Quoted(work.Part.Database)}
+	case !work.Part.Accounts:
+		v.Account.Touched = []string{"No live data was replaced"}
+	}
+	if isKept {
+		v.Account.Touched = []string{"The old data is in " + source.Quoted(kept)}
+		if !swap.OK() && work.Part.Kind == source.MariaDB {
+			v.Account.Touched = []string{"The old tables are whole, either still live or in " + source.Quoted(kept),
+				"Views, triggers, routines and grants may be missing"}
+		}
+		v.Next = undo
+		if swap.OK() && r.Has(flagUndo) {
+			v.Account.Touched = []string{"What it has replaced is in " + source.Quoted(kept)}
+			v.Next = model.Advise("To undo this too, type %s.", undoCommand(r, c))
+		}
+	}
+	noteSideEffects(&v, work.Part, rs)
+	noteSweeps(&v, rs)
+	return archives.WithSupply(v.WithSummary(), c, p, rs)
+}
+
+// restored returns the verdict on a restore that has worked. what names the data, and says what was counted.
+func restored(r model.Request, c model.Cluster, p model.Plan, what string) model.Verdict {
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	if r.Has(flagUndo) {
+		v.Account.Result = "Put back " + what + ", as before run " + r.Flag(flagUndo)
+		return v
+	}
+	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
+	v.Account.Result = "Restored " + what + ", from " + archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
+	if into := p.FactByKey(factInto).Value; into != "" {
+		v.Account.Touched = []string{"The files are in " + source.Quoted(into) + ", and no live file has changed"}
+		v.Next = model.Advise("Copy what you need with %s, and then remove that directory.", model.Typed("sudo cp -a"))
+	}
+	return v
+}
+
+// firstFailure says why a restore has stopped.
+func firstFailure(rs model.Results) obstacle {
+	for _, res := range rs {
+		switch {
+		case res.OK(), slices.Contains([]string{stepSweep.Key, model.StepClean.Key, probeLook.Key, probeCount.Key}, res.Key):
+		case strings.HasPrefix(res.Key, archives.StepSame.Key) && res.Trouble == "":
+			return obstacle{"the backup's file is no longer the one that was approved", model.Advise("Find out what wrote to it.")}
+		default:
+			return obstacleOf(res)
+		}
+	}
+	return obstacle{why: "the run has ended before its last step"}
+}
+
+// noteSideEffects names the accounts that a restore has created, since somebody may have removed them on purpose. It also quotes
+// tar's warning.
+func noteSideEffects(v *model.Verdict, part source.Part, rs model.Results) {
+	var created []string
+	for _, res := range rs {
+		for _, line := range printed.Lines(res.Output) {
+			switch key, value, _ := strings.Cut(line, "="); key {
+			case "created":
+				created = append(created, strings.Trim(value, `"`))
+			case "warning":
+				v.AddRemark("tar has warned: "+printed.Quotation(value, maxQuoted), model.Advice{})
+			}
+		}
+	}
+	part.Accounts = true
+	if len(created) > 0 {
+		v.AddRemark("Created "+prose.Count(len(created), "missing "+part.Unit())+": "+prose.List(printed.QuotedNames(created)), model.Advice{})
+	}
+}

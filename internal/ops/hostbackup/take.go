@@ -1,0 +1,187 @@
+package hostbackup
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/roll"
+)
+
+// Take is `backup` on plain hosts. It writes one file for each series.
+var Take = model.Operation{
+	Name: archives.TakeSources, Alias: "backup", Also: "dump save", Family: archives.Family, Effect: model.FixedEffect(model.Change),
+	Kinds: model.OnHosts, NeedsSources: true, Archives: true, Earlier: true,
+	Summary: "back up the databases and paths that backup.sources lists",
+	Listing: model.Listing{Topic: model.TopicBackup, Rank: 15, Text: "back up hosts"},
+	Detail: "Each database gets its own file. So do the accounts of each database server, and the paths of each source.\n" +
+		"A host writes each file under a temporary name, reads it back in full, and then names it. " +
+		"Hosts work at the same time. One failure doesn't stop the other files, and fails the run.\n" +
+		"A file is suspect if it is much smaller than usual, or if it has no tables or files where some are expected.",
+	Proof:   "every file can be read to its end, and none is suspect.",
+	Example: "backups take @web",
+	Asks:    "Back up {target}",
+	Flags:   hostFlags(),
+	Checks:  lookAtSources,
+	Plan:    planTake,
+	Judge:   judgeTake,
+
+	LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries, Shows: model.FixedShows("backups"),
+}
+
+func hostFlags() []model.Flag {
+	var op model.Operation
+	model.ChoosesHosts(&op)
+	return op.Flags
+}
+
+// maxSeries is how many series one run backs up.
+const maxSeries = 1000
+
+// withPresentSeries lets an approval or a planned time hold for the databases and hosts that there are at the start.
+// The facts still cover the config's sources.
+func withPresentSeries(shown, later model.Plan) model.Plan {
+	if shown.FactByKey(factSources).Value == "" {
+		return shown
+	}
+	first := slices.IndexFunc(shown.Steps, func(s model.Step) bool { return !s.OfHook() })
+	hooks := slices.DeleteFunc(slices.Clone(shown.Steps), func(s model.Step) bool { return !s.OfHook() })
+	shown.Steps = slices.Insert(hooks, max(first, 0), slices.DeleteFunc(slices.Clone(later.Steps), model.Step.OfHook)...)
+	return shown
+}
+
+const factSources = "sources"
+
+func sourcesFact(c model.Cluster) model.Fact {
+	var all []string
+	for _, s := range c.Sources {
+		words := string(s.Kind) + " " + cmp.Or(strings.Join(s.Names, " "), "all") + " on " + cmp.Or(strings.Join(s.On, " "), "every host")
+		if len(s.Exclude) > 0 {
+			words += " without " + strings.Join(s.Exclude, " ")
+		}
+		all = append(all, words)
+	}
+	return model.Fact{Key: factSources, Name: "sources", Value: strings.Join(all, "; ")}
+}
+
+func sourcesOn(c model.Cluster, host string) []source.Source {
+	n, _ := c.Node(host)
+	return slices.DeleteFunc(slices.Clone(c.Sources), func(s source.Source) bool { return !s.IsOn(host, n.Roles) })
+}
+
+// hostsWithSources returns those of a request's hosts that have a source.
+func hostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
+	choice, err := roll.Choose(r, c)
+	hosts := slices.DeleteFunc(choice.Nodes, func(host string) bool { return len(sourcesOn(c, host)) == 0 })
+	if err == nil && len(hosts) == 0 {
+		err = model.Refuse(model.Advise("Choose another host, or add it to `on` in backup.sources."), "no host of this request has a source")
+	}
+	return hosts, err
+}
+
+func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
+	hosts, err := hostsWithSources(r, c)
+	for _, host := range hosts {
+		var kinds []string
+		for _, s := range sourcesOn(c, host) {
+			kinds = append(kinds, string(s.Kind))
+		}
+		probes = append(probes, siteOf(c, host).look(kinds...))
+	}
+	return probes, err
+}
+
+func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	p := model.NewPlan(r, model.Change)
+	hosts, err := hostsWithSources(r, c)
+	if err != nil {
+		return p, err
+	}
+	p.Facts = []model.Fact{sourcesFact(c), {Key: "to", Name: "to", Value: c.BackupDir}}
+	byNode := rs.ByNode()
+	recorded := map[string][]backups.Archive{}
+	for _, a := range c.History.Archives {
+		recorded[a.Node] = append(recorded[a.Node], a)
+	}
+	for _, name := range hosts {
+		found := listSeries(readHost(c, name, byNode[name]), sourcesOn(c, name), recorded[name])
+		found.addTo(&p, c)
+	}
+	if len(p.Series) > maxSeries {
+		return p, model.Refuse(model.Advise("Exclude databases, or divide @%s into several clusters in the config.", c.Name),
+			"this is for %d series, and a cluster may have %d", len(p.Series), maxSeries)
+	}
+	warnOfObstacles(&p, "No backup of")
+	p.Notes = append(p.Notes, p.DurationNote(c)...)
+	return p, nil
+}
+
+const findingObstacle = "obstacle"
+
+// warnOfObstacles tells approvers of the series for which a plan has no step. It stops a plan that has no step at all.
+func warnOfObstacles(p *model.Plan, lead string) {
+	var failed failures
+	var hosts []string
+	for _, work := range p.Series {
+		if work.Obstacle != "" {
+			failed.add(work, obstacle{work.Obstacle, work.Fix})
+			hosts = append(hosts, work.Node)
+		}
+	}
+	var v model.Verdict
+	failed.report(&v, lead)
+	if len(hosts) == 0 {
+		return
+	}
+	text := strings.TrimSuffix(v.WithSummary().Summary, ".")
+	f := model.Finding{Level: model.Warn, Key: findingObstacle, Volatile: true, Text: text, Fix: v.Next, Nodes: hosts}
+	if len(p.Steps) == 0 {
+		f.Level = model.Stop
+	}
+	p.Findings = slices.Insert(p.Findings, 0, f)
+}
+
+// addTo adds a host's series and their steps to a plan.
+func (l *listing) addTo(p *model.Plan, c model.Cluster) {
+	var steps []model.Step
+	for i, work := range l.series {
+		if work.Obstacle != "" {
+			continue
+		}
+		l.series[i].Path = path.Join(l.dir, fileName(l.site, work.Part))
+		if l.mount != (backups.Mount{}) {
+			l.series[i].Mount = &l.mount
+		}
+		args := []string{l.series[i].Path, strconv.FormatInt(cmp.Or(c.MaxSize, math.MaxInt64), 10)}
+		for _, pattern := range l.excluded[work.Part.Name()] {
+			args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
+		}
+		steps = append(steps, l.act(stepOf("back up", work.Part), "take", work.Part, append(args, work.Part.Paths...)...))
+	}
+	if len(steps) > 0 {
+		p.Steps = append(p.Steps, l.lane(steps)...)
+	}
+	p.Series = append(p.Series, l.series...)
+	p.Findings.Add(l.remarks...)
+}
+
+var unfitForFileName = regexp.MustCompile(`[^A-Za-z0-9_]+`)
+
+// fileName returns the name of a new backup. The digest keeps apart the names that differ only in the characters that it leaves out.
+func fileName(s site, part source.Part) string {
+	what := strings.Trim(unfitForFileName.ReplaceAllString(part.Name(), "-"), "-")
+	ending := map[source.Kind]string{source.PostgreSQL: ".dump", source.MariaDB: ".sql.gz", source.Paths: ".tgz"}[part.Kind]
+	if part.Kind == source.PostgreSQL && part.Accounts {
+		ending = ".sql"
+	}
+	return fmt.Sprintf("%s-%.80s-%.8s-%s%s", s.host, strings.ToLower(what), model.DigestOf(part), s.run, ending)
+}

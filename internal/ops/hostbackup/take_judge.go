@@ -1,0 +1,126 @@
+package hostbackup
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
+)
+
+func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	rows := [][]string{{"HOST", "WHAT", "RESULT"}}
+	byNode := rs.ByNode()
+	var failed failures
+	var hosts []string
+	var bytes int64
+	for _, work := range p.Series {
+		seen, why := outcomeOf(work, byNode[work.Node])
+		a, isWhole := recordOf(work, seen)
+		result := backups.Failed
+		if !why.isSet() && !isWhole {
+			why = obstacle{why: "the host's answer couldn't be read"}
+		} else if !why.isSet() {
+			if why = doubt(c, a); why.isSet() {
+				a.Verdict = backups.Suspect
+				a.OnlySmall = true
+			}
+			v.Archives = append(v.Archives, a)
+			result = describe(a, seen)
+		}
+		if why.isSet() {
+			failed.add(work, why)
+		} else {
+			hosts = append(hosts, work.Node)
+			bytes = prose.AddSizes(bytes, a.Size)
+		}
+		rows = append(rows, []string{work.Node, a.File, result})
+	}
+	if len(hosts) > 0 {
+		v.Account.Result = fmt.Sprintf("%d of %s verified on %s, %s", len(hosts), prose.Count(len(p.Series), "backup"),
+			prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
+		v.Account.Touched = []string{v.Account.Result}
+	}
+	failed.report(&v, "No backup of")
+	for _, f := range p.Findings {
+		if f.Key == findingEnded || f.Key == findingLeftOut {
+			v.Account.Remarks = append(v.Account.Remarks, f.Text)
+			v.Concern = v.Concern || f.Key == findingEnded
+		} else if f.Key == findingObstacle {
+			v.Said = append(v.Said, f.Text)
+		}
+	}
+	noteSweeps(&v, rs)
+	return withTable(v, rows)
+}
+
+// recordOf returns the record of a new file, and whether take.sh has printed all that belongs to it.
+func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, bool) {
+	count, err := strconv.Atoi(seen["count"])
+	a := backups.Archive{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Path: work.Path, Mount: work.Mount,
+		Size: prose.ParseBytes(seen["size"]), Unpacked: prose.ParseBytes(seen["unpacked"]), SHA256: seen["sha256"], Files: strconv.Itoa(count),
+		Verdict: backups.Verified}
+	return a, err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256)
+}
+
+// isEmpty reports whether a backup has no tables, accounts or files.
+func isEmpty(a backups.Archive) bool { return a.Files == "0" }
+
+// doubt says why a whole file is suspect. Among all databases of a server, one that has never had tables is normal.
+func doubt(c model.Cluster, a backups.Archive) obstacle {
+	accept := model.Advise("If that is right, an approver can type `backups accept ID`. To see the IDs, type %s.", c.Command("backups"))
+	expectsData := a.Source.Database == "" || slices.ContainsFunc(sourcesOn(c, a.Node), func(s source.Source) bool {
+		return len(s.Names) > 0 && s.Covers(*a.Source)
+	})
+	if earlier := archives.Predecessors(c, a); len(earlier) > 0 {
+		expectsData = !isEmpty(earlier[0])
+	}
+	if isEmpty(a) && expectsData {
+		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", accept}
+	}
+	if least := archives.MinFileSize(c, a); a.Size < least {
+		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and at least %s are usual", prose.Size(a.Size), prose.Size(least)),
+			accept}
+	}
+	return obstacle{}
+}
+
+// describe returns the result of a new file in a table.
+func describe(a backups.Archive, seen map[string]string) string {
+	words := a.Verdict + ", " + contents(*a.Source, seen) + ", " + prose.Size(a.Size)
+	if changed := prose.ParseBytes(seen["changed"]); changed > 0 {
+		words += fmt.Sprintf(", %d changed meanwhile", changed)
+	}
+	if seen["around"] != "" {
+		words += ", without the backup directory"
+	}
+	return words
+}
+
+// contents says what a script has counted, such as "12 tables, 5000 rows".
+func contents(part source.Part, seen map[string]string) string {
+	words := prose.Count(int(prose.ParseBytes(seen["count"])), part.Unit())
+	if seen["rows"] != "" {
+		words += ", " + prose.Count(int(prose.ParseBytes(seen["rows"])), "row")
+	}
+	return words
+}
+
+// Lacking returns the hosts on which a backup has left a series without a verified file.
+func Lacking(p model.Plan, v model.Verdict) (hosts []string) {
+	verified := map[[2]string]bool{}
+	for _, a := range v.Archives {
+		verified[[2]string{a.Node, a.File}] = a.Verdict == backups.Verified
+	}
+	for _, work := range p.Series {
+		if !verified[[2]string{work.Node, work.Part.Name()}] {
+			hosts = append(hosts, work.Node)
+		}
+	}
+	return prose.Unique(hosts)
+}

@@ -1,0 +1,128 @@
+// Package series says which series of backup files a cluster has, how each stands, and when it is overdue. A series is one database
+// or the paths of one source on one host, or what one step of a procedure or hook produces there.
+package series
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/internal/model"
+	"alsbot/internal/model/source"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/configured"
+	"alsbot/store"
+)
+
+// State is what the records say of one series.
+type State struct {
+	Host string `json:"host"`
+	Name string `json:"name"` // Name is unique on its host.
+	// Command makes a new backup of the series. It has no cluster, and is "" if that command does more than back up.
+	Command string `json:"command,omitempty"`
+	// Good is the last good backup, or nil.
+	Good *backups.Archive `json:"good,omitempty"`
+	// Last is the state of the newest backup, such as verified, failed or missing, and Run is its run. Both are "" without any.
+	Last string `json:"last,omitempty"`
+	Run  string `json:"run,omitempty"`
+	// Due is the time from which the series is overdue. It is zero if no schedule makes the series.
+	Due time.Time `json:"due,omitzero"`
+	// Unrestorable is the ID of a backup that has failed its rehearsal, until it or a newer one passes.
+	Unrestorable string `json:"unrestorable,omitempty"`
+	// Rehearsed is when a backup of the series has last passed a rehearsal.
+	Rehearsed time.Time `json:"rehearsed,omitzero"`
+}
+
+func (s State) String() string { return s.Name + " on " + model.NodeName(s.Host) }
+
+// IsOverdue reports whether the series should have a newer backup by now.
+func (s State) IsOverdue(now time.Time) bool { return !s.Due.IsZero() && now.After(s.Due) }
+
+// HasFailed reports whether the newest backup has failed or is suspect.
+func (s State) HasFailed() bool { return s.Last == backups.Failed || s.Last == backups.Suspect }
+
+// Read returns the series that a cluster's config has now. all has the cluster's backups, the oldest first.
+func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Archive, now time.Time) ([]State, error) {
+	makers := makersOf(cfg, in)
+	if len(makers) == 0 && !configured.HaveSources(in) {
+		return nil, nil
+	}
+	// A time in the future comes from a wrong clock.
+	all = slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.File == "" || a.At.After(now.Add(time.Minute)) })
+	schedules, err := schedulesOf(tx, cfg, in)
+	records := map[string][]backups.Archive{}
+	lastRun := map[string]time.Time{}
+	for _, a := range all {
+		records[a.Series()] = append(records[a.Series()], a)
+		lastRun[commandOf(a)] = a.At
+	}
+	present := ofSources(in, all)
+	for _, m := range makers {
+		present = append(present, m.series(in, all, schedules)...)
+	}
+	var states []State
+	listed := map[string]bool{}
+	for _, one := range present {
+		if listed[one.Series()] {
+			continue
+		}
+		listed[one.Series()] = true
+		s := stateOf(one, records[one.Series()])
+		for _, by := range schedules {
+			due := by.due(s.Good, records[one.Series()], lastRun[commandOf(one)], in.Backup.MaxAge)
+			if by.makes(one) && (s.Due.IsZero() || due.Before(s.Due)) {
+				s.Due = due
+			}
+		}
+		if one.Source != nil || slices.ContainsFunc(makers, func(m maker) bool { return m.operation == one.Operation && m.onlyBacksUp }) {
+			s.Command = commandOf(one)
+		}
+		states = append(states, s)
+	}
+	return states, err
+}
+
+// commandOf returns the command that has made a file, without flags.
+func commandOf(a backups.Archive) string { return strings.TrimSpace(a.Operation + " " + a.Contents) }
+
+// stateOf sums up the records of a series. one is any backup of the series, or stands for one.
+func stateOf(one backups.Archive, records []backups.Archive) State {
+	s := State{Host: one.Node, Name: one.File}
+	if one.Source == nil {
+		s.Name = commandOf(one) + " (" + one.File + ")"
+	}
+	for _, a := range records {
+		s.Last, s.Run = a.Word(), a.Of
+		if a.Good() {
+			a.Core = nil
+			s.Good, s.Last = &a, a.Verdict
+		}
+		if a.NotRestored.After(a.Restored) {
+			s.Unrestorable = a.Run
+		} else if !a.Restored.IsZero() {
+			s.Unrestorable = ""
+		}
+		if a.Restored.After(s.Rehearsed) {
+			s.Rehearsed = a.Restored
+		}
+	}
+	return s
+}
+
+// ofSources returns a stand-in for a backup of each series of a cluster's sources.
+func ofSources(in config.Cluster, all []backups.Archive) (present []backups.Archive) {
+	last := map[string][]source.Part{}
+	for _, a := range archives.LastRound(all) {
+		last[a.Node] = append(last[a.Node], *a.Source)
+	}
+	sources := configured.Sources(in)
+	for _, h := range in.Hosts {
+		own := slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
+		for _, part := range source.Present(own, last[h.Name]) {
+			present = append(present, backups.Archive{Operation: archives.TakeSources, Node: h.Name, File: part.Name(), Source: &part})
+		}
+	}
+	return present
+}

@@ -1,0 +1,56 @@
+//go:build full
+
+package bench_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"alsbot/test/system/hostbot"
+)
+
+const borgmaticConfig = `location: {source_directories: [], repositories: [/var/tmp/borg]}
+consistency: {checks: [{name: data, frequency: always}]}
+hooks: {postgresql_databases: [{name: shop}]}
+`
+
+// backupOfADatabase backs up a real PostgreSQL database of 1 GiB, beside the same commands by hand and beside borgmatic.
+func backupOfADatabase(b *testing.B, f *figures) {
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Databases: true, Packages: "borgmatic",
+		Cluster: "backup: {sources: [{postgresql: shop}]}"})
+	n := bot.Nodes[0]
+	n.Write("/etc/borgmatic/config.yaml", borgmaticConfig)
+	asPostgres := func(script string) float64 {
+		return timed(1, func() { n.Run(`runuser -l postgres -c "set -e; $1"`, script) })
+	}
+	growTo := func(bytes int) {
+		asPostgres(fmt.Sprintf(`while [ $(psql -Atc "select pg_database_size('shop')") -lt %d ]; do
+			psql -c "insert into orders select n, now(), md5(random()::text), repeat(md5(random()::text), 4) from generate_series(1, 50000) n" shop
+		done; psql -c 'vacuum freeze' -c checkpoint shop`, bytes))
+	}
+	backUp := func() (took, memory float64) {
+		bot.Restart()
+		took = timed(1, func() { bot.Shown(bot.Ask("backup"), "2 of 2 backups verified") })
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", bot.PID()))
+		must(b, err)
+		_, peak, _ := strings.Cut(string(status), "VmHWM:")
+		_, err = fmt.Sscan(peak, &memory)
+		must(b, err)
+		return took, 1024 * memory
+	}
+	asPostgres(`createdb shop; psql -c 'create table orders (id int, at timestamp, customer text, note text)' shop`)
+	growTo(100 * mib)
+	_, small := backUp()
+	growTo(1024 * mib)
+	for range rounds() {
+		took, memory := backUp()
+		beside := f.add("`backup` of a PostgreSQL database of 1 GiB", seconds, took)
+		beside("the same dump, check and checksum by hand",
+			asPostgres(`cd /var/tmp; pg_dump -Fc shop >dump; pg_restore -f /dev/null dump; sha256sum dump; sync dump; rm dump`), goal{most: 1.2})
+		asPostgres(`rm -rf /var/tmp/borg .cache/borg .config/borg; borg init -e none /var/tmp/borg`)
+		beside("`borgmatic create check`", asPostgres("borgmatic create check"), goal{})
+		f.add("… the bot's memory", size, memory)("the same with 100 MiB", small, goal{most: 1.05})
+	}
+}
