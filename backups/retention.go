@@ -130,6 +130,7 @@ type Fate struct {
 //     may be the last one from before that,
 //   - an archive that a person named; a name in a schedule's command doesn't count,
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
+//   - the roles or users that were saved together with a database that stays,
 //   - a suspect archive, for a week and until a later one is verified.
 //
 // The result is by run ID.
@@ -159,7 +160,24 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 			fates[a.Run] = Fate{Why: "needed by an open run, or to repeat or undo the last import"}
 		}
 	}
+	keepAccounts(archives, fates)
 	return fates
+}
+
+// keepAccounts keeps the roles or users of each run from which a database stays. Later ones may lack that database's owner.
+func keepAccounts(archives []Archive, fates map[string]Fate) {
+	serverOf := func(a Archive) [4]string { return [4]string{a.Of, a.Node, string(a.Source.Kind), a.Source.Server} }
+	needed := map[[4]string]bool{}
+	for _, a := range archives {
+		if a.Source != nil && a.Source.Database != "" && !fates[a.Run].Go {
+			needed[serverOf(a)] = true
+		}
+	}
+	for _, a := range archives {
+		if a.Source != nil && a.Source.Accounts && fates[a.Run].Go && needed[serverOf(a)] {
+			fates[a.Run] = Fate{Why: "needed to restore a database of its run"}
+		}
+	}
 }
 
 // Successor returns the newest verified archive that stays of an archive's series.

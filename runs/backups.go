@@ -175,7 +175,16 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 			return err
 		}
 	}
-	return backupRecords.Put(tx, b.Cluster+"/"+TimeKey(b.At), b)
+	for ; ; b.At = b.At.Add(time.Nanosecond) { // By a coarse clock, two runs may end at the same time.
+		key := b.Cluster + "/" + TimeKey(b.At)
+		old, taken, err := backupRecords.Get(tx, key)
+		if err != nil {
+			return err
+		}
+		if !taken || old.Run == b.Run {
+			return backupRecords.Put(tx, key, b)
+		}
+	}
 }
 
 // UpdateBackups rewrites those of a cluster's backups for which fn returns
@@ -238,11 +247,6 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		if r.Effect != model.Read && r.After == "" {
 			for _, word := range r.Request.Args {
 				held[cmp.Or(r.checksumAt(word), word)] = true
-			}
-			if r.Plan != nil {
-				if accounts := r.Plan.FactByKey(archives.FactAccounts).Value; accounts != "" {
-					held[accounts] = true
-				}
 			}
 		}
 		return nil

@@ -158,7 +158,7 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 				if b.AcceptedBy != "" { // Sizes from before an accepted backup are no baseline.
 					alike[of] = maxSizes
 				}
-				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size, Files: b.Files})
+				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
 			}
 			return true
 		})

@@ -125,7 +125,14 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 			t.Fatal(err)
 		}
 	}
-	return append(operations, "undrain")
+	for i, command := range []string{"backup", "restore latest --node web2"} {
+		script := "scene hosts sources\nstart\nsay ann /als backup\nended succeeded\n" +
+			fmt.Sprintf("fault down@web2 yes\nsay ann /als %s\nexhibit '%[1]s' 'a host is unreachable'\n", command)
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("sources_%d.txtar", i)), []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return append(operations, "undrain", "backups take", "backups restore")
 }
 
 // undrainDays are the bad days of `undrain`, after a roll has left web2 drained.
@@ -282,6 +289,8 @@ var varying = [][2]string{
 	{`(\d{4}-\d\d-\d\d |today |yesterday )?(at )?\d\d?:\d\d(:\d\d)?( [AP]M)?( UTC)?|\d{8}T\d{6}Z`, "TIME"},
 	{`took (under )?[\d.]+ ?\w+( \d+ ?s)?`, "took …"},
 	{`[\d.]+ [KM]iB( \([\d,]+ bytes\))?`, "SIZE"},
+	{`, \d+ B\b`, ", SIZE"},
+	{`backups restore \w{10}`, "backups restore ID"},
 	{`\b[0-9a-f]{64}\b`, "SUM"},
 	{`(under a minute|\d+ (min|s)) old`, "… old"},
 }

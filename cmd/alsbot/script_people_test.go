@@ -124,7 +124,7 @@ func (st *stage) typeClusterName(ctx context.Context, ts *testscript.TestScript)
 		return
 	}
 	v, _ := w.Modal(st.speaker)
-	cluster := regexp.MustCompile(`@(prod|fresh)\b`).FindStringSubmatch(v.Text())
+	cluster := regexp.MustCompile(`@(prod|fresh|web)\b`).FindStringSubmatch(v.Text())
 	if cluster == nil {
 		ts.Fatalf("the modal names no cluster:\n%s", v.Text())
 	}

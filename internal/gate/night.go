@@ -274,7 +274,10 @@ func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 			continue
 		}
 		replaced := slices.ContainsFunc(n.Earlier[i+1:], func(later Earlier) bool {
-			return later.Run.Request.Operation == r.Request.Operation && !later.Run.Asked.Before(r.Ended)
+			again := later.Run.Request
+			coversHosts := !r.Cluster.IsHosts() || (!again.Has(model.FlagNode) && !again.Has(model.FlagSkip)) ||
+				later.Run.BriefWithoutTime() == r.BriefWithoutTime()
+			return again.Operation == r.Request.Operation && coversHosts && !later.Run.Asked.Before(r.Ended)
 		})
 		if !replaced {
 			missing = append(missing, e)

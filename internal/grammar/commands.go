@@ -52,8 +52,8 @@ func byAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 		return op, ok
 	}
 	next := words[1].text
-	// The alias holds only if the next word is a backup, a flag or a path.
+	// The alias holds only if the next word is a backup, a flag or a path. On plain hosts, no other restore can be meant.
 	takesBackup := len(op.Params) > 0 && op.Params[0].Names == model.NamesBackup
-	namesBackup := takesBackup && (next == model.Latest || model.IDPattern.MatchString(next))
+	namesBackup := takesBackup && (op.NeedsSources || next == model.Latest || model.IDPattern.MatchString(next))
 	return op, namesBackup || strings.HasPrefix(next, "-") || strings.HasPrefix(next, "/")
 }

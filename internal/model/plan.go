@@ -96,6 +96,9 @@ type SeriesWork struct {
 	Path   string         `json:"path,omitempty"`
 	Mount  *backups.Mount `json:"mount,omitempty"`
 	Backup string         `json:"backup,omitempty"`
+	// A new backup is suspect if it has less than MinSize bytes, or if it is empty although HasData is set.
+	MinSize int64 `json:"min_size,omitempty"`
+	HasData bool  `json:"has_data,omitempty"`
 	// Obstacle says, as a clause, why the plan has no step for the series. Fix says what to do about that.
 	Obstacle string `json:"obstacle,omitempty"`
 	Fix      Advice `json:"mend,omitzero"`

@@ -29,6 +29,9 @@ func prints(output string) work { return work{end: func() (string, int) { return
 // workOf returns what an argv does on a host. The caller holds the lock.
 func (c *Crowd) workOf(h *Host, argv []string) work {
 	if argv[0] == "sh" && len(argv) > 3 {
+		if w, found := h.backupWork(argv[2], argv[3], argv[4:]); found {
+			return w
+		}
 		argv = argv[3:]
 	}
 	switch argv[0] {

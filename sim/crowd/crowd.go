@@ -43,6 +43,8 @@ type Host struct {
 	Offline bool
 	// InstallTakes replaces InstallTime, unless it is zero.
 	InstallTakes time.Duration
+	// Backups has the paths of the backup files on the host.
+	Backups []string
 
 	// The remaining fields count what has happened.
 	Downloads, Installs, Reboots, Deploys, Checks int

@@ -24,7 +24,7 @@ var List = model.Operation{
 	Detail: "The column PLACES shows where each archive is: on the node that made it, on the alsbot host, or in S3. " +
 		"A question mark means that the location didn't answer.\n" +
 		"The column PROOF shows how the backup was last tested, and when:\n" +
-		"- `restored`: `backups rehearse ID @scratch` restored it into a scratch cluster\n" +
+		"- `restored`: `backups rehearse` restored it into a scratch cluster or a throw-away server\n" +
 		"- `read`: it was read in full, which `backups verify ID` does again\n" +
 		"- `listed`: alsbot only has a record of it\n" +
 		"A second table shows why each archive is kept. " +
@@ -37,7 +37,7 @@ var List = model.Operation{
 	Kinds: model.OnBoth,
 	AdaptToHosts: func(op *model.Operation) {
 		op.Flags = []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
-			{Name: flagOf, Kind: model.KindName, Label: "Database or directory", Help: "only the backups with this word in the column WHAT"}}
+			{Name: archives.FlagOf, Kind: model.KindName, Label: "Database or directory", Help: "only the backups of this database or directory"}}
 		op.Detail = "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
 			"The column PLACES shows where each backup is: on the host that made it (`node`), with `alsbot`, or in `s3`. " +
 			"A question mark means that the location didn't answer.\n" +

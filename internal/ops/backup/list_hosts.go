@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"alsbot/backups"
 	"alsbot/internal/model"
@@ -12,13 +11,11 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-const flagOf = "of"
-
 // listOfHosts is the answer of `backups` on plain hosts. It names each backup's host, and speaks of each series.
 func listOfHosts(r model.Request, c model.Cluster, states map[string]string, news []backups.Archive) model.Verdict {
 	all := archives.Listed(c)
 	chosen := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
-		return (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)) || !strings.Contains(a.File, r.Flag(flagOf))
+		return (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)) || !archives.IsOf(a, r.Flag(archives.FlagOf))
 	})
 	slices.SortStableFunc(chosen, func(a, b backups.Archive) int { return cmp.Or(b.Taken().Compare(a.Taken()), a.At.Compare(b.At)) })
 	shown := chosen[:min(len(chosen), maxListed)]
@@ -33,6 +30,9 @@ func listOfHosts(r model.Request, c model.Cluster, states map[string]string, new
 	v.Account.Result += " " + prose.Count(len(all)+c.History.Older, "backup") + " of @" + c.Name
 	if len(chosen) < len(all) {
 		v.Account.Result += fmt.Sprintf(", and %d of them fit", len(chosen))
+	}
+	if len(chosen) == 0 {
+		v.Next = archives.SeeBackups(c)
 	}
 	if n := len(chosen) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older: choose with --node HOST and --of NAME\n", n)

@@ -34,12 +34,18 @@ type listing struct {
 	excluded map[string][]string // excluded has the patterns for paths, by the name of their part.
 	remarks  model.Findings
 
-	last []source.Part // last has the series of the host's last backup.
+	last     []source.Part                // last has the series of the host's last backup.
+	verified map[string][]backups.Archive // verified has the host's verified backups by their names, the newest first.
 }
 
 // listSeries compares a host with its sources and its recorded backups, of which the newest come first.
 func listSeries(h host, sources []source.Source, recorded []backups.Archive) *listing {
-	l := &listing{host: h, excluded: map[string][]string{}}
+	l := &listing{host: h, excluded: map[string][]string{}, verified: map[string][]backups.Archive{}}
+	for _, a := range recorded {
+		if a.Source != nil && a.Verdict == backups.Verified {
+			l.verified[a.File] = append(l.verified[a.File], a)
+		}
+	}
 	for _, a := range archives.LastRound(recorded) {
 		l.last = append(l.last, *a.Source)
 	}
@@ -109,9 +115,9 @@ func (l *listing) addServer(s source.Source, one server) {
 		part := one.Part
 		part.Database = name
 		switch {
-		case !s.Covers(part):
-		case isAll && ofRestore.MatchString(name):
+		case ofRestore.MatchString(name) && !slices.Contains(s.Names, name):
 			l.remark(findingLeftOut, "%s on %s (from a restore; drop it when you no longer need it)", source.Quoted(name), l.host.host)
+		case !s.Covers(part):
 		case isAll && l.isClosed(part):
 			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):

@@ -31,6 +31,8 @@ var problems = map[string]obstacle{
 	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
 	"path":      {"a path doesn't exist", model.Advise("Correct backup.sources. `on` limits a source to some hosts.")},
 	"inside":    {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
+	"excluded":  {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
+	"switch":    {why: "it couldn't be put in its place"},
 	"room":      {"the disk has too little room", makeRoom},
 	"size":      {"the file would be larger than backup.max_size", model.Advise("If that size is right, raise the limit.")},
 	"dump":      {why: "the data couldn't be saved"},

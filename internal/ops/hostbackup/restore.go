@@ -37,6 +37,7 @@ var Restore = model.Operation{
 	Params:  archives.IDParam,
 	Flags: []model.Flag{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},
+		{Name: archives.FlagOf, Kind: model.KindName, Label: "Database or directory", Help: "with `latest`, the database or directory"},
 		serverFlag,
 		{Name: flagUndo, Kind: model.KindRun, Label: "Restore to undo", Help: "put back the database that this run has replaced with the backup"},
 	},
@@ -61,13 +62,15 @@ const (
 
 // chooseLatest replaces `latest` by the last good backup of the only series with data. Accounts come with their databases.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
-	all := slices.DeleteFunc(archives.NewestGood(c), func(a backups.Archive) bool { return a.Source == nil || a.Source.Accounts || isEmpty(a) })
+	all := slices.DeleteFunc(archives.NewestGood(c), func(a backups.Archive) bool {
+		return a.Source == nil || a.Source.Accounts || isEmpty(a) || !archives.IsOf(a, r.Flag(archives.FlagOf))
+	})
 	all = archives.PreferHost(c, all, r.Flag(model.FlagNode))
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
 		return r, err
 	case len(all) == 0:
-		return r, model.Refuse(archives.SeeBackups(c), "@%s has no verified backup of a source yet", c.Name)
+		return r, model.Refuse(archives.SeeBackups(c), "@%s has no verified backup of %s", c.Name, cmp.Or(r.Flag(archives.FlagOf), "a source"))
 	case len(all) > 1:
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
@@ -113,7 +116,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if r.Has(flagUndo) {
 		from = keptName(t.part.Database, r.Flag(flagUndo))
 		if !slices.Contains(t.server.databases, from) {
-			return p, model.Refuse(model.Advise("Copy the whole command from the result of that restore."),
+			return p, model.Refuse(model.Advise("That restore is already undone, or has replaced nothing, or its old database was dropped."),
 				"%s has no database that run %s has kept of %s", t.site.host, r.Flag(flagUndo), t.part.Name())
 		}
 	} else {
@@ -184,6 +187,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 func undoCommand(r model.Request, c model.Cluster) model.Typed {
 	flags := map[string][]string{}
 	maps.Copy(flags, r.Plain().Flags)
+	delete(flags, archives.FlagOf)
 	flags[flagUndo] = []string{c.Run}
 	return model.Typed(model.Command(model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}))
 }

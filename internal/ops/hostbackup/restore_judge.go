@@ -38,6 +38,8 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	case began && !swap.NotBegun && (unread.isSet() || now.obstacle.isSet()):
 		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
 		v.Next = p.IfLost.Ended()
+	case r.Has(flagUndo):
+		v.Account.Touched = []string{"The data is where it was before this command"}
 	case p.FactByKey(factKept).Value != "":
 		v.Account.Touched = []string{"The old data is whole, and still live as " + source.Quoted(work.Part.Database)}
 	case !work.Part.Accounts:

@@ -59,6 +59,20 @@ func withPresentSeries(shown, later model.Plan) model.Plan {
 	return shown
 }
 
+// NoteLateSeries adds to the plan of a run that has begun the series that only a later plan has. They fail, since they have no steps.
+func NoteLateSeries(p *model.Plan, later model.Plan) {
+	planned := map[[2]string]bool{}
+	for _, work := range p.Series {
+		planned[[2]string{work.Node, work.Part.Name()}] = true
+	}
+	for _, work := range later.Series {
+		if !planned[[2]string{work.Node, work.Part.Name()}] {
+			work.Obstacle = cmp.Or(work.Obstacle, "it has appeared while the hooks ran")
+			p.Series = append(p.Series, work)
+		}
+	}
+}
+
 const factSources = "sources"
 
 func sourcesFact(c model.Cluster) model.Fact {
@@ -157,6 +171,7 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster) {
 		if work.Obstacle != "" {
 			continue
 		}
+		expect(&l.series[i], c, l.verified[work.Part.Name()])
 		l.series[i].Path = path.Join(l.dir, fileName(l.site, work.Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount

@@ -26,7 +26,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		if !why.isSet() && !isWhole {
 			why = obstacle{why: "the host's answer couldn't be read"}
 		} else if !why.isSet() {
-			if why = doubt(c, a); why.isSet() {
+			if why = doubt(c, work, a); why.isSet() {
 				a.Verdict = backups.Suspect
 				a.OnlySmall = true
 			}
@@ -48,10 +48,11 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	}
 	failed.report(&v, "No backup of")
 	for _, f := range p.Findings {
-		if f.Key == findingEnded || f.Key == findingLeftOut {
+		switch f.Key {
+		case findingEnded, findingLeftOut:
 			v.Account.Remarks = append(v.Account.Remarks, f.Text)
 			v.Concern = v.Concern || f.Key == findingEnded
-		} else if f.Key == findingObstacle {
+		case findingObstacle:
 			v.Said = append(v.Said, f.Text)
 		}
 	}
@@ -71,20 +72,32 @@ func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, b
 // isEmpty reports whether a backup has no tables, accounts or files.
 func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 
-// doubt says why a whole file is suspect. Among all databases of a server, one that has never had tables is normal.
-func doubt(c model.Cluster, a backups.Archive) obstacle {
-	accept := model.Advise("If that is right, an approver can type `backups accept ID`. To see the IDs, type %s.", c.Command("backups"))
-	expectsData := a.Source.Database == "" || slices.ContainsFunc(sourcesOn(c, a.Node), func(s source.Source) bool {
-		return len(s.Names) > 0 && s.Covers(*a.Source)
+// expect notes what a series' new backup should be like, from its last verified ones. The newest of those come first.
+// Among all databases of a server, one that has never had tables is normal.
+func expect(work *model.SeriesWork, c model.Cluster, verified []backups.Archive) {
+	const compared = 7
+	work.HasData = work.Part.Database == "" || slices.ContainsFunc(sourcesOn(c, work.Node), func(s source.Source) bool {
+		return len(s.Names) > 0 && s.Covers(work.Part)
 	})
-	if earlier := archives.Predecessors(c, a); len(earlier) > 0 {
-		expectsData = !isEmpty(earlier[0])
+	c.History.Sizes = nil
+	for _, a := range verified[:min(len(verified), compared)] {
+		work.HasData = !isEmpty(verified[0])
+		c.History.Sizes = append(c.History.Sizes, a.Size)
+		if a.AcceptedBy != "" { // Sizes from before an accepted backup no longer count.
+			break
+		}
 	}
-	if isEmpty(a) && expectsData {
+	work.MinSize = archives.MinSize(c)
+}
+
+// doubt says why a whole file is suspect.
+func doubt(c model.Cluster, work model.SeriesWork, a backups.Archive) obstacle {
+	accept := model.Advise("If that is right, an approver can type `backups accept ID`. To see the IDs, type %s.", c.Command("backups"))
+	if isEmpty(a) && work.HasData {
 		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", accept}
 	}
-	if least := archives.MinFileSize(c, a); a.Size < least {
-		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and at least %s are usual", prose.Size(a.Size), prose.Size(least)),
+	if least := work.MinSize; a.Size < least {
+		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(a.Size), prose.Size(least)),
 			accept}
 	}
 	return obstacle{}

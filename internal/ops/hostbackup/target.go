@@ -44,6 +44,8 @@ func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host stri
 	case a.Source == nil:
 		err = model.Refuse(model.Advise("Restore it with the command that it is meant for."), "`%s` has made backup %s, which is of no source",
 			a.Operation, a.Run)
+	case !archives.IsOf(a, r.Flag(archives.FlagOf)):
+		err = model.Refuse(archives.SeeBackups(c), "backup %s is of %s, not of %s", a.Run, a.File, r.Flag(archives.FlagOf))
 	case host != "":
 		err = c.RequireNode(host)
 	case a.Cluster != c.Name || archives.HasLeft(c, a):
@@ -114,7 +116,7 @@ func (t *target) supply(p *model.Plan, c model.Cluster, rs model.Results) {
 	if len(needed) > 1 {
 		t.accounts = needed[1].Archive
 		t.accounts.Path = paths[1]
-		p.Facts = append(p.Facts, model.Fact{Key: archives.FactAccounts, Name: "accounts from backup", Value: t.accounts.Run})
+		p.Facts = append(p.Facts, model.Fact{Key: "accounts", Name: "accounts from backup", Value: t.accounts.Run})
 	} else if t.part.Database != "" {
 		p.Findings.Warn("The server's accounts have no backup, so those that the database needs must exist", model.Advice{})
 	}

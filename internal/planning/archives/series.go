@@ -2,6 +2,7 @@ package archives
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/backups"
@@ -57,25 +58,6 @@ func NewestGood(c model.Cluster) []backups.Archive {
 	})
 }
 
-// Predecessors returns the last verified files of a new file's series, the newest first.
-func Predecessors(c model.Cluster, a backups.Archive) (earlier []backups.Archive) {
-	for i := range c.History.Files {
-		if old := &c.History.Files[i]; old.File == a.File && old.Node == a.Node {
-			earlier = append(earlier, *old)
-		}
-	}
-	return earlier
-}
-
-// MinFileSize returns the size below which a new file is suspect.
-func MinFileSize(c model.Cluster, a backups.Archive) int64 {
-	c.History.Sizes = nil
-	for _, old := range Predecessors(c, a) {
-		c.History.Sizes = append(c.History.Sizes, old.Size)
-	}
-	return MinSize(c)
-}
-
 // Leftovers returns the failed backups whose unfinished files can go. People may want to look at the newest of a series, so it stays.
 func Leftovers(all []backups.Archive) (left []backups.Archive) {
 	newest := map[string]time.Time{}
@@ -113,5 +95,13 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan) (needed []
 	return needed
 }
 
-// FactAccounts is the key of the fact with the ID of the backup from which a restore creates missing accounts.
-const FactAccounts = "accounts"
+// FlagOf chooses series by a name that IsOf takes.
+const FlagOf = "of"
+
+// IsOf reports whether a file is of the database with a name, or has that word in its paths or its step. "" fits every file.
+func IsOf(a backups.Archive, name string) bool {
+	if a.Source != nil && a.Source.Database != "" && name != "" {
+		return a.Source.Database == name
+	}
+	return name == "" || slices.Contains(strings.FieldsFunc(a.File, func(r rune) bool { return r == '/' || r == ' ' }), name)
+}

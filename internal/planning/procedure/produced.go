@@ -51,9 +51,15 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 		}
 		a := backups.Archive{File: ConfiguredName(maker), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
 			Verdict: backups.Verified}
+		c.History.Sizes = nil // The minimum size is derived from the earlier files of the same command and node.
+		for _, old := range c.History.Files {
+			if old.File == a.File && old.Node == a.Node {
+				c.History.Sizes = append(c.History.Sizes, old.Size)
+			}
+		}
 		// The plan's verifications are those of the operation, and say nothing about a hook's file.
 		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
-		if least := archives.MinFileSize(c, a); bytes < least {
+		if least := archives.MinSize(c); bytes < least {
 			a.Verdict = backups.Suspect
 			a.OnlySmall = !refuted
 			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",

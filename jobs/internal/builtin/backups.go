@@ -22,7 +22,8 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, o
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
-	Detail: "Only an approver can accept a backup, and only if its small size is the only reason why it is suspect.\n" +
+	Detail: "Only an approver can accept a backup, and only if its small size is the only reason why it is suspect. " +
+		"Without Slack, an operator can.\n" +
 		"The backup then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
 		"The audit log records who accepted the backup.",
@@ -38,8 +39,12 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			Next: model.Advise("Leave out @%s", c.req.Group)}
 	}
 	maker, err := c.makerOf(ctx, id)
+	role := reply.Approver
+	if !c.Config.HasSlack() { // Nobody is an approver then, and a backup of data that has shrunk would fail for ever.
+		role = reply.Operator
+	}
 	if err == nil {
-		err = c.Rights.RequireRole(ctx, c.By, reply.Approver, maker.Request.Cluster)
+		err = c.Rights.RequireRole(ctx, c.By, role, maker.Request.Cluster)
 	}
 	if err != nil {
 		return reply.Answer{}, err

@@ -268,7 +268,7 @@ func (p *Planner) keepBackupsForVerdict(ctx context.Context, op model.Operation,
 	if c.IsHosts() && op.Archives && op.Name != backup.List.Name {
 		c.History.Archives = archives.NeededForVerdict(req, *c, plan)
 	}
-	if op.Name == archives.TakeSources || slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
+	if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
 		c.History.Files, err = p.Ledger.Files(ctx, req)
 	}
 	return err

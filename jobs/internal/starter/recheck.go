@@ -14,6 +14,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/suspect"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
@@ -289,6 +290,7 @@ func AdoptPlan(r *runs.Run, now *gate.Reading) {
 	// A backup may find other databases after its hooks, and the steps of a run that has begun are fixed.
 	onSameNode := func(own runs.StepRecord, s model.Step) bool { return own.Step.Node == s.Node }
 	if len(r.Steps) > 0 && !slices.EqualFunc(r.Steps, now.Plan.Steps, onSameNode) {
+		hostbackup.NoteLateSeries(r.Plan, now.Plan)
 		return
 	}
 	r.Cluster = now.Cluster

@@ -117,7 +117,9 @@ func TestLatestMeansTheFileOfTheHostThatRestoresIt(t *testing.T) {
 // withSources returns the options of a team whose hosts have a source. roll has further keys of that section.
 func withSources(roll, backup, more string) bubble.Options {
 	options := onlyHosts(rarelyWatched + more)
-	options.Config.Cluster = fmt.Sprintf("  %s\nbackup: {sources: [{paths: /srv/shop}], %s}", roll, backup)
+	options.Config.Clusters = func(b *bubble.Bubble) string {
+		return scene.WebConfig(b.Web.Cluster, scene.Prod) + fmt.Sprintf("      %s\n    backup: {sources: [{paths: /srv/shop}], %s}", roll, backup)
+	}
 	return options
 }
 

@@ -90,17 +90,30 @@ func TestOddNamesAndTwoServers(t *testing.T) {
 	mariadb(n, "mysql", "drop database `"+strings.ReplaceAll(odd, "`", "``")+"`")
 	s.do("backup", runs.Failed, "on web1: PostgreSQL .*/other isn't running", "no such database", "a path doesn't exist", "2 of 6")
 	s.do("restore "+id["gone (PostgreSQL)"], runs.Succeeded)
+
+	n.Run("cd /srv; mkdir real cache; touch real/secret real/page; ln -s real link")
+	s.Reconfigure(options(1, "sources: [{paths: /srv/link, exclude: /srv/link/secret}, {paths: [/srv/real, /srv/cache], exclude: cache}]"))
+	s.do("backup", runs.Failed, "matches a whole path: ./srv/cache", "/srv/link +verified, 1 file")
 }
 
 func TestNoDiskIsFilled(t *testing.T) {
 	s := newSite(t, 1, "directory: /var/lib/postgresql/backups, sources: [{postgresql: shop}, {paths: /srv/site}]")
 	n := s.web1
-	n.Run(`systemctl stop 'postgresql*'; cd /var/lib; cp -a postgresql moved; mount -t tmpfs -o size=200m disk postgresql
+	n.Run(`systemctl stop 'postgresql*'; cd /var/lib; cp -a postgresql moved; mount -t tmpfs -o size=800m disk postgresql
 		cp -a moved/. postgresql; mount -t tmpfs -o size=1m disk /var/tmp; pg_ctlcluster $(ls /etc/postgresql) main start`)
 	stock(n)
 	id := ids(s.do("backup", runs.Succeeded))
-	n.Run(`cd /var/lib/postgresql; fallocate -l $(($(df --output=avail . | tail -n 1) - 25000))K ballast
-		head -c 30M /dev/urandom >/srv/site/large`)
+	// alsbot leaves 81920 KiB of this disk free.
+	const leaveFree = `cd /var/lib/postgresql; rm -f ballast; fallocate -l $(($(df --output=avail . | tail -n 1) - $1))K ballast`
+	holdAt(n, "^never")
+	restore := s.Ask("restore " + id[shop])
+	s.Await("the load", func() bool { return n.Has("/tmp/held") })
+	n.Run(leaveFree, "70000")
+	s.Await("the end of the half-loaded database", func() bool { return !strings.Contains(leftovers(n), "alsbot_loading") })
+	n.Run("rm /tmp/held")
+	s.ends(restore, runs.Failed, "too little room", "still live as shop")
+
+	n.Run(leaveFree+"; head -c 30M /dev/urandom >/srv/site/large", "86000")
 	s.do("backup", runs.Failed, "/srv/site on web1: the disk has too little room", "2 of 3")
 	s.do("backups rehearse "+id[shop], runs.Failed, "too little room")
 	s.do("restore "+id[shop], runs.Failed, "web1 has room for .*, and the restore needs")

@@ -29,16 +29,14 @@ func TestALostHostComesBackFromEncryptedCopies(t *testing.T) {
 		book() { while sleep 0.02; do echo 'begin; insert into debit values (-1); insert into credit values (1); commit;'; done; }
 		book | runuser -u postgres -- psql -q shop &
 		book | tee /srv/site/log | mariadb wiki`)
-	old.Run("systemd-run /root/write")
+	old.Run("systemd-run -u writer /root/write")
 	const booked = "select sign(count(*)), sum(amount) + (select sum(amount) from credit) from debit"
 	s.Await("the first writes", func() bool { return psql(old, "shop", booked) == "1|0" && mariadb(old, "wiki", booked) == "1\t0" })
 
 	taken := s.do("backup", runs.Succeeded, "6 of 6 backups verified on web2")
 	s.equal("the modes", old.Run(`stat -c '%U %a' /var/backups/alsbot /var/backups/alsbot/* | uniq`), "deploy 700\ndeploy 600")
 	s.ends(runs.NewID(taken.ID+"/backups fetch"), runs.Succeeded, "Fetched 6 backups")
-	old.StayDown()
-	_, _ = old.Try("systemctl reboot -f") // The command ends with its host.
-	s.Await("the end of web2", func() bool { return !old.Up() })
+	old.Run("systemctl stop writer ssh; rm -r /var/backups/alsbot")
 	s.Reconfigure(options(1, copies+", "+allSources))
 
 	id := ids(taken)
@@ -59,7 +57,9 @@ func TestADroppedTableComesBackAndTheRestoreCanBeUndone(t *testing.T) {
 	s := newSite(t, 1, allSources)
 	n := s.web1
 	stock(n)
-	mariadb(n, "wiki", "create sequence numbers; create table tickets (id int default nextval(numbers)); insert into tickets values ()")
+	mariadb(n, "wiki", `create sequence numbers;
+		create table tickets (id int default nextval(numbers), t text default concat('T', nextval(numbers)));
+		insert into tickets values (); alter database wiki character set utf8mb4`)
 	id := ids(s.do("backup", runs.Succeeded))
 	psql(n, "postgres", `alter role "Shop App" password 'new'`)
 	mariadb(n, "mysql", `alter user app@localhost identified by 'new'`)
@@ -74,7 +74,7 @@ func TestADroppedTableComesBackAndTheRestoreCanBeUndone(t *testing.T) {
 		while sleep 0.1; do runuser -u postgres -- psql -c 'select pg_sleep(999)' shop; done &
 		mariadb -e 'begin; select count(*) from pages; do sleep(999)' wiki; wait"`)
 	s.do("restore latest", runs.Failed, "fits 3 series", id[shop]+" for shop")
-	first := s.do("restore "+id[shop], runs.Succeeded, "The old data is in shop_before_alsbot_")
+	first := s.do("restore latest --of shop", runs.Succeeded, "The old data is in shop_before_alsbot_")
 	second := s.do("restore "+id[wiki], runs.Succeeded, "The old data is in wiki_before_alsbot_")
 	s.equal("shop", shopOf(n), shopBefore)
 	s.equal("wiki", wikiOf(n), wikiBefore)
@@ -188,4 +188,28 @@ func TestAWholeDumpThatDoesNotLoadIsFound(t *testing.T) {
 	s.do("restore "+id[shop], runs.Failed, "violates check constraint", "still live as shop")
 	s.do("restore "+id[wiki], runs.Failed, "other.t", "still live as wiki")
 	s.equal("the live data", shopOf(n)+wikiOf(n)+leftovers(n), live)
+}
+
+func TestMariaDBWithoutTablesOrWithALock(t *testing.T) {
+	s := newSite(t, 1, "sources: [{mariadb: all}]")
+	n := s.web1
+	stock(n)
+	mariadb(n, "mysql", "create database one; create table one.t (id int)")
+	id := ids(s.do("backup", runs.Succeeded))
+	mariadb(n, "one", "drop table t")
+	undo := s.do("restore "+id["one (MariaDB)"], runs.Succeeded).Next.Commands[0]
+	mariadb(n, "one", "create function newer() returns int deterministic return 7")
+	s.do(s.do(undo, runs.Succeeded, "0 tables").Next.Commands[0], runs.Succeeded, "1 table")
+	s.equal("the newer function", mariadb(n, "one", "select newer()"), "7")
+
+	mariadb(n, "mysql", "revoke all on wiki.* from editors")
+	live := wikiOf(n)
+	n.Run(`systemd-run -u reader mariadb -e 'begin; select count(*) from wiki.pages; do sleep(999)'`)
+	const reader = "select id from information_schema.processlist where info like 'do sleep%'"
+	s.Await("the transaction", func() bool { return mariadb(n, "mysql", reader) != "" })
+	s.do("restore "+id[wiki], runs.Failed, "an open transaction", "still live as wiki")
+	s.equal("the locked database", wikiOf(n), live)
+	mariadb(n, "mysql", "kill "+mariadb(n, "mysql", reader))
+	s.do("restore "+id[wiki], runs.Succeeded)
+	s.equal("the database with its revoked rights", wikiOf(n)+leftovers(n), live)
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"filippo.io/age"
+	"github.com/google/go-cmp/cmp"
 
 	"alsbot/backups"
 	"alsbot/runs"
@@ -123,8 +124,8 @@ func mariadb(n *hostbed.Node, database, sql string) string {
 
 func (s site) equal(what, got, want string) {
 	s.t.Helper()
-	if got != want {
-		s.t.Errorf("%s: got\n%s\nwant\n%s", what, got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		s.t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
 }
 
@@ -159,9 +160,10 @@ lines';
 		create table edits (page int, foreign key (page) references pages (id));
 		create trigger noted after insert on wiki.pages for each row insert into edits values (new.id);
 		create function twice(n int) returns int deterministic return 2 * n;
-		create view doubled as select twice(id) n from pages;
 		create event tidy on schedule every 1 year starts '2037-01-01' do delete from edits;
 		grant select on wiki.pages to app@localhost; grant execute on function wiki.twice to app@localhost;
+		create definer = app@localhost view doubled as select twice(id) n from pages;
+		create view largest as select max(n) n from doubled;
 		create table debit (amount int); create table credit (amount int);`)
 	n.Run(`mkdir -p /srv/site/private; cd /srv/site; echo hello >'a "page"'; echo key >private/key; ln -s private/key link
 		head -c 200000 /dev/urandom >picture; chown www-data:adm private/key; chmod 640 private/key; chmod 2750 private

@@ -27,6 +27,8 @@ quoting() { printf "concat('\`', replace(%s, '\`', '\`\`'), '\`')" "$1"; }
 own_tables="from information_schema.tables where table_schema = database() and table_type <> 'VIEW'"
 tables_of() { sql "$1" -e "select $(quoting table_name) $own_tables order by table_type <> 'SEQUENCE'"; }
 
+data_dir() { sql mysql -e 'select @@datadir'; }
+
 measure() {
 	[ -z "$name" ] || say unpacked "$(sql "$name" -e "select sum(data_length + index_length) $own_tables" 2>/dev/null)"
 }
@@ -83,45 +85,57 @@ part_of() {
 	awk -v wanted="$1" '
 		/^DELIMITER / { body = $2 == ";;" }
 		!body && /^-- (Table structure for table|Dumping data for table|Sequence structure for) / { part = "tables" }
-		!body && /^(-- (Temporary table structure|Final view structure|Dumping (events|routines)) for |\/\*!50003 SET @saved_cs_client )/ {
-			part = "objects"
-		}
+		!body && /^-- (Temporary table structure|Final view structure|Dumping (events|routines)) for / { part = "objects" }
+		!body && /^(ALTER DATABASE `|\/\*!50003 SET @saved_cs_client )/ { part = "objects" }
 		# A default that uses a sequence names the live database, so it is set when the table is there.
 		part == "tables" && /^CREATE TABLE / { table = substr($0, 14, length($0) - 15) }
-		part == "tables" && /^  `/ && match($0, / DEFAULT nextval\((`[^`]*`|\.)+\)/) {
-			clause = substr($0, RSTART, RLENGTH)
-			$0 = substr($0, 1, RSTART - 1) substr($0, RSTART + RLENGTH)
-			match($0, /(`[^`]*`)+/)
-			if (wanted == "objects") print "ALTER TABLE " table " ALTER " substr($0, RSTART, RLENGTH) " SET" clause ";"
+		part == "tables" && /^  `/ && match($0, / DEFAULT .*(nextval|lastval)\(`/) {
+			comma = sub(/,$/, "") ? "," : ""
+			if (wanted == "objects") print "ALTER TABLE " table " MODIFY" $0 ";"
+			$0 = substr($0, 1, RSTART - 1) comma
 		}
 		part == "" || part == wanted
 		/^-- Dump completed/ { complete = 1 }
 		END { exit !complete }'
 }
 
-# choose_users FILE writes the statements that create the missing accounts, and that grant rights on the restored database.
-choose_users() {
+# add_users FILE creates the missing accounts with their grants. An existing account keeps its present rights on a database that is
+# in use, and gets back only those on routines, which end with their routine.
+add_users() {
 	sql mysql -e "select hex(concat(user, '@', host)) from mysql.user" >"$temp/accounts" && gzip -dc <"$1" >"$temp/users" &&
-		on=" $(quoted "$name")." awk 'NR == FNR { exists[$0]; next }
+		on=" $(quoted "$name")." used=$(tables_of "$name" 2>/dev/null | head -n 1) awk 'NR == FNR { exists[$0]; next }
 			/^-- / { missing = !($3 in exists); next }
 			{ plain = $0; gsub(/\\_/, "_", plain) }
-			missing || index(plain, ENVIRON["on"])' "$temp/accounts" "$temp/users" >"$temp/users.sql"
+			missing || index(plain, ENVIRON["on"]) && (ENVIRON["used"] == "" || / ON (PROCEDURE|FUNCTION) /)' \
+			"$temp/accounts" "$temp/users" >"$temp/users.sql" && grant <"$temp/users.sql" || return
+	sed -En '/^CREATE (USER|ROLE) /{ s/^CREATE [A-Z]+ ((`[^`]*`|@)+).*/created=\1/; s/`//g; p; }' "$temp/users.sql"
 }
 
-# add_users runs those statements. A grant on a table or routine of a database that isn't there yet comes with that database.
-add_users() {
-	[ -s "$temp/users.sql" ] || return 0
-	refusal=$(sql mysql --force <"$temp/users.sql" 2>&1 | grep '^ERROR' | grep -Ev '^ERROR (1146|1305) ')
-	[ -z "$refusal" ] || { echo "$refusal" && return 1; }
-	sed -En '/^CREATE (USER|ROLE) /{ s/^CREATE [A-Z]+ ((`[^`]*`|@)+).*/created=\1/; s/`//g; p; }' "$temp/users.sql"
+# grant runs statements about accounts. A grant on a table or routine that isn't there yet is repeated when its database comes.
+grant() { ! sql mysql --force 2>&1 | grep '^ERROR' | grep -Ev '^ERROR (1146|1305|1054) '; }
+
+# with_grants FILE adds a file's grants on the database to the objects on its input. They follow the routines, and come before the
+# views, whose owners need them. A grant whose table, routine, column or account is gone is left out.
+with_grants() {
+	on=" $(quoted "$name")." grants=$1 awk '
+		/^DELIMITER / { body = $2 == ";;" }
+		!body && /^-- (Final view structure|Dump completed)/ && !done++ {
+			print "set @mode = @@sql_mode, sql_mode = NO_AUTO_CREATE_USER;\nDELIMITER ;;"
+			while ((getline line <ENVIRON["grants"]) > 0) if (index(line, ENVIRON["on"]))
+				print "begin not atomic declare continue handler for 1146, 1305, 1054, 1133 begin end; " line " end;;"
+			print "DELIMITER ;\nset sql_mode = @mode;"
+		}
+		{ print }'
 }
 
 # load DUMP USERS loads a dump's tables into a new database.
 load() {
-	rm -f -- "$temp/users.sql" "$temp/read"
-	[ -n "$name" ] || { choose_users "$1"; return; }
-	[ -z "$2" ] || choose_users "$2" || return
-	gzip -dc <"$1" | part_of objects >"$temp/objects.sql" && sql mysql -e "create database $staging" || return
+	rm -f -- "$temp/read"
+	: >"$temp/users.sql"
+	[ -n "$name" ] || { add_users "$1"; return; }
+	[ -z "$2" ] || add_users "$2" || return
+	gzip -dc <"$1" | part_of objects >"$temp/bare.sql" && with_grants "$temp/users.sql" <"$temp/bare.sql" >"$temp/objects.sql" &&
+		sql mysql -e "create database $staging" || return
 	{ gzip -dc <"$1" | part_of tables && : >"$temp/read"; } | sql "$staging" >/dev/null && [ -e "$temp/read" ]
 }
 
@@ -131,7 +145,7 @@ renames() {
 		from=$(quoted "$1") to=$(quoted "$2") awk '{ print ENVIRON["from"] "." $0 " to " ENVIRON["to"] "." $0 "," }' "$temp/tables"
 }
 
-# exchange FROM TO OBJECTS moves the live tables to the database TO, and those of FROM to the live name, in one statement.
+# exchange FROM TO OBJECTS [OPTION] moves the live tables to the database TO, and those of FROM to the live name, in one statement.
 # It replaces the other objects by those of a file. If FROM is empty, the tables stay.
 exchange() {
 	: >"$temp/renames"
@@ -147,46 +161,59 @@ exchange() {
 			select concat('drop trigger ', $(quoting trigger_name), ';') from information_schema.triggers where event_object_schema = database()" &&
 			sed '1s/^/rename table /; $s/,$/;/' "$temp/renames" && cat -- "$3"
 	} >"$temp/exchange.sql" || return
+	end_sessions
+	sql "$name" ${4:+"$4"} <"$temp/exchange.sql" >/dev/null
+}
+
+end_sessions() {
 	sql "$name" -e "select concat('kill ', id, ';') from information_schema.processlist
 		where binary db = database() and id <> connection_id() and user <> 'system user'" | sql mysql --force >/dev/null 2>&1
-	sql "$name" <"$temp/exchange.sql" >/dev/null
+}
+
+# is_free fails if a session of another database keeps a live table in use. That would stop exchange halfway.
+is_free() {
+	end_sessions
+	tables_of "$name" | sed '1s/^/lock tables /; s/$/ write,/; $s/,$/ wait 10/' | sql "$name" 2>&1 | grep -q '^ERROR 1205 ' || return 0
+	echo 'an open transaction of another session uses its tables' && return 1
 }
 
 # save_objects FILE writes the live database's views, triggers, routines and events, and the grants that end with a routine.
 # It goes on after errors, since a damaged database is the reason for a restore.
 save_objects() {
-	dump_database --no-data --force 2>/dev/null | part_of objects >"$1" && dump_users >"$temp/grants" || return
-	grep -F -e "ON PROCEDURE $(quoted "$name")." -e "ON FUNCTION $(quoted "$name")." "$temp/grants" >>"$1"
+	dump_database --no-data --force 2>/dev/null | part_of objects >"$temp/bare.sql" && dump_users >"$temp/all.sql" &&
+		awk '/ ON (PROCEDURE|FUNCTION) /' "$temp/all.sql" >"$temp/grants.sql" && with_grants "$temp/grants.sql" <"$temp/bare.sql" >"$1" || return
+	[ -n "$(tables_of "$name" 2>&1)" ] || echo "$no_tables" >>"$1"
 	sync -- "$1"
 }
 
 # switch FROM KEPT puts the database FROM under the live name. The live tables move to the database KEPT, and the live
 # database's other objects into a file, which has the ID of the run as KEPT has.
 switch() {
-	[ -n "$name" ] || { add_users; return; }
+	[ -n "$name" ] || return 0
 	saved=$dir/before-restore-$run.sql
 	[ -z "${scratch-}" ] || saved=$temp/before.sql
-	incoming=$1 objects=$temp/objects.sql
-	if [ "$1" != "$staging" ]; then
-		objects=$dir/before-restore-${1##*_}.sql
-		# The restore that is undone may have ended before it moved the tables.
-		[ -n "$(tables_of "$1" 2>&1)" ] || incoming=
-	fi
+	incoming=$1 objects=$temp/objects.sql no_tables='-- This database had no tables.'
+	[ "$1" = "$staging" ] || objects=$dir/before-restore-${1##*_}.sql
 	[ -r "$objects" ] || { echo "$objects is missing" && return 1; }
+	# The restore that is undone may have ended before it moved the tables.
+	[ "$1" = "$staging" ] || has_taken "$1" "$objects" || incoming=
 	existed=yes
 	! sql mysql -e "create database $(quoted "$name")" 2>/dev/null || existed=
-	save_objects "$saved" && sql mysql -e "create database $(quoted "$2")" || return
+	is_free && save_objects "$saved" && sql mysql -e "create database $(quoted "$2")" || return
 	if ! exchange "$incoming" "$2" "$objects"; then
-		back=$2
-		[ -n "$incoming" ] && [ -z "$(tables_of "$1" 2>&1)" ] || back=
-		exchange "$back" "$1" "$saved" && drop_empty "$2" && rm -- "$saved" && say undone yes
+		back=
+		! has_taken "$2" "$saved" || back=$2
+		exchange "$back" "$1" "$saved" --force 2>"$temp/errors" && ! grep -q ^ERROR "$temp/errors" && drop_empty "$2" && rm -- "$saved"
 		[ -n "$existed" ] || drop_empty "$name"
 		return 1
 	fi
 	drop_empty "$1" && rm -- "$objects"
-	if [ -z "$existed" ] || [ -z "$incoming" ] && drop_empty "$2"; then rm -- "$saved"; else say kept yes; fi
-	add_users
+	[ -n "$existed" ] || { drop_empty "$2" && rm -- "$saved"; }
+	return 0
 }
+
+# has_taken KEPT OBJECTS reports whether all tables that a switch has found under the live name are in the database KEPT.
+has_taken() { [ -n "$(tables_of "$1" 2>&1)" ] || [ "$(tail -n 1 "$2")" = "$no_tables" ]; }
 
 drop_empty() { remaining=$(tables_of "$1") && [ -z "$remaining" ] && sql mysql -e "drop database $(quoted "$1")"; }
 

@@ -8,13 +8,24 @@ unpacked=$roomy/.alsbot-$tag-$run-files
 
 archiver() { as root tar --acls --xattrs --xattrs-include='*' "$@"; }
 
-# measure checks the arguments of dump: options that exclude patterns, and then paths.
+data_dir() { echo "$roomy"; }
+
+# measure checks the arguments of dump: options that exclude patterns, and then paths. It writes the patterns into a file.
 measure() {
 	for path; do
-		case $path in --exclude=*) continue ;; esac
+		shift
+		case $path in --exclude=*) printf '%s\n' "${path#*=}" ;; *) set -- "$@" "$path" ;; esac
+	done >"$temp/patterns"
+	cp -- "$temp/patterns" "$temp/excluded"
+	for path; do
 		real=$(as root readlink -e -- "$path") || fail path "$path"
 		case $real/ in "$dir"/*) fail inside "$path" ;; esac
 		case $dir in "${real%/}"/*) say around yes ;; esac
+		# tar sees the path that a link leads to, so a pattern has to name that too.
+		while IFS= read -r pattern; do
+			case $pattern in "$path"/*) printf '%s\n' "$real${pattern#"$path"}" ;; esac
+		done <"$temp/patterns" >>"$temp/excluded"
+		[ ! -s "$temp/excluded" ] || archiver -cvf /dev/null -P --no-recursion -X - "$real" <"$temp/excluded" | grep -q . || fail excluded "$path"
 	done
 }
 
@@ -22,10 +33,12 @@ measure() {
 dump() {
 	for path; do
 		shift
-		case $path in --exclude=*) ;; *) path=$(as root readlink -e -- "$path") || return ;; esac
+		case $path in --exclude=*) continue ;; esac
+		path=$(as root readlink -e -- "$path") || return
 		set -- "$@" "$path"
 	done
-	archiver -czf - --sparse --warning=no-file-ignored --anchored --no-wildcards --exclude="$dir" --no-anchored --wildcards "$@"
+	archiver -czf - --sparse --warning=no-file-ignored --anchored --no-wildcards --exclude="$dir" \
+		--no-anchored --wildcards -X - "$@" <"$temp/excluded"
 	# With status 1, files have changed while tar read them, and the archive is complete.
 	[ $? -le 1 ]
 }

@@ -43,6 +43,8 @@ statements='
 		return word
 	}'
 
+data_dir() { echo 'show data_directory' | sql template1; }
+
 measure() {
 	[ -z "$name" ] || say unpacked "$(echo "select pg_database_size(:'name')" | sql template1 2>/dev/null)"
 }
@@ -120,8 +122,7 @@ switch() {
 			sql template1 -v "from=$1" >/dev/null
 		sleep 0.1
 	done
-	wait $renaming || return
-	[ -z "$live" ] || say kept yes
+	wait $renaming
 }
 
 count() {
