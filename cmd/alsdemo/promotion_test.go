@@ -49,6 +49,8 @@ func TestFromStagingToTheAuditorsFile(t *testing.T) {
 	heads := []string{"Cluster", "Patches or packages", "Requester", "Approvers", "Reason", "Broken glass", "Result"}
 	want := [][]string{
 		{"prod", first, ann, bob, "release day", "no", "succeeded"},
+		{"web-staging", "", ann, "none", "", "no", "succeeded"}, // The demo begins with backups of the hosts.
+		{"web", "", ann, "none", "", "no", "succeeded"},
 		{"staging", first + ", " + second, ann, "none", "'=1+1", "no", "succeeded"},
 		{"prod", second, ann, bob, "", "no", "succeeded"},
 	}
@@ -57,8 +59,8 @@ func TestFromStagingToTheAuditorsFile(t *testing.T) {
 		t.Fatalf("the file has\n%q, not\n%q:\n%s", got, want, file)
 	}
 	runs := columns(t, file, "Run", "Command")
-	if like := "--like " + strings.TrimPrefix(runs[1][0], "'"); !strings.Contains(runs[2][1], like) {
-		t.Errorf("the command on @prod is %q, without %s", runs[2][1], like)
+	if like := "--like " + strings.TrimPrefix(runs[3][0], "'"); !strings.Contains(runs[4][1], like) {
+		t.Errorf("the command on @prod is %q, without %s", runs[4][1], like)
 	}
 }
 

@@ -73,7 +73,7 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 		return listOfHosts(r, c, states, news)
 	}
 	shown := all[:min(len(all), maxListed)]
-	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}}
+	rows := [][]string{listColumns}
 	for _, a := range shown {
 		rows = append(rows, backupRow(c, a))
 	}
@@ -84,7 +84,7 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
-	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
+	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	return withConcerns(v, c, all)
 }
 
@@ -140,6 +140,8 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 	return archives.WithStates(c, states)
 }
 
+var listColumns = []string{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}
+
 // backupRow returns the line of a backup in the list. Slack breaks lines of more
 // than 120 characters or so: the file's name comes last, without its directory.
 func backupRow(c model.Cluster, a backups.Archive) []string {
@@ -168,11 +170,13 @@ func backupRow(c model.Cluster, a backups.Archive) []string {
 }
 
 // placeLegend explains the short names of places in the list.
-func placeLegend(c model.Cluster, shown []backups.Archive) string {
+func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]string) string {
 	var b strings.Builder
 	var nodes []string
 	for _, a := range shown {
-		if a.Gone == "" {
+		if a.Source != nil && states[a.Run] == backups.Sound {
+			nodes = append(nodes, c.BackupDir+" on the backup's host")
+		} else if a.Gone == "" {
 			nodes = append(nodes, path.Dir(a.Path)+" on "+model.NodeName(a.Node))
 		}
 	}

@@ -37,7 +37,7 @@ func listOfHosts(r model.Request, c model.Cluster, states map[string]string, new
 	if n := len(chosen) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older: choose with --node HOST and --of NAME\n", n)
 	}
-	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
+	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	noteSeries(&v, c)
 	return withConcerns(v.WithSummary(), c, all)
 }
@@ -53,23 +53,25 @@ func ofPresentSeries(c model.Cluster) []backups.Archive {
 	})
 }
 
-// hostRows returns the table of some backups. Programs read the columns of procedures' files by their position, so the host
-// comes last there. alsbot names the files of sources itself, and their names would only make the lines too long.
+// hostRows returns the table of some backups. Without sources, it keeps the columns that programs read, and PLACES names the host.
+// alsbot names the files of sources itself, and their names would only make the lines too long.
 func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
-	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE", "HOST"}}
-	const file = 6
+	const places, file = 5, 6
+	rows := [][]string{listColumns}
+	if len(c.Sources) > 0 {
+		rows[0] = slices.Concat([]string{"ID", "HOST", "WHAT"}, listColumns[1:file])
+	}
 	for _, a := range shown {
-		row := append(backupRow(c, a), a.Node)
+		row := backupRow(c, a)
 		if a.Source != nil {
 			row[file] = a.File
 		}
-		rows = append(rows, row)
-	}
-	if len(c.Sources) > 0 {
-		rows[0][file] = "WHAT"
-		for i, row := range rows {
-			rows[i] = slices.Concat([]string{row[0], row[file+1], row[file]}, row[1:file])
+		if len(c.Sources) > 0 {
+			row = slices.Concat([]string{a.Run, a.Node, row[file]}, row[1:file])
+		} else {
+			row[places] += " (from " + a.Node + ")"
 		}
+		rows = append(rows, row)
 	}
 	return rows
 }

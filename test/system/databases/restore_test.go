@@ -174,6 +174,9 @@ func TestAKilledRestoreLeavesTheOldDataWhole(t *testing.T) {
 func TestAWholeDumpThatDoesNotLoadIsFound(t *testing.T) {
 	s := newSite(t, 1, "sources: [{postgresql: shop}, {mariadb: wiki}]")
 	n := s.web1
+	// Here alsbot logs in as root, and the host has no sudo.
+	n.Run(`sed -i 's/^deploy:x:[0-9]*:/deploy:x:0:/' /etc/passwd; chown -R root /home/deploy; rm /usr/bin/sudo`)
+	s.Restart()
 	stock(n)
 	psql(n, "shop", `create function ok() returns bool return true; alter table orders add check (ok());
 		create or replace function ok() returns bool return false`)
