@@ -38,6 +38,7 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	exempt := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
+		"backups take": true, "backups restore": true, // These need plain hosts, on which test/system/databases kills their steps.
 	}
 	known := map[string]model.Result{} // nothing changes the cluster, so each script runs once
 	texts := []string{

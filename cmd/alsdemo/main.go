@@ -142,7 +142,7 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 		return err
 	}
 	defer d.kill()
-	if err := errors.Join(d.opening(ctx), d.backUpHosts(ctx), d.setPace(pace)); err != nil && ctx.Err() == nil {
+	if err := errors.Join(d.opening(ctx), d.setPace(pace)); err != nil && ctx.Err() == nil {
 		fmt.Fprintf(os.Stderr, "alsdemo: the first conversation didn't end: %v\n", err)
 	}
 	use(d)

@@ -28,6 +28,9 @@ func (d *director) opening(ctx context.Context) error {
 	if err := w.Wait(ctx, func() bool { return w.Sockets() > 0 }); err != nil {
 		return fmt.Errorf("the bot doesn't connect; its log says why: %w", err)
 	}
+	if err := d.backUpHosts(ctx); err != nil {
+		return err
+	}
 	patches, err := d.scene.Cluster.Patches()
 	if err != nil {
 		return err
@@ -51,8 +54,9 @@ func (d *director) opening(ctx context.Context) error {
 
 // backUpHosts takes the first backups of the plain hosts, which aren't healthy without one.
 func (d *director) backUpHosts(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, openingLimit)
-	defer cancel()
+	if d.scene.WebStaging == nil {
+		return nil
+	}
 	w := d.scene.Workspace
 	for _, channel := range []string{scene.WebStaging, scene.Web} {
 		if _, err := w.Say(ctx, scene.Ann, channel, "/als backup"); err != nil {

@@ -48,9 +48,9 @@ func TestFromStagingToTheAuditorsFile(t *testing.T) {
 	const ann, bob = "ann (" + scene.Ann + ")", "bob (" + scene.Bob + ")"
 	heads := []string{"Cluster", "Patches or packages", "Requester", "Approvers", "Reason", "Broken glass", "Result"}
 	want := [][]string{
-		{"prod", first, ann, bob, "release day", "no", "succeeded"},
 		{"web-staging", "", ann, "none", "", "no", "succeeded"}, // The demo begins with backups of the hosts.
 		{"web", "", ann, "none", "", "no", "succeeded"},
+		{"prod", first, ann, bob, "release day", "no", "succeeded"},
 		{"staging", first + ", " + second, ann, "none", "'=1+1", "no", "succeeded"},
 		{"prod", second, ann, bob, "", "no", "succeeded"},
 	}

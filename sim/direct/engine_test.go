@@ -43,8 +43,11 @@ func TestACommandOutlivesAlsbotAndAnOutage(t *testing.T) {
 		h.Direct.Takes(time.Hour, "patch", "install")
 		began := time.Now()
 		id := carryOut(h, "patch install")
-		h.Away(20 * time.Minute)
-		h.Direct.SetDown(h.Cluster.Core, true)
+		h.Pass(0)
+		h.Stop()
+		h.Pass(20 * time.Minute)
+		h.Direct.SetDown(h.Cluster.Core, true) // An outage that begins after alsbot has attached again gets other words.
+		h.Open()
 		h.Pass(20 * time.Minute)
 		if r := h.Until(id, runs.Running); !strings.Contains(r.Remark, "10.0.0.10") {
 			t.Errorf("it says %q", r.Remark)
