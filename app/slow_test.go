@@ -16,7 +16,7 @@ func TestAPersonIsAnsweredBeforeASlowCoreAnswers(t *testing.T) {
 		}
 		answer := b.Say(scene.Ann, "version")
 		mustMatch(t, "the answer", answer.Text, "Run .*checking @prod")
-		b.See(`(?is)(checking the cluster|running).*version @prod`)
+		b.See(`(?is)checking the cluster.*version @prod|version @prod  running`)
 		b.Sleep(time.Minute)
 		b.Ended(answer.Run, runs.Succeeded)
 		b.See(`version @prod  succeeded`)

@@ -37,7 +37,7 @@ func shoot(t *testing.T) film {
 	return f
 }
 
-// arrive starts the demo and opens it.
+// arrive starts the demo, and opens it when its first conversations have ended.
 func arrive(t *testing.T) film {
 	t.Helper()
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -51,13 +51,21 @@ func arrive(t *testing.T) film {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	options := scene.Options{Listen: address, Profile: node.ALS13, Extra: faraway.Schedules(extra)}
-	go func() { ended <- demo(ctx, options, false) }()
+	opening, opened := context.WithCancel(ctx)
+	go func() {
+		defer opened()
+		ended <- withDemo(ctx, options, false, func(*director) {
+			opened()
+			<-ctx.Done()
+		})
+	}()
 	t.Cleanup(func() {
 		stop()
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
 	})
+	<-opening.Done()
 	return browse(t, address)
 }
 
