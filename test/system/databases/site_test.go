@@ -6,11 +6,7 @@ package databases
 import (
 	"flag"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
-	"sync"
 	"testing"
 
 	"filippo.io/age"
@@ -24,24 +20,7 @@ import (
 
 var suite = flag.String("suite", "bookworm", "the suite of Debian that the hosts run")
 
-// program builds alsbot when the first test needs it.
-var program func() (string, error)
-
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "databases-")
-	if err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(dir)
-	program = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(dir, "alsbot")
-		if output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "../../../cmd/alsbot").CombinedOutput(); err != nil {
-			return "", fmt.Errorf("building alsbot: %w: %s", err, output)
-		}
-		return path, nil
-	})
-	m.Run()
-}
+func TestMain(m *testing.M) { hostbot.Main(m) }
 
 // site is the cluster @web, on which nothing needs approval.
 type site struct {
@@ -59,10 +38,7 @@ func newSite(t *testing.T, hosts int, backup string) site {
 	t.Helper()
 	t.Parallel()
 	o := options(hosts, backup)
-	var err error
-	if o.Program, err = program(); err != nil {
-		t.Fatal(err)
-	}
+	o.Program = hostbot.Program(t)
 	bot := hostbot.Start(t, o)
 	return site{bot, t, bot.Nodes[0]}
 }

@@ -20,6 +20,7 @@ import (
 
 	wiring "alsbot/app"
 	"alsbot/test/system/hostbed"
+	"alsbot/test/system/hostbot"
 )
 
 // newcomer is an ordinary user with a directory, an SSH config and alsbot's program.
@@ -32,10 +33,7 @@ const nobody = 65534
 
 func newNewcomer(t *testing.T, b *hostbed.Bed) newcomer {
 	t.Helper()
-	built, err := program()
-	if err != nil {
-		t.Fatal(err)
-	}
+	built := hostbot.Program(t)
 	dir, err := os.MkdirTemp("", "newcomer-") // The path of a socket has to be short.
 	if err != nil {
 		t.Fatal(err)

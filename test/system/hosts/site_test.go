@@ -4,14 +4,9 @@
 package hosts
 
 import (
-	"fmt"
 	"maps"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 
 	"alsbot/internal/model"
@@ -20,24 +15,7 @@ import (
 	"alsbot/test/system/hostbot"
 )
 
-// program builds alsbot when the first test needs it.
-var program func() (string, error)
-
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "hosts-")
-	if err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(dir)
-	program = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(dir, "alsbot")
-		if output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "../../../cmd/alsbot").CombinedOutput(); err != nil {
-			return "", fmt.Errorf("building alsbot: %w: %s", err, output)
-		}
-		return path, nil
-	})
-	m.Run()
-}
+func TestMain(m *testing.M) { hostbot.Main(m) }
 
 // site is the cluster @web. Each of its hosts has the package app in version 1, and the first kernel.
 type site struct {
@@ -61,10 +39,7 @@ func newSiteWith(t *testing.T, o hostbot.Options) site {
 	t.Helper()
 	t.Parallel()
 	hostbed.New(t) // Where no node can run, this fails the test before the build.
-	var err error
-	if o.Program, err = program(); err != nil {
-		t.Fatal(err)
-	}
+	o.Program = hostbot.Program(t)
 	s := site{hostbot.Start(t, o), t}
 	s.Install(append(hostbed.Kernel(oldKernel), hostbed.Package{Name: "app", Version: "1"})...)
 	return s

@@ -6,14 +6,9 @@ package systemd
 
 import (
 	"encoding/base64"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"alsbot/runs"
@@ -24,24 +19,7 @@ import (
 // suite is Debian 12, whose root scripts/setup builds.
 const suite = "bookworm"
 
-// program builds alsbot when the first test needs it.
-var program func() (string, error)
-
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "systemd-")
-	if err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(dir)
-	program = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(dir, "alsbot")
-		if output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "../../../cmd/alsbot").CombinedOutput(); err != nil {
-			return "", fmt.Errorf("building alsbot: %w: %s", err, output)
-		}
-		return path, nil
-	})
-	m.Run()
-}
+func TestMain(m *testing.M) { hostbot.Main(m) }
 
 // site is the cluster @web. Each of its hosts has version 1 of the package libshop, whose only file is a real library.
 type site struct {
@@ -63,10 +41,7 @@ func newSiteWith(t *testing.T, o hostbot.Options) site {
 	t.Helper()
 	t.Parallel()
 	hostbed.NewSystemd(t, suite) // Where no host can run, this skips the test before the build.
-	var err error
-	if o.Program, err = program(); err != nil {
-		t.Fatal(err)
-	}
+	o.Program = hostbot.Program(t)
 	bot := hostbot.Start(t, o)
 	s := site{Bot: bot, t: t, web1: bot.Nodes[0]}
 	s.Install(s.library("1"))
