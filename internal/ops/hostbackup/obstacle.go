@@ -29,7 +29,7 @@ var problems = map[string]obstacle{
 	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
 	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
 	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
-	"path":      {"a path doesn't exist", model.Advise("Correct backup.sources. `on` limits a source to some hosts.")},
+	"path":      {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
 	"inside":    {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
 	"excluded":  {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
 	"switch":    {why: "it couldn't be put in its place"},

@@ -183,6 +183,16 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	}
 }
 
+// OfferCopy says how a restore's backup gets onto another host, if it has a copy. It names the ID, because `latest` with another
+// host means that host's own backup.
+func OfferCopy(r model.Request, c model.Cluster) model.Advice {
+	a, err := archives.Recorded(c, r.Arg(0))
+	if err != nil || len(a.Copies) == 0 || r.Has(flagUndo) {
+		return model.Advice{}
+	}
+	return model.Advise("To restore the copy elsewhere, type %s.", c.Command(r.Operation+" "+a.Run+" --node HOST"))
+}
+
 // undoCommand returns the command that puts back what a request's run has replaced.
 func undoCommand(r model.Request, c model.Cluster) model.Typed {
 	flags := map[string][]string{}

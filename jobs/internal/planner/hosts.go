@@ -10,6 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
@@ -57,14 +58,21 @@ func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	return model.OfCluster(found[0].Node, found[0].Cluster)
 }
 
-// offerSkip lets a plan that unreachable hosts have stopped offer the command that goes on without them.
-func offerSkip(op model.Operation, req model.Request, c model.Cluster, plan *model.Plan) {
+// offerOtherHosts lets a plan that unreachable hosts have stopped offer the command that goes on without them.
+func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, plan *model.Plan) {
 	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
 		return
 	}
 	forHosts, _ := model.Catalogue{op}.For(model.HostsCluster).Find(op.Name)
 	takesSkip := slices.ContainsFunc(forHosts.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
-	if offer := roll.OfferSkip(req, c, plan.Findings[0].Subjects); takesSkip && !offer.Empty() {
+	var offer model.Advice
+	switch {
+	case takesSkip:
+		offer = roll.OfferSkip(req, c, plan.Findings[0].Subjects)
+	case op.Name == hostbackup.Restore.Name:
+		offer = hostbackup.OfferCopy(req, c)
+	}
+	if !offer.Empty() {
 		plan.Findings[0].Fix = offer.And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
 	}
 }

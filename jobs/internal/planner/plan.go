@@ -191,7 +191,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
 	plan.NoteElsewhere(cluster, seen)
 	plan.SayUnreachableOnce(cluster, seen)
-	offerSkip(op, r.Request, cluster, &plan)
+	offerOtherHosts(op, r.Request, cluster, &plan)
 	plan.Unreached = seen.Unreached()
 	if err := p.recordHosts(ctx, cluster, seen); err != nil {
 		return cluster, plan, err

@@ -168,6 +168,29 @@ func TestAHostWithoutItsNightsBackupIsNotPatched(t *testing.T) {
 	}
 }
 
+func TestARetypedBackupProtectsAPatchOnlyWithAllItsHosts(t *testing.T) {
+	sweep.Slow(t)
+	for again, protects := range map[string]bool{"backup": true, "backup --node web1": false} {
+		t.Run(again, func(t *testing.T) {
+			bubble.Test(t, withSources("", "", ""), func(t *testing.T, b *bubble.Bubble) {
+				first := b.Say(scene.Ann, "backup --at 09:10").Run
+				b.Sleep(time.Second)
+				patch := b.Say(scene.Ann, "os patch --no-reboot --at 09:10").Run
+				b.Press(scene.Bob, "Approve", patch)
+				b.Sleep(time.Second)
+				b.Say(scene.Ann, "cancel "+first)
+				b.Sleep(time.Second)
+				second := b.Say(scene.Ann, again+" --at 09:10").Run
+				b.Sleep(time.Hour)
+				b.Ended(second, runs.Succeeded)
+				if r := b.Run(patch); !r.State.Final() || r.Started.IsZero() == protects {
+					t.Errorf("the patch is %s: %s", r.State, r.Why())
+				}
+			})
+		})
+	}
+}
+
 func TestAHostThatDiesInItsBackupCostsNoOtherBackup(t *testing.T) {
 	sweep.Slow(t)
 	copies := t.TempDir()
@@ -185,6 +208,8 @@ func TestAHostThatDiesInItsBackupCostsNoOtherBackup(t *testing.T) {
 		b.See("No backup of /srv/shop on web2: the host is unreachable.*2 of 3 backups verified")
 		b.See("Fetched 2 backups")
 		b.See("Removed 2 archives")
+		b.Say(scene.Ann, "restore latest --node web2")
+		b.See(`(?s)web2 is unreachable.*backups restore \w{10} --node HOST @web`)
 
 		// A planned backup takes the hosts that answer at its time.
 		id := b.Say(scene.Ann, `backup --at "in 1h"`).Run
