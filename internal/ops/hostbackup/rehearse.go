@@ -143,7 +143,7 @@ func partsToRehearse(sources []source.Source, host string, round []backups.Archi
 
 func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
-	rows := [][]string{{"HOST", "WHAT", "BACKUP", "RESULT"}}
+	rows := [][]string{{"HOST", "WHAT", "RESULT", "BACKUP"}}
 	byNode := rs.ByNode()
 	var failed failures
 	restored := 0
@@ -167,7 +167,7 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 		case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
 		}
-		rows = append(rows, []string{work.Node, work.Part.Name(), work.Backup, result})
+		rows = append(rows, []string{work.Node, work.Part.Name(), result, work.Backup})
 	}
 	if restored > 0 {
 		v.Account.Result = fmt.Sprintf("%d of %s restored in a test", restored, prose.Count(len(p.Series), "backup"))

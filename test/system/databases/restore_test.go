@@ -64,7 +64,7 @@ func TestADroppedTableComesBackAndTheRestoreCanBeUndone(t *testing.T) {
 	psql(n, "postgres", `alter role "Shop App" password 'new'`)
 	mariadb(n, "mysql", `alter user app@localhost identified by 'new'`)
 	shopBefore, wikiBefore := shopOf(n), wikiOf(n)
-	s.do("backups rehearse latest", runs.Succeeded, "5 of 5 backups restored", "shop .* 3 tables, 5000 rows", "wiki .* 5 tables", "4 files")
+	s.do("backups rehearse latest", runs.Succeeded, "5 of 5 backups restored", "shop .*3 tables, 5000 rows", "wiki .*5 tables", "4 files")
 	s.equal("the live data after a rehearsal", shopOf(n)+wikiOf(n)+leftovers(n), shopBefore+wikiBefore)
 
 	psql(n, "shop", "drop table debit; create table newer (id int references orders)")
