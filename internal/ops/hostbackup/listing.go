@@ -96,7 +96,7 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 		case !one.obstacle.isSet():
 			l.addServer(s, one)
 		case one.retired:
-			l.remark(findingLeftOut, "%s on %s (stopped, and not started at boot)", one.Name(), l.host.host)
+			l.remark(findingLeftOut, "Left out: %s on %s (stopped, and not started at boot)", one.Name(), l.host.host)
 		case len(s.Names) == 0 || hadDatabase:
 			l.fail(s, []source.Part{one.Part}, one.obstacle)
 			fallthrough
@@ -116,7 +116,8 @@ func (l *listing) addServer(s source.Source, one server) {
 		part.Database = name
 		switch {
 		case ofRestore.MatchString(name) && !slices.Contains(s.Names, name):
-			l.remark(findingLeftOut, "%s on %s (from a restore; drop it when you no longer need it)", source.Quoted(name), l.host.host)
+			l.remark(findingLeftOut, "Left out: %s on %s (from a restore; drop it when you no longer need it)",
+				source.Quoted(name), l.host.host)
 		case !s.Covers(part):
 		case isAll && l.isClosed(part):
 			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
@@ -166,9 +167,5 @@ func (l *listing) isClosed(part source.Part) bool {
 }
 
 func (l *listing) remark(key, format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	if key == findingLeftOut {
-		text = "Left out: " + text
-	}
-	l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text})
+	l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: fmt.Sprintf(format, args...)})
 }

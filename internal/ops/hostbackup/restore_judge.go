@@ -33,9 +33,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		v.Outcome = model.Unconfirmed
 		v.Account.Wrong = []string{"the restore of " + what + " has ended, but its data couldn't be read afterwards"}
 		v.Next = p.IfLost.Ended()
-	case isKept:
-		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
-	case began && !swap.NotBegun && (unread.isSet() || now.obstacle.isSet()):
+	case isKept, began && !swap.NotBegun && (unread.isSet() || now.obstacle.isSet()):
 		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
 		v.Next = p.IfLost.Ended()
 	case r.Has(flagUndo):
