@@ -19,7 +19,7 @@ func Main(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }() // A temporary file that stays fails no test.
 	build = sync.OnceValues(func() (string, error) {
 		path := filepath.Join(dir, "alsbot")
 		compile := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", path, "alsbot/cmd/alsbot")
