@@ -42,10 +42,11 @@ func TestOutput(t *testing.T) {
 		pieces, max int
 		file        bool
 	}{
-		"short":  {output: "Patches installed\n<!channel> *x* ```\n", pieces: 1},
-		"longer": {output: strings.Repeat("a line of output that says nothing\n", 250), pieces: 3},
-		"long":   {output: strings.Repeat("a line of output that says nothing\n", 20000), file: true},
-		"none":   {output: " \n"},
+		"short":                  {output: "Patches installed\n<!channel> *x* ```\n", pieces: 1},
+		"longer":                 {output: strings.Repeat("a line of output that says nothing\n", 250), pieces: 3},
+		"long":                   {output: strings.Repeat("a line of output that says nothing\n", 20000), file: true},
+		"too long for a snippet": {output: strings.Repeat("a line of output that says nothing\n", 32000), file: true},
+		"none":                   {output: " \n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStage(t, nil)

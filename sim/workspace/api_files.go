@@ -28,6 +28,9 @@ func (w *Workspace) filesUploadURL(p params) (object, error) {
 	if p["filename"] == "" || err != nil || length <= 0 {
 		return nil, refuse("invalid_arguments")
 	}
+	if p["snippet_type"] != "" && length > 1_000_000 {
+		return nil, refuse("snippet_too_large")
+	}
 	f := &file{id: "F" + secret()[:10], name: p["filename"], title: p["filename"]}
 	key := secret()
 	w.uploads[key] = &upload{file: f, length: length}

@@ -133,7 +133,6 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		Title:          view.FileTitle(outputFile + r.Brief()),
 		InitialComment: view.Escape(s.render.Cleaner.Line(comment)),
 		FileSize:       int(length),
-		SnippetType:    "text",
 	}, write)
 	if s.givesUpUpload(err) {
 		s.log.Error("uploading a run's output; its end is posted instead", "run", r.ID, "error", err)

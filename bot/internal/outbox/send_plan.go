@@ -41,7 +41,6 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 		Title:          view.FileTitle(wholePlanOf + r.ID),
 		InitialComment: view.Escape(wholePlanOf + r.ID + ", plan " + action.DigestPrefix(a.Digest) + advice),
 		FileSize:       len(text),
-		SnippetType:    "text",
 	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
 	if err == nil {
 		s.msg.inTx = func(tx store.Tx) error { return recordFiled(tx, r.ID, a.Digest, at) }

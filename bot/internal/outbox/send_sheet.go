@@ -24,7 +24,6 @@ func (s *attempt) sendSheet(ctx context.Context, r runs.Run, _ *runs.Approval) e
 		Title:          view.FileTitle("All hosts: " + r.Brief()),
 		InitialComment: "All hosts of run " + r.ID,
 		FileSize:       len(text),
-		SnippetType:    "text",
 	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
 	if !s.givesUpUpload(err) {
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/slack-go/slack"
@@ -165,6 +166,10 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		defer close(done)
 		pw.CloseWithError(write(copying, pw))
 	}()
+	const maxSnippet = 1_000_000 // Slack shows a snippet in the thread, and refuses one above 1 MB.
+	if strings.HasSuffix(file.Filename, ".txt") && file.FileSize < maxSnippet {
+		file.SnippetType = "text"
+	}
 	file.Reader = pr
 	file.Channel = at.Channel
 	file.ThreadTimestamp = at.TS
