@@ -149,7 +149,7 @@ func (d directory) Remove(ctx context.Context, name string, c backups.Copy) erro
 	if err := d.Check(ctx, name, c); err != nil {
 		return err
 	}
-	return os.Remove(filepath.Join(string(d), name))
+	return withRemedy(os.Remove(filepath.Join(string(d), name)), string(d))
 }
 
 func (d directory) Tidy(_ context.Context, before time.Time) error {
@@ -182,6 +182,18 @@ func (d directory) Try(context.Context) error {
 	f, err := os.CreateTemp(string(d), ".alsbot-check-")
 	if err == nil {
 		err = errors.Join(f.Close(), os.Remove(f.Name()))
+	}
+	return err
+}
+
+// withRemedy adds what to do to an error that says that alsbot may not change a directory.
+func withRemedy(err error, dir string) error {
+	switch {
+	case errors.Is(err, syscall.EROFS):
+		return fmt.Errorf("%s is on a %w. Under systemd, add ReadWritePaths=%[1]s with `systemctl edit alsbot`, and restart alsbot",
+			dir, syscall.EROFS)
+	case errors.Is(err, os.ErrPermission):
+		return fmt.Errorf("%w. Make alsbot's user the owner of %s", err, dir)
 	}
 	return err
 }

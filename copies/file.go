@@ -57,7 +57,7 @@ func (f *file) open() (err error) {
 		return f.other(name)
 	}
 	if f.File, err = f.dir.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return fmt.Errorf("on the alsbot host: %w", err)
+		return fmt.Errorf("on the alsbot host: %w", withRemedy(err, f.want.Dir))
 	}
 	if !f.whole {
 		err = hold(f.dir, f.File, name)
