@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/machine/openitem"
+	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/present/audience"
 	"alsbot/runs"
@@ -48,7 +49,9 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		item.RunState = string(run.State)
 		item.AtWork = run.ID != "" && !run.State.Final()
 		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil
-		item.ByHand = item.ByHand || byHand(cfg, in, item.Node, item.Item)
+		awaitsReboot := item.Kind == machine.NeedsReboot || item.Remedy == machine.ByReboot
+		item.RunsAlsbot = awaitsReboot && ownhost.Has(machines[item.Node].Reboot.BootID)
+		item.ByHand = item.ByHand || item.RunsAlsbot || byHand(cfg, in, item.Node, item.Item)
 		if run.ID != "" && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
 			item.CatchUp = ""
 		}

@@ -4,7 +4,6 @@ import (
 	_ "embed"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,18 +12,15 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// This file reads the changelog of an update, and searches those of the installed packages.
+// This file reads the changelog of an update.
 
 var (
 	//go:embed node/entries.sh
 	listingEntries string
 	//go:embed node/changelog.sh
 	fetchingChangelog string
-	//go:embed node/search.sh
-	searching string
 
 	changelogScript = script(beginning, listingEntries, fetchingChangelog)
-	searchScript    = script(beginning, comparingKernels, listingEntries, searching)
 )
 
 // Origin is the source package of an installed package.
@@ -36,7 +32,6 @@ var (
 	// metaVersion matches the version of one of Ubuntu's older meta packages. Its groups are the kernel's version and its ABI.
 	metaVersion = regexp.MustCompile(`^([0-9]+\.[0-9]+\.[0-9]+)\.([0-9]+)\.[0-9]+`)
 	entryLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) ?(.*)$`)
-	namesLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (-|running|rebuilt|idle)$`)
 )
 
 // SpanOf returns the part of a changelog that an update of an installed package brings. The packages of one source share it.
@@ -81,6 +76,12 @@ type entry struct {
 	date                   time.Time
 }
 
+// release returns the code name in the entry's suite, such as bookworm for bookworm-security.
+func (e entry) release() string {
+	name, _, _ := strings.Cut(e.suite, "-")
+	return name
+}
+
 // firstChangelogYear is older than any changelog of Debian.
 const firstChangelogYear = 1993
 
@@ -91,19 +92,25 @@ func ReadChangelog(order changelog.Order, res model.Result, now time.Time) chang
 	} else if unknown != "" {
 		return changelog.Fixes{Read: now, Unknown: unknown}
 	}
-	entries, reached := entriesOf(res)
+	entries, had, reached := entriesOf(res)
 	if len(entries) == 0 && !reached {
 		return changelog.Fixes{Read: now, Unknown: "it isn't in Debian's format"}
 	}
-	fixes := changelog.Fixes{Read: now, Partial: !reached}
+	fixes := changelog.Fixes{Read: now, Partial: !reached, Rules: changelog.Rules}
 	var lists [][]string
 	for _, e := range entries {
 		if e.isInstalled(order) {
 			fixes.Partial = false
 			break
 		}
+		// A backport brings the history of another release, which may have got the node's own fixes under higher versions.
+		if e.release() != entries[0].release() {
+			e.cves = slices.DeleteFunc(e.cves, func(id string) bool { return had[id] })
+		}
 		lists = append(lists, e.cves)
-		isFix := len(e.cves) > 0 || strings.HasSuffix(e.suite, "-security")
+		// Only a security suite publishes at once. An entry for a point release may be months older than its update.
+		isFix := e.suite == entries[0].release()+"-security"
+		fixes.LacksIDs = fixes.LacksIDs || isFix && len(e.cves) == 0
 		plausible := e.date.Year() >= firstChangelogYear && !e.date.After(now)
 		if isFix && plausible && (fixes.Since.IsZero() || e.date.Before(fixes.Since)) {
 			fixes.Since = e.date
@@ -144,16 +151,20 @@ func changelogProblem(res model.Result) (unknown string, mayPass bool) {
 }
 
 // entriesOf returns the entries that a script has printed, and whether it has seen all above the installed version.
-func entriesOf(res model.Result) (entries []entry, reached bool) {
+// had has those of their IDs that the installed changelog names too.
+func entriesOf(res model.Result) (entries []entry, had map[string]bool, reached bool) {
+	had = map[string]bool{}
 	for _, line := range printed.Lines(res.Output) {
 		word, rest, _ := strings.Cut(line, " ")
 		switch {
 		case word == "apt:reached":
 			reached = true
+		case word == "apt:had":
+			had[rest] = true
 		case word == "apt:entry":
 			m := entryLine.FindStringSubmatch(rest)
 			if m == nil {
-				return entries, false
+				return entries, had, false
 			}
 			entries = append(entries, entry{source: m[1], version: m[2], suite: m[3]})
 		case len(entries) == 0:
@@ -167,63 +178,5 @@ func entriesOf(res model.Result) (entries []entry, reached bool) {
 			entries[len(entries)-1].date = date.UTC()
 		}
 	}
-	return entries, reached
-}
-
-// SearchCommand returns the command that searches the changelogs of a node's installed packages for a CVE ID.
-func SearchCommand(id string) []string { return model.Script(searchScript, "apt-search", id) }
-
-// Place says whether an installed kernel is the one that runs. It is empty for other packages.
-type Place string
-
-// The places of a kernel.
-const (
-	RunningKernel Place = "running"
-	RebuiltKernel Place = "rebuilt" // An older build of the same kernel runs.
-	IdleKernel    Place = "idle"
-)
-
-// Hit is an installed source package whose changelog names an ID.
-type Hit struct {
-	Source  string // Source is as changelog.NameOf names it.
-	Version string // Version is that of the oldest entry that names the ID.
-	// Newest is true if that entry is the installed version, so that no older version has the fix.
-	Newest bool
-	Place  Place
-}
-
-// Search is what SearchCommand has found.
-type Search struct {
-	Whole    bool // Whole is true if the script has come to its end.
-	Hits     []Hit
-	Searched int      // Searched counts the source packages that have a changelog.
-	Without  []string // Without has those that have none.
-}
-
-// ReadSearch reads the result of SearchCommand.
-func ReadSearch(res model.Result) (s Search) {
-	for _, line := range printed.Lines(res.Output) {
-		word, rest, _ := strings.Cut(line, " ")
-		switch word {
-		case "apt:names":
-			m := namesLine.FindStringSubmatch(rest)
-			if m == nil {
-				return Search{}
-			}
-			s.Hits = append(s.Hits, Hit{Source: changelog.NameOf(m[1]), Version: m[2], Place: Place(strings.Trim(m[3], "-"))})
-		case "apt:entry":
-			if m := entryLine.FindStringSubmatch(rest); m != nil && len(s.Hits) > 0 {
-				last := &s.Hits[len(s.Hits)-1]
-				last.Newest = last.Version == m[2]
-				last.Version = m[2]
-			}
-		case "apt:without":
-			s.Without = append(s.Without, printed.QuotedName(rest, 80))
-		case "apt:searched":
-			s.Searched, _ = strconv.Atoi(rest) // Anything else counts as nothing searched.
-		case "apt:end":
-			s.Whole = res.OK() && !res.Cut
-		}
-	}
-	return s
+	return entries, had, reached
 }

@@ -46,7 +46,7 @@ func changelogOf(t *testing.T, n *hostbed.Node, r apt.Reading, names ...string) 
 }
 
 func entry(source, version string, daysAgo int, change string) string {
-	return hostbed.Entry(source, version, hostbed.Updates, daysAgo, change)
+	return hostbed.Entry(source, version, hostbed.Security, daysAgo, change)
 }
 
 // manyIDs returns a text that names a number of CVEs, one in a line.
@@ -77,7 +77,7 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 	b.Publish(hostbed.Updates,
 		update("plain", entry("plain", "3", 2, "Fix CVE-2026-3333, and again CVE-2026-123456.")+
 			entry("plain", "2", 16, "Fix CVE-2026-123456; not CAN-2005-0001 or CVE-26-1.")+
-			entry("plain", "1.5", 90, "Tidy up.")+first("plain")),
+			hostbed.Entry("plain", "1.5", hostbed.Updates, 90, "Tidy up.")+first("plain")),
 		hostbed.Package{Name: "native", Version: "3", ChangelogName: "changelog.gz",
 			Changelog: hostbed.Entry("native", "3", hostbed.Security, 5, "A fix without an ID.") + first("native")},
 		update("missing", ""),
@@ -108,7 +108,6 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 	r := run(t, n, apt.ReadCommand(apt.List, nil))
 	wantProblem(t, r, "")
 
-	const undated = -1
 	for _, c := range []struct {
 		name, words string
 		days        int
@@ -128,10 +127,7 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 		{"linux-image-generic", "names 1 CVE: CVE-2026-9005", 6},
 	} {
 		fixes := changelogOf(t, n, r, c.name)
-		days := undated
-		if !fixes.Since.IsZero() {
-			days = int(time.Since(fixes.Since).Hours()) / 24
-		}
+		days := ageOf(fixes)
 		if got := fixes.Words(2); got != c.words || days != c.days || fixes.Failures > 0 {
 			t.Errorf("the changelog of %s %s, and is %d days old; want %q and %d days", c.name, got, days, c.words, c.days)
 		}
@@ -157,29 +153,47 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 	}
 }
 
-func TestInstalledChangelogsAreSearched(t *testing.T) {
-	hostbed.OnEachSystem(t, installedChangelogsAreSearched)
+func TestOnlyWhatANodeLacksIsCountedAndDated(t *testing.T) {
+	b := hostbed.New(t, "web1")
+	n := b.Nodes[0]
+	b.Install(hostbed.Package{Name: "rsync", Version: "2+deb1", Changelog: entry("rsync", "2+deb1", 700, "CVE-2024-1111 CVE-2024-2222")},
+		hostbed.Package{Name: "jdk", Version: "2~deb1",
+			Changelog: entry("jdk", "2~deb1", 99, "Rebuild.") + hostbed.Entry("jdk", "2", "unstable", 100, "CVE-2026-1111")},
+		hostbed.Package{Name: "pam", Version: "2", Changelog: entry("pam", "2", 300, "CVE-2025-6020")},
+		hostbed.Package{Name: "exim", Version: "2"})
+	jdk := hostbed.Package{Name: "jdk", Version: "3~deb1", Changelog: entry("jdk", "3~deb1", 5, "Rebuild.") +
+		hostbed.Entry("jdk", "3", "unstable", 9, "CVE-2026-2222") + hostbed.Entry("jdk", "2", "unstable", 100, "CVE-2026-1111")}
+	b.Publish(hostbed.Updates, jdk,
+		hostbed.Package{Name: "rsync", Version: "5~deb1", Changelog: entry("rsync", "5~deb1", 53, "Backport.") +
+			hostbed.Entry("rsync", "4", "next-security", 200, "CVE-2026-3333 CVE-2024-2222") +
+			hostbed.Entry("rsync", "3", "unstable", 713, "CVE-2024-1111")},
+		hostbed.Package{Name: "pam", Version: "3", Changelog: hostbed.Entry("pam", "3", hostbed.Main, 92, "Really fix CVE-2025-6020.")},
+		hostbed.Package{Name: "exim", Version: "4", Changelog: entry("exim", "4", 1, "CVE-2026-4444") + entry("exim", "3", 8, "A fix.")})
+	r := run(t, n, apt.ReadCommand(apt.List, nil))
+	check := func(name, id string, days int) changelog.Fixes {
+		t.Helper()
+		fixes := changelogOf(t, n, r, name)
+		if !slices.Equal(fixes.CVEs, []string{id}) || ageOf(fixes) != days {
+			t.Errorf("%s names %q and is %d days old; want %s and %d days", name, fixes.CVEs, ageOf(fixes), id, days)
+		}
+		return fixes
+	}
+	check("rsync", "CVE-2026-3333", 53)
+	check("jdk", "CVE-2026-2222", 5)
+	if check("pam", "CVE-2025-6020", undated).LacksIDs || !check("exim", "CVE-2026-4444", 8).LacksIDs {
+		t.Error("of pam and exim, only exim has a fix without an ID")
+	}
+	n.Install(jdk)
+	if late := changelogOf(t, n, r, "jdk"); !slices.Contains(late.CVEs, "CVE-2026-2222") {
+		t.Errorf("a changelog that is read after its installation names %q", late.CVEs)
+	}
 }
 
-func installedChangelogsAreSearched(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
-	const id = "CVE-2026-1234"
-	running := "linux-image-" + n.Run("uname -r")
-	b.Install(
-		hostbed.Package{Name: "early", Version: "3", Changelog: entry("early", "3", 1, "Tidy up.") +
-			entry("early", "2", 9, "Mend "+id+".") + entry("early", "1", 20, "Fix "+id)},
-		hostbed.Package{Name: "libnew", Version: "3", Fields: []string{"Source: new"}, Changelog: entry("new", "3", 1, "Fix "+id)},
-		hostbed.Package{Name: "a-tool", Version: "3", Fields: []string{"Source: new"}},
-		hostbed.Package{Name: "longer", Version: "3", Changelog: entry("longer", "3", 1, "Fix "+id+"5")},
-		hostbed.Package{Name: "bare", Version: "3"},
-		hostbed.Package{Name: "linux-libc-dev", Version: "9", Fields: []string{"Source: linux"}, Changelog: entry("linux", "9", 1, id)},
-		hostbed.Package{Name: strings.ToLower(running), Version: "8", Fields: []string{"Source: linux"},
-			Changelog: entry("linux", "8", 9, "Old.")},
-		hostbed.Package{Name: "linux-image-99.0-1", Version: "9", Fields: []string{"Source: linux"}, Changelog: entry("linux", "9", 1, id)},
-	)
-	found := apt.ReadSearch(resultOn(n, apt.SearchCommand(id)))
-	want := []apt.Hit{{Source: "early", Version: "1"}, {Source: "new", Version: "3", Newest: true},
-		{Source: "linux", Version: "9", Newest: true, Place: apt.IdleKernel}}
-	if !found.Whole || !slices.Equal(found.Hits, want) || !slices.Equal(found.Without, []string{"bare"}) || found.Searched != 5 {
-		t.Errorf("the search has found %+v", found)
+const undated = -1
+
+func ageOf(fixes changelog.Fixes) (days int) {
+	if fixes.Since.IsZero() {
+		return undated
 	}
+	return int(time.Since(fixes.Since).Hours()) / 24
 }

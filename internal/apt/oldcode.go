@@ -16,6 +16,8 @@ import (
 var (
 	//go:embed node/turn.sh
 	turnBeginning string
+	//go:embed node/processes.sh
+	listingProcesses string
 	//go:embed node/oldcode.sh
 	oldCodeTemplate string
 	//go:embed node/reboot.sh
@@ -25,7 +27,7 @@ var (
 	//go:embed node/restart.sh
 	restarting string
 
-	findingOldCode = strings.Replace(oldCodeTemplate, "UNSAFE_SERVICES", strings.Join(baseline.Unsafe, "|"), 1)
+	findingOldCode = listingProcesses + strings.Replace(oldCodeTemplate, "UNSAFE_SERVICES", strings.Join(baseline.Unsafe, "|"), 1)
 	rebootNeed     = findingOldCode + comparingKernels
 	askScript      = script(turnBeginning, rebootNeed, asking)
 	restartScript  = script(turnBeginning, findingOldCode, restarting)
@@ -41,7 +43,7 @@ const (
 	NeverRestart Class = "never"     // os.never_restart lists the service, or one that would restart with it.
 	OfExcluded   Class = "excluded"  // os.exclude names the service's package.
 	Own          Class = "own"       // alsbot runs in the service, or in one that would restart with it.
-	Job          Class = "job"       // A oneshot or transient unit, which a restart would repeat.
+	Job          Class = "job"       // A restart would repeat a oneshot or transient unit, or a timer's job.
 	Unowned      Class = "process"   // A process outside any service.
 	Unmanaged    Class = "unmanaged" // A process on a node without systemd.
 )
@@ -63,6 +65,8 @@ type OldCode struct {
 	Stale   []Stale
 	// Sessions and Containers count the processes of people and of containers that run old code. They are no reason for anything.
 	Sessions, Containers int
+	// Futile has the services that delete their own libraries, against which a restart hasn't helped. They are no reason for anything.
+	Futile []string
 	// Restarted has the services that the script has restarted, and that run the new code now.
 	Restarted []string
 	// Down has the services that have failed since alsbot restarted them.
@@ -100,6 +104,8 @@ func (o *OldCode) take(line string) {
 		o.Containers += count
 	case class == "restarted":
 		o.Restarted = append(o.Restarted, serviceName(name))
+	case class == "futile":
+		o.Futile = append(o.Futile, serviceName(name))
 	case class == "down":
 		o.Down = append(o.Down, serviceName(name))
 	case slices.Contains(classes, Class(class)):

@@ -29,7 +29,7 @@ const (
 // IsOfTheNode reports whether the node answers, and its apt doesn't work. It is false if only the planned versions are in doubt.
 func (p Problem) IsOfTheNode() bool {
 	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
-		"lock", "full", "download"}, p.Kind)
+		"refreshing", "lock", "full", "download"}, p.Kind)
 }
 
 // problemOf reads "KIND DETAIL". An installation prints its output as it comes, so its error is looked up there.
@@ -70,6 +70,27 @@ const reinstall = repair + "; sudo apt-get update; sudo apt-get install --reinst
 
 // Explain returns a clause that says what is wrong on a node, and what to do about it.
 func (p Problem) Explain(node string) (clause string, fix model.Advice) {
+	clause, fix = p.byKind(node)
+	if slices.Contains([]string{"refresh", "simulation", "download", "install"}, p.Kind) {
+		fix = diskAdvice(p.Detail).Or(fix)
+	}
+	return clause, fix
+}
+
+// diskAdvice says what to do if an error comes from the node's own disk. Otherwise it returns no advice.
+func diskAdvice(reason string) model.Advice {
+	switch {
+	case lacksSpace.MatchString(reason):
+		return model.Advise("Free some space there. %s shows which disk is full.", model.Typed("df --output=target,pcent,ipcent"))
+	case strings.Contains(reason, "Read-only file system"):
+		return model.Advise("Make that filesystem writable. %s shows whether its disk has failed.", model.Typed("sudo dmesg"))
+	}
+	return model.Advice{}
+}
+
+var lacksSpace = regexp.MustCompile(`No space left on device|Disk quota exceeded|have enough free space`)
+
+func (p Problem) byKind(node string) (clause string, fix model.Advice) {
 	clause, fix = p.ofReading(node)
 	if clause != "" {
 		return clause, fix
@@ -126,6 +147,8 @@ func (p Problem) ofReading(node string) (clause string, fix model.Advice) {
 		return "dpkg has left " + p.names() + " half installed on " + node, p.adviseOnPackages(reinstall)
 	case "unremoved":
 		return "dpkg has left " + p.names() + " half removed on " + node, p.adviseOnPackages("sudo dpkg --remove")
+	case "refreshing":
+		return "another refresh of the package lists is still running on " + node, model.Advise("Let it finish, then try again.")
 	case "refresh":
 		return node + " couldn't refresh its package lists" + p.quoted(), refreshAdvice(p.Detail)
 	case "simulation":
@@ -179,5 +202,8 @@ func fullDisk(node, detail string) (clause string, fix model.Advice) {
 	_, _ = fmt.Sscan(detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
 	clause = fmt.Sprintf("%s is too full on %s: %s are free, and the updates need %s",
 		cmp.Or(printed.QuotedName(mount, 60), "a disk"), node, prose.Size(free<<10), prose.Size(needed<<10))
+	if strings.HasPrefix(mount, "/var") {
+		return clause, model.Advise("Free some space there. %s removes apt's downloads.", model.Typed("sudo apt-get clean"))
+	}
 	return clause, model.Advise("Free some space there. %s removes old kernels.", model.Typed("sudo apt-get autoremove"))
 }

@@ -228,6 +228,8 @@ func (r *Reading) takeState(word, rest string) {
 		r.Unmatched = append(r.Unmatched, rest)
 	case "esm":
 		r.Release.Extended = true
+	case "esm-legacy":
+		r.Release.Legacy = true
 	case "reboot":
 		r.Reboot, r.RebootReason = rebootOf(rest)
 		r.RebootFor = printed.Printable(strings.Join(r.RebootReason, ", "), 80)

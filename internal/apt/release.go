@@ -14,6 +14,7 @@ import (
 type Release struct {
 	ID, Version string // The values are those of /etc/os-release, such as "ubuntu" and "22.04".
 	Extended    bool   // The node gets Ubuntu's Expanded Security Maintenance.
+	Legacy      bool   // The node gets the Legacy service, which follows that.
 }
 
 func releaseOf(words string) Release {
@@ -55,6 +56,9 @@ func (r Release) ubuntuEnd(year, month int) time.Time {
 	switch longTerm := year%2 == 0 && month == 4; {
 	case !longTerm:
 		return firstOf(2000+year, month+9).AddDate(0, 0, cmp.Or(ubuntuLastDays[r.Version], usualInterimDay))
+	// The Legacy service lasts until the end of the fifteenth year.
+	case r.Legacy:
+		return firstOf(2015+year, month+1)
 	// Expanded Security Maintenance gives a long-term release ten years instead of five, from 14.04 on.
 	case r.Extended && year > 12:
 		return firstOf(2010+year, month).AddDate(0, 0, cmp.Or(ubuntuLastDays[r.Version], usualExtendedDay))

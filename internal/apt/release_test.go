@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
+	"alsbot/test/system/hostbed"
 )
 
 // lastDays returns the last day of support of each release that has a date in a column of Debian's distro-info-data.
@@ -66,6 +67,21 @@ func TestTheEndsOfSupportAreThoseOfDistroInfoData(t *testing.T) {
 			if release.Ended(last.AddDate(0, 0, -margin)) || !release.Ended(last.AddDate(0, 0, margin)) {
 				t.Errorf("%+v doesn't end within %d days of %s", release, margin, last.Format(time.DateOnly))
 			}
+		}
+	}
+}
+
+func TestUbuntusLegacyServiceCountsAsSupport(t *testing.T) {
+	n := hostbed.New(t, "web1").Nodes[0]
+	n.Write("/etc/os-release", "ID=ubuntu\nVERSION_ID=\"16.04\"\n")
+	afterESM := lastDays(t, "ubuntu", "eol-esm")["16.04"].AddDate(1, 0, 0)
+	for suite, ended := range map[string]bool{"xenial-infra-security": true, "xenial-infra-legacy-security": false} {
+		n.Run(`mkdir -p "/var/esm/$1"; cd "/var/esm/$1"; printf 'Package: one\nVersion: 1\nArchitecture: all\n' >Packages
+			printf 'Origin: UbuntuESM\nSuite: %s\nSHA256:\n %s %s Packages\n' "$1" \
+				"$(sha256sum <Packages | cut -c 1-64)" "$(wc -c <Packages)" >Release
+			echo "deb [trusted=yes] file:/var/esm $1/" >/etc/apt/sources.list.d/esm.list`, suite)
+		if r := run(t, n, apt.ReadCommand(apt.PlanAll, nil)); !r.Release.Extended || r.Release.Ended(afterESM) != ended {
+			t.Errorf("with %s, the release is %#v", suite, r.Release)
 		}
 	}
 }

@@ -95,3 +95,21 @@ func TestTheAdviceRepairsAnInterruptedDpkg(t *testing.T) {
 		repaired(run(t, n, apt.ReadCommand(apt.State, nil)), "left old half removed", "old", "config-files")
 	})
 }
+
+func TestAFullDiskIsNotBlamedOnASource(t *testing.T) {
+	hostbed.OnEachSystem(t, func(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
+		b.Install(inVersion("1", "app")...)
+		b.Publish(hostbed.Security, inVersion("2", "app")...)
+		n.Run("mkdir /var/cache/alsbot; mount -t tmpfs -o size=16m,mode=755 small /var/cache/alsbot")
+		for range 2 { // The second time, the node has lists already.
+			n.Run("! cat /dev/zero >/var/cache/alsbot/filler")
+			r := run(t, n, apt.ReadCommand(apt.PlanSecurity, nil))
+			wantProblem(t, r, "No space left")
+			if _, fix := r.Problems[0].Explain("web1"); !strings.Contains(fix.Text, "Free some space") {
+				t.Errorf("the advice is %q", fix.Text)
+			}
+			n.Run("rm /var/cache/alsbot/filler")
+			planAll(t, n, map[string]string{"app": "2"})
+		}
+	})
+}

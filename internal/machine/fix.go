@@ -13,6 +13,8 @@ type Fix struct {
 	Since  time.Time `json:"since"`
 	// Dated is true if Since comes from the changelog. Otherwise it is when alsbot first saw the update.
 	Dated bool `json:"dated,omitempty"`
+	// Rules is changelog.Fixes.Rules of the changelog that has set the clock.
+	Rules int `json:"rules,omitempty"`
 	// From is the version that the machine had when the update was last seen waiting.
 	From string `json:"from,omitempty"`
 	// Held is true if the update is held back, and Installed if it only waits for a restart or a reboot.
@@ -42,10 +44,12 @@ func Clocks(before []Fix, seen FixReading, at time.Time) (after []Fix) {
 		stale := slices.Contains(seen.Stale, old.Source)
 		switch {
 		case i < 0 && stale:
-			after = append(after, Fix{Source: old.Source, Since: old.Since, Dated: old.Dated, Installed: true})
+			after = append(after, Fix{Source: old.Source, Since: old.Since, Dated: old.Dated, Rules: old.Rules, Installed: true})
+		case i >= 0 && old.Dated && old.Rules < after[i].Rules: // Better rules have read the changelog again.
 		case i >= 0 && (stale || after[i].From == old.From) && old.Since.Before(after[i].Since):
 			after[i].Since = old.Since
 			after[i].Dated = old.Dated
+			after[i].Rules = old.Rules
 		}
 	}
 	slices.SortFunc(after, oldestFirst)
@@ -65,6 +69,7 @@ func withFix(list []Fix, fix Fix) []Fix {
 	if fix.Since.Before(list[i].Since) {
 		list[i].Since = fix.Since
 		list[i].Dated = fix.Dated
+		list[i].Rules = fix.Rules
 	}
 	list[i].Held = list[i].Held && fix.Held
 	list[i].Installed = false

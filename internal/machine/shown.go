@@ -17,6 +17,8 @@ type Shown struct {
 	Acknowledged bool `json:"acknowledged,omitempty"`
 	// ByHand is true if alsbot's command for this kind of item doesn't apply, as with a reboot of a host in os.never_reboot.
 	ByHand bool `json:"by_hand,omitempty"`
+	// RunsAlsbot is true if the reboot is left to a person because alsbot runs on the node.
+	RunsAlsbot bool `json:"runs_alsbot,omitempty"`
 	// Foreign is true if another cluster has drained the node, with steps that this cluster can't undo. Abandoned is true if that
 	// cluster no longer lists the node. Otherwise DrainedAs is the node's name there, if this cluster's viewers may read it.
 	Foreign   bool `json:"foreign,omitempty"`

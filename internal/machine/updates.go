@@ -87,7 +87,7 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 		list.sort(p, fixes)
 		if p.Security || len(fixes.CVEs) > 0 {
 			s.Left.Fixes = withFix(s.Left.Fixes, Fix{Source: changelog.NameOf(p.Span.Source), From: p.Span.From, Held: p.Held,
-				Since: cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read), Dated: !fixes.Since.IsZero()})
+				Since: cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read), Dated: !fixes.Since.IsZero(), Rules: fixes.Rules})
 		}
 	}
 	slices.SortFunc(s.Left.Fixes, oldestFirst)

@@ -56,6 +56,8 @@ type Cluster struct {
 	Unprotected []string `json:"-"`
 	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. A node with that ID must not be rebooted.
 	OwnBootID string `json:"own_boot_id,omitempty"`
+	// SystemdBootID counts like OwnBootID. The two differ if alsbot runs in a container.
+	SystemdBootID string `json:"systemd_boot_id,omitempty"`
 
 	// MaxAge limits the age of the last verified backup; 0 is no limit.
 	MaxAge time.Duration `json:"max_age,omitempty"`

@@ -75,6 +75,8 @@ type CVEReading struct {
 	// Nodes is left out in a cluster's row of a read on a group, which keeps only Counts.
 	Nodes  map[FixState][]string `json:"nodes,omitempty"`
 	Counts map[FixState]int      `json:"counts"`
+	// RunsIn has the source packages whose fix runs. Another package may have the same flaw, and no fix.
+	RunsIn []string `json:"runs_in,omitempty"`
 }
 
 // FixStates lists the states of a fix, the worst first.
@@ -103,6 +105,10 @@ func (r CVEReading) Sentences(nodes func(FixState) string) (sentences []string) 
 			sentences = append(sentences, prose.Capitalized(state.Clause(nodes(state))))
 		}
 	}
+	if len(r.RunsIn) > 0 && r.Counts[FixRuns] > 0 {
+		sentences[len(sentences)-1] += ", in " + prose.Series(r.RunsIn)
+		sentences = append(sentences, "Other packages may be affected too")
+	}
 	return sentences
 }
 
@@ -113,7 +119,7 @@ type FixState string
 const (
 	FixRuns      FixState = "runs"
 	FixInstalled FixState = "installed" // The fix is installed, and doesn't run yet.
-	FixUnsure    FixState = "unsure"    // The fix is installed, and older code runs that may lack it.
+	FixUnsure    FixState = "unsure"    // The fix is installed, and nothing proves that it runs.
 	FixWaiting   FixState = "waiting"
 	FixUnnamed   FixState = "unnamed" // No changelog names the ID, which doesn't mean that the node is safe.
 	FixUnknown   FixState = "unknown"

@@ -259,6 +259,17 @@ func (b *Bubble) ViewStore(read func(store.Tx) error) {
 	b.must(errors.Join(st.View(b.t.Context(), read), st.Close()))
 }
 
+// UpdateStore stops alsbot and changes its store, for example to give it a record of an earlier release.
+func (b *Bubble) UpdateStore(write func(store.Tx) error) {
+	b.t.Helper()
+	b.Stop()
+	cfg, err := b.load(b.config)
+	b.must(err)
+	st, err := app.OpenStore(cfg)
+	b.must(err)
+	b.must(errors.Join(st.Update(b.t.Context(), write), st.Close()))
+}
+
 // stopAndOpenStore stops alsbot, and returns its config and its store. The caller closes the store.
 func (b *Bubble) stopAndOpenStore() (*config.Config, store.Store) {
 	b.t.Helper()

@@ -12,6 +12,9 @@ import (
 // MaxCVEs is how many IDs are kept of one changelog. Six uploads of a kernel name about 3,500.
 const MaxCVEs = 10_000
 
+// Rules numbers the rules that choose a changelog's IDs and date. Raise it to correct the stored results, and the clocks that they set.
+const Rules = 1
+
 var cveForm = regexp.MustCompile(`^CVE-[0-9]{4}-[0-9]{4,9}$`)
 
 // ParseCVE returns a CVE ID in capitals. ok is false if the word is no such ID.
@@ -63,10 +66,14 @@ type Needs struct {
 // Fixes is what a span of a changelog names. The zero value stands for a changelog that isn't read yet.
 type Fixes struct {
 	CVEs []string `json:"cves,omitempty"` // CVEs has the IDs of the newest entries first.
-	// Since is the date of the oldest entry that names a CVE or is for a security suite. It is zero if there is no such entry.
+	// Since is the date of the oldest entry for the release's security suite. It is zero if there is no such entry.
 	Since time.Time `json:"since,omitzero"`
 	// Partial is true if the changelog may name more: it doesn't reach back to the installed version, or it is too long.
 	Partial bool `json:"partial,omitempty"`
+	// LacksIDs is true if an entry for the security suite names no CVE.
+	LacksIDs bool `json:"lacks_ids,omitempty"`
+	// Rules is the value of the constant Rules when the changelog was read.
+	Rules int `json:"rules,omitempty"`
 	// Unknown says, as a clause, why the changelog couldn't be read; "" if it could.
 	Unknown string `json:"unknown,omitempty"`
 	// Read is the time of the last attempt.
@@ -77,6 +84,9 @@ type Fixes struct {
 
 // IsKnown reports whether the changelog has been read.
 func (f Fixes) IsKnown() bool { return !f.Read.IsZero() && f.Unknown == "" }
+
+// IsOutdated reports whether the changelog was read by earlier rules. It counts until it has been read again.
+func (f Fixes) IsOutdated() bool { return f.IsKnown() && f.Rules < Rules }
 
 // IsConclusive reports whether the changelog tells if its update is a security update.
 func (f Fixes) IsConclusive() bool { return len(f.CVEs) > 0 || (f.IsKnown() && !f.Partial) }

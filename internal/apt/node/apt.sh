@@ -97,7 +97,7 @@ check_room() {
   {
     printf '%s\n' "$packages" | sed 's/^/have /'
     unlocked apt-cache show "$@" | grep -E '^(Package|Size|Installed-Size): '
-    for dir in /boot/ /usr/ /var/; do df -Pk "$dir" 2>/dev/null | sed -n "2s|^|df $dir |p"; done
+    for dir in /boot/ /usr/ /var/ "$own"; do df -Pk "$dir" 2>/dev/null | sed -n "2s|^|df $dir |p"; done
   } | awk -v download="$download" -v image="${image:-0}" -v initrd="${initrd:-0}" '
     $1 == "have" { have[$2] = 1 }
     $1 == "Package:" { new = !($2 in have); if ($2 ~ /^linux-image-/) kernel = 1 }
@@ -106,7 +106,7 @@ check_room() {
     $1 == "df" { free[$NF] = $6; need[$NF] += 1024 }
     $1 == "df" && $2 ~ /boot.$/ { need[$NF] += initrd + kernel * (image + initrd) }
     $1 == "df" && $2 ~ /usr.$/ { need[$NF] += added + largest }
-    $1 == "df" && $2 ~ /var.$/ { need[$NF] += fetched }
+    $1 == "df" && $2 ~ /apt$/ { need[$NF] += fetched }
     END {
       for (at in free) if (free[at] < need[at]) { printf "apt:problem full %s %d %d\n", at, free[at], need[at]; full = 1 }
       exit full

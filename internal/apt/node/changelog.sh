@@ -50,6 +50,21 @@ locate() {
     END { print (debian ? debian : folder ? folder : other ? other : listed ? "none" : "damaged") }'
 }
 
+# Prints "had ID" for each ID among the entries $1 that the installed changelog names too. Entries above the installed version
+# don't count, because the node may have got the update in the meantime.
+report_known_ids() {
+  for offered in $offers; do
+    installed=$(changelog_of "${offered%%[:=]*}") || continue
+    { printf '%s\n' "$1" -; entries '' '' <"$installed"; } | awk -v from="$from" -v old="$old" '
+      $0 == "-" { installed = 1 }
+      !installed && $1 == "apt:cve" { new[$2] = 1 }
+      installed && $1 == "apt:entry" && ($3 "" == from || $3 "" == old) { reached = 1 }
+      reached && $1 == "apt:cve" && ($2 in new) { print "apt:had", $2; delete new[$2] }'
+    return
+  done
+}
+
+offers=$*
 described=$(describe "$@")
 queue=$(printf '%s\n' "$described" | grep '^[0-9]')
 [ -n "$queue" ] || stop download
@@ -69,7 +84,9 @@ for attempt in 1 2 3 4; do
   found=$(locate "${package%%[:=]*}")
   case $found in
     file\ *)
-      dpkg-deb --fsys-tarfile "$deb" 2>/dev/null | tar -xO "${found#* }" 2>/dev/null | entries "$from" "$old"
+      new=$(dpkg-deb --fsys-tarfile "$deb" 2>/dev/null | tar -xO "${found#* }" 2>/dev/null | entries "$from" "$old")
+      printf '%s\n' "$new"
+      report_known_ids "$new"
       say end
       exit ;;
     link\ [a-z0-9]*)

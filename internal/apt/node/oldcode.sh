@@ -3,83 +3,40 @@
 #   exclude    the patterns of os.exclude
 #   only       if it isn't empty, only the files of these packages count
 #   restarted  the file with the units that alsbot has last restarted, until they are seen to run
+#   unpackers  the file with a line "UNIT DIRECTORY…" for each unit that alsbot has restarted only for the files of unpacked_in
 #   list_files  if it isn't empty, the answer also has a line "file PATH" for each replaced file that a service or process runs
-never='' exclude='' only='' list_files='' restarted=/var/run/alsbot-restarted
+never='' exclude='' only='' list_files='' restarted=/var/run/alsbot-restarted unpackers=/var/cache/alsbot/unpackers
 
-# Prints what the kernel says about each process, in lines that begin with PID/FILE. Only the directories in which packages install
-# programs count, because some programs unpack a library elsewhere and delete it. The pattern is expanded by root, for hidepid.
-list_processes() {
-  root sh -c 'cd /proc/ || exit
-    LC_ALL=C
-    export LC_ALL
-    grep -q . 1/maps || exit
-    grep -HE "^[^ ]+ ..x. [^/]*/(usr|opt|lib[^/]*|s?bin)/.* [(]deleted[)]$" [0-9]*/maps
-    find [0-9]*/exe [0-9]*/ns/pid -maxdepth 0 -printf "%p:%l\0" 2>/dev/null | tr "\n\0" "?\n"
-    grep -sH "" [0-9]*/comm [0-9]*/cgroup self/cgroup
-    grep -salE "^sshd[a-z-]*: [^ ]+(@| .priv)" [0-9]*/cmdline
-    echo complete' 2>&1
-}
-
-# Prints "KIND NAME…" for what runs old code. A unit's line is "unit NAME SELF PIDS PROGRAM", and SELF is 1 if this script runs in
-# the unit. A line "own NAME" comes first for each unit in which alsbot runs. Lines of the input that are paths are the wanted files.
+# Prints "KIND NAME…" for what runs old code. A unit's line is "unit NAME SELF PIDS PROGRAM FILE…", and SELF is 1 if this script runs
+# in the unit. The line has no files if one of them is a library of the system. A line "own NAME" comes first for each unit in which
+# alsbot runs. Lines of the input that are paths are the wanted files.
 group_processes() {
-  awk -v filtered="${only:+1}" -v list_files="$list_files" '
-    # A new version of a library has another number in its name, and /lib may be a link to /usr/lib.
-    function stem(path) {
-      sub(/ [(]deleted[)]$/, "", path); sub(/[.]dpkg-(new|tmp)$/, "", path); sub(/^\/usr/, "", path)
-      sub(/(-[0-9.]+)?[.]so([.].*)?$/, ".so", path)
-      return path
-    }
-    function replaced(path) { if (!filtered || (stem(path) in wanted)) old[pid] = old[pid] " " word(stem(path)) }
-    function unit_of(pid,   path, part, count, i) {
-      path = cgroup[pid]
-      if (top != "" && index(path, top "/") == 1) path = substr(path, length(top) + 1)
-      count = split(path, part, "/")
-      for (i = 2; i <= count; i++) if (part[i] !~ /[.]slice$/) return part[i]
-      return ""
-    }
-    function word(text) { gsub(/[^A-Za-z0-9._@:+\/-]/, "_", text); return text == "" ? "-" : text }
-    /^\// { wanted[stem($0)] = 1; next }
-    $0 == "complete" { complete = 1 }
-    /^grep: .*(Permission denied|not permitted)$/ { denied = 1 }
-    !/^([0-9]+|self)\// { next }
-    { pid = file = text = $0; sub(/\/.*/, "", pid); sub(/:.*/, "", file); sub(/^[^\/]*\//, "", file); sub(/^[^:]*:/, "", text) }
-    file == "maps" { sub(/^[^\/]*/, "", text); replaced(text) }
-    file == "exe" && text ~ /^\/(usr|opt|lib[^\/]*|s?bin)\/.* [(]deleted[)]$/ { replaced(text) }
-    file == "exe" { sub(/ [(]deleted[)]$/, "", text); program[pid] = text }
-    file == "ns/pid" { space[pid] = text }
-    file == "comm" { command[pid] = text }
-    file == "cmdline" { login[pid] = 1 }
-    file == "cgroup" && sub(/^0::/, "", text) { cgroup[pid] = text }
-    file == "cgroup" && sub(/^[0-9]+:name=systemd:/, "", text) { legacy[pid] = text }
+  awk -v filtered="${only:+1}" -v list_files="$list_files" "$read_processes"'
+    function replaced(path) { if (!filtered || (stem(path) in wanted)) old[pid] = old[pid] " " word(path) }
     END {
-      # A kernel may show both versions of cgroups, although systemd uses only one. That is the one in which it has its own scope.
-      if (cgroup[1] !~ /\/init[.]scope$/) for (pid in legacy) cgroup[pid] = legacy[pid]
       if (!complete || denied) print "unknown processes"
-      systemd = command[1] == "systemd"
-      top = cgroup[1]; sub(/\/(init[.]scope)?$/, "", top)
       own["alsbot.service"] = 1
       for (pid in command) if (command[pid] == "alsbot") own[unit_of(pid)] = 1
       for (unit in own) if (unit != "") print "own", unit
       for (pid in old) {
         if (!(pid in command)) continue
-        unit = systemd ? unit_of(pid) : ""
-        aside = containers + sessions
-        if (space[pid] != "" && space[pid] != space[1]) containers++
-        else if (unit ~ /^(docker|lxc|libpod|crio|cri-|kubepods|machine-)/ && unit !~ /[.]service$/) containers++
-        else if ((pid in login) || unit ~ /^(session-.*[.]scope|(user|sshd?)@.*)$/) sessions++
-        else if (unit ~ /getty/ && command[pid] != "agetty") sessions++
-        else if (!systemd) named["unmanaged " word(command[pid])] = 1
-        else if (pid == 1) print "manager systemd"
-        else if (unit !~ /[.]service$/) named["process " word(command[pid])] = 1
+        place = place_of(pid); unit = unit_of(pid)
+        if (place == "sessions" || place == "containers") { aside[place]++; continue }
+        if (place == "manager") print "manager systemd"
+        else if (place != "unit") named[place " " word(command[pid])] = 1
         else { pids[unit] = pids[unit] "," pid; sample[unit] = pid }
-        if (list_files && containers + sessions == aside) for (i = split(old[pid], paths, " "); i > 0; i--) files[paths[i]] = 1
+        for (i = split(old[pid], paths, " "); i > 0; i--) {
+          if (list_files) files[stem(paths[i])] = 1
+          if (!seen[unit, paths[i]]++) runs[unit] = runs[unit] " " paths[i]
+        }
       }
       for (file in files) if (++listed <= 200) print "file", file
-      for (unit in pids) print "unit", unit, (unit == unit_of("self")), pids[unit] ",", word(program[sample[unit]])
+      for (unit in pids) {
+        if (runs[unit] ~ / (\/usr)?\/lib\/[^\/ ]*-linux-/) runs[unit] = ""
+        print "unit", unit, (unit == unit_of("self")), pids[unit] ",", word(program[sample[unit]]) runs[unit]
+      }
       for (line in named) if (++lines <= 20) print line
-      if (sessions) print "sessions", sessions
-      if (containers) print "containers", containers
+      for (place in aside) print place, aside[place]
     }'
 }
 
@@ -140,13 +97,48 @@ of_excluded_package() {
   return 1
 }
 
-# Succeeds if a restart of the unit $1 could cut the node off, or end sessions, containers or virtual machines.
+# Succeeds if a restart of one of these units could cut the node off, or end sessions, containers or virtual machines.
 is_unsafe() {
-  # alsbot puts the patterns of baseline.Unsafe here.
-  case ${1%.service} in
-    UNSAFE_SERVICES) ;;
-    *) return 1 ;;
-  esac
+  for alias; do
+    # alsbot puts the patterns of baseline.Unsafe here. Only services count.
+    case ${alias%.service} in "$alias") ;; UNSAFE_SERVICES) return 0 ;; esac
+  done
+  return 1
+}
+
+# Succeeds if the unit that show_unit has read is a job, which a restart would end and begin again.
+is_job() {
+  case "$trigger " in *'.timer '*) return 0 ;; esac
+  [ "$type" = oneshot ] || [ "$transient" = yes ]
+}
+
+# Prints those of these units that run, and all that systemd would restart with them. A job at work adds the word "job".
+running_followers() {
+  met=' '
+  while [ $# != 0 ]; do
+    follower=$1
+    shift
+    case $met in *" $follower "*) continue ;; esac
+    met="$met$follower "
+    show_unit "$follower" || { echo "$follower"; continue; }
+    case $active in inactive | failed) continue ;; esac
+    echo $aliases
+    if [ "$substate" != exited ] && is_job; then echo job; fi
+    set -- "$@" $followers
+  done
+}
+
+# Prints the directories of these deleted files if a program may have unpacked them itself: nothing has taken their place, and no
+# package has a library or that file there. Such directories often have random names, so the result has patterns.
+unpacked_in() {
+  places=''
+  for file; do
+    if root test -e "$file" -o -e "${file%.so.*}.so"; then return 1; fi
+    place=$(echo "${file%/*}/" | sed -E 's,^/usr,,; s,(/te?mp/).*,\1,; s/[0-9]+/*/g')
+    [ -z "$(dpkg-query -S "*$place*.so*" "*$place$(basename "$file" .dpkg-new)" 2>/dev/null)" ] || return 1
+    places="$places $place"
+  done
+  [ -n "$places" ] && echo $(printf '%s\n' $places | sort -u)
 }
 
 # Prints what becomes of the unit $1. The other arguments are those of its line from group_processes.
@@ -156,12 +148,17 @@ judge_unit() {
   case $1 in ssh.service | sshd.service | cron.service | atd.service)
     case $3 in *",$main,"*) ;; *) echo sessions 1; return ;; esac ;;
   esac
+  if places=$(shift 4; unpacked_in "$@"); then
+    if root grep -qsxF -e "$1 $places" "$unpackers"; then echo futile "$1"; return; fi
+    echo unpacks "$1" "$places"
+  fi
   # systemd also restarts the units that require this one, or are part of it.
-  if listed $aliases $followers; then echo never "$1"
-  elif runs_alsbot "$1" $followers; then echo own "$1"
+  along=$(running_followers $followers)
+  if listed $aliases $followers $along; then echo never "$1"
+  elif runs_alsbot "$1" $followers $along; then echo own "$1"
   elif of_excluded_package "${fragment:--}" "$4"; then echo excluded "$1"
-  elif is_unsafe "$1" || [ -n "$refuses" ]; then echo reboot "$1"
-  elif [ "$type" = oneshot ] || [ "$transient" = yes ]; then echo job "$1"
+  elif is_unsafe $aliases $along || [ -n "$refuses" ]; then echo reboot "$1"
+  elif is_job || printf '%s\n' $along | grep -qx job; then echo job "$1"
   elif [ "$2" = 1 ] && [ "$kill_mode" != process ]; then echo reboot "$1"
   else echo restart "$1"; fi
 }
@@ -192,7 +189,7 @@ still_down() {
 
 # Reports the answer $1 of old_code to alsbot.
 report_old_code() {
-  printf '%s\n' "$1" | sed -n 's/^./apt:old &/p'
+  printf '%s\n' "$1" | sed -n '/^unpacks /d; s/^./apt:old &/p'
   for unit in $(still_down); do echo "apt:old down $unit"; done
   echo apt:old looked
 }

@@ -52,6 +52,7 @@ report_stale_sources() {
   owners=''
   [ $# = 0 ] || owners=$(dpkg-query -S "$@" 2>/dev/null | sed '/diversion /d; s/: .*//; s/,//g; s/:[^ ]*//g')
   case $reboot in 'yes packages '*) owners="$owners ${reboot#yes packages }" ;; esac
+  case $reboot in yes*) owners="$owners $(new_microcode)" ;; esac
   [ -n "$owners" ] || return 0
   printf '%s\n' "$packages" | awk -v owners=" $(echo $owners) " '
     { sub(/:.*/, "", $1) }
@@ -204,7 +205,12 @@ read_updates() {
   # A plan needs new lists, or people would approve versions that have left the archive.
   # A plan of the security updates has names only if it repeats one that has just refreshed them.
   case $mode,$* in security, | all,* | named,* | like,*) fresh=0 ;; *) fresh=600 ;; esac
-  failure=$(refresh $fresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
+  failure=$(refresh $fresh) || {
+    status=$?
+    say age "$(lists_age)"
+    [ $status != 75 ] || stop refreshing
+    stop refresh "$(printf '%s\n' "$failure" | head -n 1)"
+  }
   printf '%s\n' "$failure" | each unrefreshed
   say age "$(lists_age)"
   upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
@@ -221,6 +227,7 @@ read_updates() {
     printf '%s\n' "$sources" "$policy"
   } | read_policy) || stop simulation
   printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
+  printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9].*infra-legacy' && say esm-legacy
   sort_updates
   report_sources
   # The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.

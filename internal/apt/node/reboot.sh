@@ -10,9 +10,12 @@ split_kernel() {
   esac
 }
 
+# Prints the version of the package from which the running kernel was built. Only Debian's kernels know it.
+running_build() { uname -v | sed -n 's/.* Debian \([0-9][^ ]*\) .*/\1/p'; }
+
 # Prints the version of the package of the running kernel $1, if that is a newer build with the same name. Only Debian does that.
 newer_build() {
-  built=$(uname -v | sed -n 's/.* Debian \([0-9][^ ]*\) .*/\1/p')
+  built=$(running_build)
   [ -n "$built" ] || return 0
   for build in $(dpkg-query -W -f '${Version}\n' "linux-image-$1" "linux-image-$1-unsigned" 2>/dev/null); do
     if dpkg --compare-versions "$build" gt "$built"; then echo "$build"; return; fi
@@ -38,6 +41,23 @@ kernel_need() {
   if [ "$newest" = "$running" ]; then echo no; else echo yes kernel "$newest"; fi
 }
 
+in_container() { [ -e /run/systemd/container ] || [ -e /.dockerenv ] || [ -e /run/.containerenv ]; }
+
+# Succeeds if the node is neither a container nor a virtual machine.
+is_hardware() {
+  if in_container; then return 1; fi
+  if command -v systemd-detect-virt >/dev/null; then ! systemd-detect-virt -q; else ! grep -qw hypervisor /proc/cpuinfo; fi
+}
+
+# Prints the packages of microcode that were installed since the boot. A processor loads it only at a boot, and Debian's packages
+# don't ask for one. dpkg writes a package's list of files at each installation, and a removed package has no md5sums.
+new_microcode() {
+  for microcode in amd64-microcode intel-microcode; do
+    [ -e "/var/lib/dpkg/info/$microcode.md5sums" ] && is_hardware || continue
+    if [ "$(stat -c %Y "/var/lib/dpkg/info/$microcode.list")" -gt "$(sed -n 's/^btime //p' /proc/stat)" ]; then echo $microcode; fi
+  done
+}
+
 # Prints whether the node needs a reboot: yes, no or unknown, and the reason. $1 is the answer of old_code. Without a kernel to
 # compare, a missing reboot-required proves something only if a hook exists that would write it.
 reboot_need() {
@@ -51,7 +71,9 @@ reboot_need() {
     return
   fi
   # A container runs the kernel of its host, whatever its own /boot has.
-  if [ -e /run/systemd/container ] || [ -e /.dockerenv ] || [ -e /run/.containerenv ]; then answer=no; else answer=$(kernel_need); fi
+  if in_container; then answer=no; else answer=$(kernel_need); fi
+  unloaded=$(new_microcode)
+  if [ -n "$unloaded" ] && [ "${answer%% *}" != yes ]; then answer=$(echo yes packages $unloaded); fi
   if [ -z "$answer" ] && { [ -e /etc/kernel/postinst.d/unattended-upgrades ] || [ -e /etc/kernel/postinst.d/update-notifier ]; }; then
     answer=no
   fi

@@ -101,13 +101,22 @@ security_is_fresh() {
   return 1
 }
 
+# Succeeds if a full disk is why the update in $out has failed, and prints that. apt often blames a source or its signature instead.
+lacks_room() {
+  for dir in "$own" /tmp; do
+    df -Pk "$dir" | awk -v dir="$dir" 'NR == 2 && $2 > 0 && $4 < 256 { print dir ": No space left on device"; full = 1 } END { exit !full }' &&
+      return
+  done
+  cause=$(printf '%s\n' "$out" | grep -m 1 -oE 'No space left on device|Disk quota exceeded') && echo "$own: $cause"
+}
+
 # Refreshes alsbot's own lists, unless all were refreshed within $1 seconds. If it fails, it prints why. A source may fail as long
 # as a security source is fresh: it then prints "URL REASON" for each such source, and succeeds. apt's hooks are off, because they
-# would record the system's lists as fresh.
+# would record the system's lists as fresh. The status 75 means that another refresh hasn't ended.
 refresh() (
   prepare_lists || exit
   exec 9<"$own"
-  flock -w 200 9 || { echo 'another refresh is still running'; exit 1; }
+  flock -w 200 9 || exit 75
   if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ] && [ ! -e "$own/incomplete" ]; then exit 0; fi
   no_hooks=$(printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success)
   [ "$(cat "$own/apt.conf" 2>/dev/null)" = "$no_hooks" ] || printf '%s\n' "$no_hooks" | quietly tee "$own/apt.conf" || exit
@@ -116,6 +125,7 @@ refresh() (
     quietly touch "$own/refreshed"
     exit
   fi
+  if lacks_room; then exit 1; fi
   if failed=$(failed_sources) && security_is_fresh; then
     quietly touch "$own/incomplete" "$own/refreshed" || exit
     printf '%s\n' "$failed" | cut -d ' ' -f 2-

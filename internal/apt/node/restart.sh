@@ -5,7 +5,7 @@ never="$never${*:+ $*}"
 old=$(old_code)
 due=$(of_class restart "$old")
 units=$(printf '%s\n' "$due" | grep -vx systemd)
-down=''
+down='' started=''
 [ -n "$afresh" ] || down=$(still_down)
 
 # Prints "UNIT=PID" with the main process of each unit.
@@ -23,6 +23,13 @@ is_back() {
     inactive) [ -n "$trigger" ] || [ "$type" = dbus ] ;;
     *) return 1 ;;
   esac
+}
+
+# Records the restarted units that may have unpacked their deleted files themselves. If such files come back, the restart didn't help.
+note_unpackers() {
+  of_class unpacks "$old" | while read -r unit places; do
+    case $started in *" $unit="*) echo "$unit $places" | root tee -a "$unpackers" >/dev/null ;; esac
+  done
 }
 
 if [ -n "$units" ]; then
@@ -43,6 +50,7 @@ if [ -n "$due" ]; then
   for unit in $units; do
     is_back "$unit" || down="$down $unit"
   done
+  note_unpackers
   old=$(old_code)
 fi
 remaining=$(of_class restart "$old")

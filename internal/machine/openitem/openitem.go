@@ -55,14 +55,14 @@ func (l List) Statements() []Statement {
 		kind                   machine.Kind
 		run, services          string
 		atWork, byHand, futile bool
-		unread                 bool
+		unread, runsAlsbot     bool
 		remedy                 machine.Remedy
 	}
 	var order []sameness
 	groups := map[sameness][]machine.Shown{}
 	for _, item := range l.sorted() {
 		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
-			services: prose.JoinAll(item.Blockers)}
+			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot}
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
@@ -240,7 +240,11 @@ func (l List) word(items []machine.Shown) Statement {
 			next("Check which kernel the boot loader starts. Afterwards", onCluster("os", "status"))
 		case first.ByHand:
 			s.Label = "needs a reboot by hand"
-			s.Text += " (os.never_reboot leaves that to you)"
+			why := "os.never_reboot leaves that to you"
+			if first.RunsAlsbot {
+				why = "alsbot runs there, and leaves that to you"
+			}
+			s.Text += " (" + why + ")"
 			next("After you have rebooted "+nodes, onCluster("os", "status"))
 		case len(first.Blockers) > 0:
 			s.Label = "reboot left out"

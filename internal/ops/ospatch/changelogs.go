@@ -88,8 +88,8 @@ func (n node) withChangelogs(c model.Cluster) node {
 			n.notePending(*u)
 		}
 		if u.Security {
-			n.fixes.Waiting = append(n.fixes.Waiting,
-				machine.Fix{Source: n.sourceOf(u.Package), Since: fixes.Since, From: n.SpanOf(u.Package).From, Held: u.Held != ""})
+			n.fixes.Waiting = append(n.fixes.Waiting, machine.Fix{Source: n.sourceOf(u.Package), Since: fixes.Since, Rules: fixes.Rules,
+				From: n.SpanOf(u.Package).From, Held: u.Held != ""})
 		}
 	}
 	n.clocks = machine.Clocks(c.History.Clocks[c.StepNode(n.listedName)], n.fixes, c.PlannedAt())

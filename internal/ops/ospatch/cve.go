@@ -5,6 +5,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/apt/changelog"
+	"alsbot/internal/apt/evidence"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
@@ -38,61 +39,73 @@ func searchSteps(r model.Request, c model.Cluster, names []string) ([]model.Step
 
 // fixAnswer is what a node says about a CVE.
 type fixAnswer struct {
-	state  model.FixState
-	reason string // reason names the package, or says why the answer is unknown.
-	held   bool   // held is true if the fix is waiting, and `os patch` wouldn't install it.
+	evidence.Finding
+	node node
+	// reasons names the packages, or says why the answer is unknown.
+	reasons []string
+	// sources has the installed packages whose fix has this state.
+	sources []string
+	held    bool // held is true if the fix is waiting, and `os patch` wouldn't install it.
+}
+
+func isWorse(a, b model.FixState) bool {
+	return slices.Index(model.FixStates, a) < slices.Index(model.FixStates, b)
 }
 
 // answerOf judges a node by the changelogs of its updates, and by those of its installed packages. The worst answer counts.
 func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
+	plain := func(state model.FixState, reason string) fixAnswer {
+		return fixAnswer{Finding: evidence.Finding{State: state}, node: n, reasons: []string{reason}}
+	}
 	for _, u := range n.Updates {
 		if slices.Contains(n.fixesOf(c, u.Package).CVEs, id) {
-			reason := n.sourceOf(u.Package) + " " + u.Version
-			if u.Held != "" {
-				reason += " is held back: " + u.Held
+			answer := plain(model.FixWaiting, n.sourceOf(u.Package)+" "+u.Version)
+			if answer.held = u.Held != ""; answer.held {
+				answer.reasons[0] += " is held back: " + u.Held
 			}
-			return fixAnswer{state: model.FixWaiting, reason: reason, held: u.Held != ""}
+			return answer
 		}
 	}
 	if !n.Described || !search.Whole {
-		return fixAnswer{state: model.FixUnknown, reason: "the installed changelogs couldn't be searched"}
+		return plain(model.FixUnknown, "the installed changelogs couldn't be searched")
 	}
-	if answer, named := installedAnswer(n, search.Hits); named {
-		return answer
-	}
-	unread := unreadSources(c, []node{n}, func(u apt.Update) bool { return u.Held == "" || u.Security })
-	switch {
+	answer := installedAnswer(n, search)
+	switch unread := mayHaveFix(c, n, answer.sources); {
+	case isWorse(answer.State, model.FixUnknown):
 	case isUnknown(n):
-		return fixAnswer{state: model.FixUnknown, reason: "the updates couldn't be read"}
+		return plain(model.FixUnknown, "the updates couldn't be read")
 	case len(unread) > 0:
-		return fixAnswer{state: model.FixUnknown, reason: "the changelog of the update of " + prose.UpToThree(unread) + " isn't read"}
+		return plain(model.FixUnknown, "the changelog of the update of "+prose.UpToThree(unread)+" isn't read")
 	case search.Searched == 0:
-		return fixAnswer{state: model.FixUnknown, reason: "no installed package has a changelog"}
+		return plain(model.FixUnknown, "no installed package has a changelog")
 	}
-	return fixAnswer{state: model.FixUnnamed}
+	return answer
 }
 
-// installedAnswer returns the worst answer of the installed packages that name an ID. named is false if there are none.
-func installedAnswer(n node, hits []apt.Hit) (worst fixAnswer, named bool) {
-	kernelHasIt := slices.ContainsFunc(hits, func(h apt.Hit) bool { return h.Place == apt.RunningKernel || h.Place == apt.RebuiltKernel })
-	for _, hit := range hits {
-		answer := fixAnswer{state: model.FixRuns, reason: hit.Source + " " + hit.Version}
-		stale := hit.Place == apt.RebuiltKernel || hit.Place == "" && slices.Contains(n.StaleSources(), hit.Source)
-		switch {
-		case hit.Place == apt.IdleKernel && kernelHasIt:
-			continue
-		case hit.Place == apt.IdleKernel, stale && hit.Newest:
-			answer.state = model.FixInstalled
-		// The code that still runs is older than the installed version, and nothing says whether it is older than the fix.
-		case stale, hit.Place == "" && n.OldCode.Unknown != "":
-			answer.state = model.FixUnsure
+// mayHaveFix returns the sources whose updates may have a fix, or a second one, in a changelog that isn't read. fixed has the installed
+// sources that name the ID. Once there are such sources, another package that never has a changelog leaves no doubt.
+func mayHaveFix(c model.Cluster, n node, fixed []string) []string {
+	return unreadSources(c, []node{n}, func(u apt.Update) bool {
+		fixes := n.fixesOf(c, u.Package)
+		counts := len(fixed) == 0 || fixes.Read.IsZero() || fixes.Failures > 0
+		return slices.Contains(fixed, n.sourceOf(u.Package)) || counts && (u.Held == "" || u.Security)
+	})
+}
+
+// installedAnswer returns the worst answer of the installed packages that name an ID.
+func installedAnswer(n node, search apt.Search) fixAnswer {
+	worst := fixAnswer{Finding: evidence.Finding{State: model.FixUnnamed}, node: n}
+	for i, hit := range search.Hits {
+		found := evidence.Judge(hit, search, n.StaleSources())
+		if i == 0 || isWorse(found.State, worst.State) {
+			worst = fixAnswer{Finding: found, node: n}
 		}
-		if !named || slices.Index(model.FixStates, answer.state) < slices.Index(model.FixStates, worst.state) {
-			worst = answer
+		if found.State == worst.State {
+			worst.sources = append(worst.sources, hit.Source)
+			worst.reasons = append(worst.reasons, hit.Source+" "+hit.Version)
 		}
-		named = true
 	}
-	return worst, named
+	return worst
 }
 
 // cveStatus puts the answer for each node into a verdict. It returns the summary's sentences, and the rows of the table.
@@ -100,48 +113,45 @@ func cveStatus(v *model.Verdict, r model.Request, c model.Cluster, nodes []node,
 	id, _ := changelog.ParseCVE(r.Arg(0))
 	searches := resultsOf(rs, stepSearch)
 	reading := &model.CVEReading{ID: id, Nodes: map[model.FixState][]string{}, Counts: map[model.FixState]int{}}
-	var reasons, without groups
-	var waitsForPatch bool
+	answers := map[model.FixState][]fixAnswer{}
+	var reasons, causes, without groups
 	for _, n := range nodes {
 		search := apt.ReadSearch(searches[c.StepNode(n.listedName)])
 		answer := answerOf(c, n, search, id)
-		cell := fixCells[answer.state]
-		rows = append(rows, []string{n.name(), cell})
-		reading.Nodes[answer.state] = append(reading.Nodes[answer.state], n.name())
-		reading.Counts[answer.state]++
-		if answer.reason != "" {
-			reasons.add(cell+": "+answer.reason, n.name())
+		answers[answer.State] = append(answers[answer.State], answer)
+		rows = append(rows, []string{n.name(), fixCells[answer.State]})
+		reading.Nodes[answer.State] = append(reading.Nodes[answer.State], n.name())
+		reading.Counts[answer.State]++
+		for _, reason := range prose.Unique(answer.reasons) {
+			reasons.add(fixCells[answer.State]+": "+reason, n.name())
 		}
-		if answer.state == model.FixUnnamed && len(search.Without) > 0 {
+		switch {
+		case answer.Cause != evidence.None:
+			causes.add(answer.causeClause(), n.name())
+		case answer.State == model.FixRuns:
+			reading.RunsIn = prose.Unique(append(reading.RunsIn, answer.sources...))
+		case answer.State == model.FixUnnamed && len(search.Without) > 0:
 			without.add(prose.List(search.Without), n.name())
 		}
-		waitsForPatch = waitsForPatch || answer.state == model.FixWaiting && !answer.held
 	}
 	found = reading.Sentences(func(state model.FixState) string { return prose.NameOrCount(reading.Nodes[state], "node") })
-	// A release without support may never get the fix. That matters only where no fix is in sight.
-	if ended := endedClause(c, nodes); ended != "" && reading.Counts[model.FixUnnamed] > 0 {
-		found = append(found, ended)
+	v.Report = prose.Table(rows) + reasons.section("Packages", len(nodes)) + without.section("Installed without a changelog", len(nodes))
+	if behind := slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure]); len(behind) > 0 {
+		first := behind[0].causeClause()
+		found = append(found, "On "+prose.NameOrCount(causes.nodes[first], "node")+", "+first)
+	}
+	if len(causes.texts) > 1 {
+		v.Report += causes.section("What the fix waits for", len(nodes))
 	}
 	v.Data.CVE = reading
-	v.Concern = len(reading.Nodes[model.FixRuns]) < len(nodes)
-	v.Report = prose.Table(rows) + reasons.section("Packages", len(nodes)) + without.section("Installed without a changelog", len(nodes))
-	v.Next = cveAdvice(r, c, reading, waitsForPatch)
-	return found, rows
+	v.Concern = reading.Counts[model.FixRuns] < len(nodes)
+	v.Next = cveAdvice(r, c, id, answers)
+	return append(found, unnamedClauses(c, nodesOf(answers[model.FixUnnamed]))...), rows
 }
 
-// cveAdvice says what to do about the worst answer.
-func cveAdvice(r model.Request, c model.Cluster, reading *model.CVEReading, waitsForPatch bool) model.Advice {
-	has := func(state model.FixState) bool { return len(reading.Nodes[state]) > 0 }
-	switch {
-	case waitsForPatch:
-		return model.Offer("To install, type %s.", command(r, c, "os", "patch"))
-	case has(model.FixWaiting), has(model.FixInstalled), has(model.FixUnsure):
-		return model.Offer("To see what the fix waits for, type %s.", command(r, c, "os", "status"))
-	case has(model.FixUnknown):
-		return model.Offer("To ask again, type %s.", command(r, c, "os", "status", reading.ID))
-	case has(model.FixUnnamed):
-		return model.Advise("The fix may not be released yet, or a changelog may leave the ID out. " +
-			"Check your distribution's security tracker.")
+func nodesOf(answers []fixAnswer) (nodes []node) {
+	for _, answer := range answers {
+		nodes = append(nodes, answer.node)
 	}
-	return model.Advice{}
+	return nodes
 }

@@ -211,8 +211,7 @@ func remarkOnInstalls(v *model.Verdict, w work, nodes []node) {
 func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched []node, rebooted []string) {
 	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.listedName) })
 	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {
-		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot",
-			model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, patched))
 	}
 	if text, fix := undecided(r, c, patched); text != "" {
 		v.AddRemark(text, fix)

@@ -246,6 +246,9 @@ func oldCodeList(c model.Cluster, nodes []node) string {
 		for _, s := range n.OldCode.Stale {
 			old.add(strings.TrimSuffix(s.Name+": "+whyOld(c, s.Class), ": "), n.name())
 		}
+		for _, service := range n.OldCode.Futile {
+			old.add(service+" deletes a library of its own, so a restart didn't help and isn't repeated", n.name())
+		}
 		if n.OldCode.Sessions > 0 {
 			old.add(processes(n.OldCode.Sessions)+" of logins and their jobs, which alsbot leaves alone", n.name())
 		}

@@ -107,10 +107,34 @@ func idleStep(c model.Cluster, name string) model.Step {
 // undecided says which nodes can't tell whether they need a reboot; "" if all can.
 func undecided(r model.Request, c model.Cluster, nodes []node) (text string, fix model.Advice) {
 	// A node that wasn't read at all is reported for that, and not here.
-	names := namesOf(nodes, func(n node) bool { return n.Described && n.Reboot == model.RebootUnknown })
+	isUndecided := func(n node) bool { return n.Described && n.Reboot == model.RebootUnknown }
+	names := namesOf(nodes, isUndecided)
 	if len(names) == 0 {
 		return "", fix
 	}
 	return "It is unknown whether " + prose.NameOrCount(names, "node") + agree(names, " needs", " need") + " a reboot",
-		model.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all"))
+		byHand(c, nodes, isUndecided).Or(model.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all")))
+}
+
+// rebootAdvice says how to reboot those of some nodes that need it.
+func rebootAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
+	return byHand(c, nodes, needsReboot).Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+}
+
+// rebootAnyway says how to reboot a node that doesn't ask for it.
+func rebootAnyway(c model.Cluster, n node) model.Advice {
+	return byHand(c, []node{n}, func(node) bool { return true }).
+		Or(model.Advise("To be sure, type %s.", c.Command("os", "reboot", "--all", "--"+model.FlagNode, n.listedName)))
+}
+
+// byHand advises a reboot by hand if alsbot may reboot none of the nodes that are due. Otherwise it returns no advice.
+func byHand(c model.Cluster, nodes []node, isDue func(node) bool) model.Advice {
+	if slices.ContainsFunc(nodes, func(n node) bool { return isDue(n) && roll.MayReboot(c, n.listedName, n.BootID) }) {
+		return model.Advice{}
+	}
+	names := namesOf(nodes, isDue)
+	if len(names) == 1 {
+		return model.Advise("Reboot %s by hand, because %s.", names[0], roll.WhySpared(c, nodes[slices.IndexFunc(nodes, isDue)].listedName))
+	}
+	return model.Advise("Reboot %s by hand, because alsbot must not reboot them.", prose.NameOrCount(names, "node"))
 }

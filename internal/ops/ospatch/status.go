@@ -174,7 +174,7 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []stri
 
 // waiting says in sentences what is waiting on the nodes that could be read, and what to do first.
 func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, next model.Advice) {
-	security, on := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held == "" })
+	security, on := updateNames(nodes, isInstallableFix)
 	held, _ := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held != "" })
 	other, _ := updateNames(nodes, isOther)
 	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !inDoubt(n) && !n.Release.Ended(c.PlannedAt()) })
@@ -200,7 +200,7 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 	}
 	if names := namesOf(nodes, needsReboot); len(names) > 0 {
 		found = append(found, prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot")
-		next = next.Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+		next = next.Or(rebootAdvice(r, c, nodes))
 	}
 	return found, next
 }

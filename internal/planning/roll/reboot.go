@@ -62,13 +62,13 @@ func Spared(c model.Cluster, rs model.Results, node string) string {
 	if MayReboot(c, node, bootID(c, rs, node)) {
 		return ""
 	}
-	return whySpared(c, node)
+	return WhySpared(c, node)
 }
 
 // MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
 func MayReboot(c model.Cluster, node, id string) bool {
 	// A node with the boot ID of the alsbot host is that host. An unknown ID is no reason to spare a node.
-	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID)
+	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID && id != c.SystemdBootID)
 }
 
 // neverReboots reports whether os.never_reboot lists a node, on ALS under any of its addresses.
@@ -78,7 +78,8 @@ func neverReboots(c model.Cluster, node string) bool {
 	})
 }
 
-func whySpared(c model.Cluster, node string) string {
+// WhySpared says, as a clause, why MayReboot is false for a node.
+func WhySpared(c model.Cluster, node string) string {
 	if neverReboots(c, node) {
 		return "os.never_reboot lists it"
 	}
@@ -143,7 +144,7 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 		return []string{nodeList(nodes) + " need a reboot by hand, because alsbot must not reboot them."}
 	}
 	for _, node := range nodes {
-		sentences = append(sentences, model.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
+		sentences = append(sentences, model.NodeName(node)+" needs a reboot by hand, because "+WhySpared(c, node)+".")
 	}
 	return sentences
 }

@@ -151,6 +151,7 @@ func fixesOf(r runs.Run) string {
 			continue
 		}
 		all.ID = m.Verdict.Data.CVE.ID
+		all.RunsIn = prose.Unique(append(all.RunsIn, m.Verdict.Data.CVE.RunsIn...))
 		for state, count := range m.Verdict.Data.CVE.Counts {
 			all.Counts[state] += count
 		}

@@ -74,7 +74,7 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 	for _, order := range needs.Orders {
 		known := c.History.Changelogs[order.Span]
 		mayPass := known.Failures > 0 && (needs.Wait || time.Since(known.Read) > retryAfter)
-		if known.Read.IsZero() || mayPass {
+		if known.Read.IsZero() || mayPass || known.IsOutdated() && known.Failures == 0 {
 			started = append(started, l.order(order, *c, known.Failures))
 		}
 	}
@@ -179,7 +179,7 @@ func (l *Library) read(ctx context.Context, d *download) error {
 		return err
 	})
 	// Another download of the span may have ended between the caller's look at the store and its order.
-	if err != nil || !stored.Read.IsZero() && stored.Failures == 0 {
+	if err != nil || !stored.Read.IsZero() && stored.Failures == 0 && !stored.IsOutdated() {
 		return err
 	}
 	step := stepRead.Probe(d.node(), apt.ChangelogCommand(d.order)).Tolerated().WithLimit(downloadLimit)
@@ -192,6 +192,10 @@ func (l *Library) read(ctx context.Context, d *download) error {
 		fixes.Failures += d.failures
 		l.log.Info("a changelog couldn't be read", "source", d.order.Source, "cluster", d.cluster.Name, "node", d.node(),
 			"why", fixes.Unknown)
+		if stored.IsOutdated() { // An outdated result is better than none.
+			stored.Read, stored.Failures = fixes.Read, fixes.Failures
+			fixes = stored
+		}
 	}
 	return l.store.Update(ctx, func(tx store.Tx) error { return changelogstore.Put(tx, d.order.Span, fixes) })
 }

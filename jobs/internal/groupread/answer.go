@@ -134,7 +134,7 @@ func (a answer) row() *model.Verdict {
 	d.OS = nil // It has an entry for each node.
 	if d.CVE != nil {
 		hasFigures = namesEachNode(*d.CVE) && len(v.Summary) <= maxRow
-		d.CVE = &model.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts}
+		d.CVE = &model.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts, RunsIn: d.CVE.RunsIn}
 	}
 	row := &model.Verdict{Outcome: model.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
 		Data: d, Whole: true}

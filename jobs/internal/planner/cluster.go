@@ -11,6 +11,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/planning/configured"
@@ -41,7 +42,8 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
-		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c), OwnBootID: ownBootID(),
+		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c),
+		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),
 		Unattended: r.Sequence != nil && r.Sequence.Unattended,
 	}
 	if c.IsHosts() {

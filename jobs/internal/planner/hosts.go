@@ -3,10 +3,7 @@ package planner
 import (
 	"context"
 	"net"
-	"os"
 	"slices"
-	"strings"
-	"sync"
 
 	"alsbot/config"
 	"alsbot/internal/model"
@@ -76,12 +73,6 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, pla
 		plan.Findings[0].Fix = offer.And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
 	}
 }
-
-// ownBootID returns the boot ID of the alsbot host, or "" on a system that has none.
-var ownBootID = sync.OnceValue(func() string {
-	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // Only Linux has the file, and only Linux can be a node.
-	return strings.TrimSpace(string(id))
-})
 
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
 func RequireOperation(op model.Operation, c config.Cluster) error {

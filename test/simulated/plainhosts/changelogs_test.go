@@ -10,11 +10,14 @@ import (
 	"time"
 
 	"alsbot/executor"
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/apt/changelogstore"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
+	"alsbot/store"
 )
 
 const day = 24 * time.Hour
@@ -69,7 +72,7 @@ func TestAChangelogIsReadOnceAndDelaysNoRead(t *testing.T) {
 		b.Sleep(10 * time.Minute)
 		b.Stop()
 		b.Start()
-		ends(t, b, "os status", runs.Succeeded, "1 security update is waiting on .*name 2 CVEs. The fix for openssl has waited 12 days")
+		ends(t, b, "os status", runs.Succeeded, "1 security update is waiting on .*name 2 CVEs")
 		ends(t, b, "os status openssl", runs.Succeeded, "CVE-2026-1234 CVE-2026-1235")
 		if n := slow.downloads.Load(); n != 1 {
 			t.Errorf("three hosts and three reads have made %d downloads", n)
@@ -94,7 +97,7 @@ func TestAChangelogThatComesAfterTheRequestChangesNoPlan(t *testing.T) {
 		matches(t, screens(t, b)["clusters"], "1 security update missing")
 
 		id = b.Say(scene.Ann, "os patch").Run
-		b.See(`Install openssl on @web.*openssl → 2 · waited 12 days · 2 CVEs: CVE-2026-1234, CVE-2026-1235`)
+		b.See(`Install openssl on @web.*openssl → 2 · first seen under a day ago · 2 CVEs: CVE-2026-1234, CVE-2026-1235`)
 		matches(t, b.Run(id).Plan.Whole(),
 			`Changelogs\n - openssl 2 \(openssl\): the changelog names 2 CVEs\n +CVE-2026-1234 CVE-2026-1235`)
 	})
@@ -121,14 +124,15 @@ func TestAFixIsLateUntilItRuns(t *testing.T) {
 	options := onlyHosts(noApproval + "watch: {every: 0}")
 	options.Config.Cluster = "os: {never_restart: [nginx]}"
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
-		offer(t, b, openssl)
+		newer := openssl
+		newer.Security = true
+		offer(t, b, newer)
 		ends(t, b, "os status CVE-2026-1234", runs.Succeeded, "the fix is waiting on web1, web2 and web3")
 		daily := screens(t, b)["daily"]
 		matches(t, daily, `@web: openssl has waited 12 days on web1, web2 and web3 · 3 hosts healthy`)
 		lacks(t, daily, "the limit is")
 
 		b.Sleep(4 * day)
-		newer := openssl
 		newer.Candidate = "3"
 		newer.Waited = 0
 		offer(t, b, newer)
@@ -165,7 +169,7 @@ func TestAFixIsLateUntilItRuns(t *testing.T) {
 
 func TestAnIDThatNoChangelogNamesIsNotGreen(t *testing.T) {
 	bubble.Test(t, onlyHosts(""), func(t *testing.T, b *bubble.Bubble) {
-		offer(t, b, openssl)
+		offer(t, b, openssl, node.Package{Name: "exim4", Installed: "1", Candidate: "2", Security: true})
 		if err := b.Web.Fault("apt", "offline"); err != nil {
 			t.Fatal(err)
 		}
@@ -174,9 +178,46 @@ func TestAnIDThatNoChangelogNamesIsNotGreen(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := ends(t, b, "os status CVE-2026-9999", runs.Succeeded, "no changelog names this ID on web1, web2 and web3")
+		matches(t, r.Verdict.Summary+r.Next.Text, "2 security updates are waiting.*without an ID for exim4.*os patch")
 		if text := r.Verdict.Summary + r.Verdict.Report + r.Next.Text; !r.Verdict.Concern || strings.Contains(text, "affected") {
 			t.Errorf("the answer reassures: %s", text)
 		}
+	})
+}
+
+func TestAFixIsUnknownWhileASecondOneMayWait(t *testing.T) {
+	sweep.Slow(t)
+	bubble.Test(t, (&mirror{takes: time.Hour}).before(onlyHosts("")), func(t *testing.T, b *bubble.Bubble) {
+		installed := openssl
+		installed.Installed = installed.Candidate
+		offer(t, b, installed)
+		if err := b.Web.Fault("apt@web1", "offline"); err != nil {
+			t.Fatal(err)
+		}
+		ends(t, b, "os status CVE-2026-1234", runs.Failed, "the answer is unknown on web1. The fix runs on web2 and web3, in openssl")
+
+		offer(t, b, installed, node.Package{Name: "libssl3", Source: "openssl", Installed: "2", Candidate: "3"})
+		if r := ends(t, b, "os status CVE-2026-1234 --node web2", runs.Succeeded, "the answer is unknown on web2"); !r.Verdict.Concern {
+			t.Error("an unknown answer is no concern")
+		}
+	})
+}
+
+func TestAnAgeThatAnEarlierReleaseHasStoredIsCorrected(t *testing.T) {
+	sweep.Slow(t)
+	bubble.Test(t, (&mirror{takes: 5 * time.Minute}).before(onlyHosts("")), func(t *testing.T, b *bubble.Bubble) {
+		offer(t, b, node.Package{Name: "rsync", Installed: "1", Candidate: "1"})
+		release := ends(t, b, "os status", runs.Succeeded, "").Verdict.Data.OS.Nodes[0].Release
+		b.UpdateStore(func(tx store.Tx) error {
+			return changelogstore.Put(tx, changelog.Span{Release: release, Source: "rsync", From: "1", To: "2"},
+				changelog.Fixes{CVEs: openssl.CVEs, Since: time.Now().Add(-713 * day), Read: time.Now()})
+		})
+		b.Start()
+		offer(t, b, node.Package{Name: "rsync", Installed: "1", Candidate: "2", Security: true, Waited: 53})
+		ends(t, b, "os status", runs.Succeeded, "waited 713 days")
+		b.Sleep(10 * time.Minute)
+		ends(t, b, "os status", runs.Succeeded, "waited 53 days")
+		matches(t, screens(t, b)["daily"], "waited 53 days")
 	})
 }
 

@@ -14,7 +14,7 @@ func TestAnUpdateThatNamesACVEIsASecurityUpdate(t *testing.T) {
 	s.Install(hostbed.Package{Name: "calm", Version: "1"}, hostbed.Package{Name: "bare", Version: "1"})
 	first := func(name string) string { return hostbed.Entry(name, "1", hostbed.Main, 300, "First release.") }
 	fixed := app("2")
-	fixed.Changelog = hostbed.Entry("app", "2", hostbed.Updates, 16, "Fix CVE-2026-1234.") + first("app")
+	fixed.Changelog = hostbed.Entry("app", "2", hostbed.Security, 16, "Fix CVE-2026-1234.") + first("app")
 	s.Publish(hostbed.Updates, fixed, hostbed.Package{Name: "bare", Version: "2"},
 		hostbed.Package{Name: "calm", Version: "2", Changelog: hostbed.Entry("calm", "2", hostbed.Updates, 3, "Tidy up.") + first("calm")})
 

@@ -134,3 +134,44 @@ func TestWithoutARebootOnlyLogindKeepsAnOldOpenSSL(t *testing.T) {
 	s.rebooted()
 	s.runsOldCode(s.web1, "systemd-logind.service") // The list lacks init.scope, since systemd has executed itself again.
 }
+
+func TestJobsAndUnsafeServicesAreNotRestartedThroughOthers(t *testing.T) {
+	s := newPlainSite(t, 1, brief)
+	for _, name := range []string{"nightly", "xrdp", "bacula-fd", "volumes", "cloud-sql-proxy"} {
+		s.serve(name)
+	}
+	const idle = "\n[Service]\nExecStart=/bin/sleep infinity\n"
+	s.web1.Write("/etc/systemd/system/nightly.timer", "[Timer]\nOnActiveSec=1d\n")
+	s.web1.Write("/etc/systemd/system/plugin.service", "[Unit]\nRequires=volumes.service"+idle)
+	s.web1.Write("/etc/systemd/system/docker.service", "[Unit]\nRequires=plugin.service"+idle)
+	s.web1.Write("/etc/systemd/system/podman.service", "[Unit]\nRequires=cloud-sql-proxy.service"+idle+"[Install]\nWantedBy=default.target\n")
+	s.web1.Run("systemctl enable podman; systemctl start nightly.timer docker")
+	spared := []string{"nightly", "xrdp", "bacula-fd", "volumes", "docker"}
+	before := starts(s.web1, spared...)
+	s.Publish(hostbed.Security, s.library("2"))
+
+	s.warns(s.patch("os patch --no-reboot"), "restarted cloud-sql-proxy on web1", "needs a reboot")
+
+	s.happened("web1 cloud-sql-proxy")
+	if after := starts(s.web1, spared...); after != before {
+		t.Errorf("the units were\n%s\nand are now\n%s", before, after)
+	}
+}
+
+// Tomcat unpacks a library under a random name, loads it and deletes it.
+func TestARestartThatDidNotHelpIsNotRepeated(t *testing.T) {
+	s := newPlainSite(t, 1, brief)
+	s.web1.Write("/opt/tomcat/start", "#!/bin/sh\nfile=$(mktemp /opt/tomcat/temp/jnaXXXXXX.so)\ncp "+libraryFile+" $file\n"+
+		`LD_PRELOAD="$LD_PRELOAD $file" exec perl -e '$0 = "sleep" if unlink $ARGV[0]; sleep' $file`)
+	s.web1.Run("install -d -o nobody /opt/tomcat/temp")
+	s.serve("tomcat", "ExecStart=", "ExecStart=/opt/tomcat/start")
+
+	s.green(s.patch("os patch"), "restarted tomcat")
+	s.ask("os patch")
+	s.green(s.ask("os status"))
+	s.happened("web1 tomcat")
+
+	s.Publish(hostbed.Security, s.library("2"))
+	s.green(s.patch("os patch"), "restarted tomcat")
+	s.happened("web1 tomcat, web1 tomcat")
+}

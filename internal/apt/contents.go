@@ -1,0 +1,78 @@
+package apt
+
+import (
+	"slices"
+	"strings"
+)
+
+// This file says how the files of a package get into a running program.
+
+// Language is a language whose modules are read and not mapped, so that /proc doesn't show their old versions.
+type Language struct {
+	endings []string
+	// programs and libraries have the beginnings of the file names of its interpreters.
+	programs, libraries []string
+}
+
+func language(endings, programs, libraries string) *Language {
+	return &Language{strings.Fields(endings), strings.Fields(programs), strings.Fields(libraries)}
+}
+
+var languages = []*Language{
+	language(".py .pyc .whl", "python pypy uwsgi", "libpython libpypy"),
+	language(".pm .pl", "perl", "libperl"),
+	language(".rb", "ruby", "libruby"),
+	language(".php .phar", "php", "libphp"),
+	language(".jar .war", "java jsvc", "libjvm"),
+	language(".js .mjs .cjs", "node", "libnode"),
+	language(".lua", "lua", "liblua"),
+	language(".beam .ez", "beam escript", ""),
+	language(".tcl", "tclsh", "libtcl"),
+}
+
+// embeddedInterpreters returns a regular expression for the beginnings of the libraries that are interpreters.
+func embeddedInterpreters() string {
+	var all []string
+	for _, l := range languages {
+		all = append(all, l.libraries...)
+	}
+	return strings.Join(all, "|")
+}
+
+func (l *Language) isInterpreter(file string) bool {
+	begins := func(name string) bool { return strings.HasPrefix(file, name) }
+	return slices.ContainsFunc(l.programs, begins) || slices.ContainsFunc(l.libraries, begins)
+}
+
+// Interprets reports whether a process has an interpreter for one of some languages.
+func (p Process) Interprets(some []*Language) bool {
+	return slices.ContainsFunc(some, func(l *Language) bool { return slices.ContainsFunc(p.Code, l.isInterpreter) })
+}
+
+// Contents says what the packages of a source have, apart from their documents.
+type Contents struct {
+	Files     bool // Files is false for a package that only depends on others.
+	Compiled  bool // It has programs or libraries, which /proc shows.
+	ForBoot   bool // It has firmware, modules of the kernel or a boot loader.
+	Languages []*Language
+}
+
+// IsOnlyData reports whether nothing says which programs use the files.
+func (c Contents) IsOnlyData() bool { return c.Files && !c.Compiled && len(c.Languages) == 0 }
+
+// add takes one sign of report_signs in users.sh.
+func (c *Contents) add(sign string) {
+	c.Files = true
+	switch sign {
+	case "ELF", ".so":
+		c.Compiled = true
+	case "boot", "lib/firmware", "lib/modules", "lib/grub", "lib/shim":
+		c.ForBoot = true
+	}
+	program, isScript := strings.CutPrefix(sign, "#!")
+	for _, l := range languages {
+		if slices.Contains(l.endings, sign) || isScript && l.isInterpreter(program) {
+			c.Languages = append(c.Languages, l)
+		}
+	}
+}

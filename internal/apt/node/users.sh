@@ -1,0 +1,60 @@
+# These functions report what kind of files a package has, and which processes may use them. Times are in seconds since 1970.
+
+# Adds to list_processes when each process began, which interpreters it has loaded as libraries, and whether it sees the node's /usr.
+# The kernel counts in hundredths of a second since its own boot, so a new process serves as the present.
+list_users() {
+  list_processes
+  root sh -c 'cd /proc/ || exit
+    LC_ALL=C
+    export LC_ALL
+    date +self/now:%s.%N
+    grep -sH "" self/stat [0-9]*/stat
+    grep -sHE "^[^ ]+ ..x. .*/($1)[^/]*$" [0-9]*/maps
+    find -L [0-9]*/root/usr -maxdepth 0 -samefile /usr 2>/dev/null
+    grep -salF -e ": $2@notty" -e ": $2 [priv]" [0-9]*/cmdline | sed s/cmdline/ours/' sh "$embedded" "$(id -un)"
+}
+
+# Reads the paths of a package, and prints "has SIGN" once for each sign of how its files are used. A sign is a file's ending, the
+# interpreter of a script after "#!", "ELF" for a compiled program, a directory that a boot reads, or "-" for any other file.
+report_signs() {
+  grep '^/' | grep -vE '^/usr/share/(doc|doc-base|man|info|locale|lintian|bug|apport|gdb|gcc)/' | tr '\n' '\0' |
+    xargs -0 -r sh -c 'find "$@" -maxdepth 0 ! -type d -printf "%y%m %p\n"' sh 2>/dev/null | awk '
+    function sign(text) { if (!said[text]++) print "apt:has", text }
+    { path = substr($0, length($1) + 2); sign("-") }
+    path ~ /[.]so[.]/ { sign(".so") }
+    match(path, /\/(boot|lib\/(firmware|modules|grub|shim))\//) && RSTART <= 5 { sign(substr(path, RSTART + 1, RLENGTH - 2)) }
+    path ~ /\/dkms[.]conf$/ { sign("lib/modules") }
+    match(path, /[.][a-z][a-z][a-z]?[a-z]?$/) { sign(substr(path, RSTART)) }
+    $1 ~ /^f.?[57]..$/ && (getline first <path) > 0 {
+      if (first ~ /^.ELF/) sign("ELF")
+      else if (sub(/^#! *[^ ]*\/(env +(-[^ ]* +)*)?/, "", first) && match(first, /^[a-z]+/)) sign("#!" substr(first, 1, RLENGTH))
+    }
+    { close(path) }'
+}
+
+# Reads the paths of a package and the lines of list_users. For the oldest of each group of like processes, it prints
+# "process BEGAN OLD PLACE UNIT COMMAND PROGRAM LIBRARY…". OLD is 1 if they run a replaced file of the package. It leaves out the
+# kernel's threads, containers with files of their own, and what serves alsbot's own login.
+report_users() {
+  awk -v manager="/user@$(id -u).service/init.scope" "$read_processes"'
+    function replaced(path) { if (stem(path) in wanted) old[pid] = 1 }
+    function base(path) { sub(/.*\//, "", path); return word(path) }
+    function began(pid) { return (pid in ticks) && ("self" in ticks) ? now - (ticks["self"] - ticks[pid]) / 100 : 0 }
+    file == "now" { now = text }
+    file == "stat" && sub(/.*[)] /, "", text) && split(text, field, " ") >= 20 { ticks[pid] = field[20] }
+    file == "maps" && !loads[pid, text]++ && base(text) ~ /^('"$embedded"')/ { libraries[pid] = libraries[pid] " " base(text) }
+    file == "root/usr" { shares[pid] = 1 }
+    file == "ours" { ours[pid] = 1 }
+    END {
+      for (pid in command) {
+        if (program[pid] == "" && !(pid in old) || has_own_pids(pid) && !(pid in shares)) continue
+        if ((pid in ours) && (pid in login) || index(cgroup[pid], manager)) continue
+        place = place_of(pid); unit = unit_of(pid); gsub(/.x2d/, "-", unit)
+        group = (pid in old) " " place " " word(unit) " " word(command[pid]) " " base(program[pid]) libraries[pid]
+        if (!(group in oldest) || began(pid) < oldest[group]) oldest[group] = began(pid)
+      }
+      for (group in oldest) if (++groups <= 2000) printf "apt:process %.2f %s\n", oldest[group], group
+      printf "apt:booted %.2f\n", began(1)
+      if (complete && !denied && groups <= 2000) print "apt:all-processes"
+    }'
+}
