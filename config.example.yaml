@@ -168,7 +168,7 @@ clusters:
     # The machines of a cluster with `kind: hosts`. Such a cluster has no keys core, kato,
     # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order. Roles
     # are labels that you choose, and procedures use them to select hosts. A host may have its own
-    # user and identity_file. docs/hosts.md has all forms. Example:
+    # user, identity_file and identities. docs/hosts.md has all forms. Example:
     #   hosts:
     #     - web[01:20]
     #     - deploy@db1.example.com:2222
@@ -183,6 +183,13 @@ clusters:
     # alsbot offers the certificate too. alsbot uses the SSH agent at SSH_AUTH_SOCK if this file has
     # a passphrase or is a public key. Default: none, which also uses the agent. See docs/ssh.md.
     identity_file: /etc/alsbot/id_ecdsa
+    # Several keys, which alsbot tries in the same order as ssh. If identity_file is set too, it
+    # counts as the first file. Default: none. See docs/ssh.md. Example:
+    #   identities:
+    #     files: [/etc/alsbot/id_new, /etc/alsbot/id_old]
+    #     only: true        # Leaves out the agent's other keys. Default: false.
+    #     agent: /run/alsbot-agent/socket    # A socket, or none. Default: SSH_AUTH_SOCK.
+    identities:
     # The file with the nodes' host keys. alsbot refuses a node whose key isn't in this file.
     # `alsbot trust prod` shows the keys, and adds them if you give --yes. Required.
     known_hosts: /etc/alsbot/known_hosts
@@ -196,8 +203,8 @@ clusters:
     # The version of ALS: als10, als11 or als13. Default: auto, which detects the version.
     generation: auto
     # A bastion (SSH jump host) to connect through, as user@host:port. For several bastions, write a
-    # list that begins with the one nearest to alsbot. A bastion without an identity_file uses the
-    # cluster's key. Default: none. See docs/ssh.md. Example:
+    # list that begins with the one nearest to alsbot. A bastion without identity_file or
+    # identities uses the cluster's keys. Default: none. See docs/ssh.md. Example:
     #   via:
     #     - ops@gate.example.com:22
     #     - {host: ops@10.0.0.2:22, identity_file: /etc/alsbot/id_inner}

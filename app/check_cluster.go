@@ -103,7 +103,7 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 		c.bad(what, err)
 		return
 	}
-	lines := strings.Fields(string(out))
+	lines := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' || r == '\r' }) // A login name may have a space.
 	if status != 0 || len(lines) < 2 {
 		c.bad(what, fmt.Errorf("the login works, but its shell doesn't: exit %d, %q", status, out))
 		return

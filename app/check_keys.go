@@ -12,42 +12,49 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
-	"alsbot/internal/model"
-	"alsbot/jobs"
 )
 
 // keys checks what alsbot logs in with: at the nodes, and at each host or bastion that has a key of its own.
 func (c *checker) keys(ctx context.Context, cl config.Cluster) {
 	what := "clusters " + cl.Name
-	checked := map[string]bool{}
+	ofCluster := keysOnly(cl.IdentityFile, cl.Identities)
+	checked := map[executor.Target]bool{}
+	check := func(name string, keys executor.Target) {
+		if keys == (executor.Target{}) {
+			name = what
+			keys = ofCluster
+		}
+		if !checked[keys] {
+			c.key(ctx, name, keys)
+		}
+		checked[keys] = true
+	}
+	if !cl.IsHosts() {
+		check(what, ofCluster)
+	}
 	for _, h := range cl.Hosts {
-		if h.IdentityFile != "" && !checked[h.IdentityFile] {
-			c.key(ctx, what+" "+h.Name, h.IdentityFile)
-		}
-		checked[h.IdentityFile] = true
+		check(what+" "+h.Name, keysOnly(h.IdentityFile, h.Identities))
 	}
-	if !cl.IsHosts() || checked[""] {
-		c.key(ctx, what, cl.IdentityFile)
-	}
-	core, _ := jobs.Target(cl, nil, model.Core) // loading the config has checked the core and the bastions
-	bastions, _ := core.Bastions()
-	for _, b := range bastions {
-		if b.IdentityFile != cl.IdentityFile || cl.IsHosts() && !checked[""] {
-			c.key(ctx, what+" "+b.Name, b.IdentityFile)
-		}
+	for _, b := range cl.Bastions {
+		check(what+" bastion "+b.Host, keysOnly(b.IdentityFile, b.Identities))
 	}
 }
 
-// key checks an identity_file, or the SSH agent if file is "". A problem with the file's content is only a warning, because only a
+// keysOnly returns a target that has nothing but keys, so that hosts with the same keys get equal targets.
+func keysOnly(file string, identities *config.Identities) executor.Target {
+	return executor.Target{IdentityFile: file}.Offering((*executor.Identities)(identities))
+}
+
+// key checks the keys of a target. A problem with the content of an identity_file is only a warning, because only a
 // login can prove it. --connect tries that login.
-func (c *checker) key(ctx context.Context, what, file string) {
-	if err := canOpenKey(file); err != nil {
+func (c *checker) key(ctx context.Context, what string, keys executor.Target) {
+	if err := canOpenKey(keys.IdentityFile); err != nil {
 		c.bad(what, fmt.Errorf("identity_file: %w", err))
 		return
 	}
-	login, err := executor.LoginWith(ctx, file)
+	login, err := keys.Login(ctx)
 	switch {
-	case err != nil && file == "":
+	case err != nil && keys.IdentityFile == "":
 		c.bad(what, err)
 	case err != nil:
 		c.say("warn", what, "%v", err)

@@ -159,7 +159,7 @@ func TestAGroupFromAVariable(t *testing.T) {
 	}
 	for variable, want := range map[string]string{
 		"ALSBOT_GROUPS=a=dev": "ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us", "ALSBOT_GROUPS__A=dve": `ALSBOT_GROUPS__A: groups.a[0]: "dve"`,
-		"ALSBOT_DEFAULTS=x": "ALSBOT_DEFAULTS__USER", "ALSBOT_DEFAULTS__USER=a b": "ALSBOT_DEFAULTS__USER: defaults.user:",
+		"ALSBOT_DEFAULTS=x": "ALSBOT_DEFAULTS__USER", "ALSBOT_DEFAULTS__USER=a;b": "ALSBOT_DEFAULTS__USER: defaults.user:",
 	} {
 		if _, err := config.Load(write(t, fleet), []string{variable}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", variable, err)
@@ -196,7 +196,7 @@ func TestEachMistakeInAFleetIsReportedOnceWithItsLine(t *testing.T) {
 		`:10: defaults.core: identifies one cluster`:                          {"#defaults", "core: 10.0.0.1:22"},
 		`:10: defaults.os.never_reboot: identifies one cluster`:               {"#defaults", "os: {never_reboot: [web1]}"},
 		`:6: defaults.user: should be one value`:                              {"user: helion", "user: [helion]"},
-		`:6: defaults.user: "a b" isn't a login name`:                         {"user: helion", "user: a b"},
+		`:6: defaults.user: "a;b" isn't a login name`:                         {"user: helion", "user: a;b"},
 		`:6: defaults.usr: isn't a key (did you mean user?); use one of user`: {"user: helion", "usr: helion"},
 		`:14: clusters[0].zone: "Mars"`:                                       {"#defaults", "zone: UTC", "#dev", "zone: Mars"},
 		`:10: defaults.kato: "a b" should be`:                                 {"#defaults", "kato: a b", "#dev", "kato: k", "#prod", "kato: k"},

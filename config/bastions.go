@@ -4,12 +4,15 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"alsbot/internal/setup/hostform"
 )
 
 // Bastion is a host through which alsbot reaches a cluster's nodes, or the next bastion.
 type Bastion struct {
-	Host         string `koanf:"host"`          // Host is written user@host:port.
-	IdentityFile string `koanf:"identity_file"` // The default is the cluster's identity file.
+	Host         string      `koanf:"host"`          // Host is written user@host:port.
+	IdentityFile string      `koanf:"identity_file"` // Without IdentityFile and Identities, the bastion gets the cluster's keys.
+	Identities   *Identities `koanf:"identities" json:",omitempty"`
 }
 
 // Bastions are the way to a cluster, the nearest to alsbot first. They are written as
@@ -25,7 +28,7 @@ var (
 // IsZero reports whether Cluster.Via says everything about the bastions. The config's
 // digest and its printed form then have only that text.
 func (all Bastions) IsZero() bool {
-	return !slices.ContainsFunc(all, func(b Bastion) bool { return b.IdentityFile != "" })
+	return !slices.ContainsFunc(all, func(b Bastion) bool { return b.IdentityFile != "" || b.Identities != nil })
 }
 
 // String returns the hosts, separated by commas.
@@ -65,7 +68,7 @@ func (all Bastions) check(r *report, p string) {
 		if len(all) > 1 {
 			place = at(p, i)
 		}
-		if user, addr, ok := strings.Cut(b.Host, "@"); ok && loginForm().MatchString(user) {
+		if user, addr, ok := hostform.CutUser(b.Host); ok && hostform.IsUserBeforeHost(user) {
 			r.hostPort(place, addr)
 		} else {
 			r.add(place, "%s should be a login name, a host and a port, such as ops@bastion.example.com:22", shown(b.Host))

@@ -65,7 +65,7 @@ func TestFormsOfVia(t *testing.T) {
 func TestMistakesInVia(t *testing.T) {
 	for via, want := range map[string]string{
 		`","`:                          `via[0]: "" should be a login name`,
-		"[ops@a:22, 1ops@b:22]":        `via[1]: "1ops@b:22" should be a login name`,
+		"[ops@a:22, -ops@b:22]":        `via[1]: "-ops@b:22" should be a login name`,
 		"[ops@a:22, ops@b:ssh]":        `via[1]: "b:ssh" should be a host and a port`,
 		"['ops@a:22,ops@b:22']":        "via: ",
 		"[{identity_file: k}]":         `via: "" should be a login name`,

@@ -21,7 +21,6 @@ var (
 	userForm    = form(`^[UW][A-Z0-9]{2,}$`)
 	accountForm = form(`^([^\s:,=()]+|uid [0-9]+)$`)
 	channelForm = form(`^[CGD][A-Z0-9]{2,}$`)
-	loginForm   = form(`^[A-Za-z_][A-Za-z0-9._-]{0,31}$`)
 	hostForm    = form(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$`)
 	pathForm    = form(`^[A-Za-z0-9_./+@=-]+$`)
 )

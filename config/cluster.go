@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"alsbot/config/internal/window"
+	"alsbot/internal/setup/hostform"
 )
 
 func (c Cluster) check(r *report, p string) {
 	c.checkKind(r, p)
 	if c.User != "" || len(c.Hosts) == 0 || slices.ContainsFunc(c.Hosts, func(h Host) bool { return h.User == "" }) {
 		r.required(p+".user", c.User)
-		r.match(p+".user", c.User, loginForm, "isn't a login name")
+		r.login(p+".user", c.User)
 	}
 	r.required(p+".known_hosts", c.KnownHosts)
 	r.addresses(p+".addresses", c.Addresses)
@@ -30,8 +31,8 @@ func (c Cluster) checkSharable(r *report, p string) {
 	c.checkRoll(r, p+".roll")
 	c.checkOS(r, p+".os")
 	c.Approval.check(r, p+".approval")
-	if c.RunAs != "" && !loginForm().MatchString(c.RunAs) {
-		r.add(p+".run_as", "%s isn't a login name", shown(c.RunAs))
+	if c.RunAs != "" {
+		r.login(p+".run_as", c.RunAs)
 	}
 	if !isKato(c.Kato) {
 		r.add(p+".kato", "%s should be a clean absolute path such as /home/helion/bin/kato, or one word", shown(c.Kato))
@@ -116,6 +117,12 @@ func (c Cluster) checkNodes(r *report, p string) {
 		case err == nil && network.Addr().Is4In6(), err != nil && !isHost(entry):
 			r.add(at(p, i), "%s should be an IP address, a network such as 10.0.0.0/24, or a host name", shown(entry))
 		}
+	}
+}
+
+func (r *report) login(p, name string) {
+	if !hostform.IsUser(name) {
+		r.add(p, "%s isn't a login name", shown(name))
 	}
 }
 

@@ -159,7 +159,8 @@ type Cluster struct {
 	Roll  Roll   `koanf:"roll" json:",omitzero"`
 	OS    OS     `koanf:"os" json:",omitzero"`
 
-	Approval OwnApproval `koanf:"approval" json:",omitzero"`
+	Approval   OwnApproval `koanf:"approval" json:",omitzero"`
+	Identities *Identities `koanf:"identities" json:",omitempty"`
 }
 
 // Backup sets where exports go and how long alsbot keeps them.

@@ -17,9 +17,10 @@ type Host struct {
 	Name    string   `koanf:"name"`
 	Address string   `koanf:"address"` // Address is written host:port. Load also accepts the forms of package hostform.
 	Roles   []string `koanf:"roles"`   // Procedures choose hosts by these words, with role:NAME.
-	// User and IdentityFile take the place of the cluster's, if they are set.
-	User         string `koanf:"user" json:",omitempty"`
-	IdentityFile string `koanf:"identity_file" json:",omitempty"`
+	// User takes the place of the cluster's user. A host with IdentityFile or Identities gets none of the cluster's keys.
+	User         string      `koanf:"user" json:",omitempty"`
+	IdentityFile string      `koanf:"identity_file" json:",omitempty"`
+	Identities   *Identities `koanf:"identities" json:",omitempty"`
 }
 
 // Roll has the steps that surround the work on each node, when alsbot works on one node after the other.

@@ -75,7 +75,7 @@ func (c Cluster) checkHosts(r *report, list string) {
 		}
 		r.unique(p+".name", list, h.Name)
 		if h.User != "" {
-			r.match(p+".user", h.User, loginForm, "isn't a login name")
+			r.login(p+".user", h.User)
 		}
 		if first, twice := named[h.Endpoint()]; twice && first != h.Name {
 			r.add(p+".address", "%s is also the address of %s: list each machine once", shown(h.Address), first)

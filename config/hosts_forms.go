@@ -20,6 +20,7 @@ var (
 func (r *report) spellOutHosts(c *Config) {
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
+		r.completeIdentities(at("clusters", i), cl.IdentityFile, cl.Identities)
 		list := at("clusters", i) + ".hosts"
 		entries := cl.Hosts
 		cl.Hosts = entries[:0:0]
@@ -34,6 +35,7 @@ func (r *report) spellOutHosts(c *Config) {
 			cl.Core = core.Address()
 		}
 		for k, b := range cl.Bastions {
+			r.completeIdentities(at(at("clusters", i)+".via", k), b.IdentityFile, b.Identities)
 			hop, err := hostform.ParseOne(b.Host)
 			if isShort := hop.User == "" || hop.Port == ""; err == nil && isShort && cmp.Or(hop.User, cl.User) != "" {
 				cl.Bastions[k].Host = cmp.Or(hop.User, cl.User) + "@" + hop.Address()
@@ -45,6 +47,7 @@ func (r *report) spellOutHosts(c *Config) {
 // hostsOf returns the hosts that one entry stands for.
 func (r *report) hostsOf(p string, entry Host) (hosts []Host) {
 	entry.IdentityFile = source.InHome(entry.IdentityFile)
+	r.completeIdentities(p, entry.IdentityFile, entry.Identities)
 	if entry.Name != "" && isHostPort(entry.Address) && !strings.Contains(entry.Name, "[") { // The entry is written in full.
 		return []Host{entry}
 	}

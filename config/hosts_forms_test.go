@@ -44,9 +44,9 @@ func TestShortHostsAreSpeltOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := fmt.Sprint(cfg.Clusters[0].Hosts, cfg.Clusters[2].Hosts, " ", cfg.Clusters[0].Via, " ", cfg.Clusters[1].Core)
-	const want = "[{web01 web01:22 []  } {web02 web02:22 []  } {db1 DB1:2222 [] root } {ip-2001-db8--5 [2001:db8::5]:22 []  } " +
-		"{app1 10.0.1.11:22 [app]  } {app2 10.0.1.12:22 [app]  } {lb1 lb1:22 [] ops id_lb} {old 010.0.0.1:22 []  }] " +
-		"[{one one:22 [] a } {two two:22 [] b }] deploy@gate:22 10.0.0.10:22"
+	const want = "[{web01 web01:22 []   <nil>} {web02 web02:22 []   <nil>} {db1 DB1:2222 [] root  <nil>} {ip-2001-db8--5 [2001:db8::5]:22 []   <nil>} " +
+		"{app1 10.0.1.11:22 [app]   <nil>} {app2 10.0.1.12:22 [app]   <nil>} {lb1 lb1:22 [] ops id_lb <nil>} {old 010.0.0.1:22 []   <nil>}] " +
+		"[{one one:22 [] a  <nil>} {two two:22 [] b  <nil>}] deploy@gate:22 10.0.0.10:22"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

@@ -77,7 +77,7 @@ func (r *reader) checkShared() {
 	c.Kind = KindHosts // What only plain hosts allow is checked for each cluster that inherits it.
 	c.checkSharable(r.report, sharedSection)
 	if c.User != "" {
-		r.match(sharedSection+".user", c.User, loginForm, "isn't a login name")
+		r.login(sharedSection+".user", c.User)
 	}
 }
 

@@ -49,8 +49,8 @@ func (c *Config) warnNoAgent(environ []string) {
 		return
 	}
 	for i, cl := range c.Clusters {
-		lacksKey := func(h Host) bool { return h.IdentityFile == "" }
-		if cl.IdentityFile == "" && (!cl.IsHosts() || slices.ContainsFunc(cl.Hosts, lacksKey)) {
+		lacksKey := func(h Host) bool { return h.IdentityFile == "" && !h.Identities.namesKeys() }
+		if cl.IdentityFile == "" && !cl.Identities.namesKeys() && (!cl.IsHosts() || slices.ContainsFunc(cl.Hosts, lacksKey)) {
 			c.warnf("%s.identity_file: neither it nor SSH_AUTH_SOCK is set: alsbot can't log in to %s", at("clusters", i), cl.Name)
 		}
 	}

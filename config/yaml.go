@@ -79,7 +79,8 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 	switch {
 	case t == placesType && n.Value == "":
 		return nil
-	case t == placesType, t.Kind() == reflect.Slice && (strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")):
+	case t == placesType, strings.HasSuffix(path, ".identities.files") && n.Value != "",
+		t.Kind() == reflect.Slice && (strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")):
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
 	case hasShortForm(t):
 		text, _ := r.singleValue(file, path, n, reflect.TypeFor[string]()).(string)
@@ -94,6 +95,8 @@ func (r *reader) wrongShape(path string, t reflect.Type) {
 	switch {
 	case t == hostType:
 		r.add(path, `is a list for YAML: put a host that begins with a bracket in quotation marks, such as "[2001:db8::1]"`)
+	case t == reflect.TypeFor[Identities]():
+		r.add(path, "should be a map: write it like {files: [~/.ssh/id_rsa, ~/.ssh/id_ed25519]}")
 	case isScalar(t):
 		r.add(path, "should be one value, not a list or a map")
 	case t.Kind() == reflect.Slice:

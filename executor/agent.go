@@ -59,7 +59,7 @@ func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) 
 	l.close()
 	file := "KEY"
 	if l.file != "" {
-		file = l.privateFile()
+		file = privateFile(l.file)
 	}
 	return keyError(l.file, fmt.Sprintf("%s, and the SSH agent at %s %s", why, socket, lacks), nil).
 		advised("run %s with that socket in SSH_AUTH_SOCK; alsbot needs no restart", "ssh-add "+file)

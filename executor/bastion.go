@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"strings"
+
+	"alsbot/internal/setup/hostform"
 )
 
 // keyEnd ends each file name in Target.viaKeys. No file name contains it.
@@ -30,10 +32,11 @@ func (t Target) Bastions() ([]Target, error) {
 	}
 	hops := strings.Split(t.Via, ",")
 	own := strings.Split(t.viaKeys, keyEnd)
+	_, identities := t.offered()
 	var all []Target
 	var keys []string
 	for i, hop := range hops {
-		user, addr, ok := strings.Cut(hop, "@")
+		user, addr, ok := hostform.CutUser(hop)
 		if _, _, err := net.SplitHostPort(addr); !ok || user == "" || err != nil {
 			return nil, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", hop),
 				Next: "correct via in the config"}
@@ -43,7 +46,7 @@ func (t Target) Bastions() ([]Target, error) {
 		if i < len(own)-1 {
 			b.IdentityFile = own[i]
 		}
-		all = append(all, b.Through(keys...))
+		all = append(all, b.Through(keys...).Offering(identities[i], identities[:i]...))
 		keys = append(keys, b.IdentityFile)
 	}
 	return all, nil
@@ -96,6 +99,6 @@ func atBastion(login string, err error) error {
 	}
 	named := *e
 	named.Doing = via + login + ": " + e.Doing
-	_, named.bastion, _ = strings.Cut(login, "@")
+	_, named.bastion, _ = hostform.CutUser(login)
 	return &named
 }

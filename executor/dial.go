@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -44,7 +45,7 @@ func (t Target) endpoint() endpoint {
 
 // dial makes an SSH connection. Its errors are of type *Error, without a node's name.
 func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityConn, error) {
-	l, err := readLogin(ctx, ep.IdentityFile)
+	l, err := readLogin(ctx, Target(ep))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -129,12 +130,13 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 		return ssh.NewClient(conn, channels, requests), nc, nil
 	}
 	_ = nc.Close()
-	failure := l.refusal(ep, err)
+	server := versionOf(greeted.greeting())
+	failure := l.refusal(ep, server, err)
 	if failure == nil || kindOf(err) != "" {
 		failure = handshakeError(ep, hosts, errors.Is(shake.Err(), context.DeadlineExceeded), err)
 	}
 	failure.dropped = failure.symptom == closesEarly && !keyShown.Load()
-	failure.penalized = hasPenalties(greeted.greeting())
+	failure.penalized = server.hasPenalties()
 	return nil, nil, failure
 }
 
@@ -158,6 +160,23 @@ func (g *greetedConn) greeting() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return string(g.first)
+}
+
+// serverVersion is the major and the minor version of OpenSSH. It is nil for another server.
+type serverVersion []int
+
+func versionOf(greeting string) serverVersion {
+	var major, minor int
+	if _, err := fmt.Sscanf(greeting, "SSH-2.0-OpenSSH_%d.%d", &major, &minor); err != nil {
+		return nil
+	}
+	return serverVersion{major, minor}
+}
+
+func (v serverVersion) hasPenalties() bool { return slices.Compare(v, serverVersion{9, 8}) >= 0 }
+
+func (v serverVersion) lacksEd25519() bool {
+	return v != nil && slices.Compare(v, serverVersion{6, 5}) < 0
 }
 
 // algorithms returns what alsbot offers the endpoint: the library's choice, or

@@ -34,8 +34,8 @@ type door struct {
 	outageSeen time.Time
 }
 
-// account is a user with an identity_file.
-type account struct{ user, identityFile string }
+// account is a user with an identity_file or identities.
+type account struct{ user, identityFile, identities string }
 
 type accountState struct {
 	trial    chan struct{} // trial is held by the one login that finds out whether the server accepts the account.
@@ -63,7 +63,7 @@ type visitor struct {
 }
 
 func newVisitor(ep endpoint, l *login, hosts knownHosts) visitor {
-	v := visitor{account: account{ep.User, ep.IdentityFile}, knownHosts: ep.KnownHosts}
+	v := visitor{account: account{ep.User, ep.IdentityFile, ep.identities}, knownHosts: ep.KnownHosts}
 	for _, signer := range l.signers {
 		v.offeredKeys += string(signer.PublicKey().Marshal())
 	}
@@ -176,11 +176,4 @@ func remembered(failure *Error) *Error {
 	repeated := *failure
 	repeated.Next += fmt.Sprintf("; alsbot asks this host again after %v", loginMemory)
 	return &repeated
-}
-
-// hasPenalties reports whether a server's greeting is that of OpenSSH 9.8 or later.
-func hasPenalties(greeting string) bool {
-	var major, minor int
-	_, err := fmt.Sscanf(greeting, "SSH-2.0-OpenSSH_%d.%d", &major, &minor)
-	return err == nil && (major > 9 || major == 9 && minor >= 8)
 }

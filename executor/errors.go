@@ -113,7 +113,7 @@ func dialError(addr, bastion string, err error) *Error {
 	case errors.As(err, &dns) && dns.IsNotFound:
 		e.Cause = "there is no address for " + dns.Name
 		e.symptom = "has no address in DNS"
-		e.Next = "check the name, or set clusters.addresses"
+		e.Next = "correct the name in the config, or write the IP address there"
 	case errors.As(err, &refused):
 		e.Cause = fmt.Sprintf("the bastion %s can't connect to it: %s", bastion, quoted(refused.Message))
 		e.Next = "check clusters.via, and that the bastion may forward there"

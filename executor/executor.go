@@ -25,7 +25,8 @@ type Target struct {
 	Legacy       bool   // Legacy also offers the algorithms that x/crypto calls insecure.
 	RunsDir      string // RunsDir is absolute, or relative to the login user's home.
 
-	viaKeys string // viaKeys is set by Through. Without it, the bastions get IdentityFile.
+	viaKeys    string // viaKeys is set by Through. Without it, the bastions get IdentityFile.
+	identities string // identities is set by Offering. It is JSON, so that targets stay comparable.
 }
 
 // Command is a durable command: what to run, and what the caller knows of it.

@@ -1,7 +1,6 @@
 package executor
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -19,26 +18,43 @@ type login struct {
 	signers []ssh.Signer
 	file    string     // file is the identity_file, or "" for all keys of the agent.
 	agent   *agentConn // agent is nil if the key in the file signs.
-	// unusable says why the certificate beside the file isn't offered.
-	unusable string
+	// unusable says why a certificate beside a file isn't offered.
+	unusable []string
+
+	identities *Identities // identities is nil unless alsbot tries several keys as ssh does. file is "" then.
+	usedFiles  []string    // usedFiles are the files of identities whose keys are offered.
+	skipped    []*Error    // skipped says why the other files, or the agent, can't be used.
 }
 
-// Login describes how alsbot logs in with an identity_file.
+// Login describes how alsbot logs in to a host.
 type Login struct {
 	Keys     string   // Keys describes the offered keys.
 	Agent    string   // Agent is the socket of the SSH agent that signs, or "".
-	Warnings []string // Warnings say why a host will refuse a certificate, and how to fix that.
+	Warnings []string // Warnings say why a key or a certificate won't work, and how to fix that.
 }
+
+// usualAuthTries is sshd's default for MaxAuthTries.
+const usualAuthTries = 6
+
+const fewerKeys = "list only the right keys in identities.files, and set identities.only to true"
 
 // LoginWith returns how alsbot would log in with an identity_file, or with the SSH
 // agent if that is "". It connects to no host.
 func LoginWith(ctx context.Context, identityFile string) (Login, error) {
-	l, err := readLogin(ctx, identityFile)
+	return Target{IdentityFile: identityFile}.Login(ctx)
+}
+
+// Login returns how alsbot would log in to the target. It connects to no host.
+func (t Target) Login(ctx context.Context) (Login, error) {
+	l, err := readLogin(ctx, t)
 	if err != nil {
 		return Login{}, err
 	}
 	defer l.close()
 	told := Login{Keys: l.String()}
+	for _, skipped := range l.skipped {
+		told.Warnings = append(told.Warnings, skipped.Error())
+	}
 	if l.agent != nil {
 		told.Agent = l.agent.socket
 	}
@@ -48,116 +64,71 @@ func LoginWith(ctx context.Context, identityFile string) (Login, error) {
 	for _, problem := range l.problems() {
 		told.Warnings = append(told.Warnings, problem+": "+l.renewal())
 	}
+	if l.identities != nil && len(l.signers) > usualAuthTries {
+		told.Warnings = append(told.Warnings, fmt.Sprintf("alsbot has %d keys to try, and sshd usually allows %d. If a login fails, %s",
+			len(l.signers), usualAuthTries, fewerKeys))
+	}
 	return told, nil
 }
 
-// readLogin gathers the keys for an identity_file as ssh does. The agent signs if
+// readLogin gathers the keys for a target. Without identities, the agent signs if
 // there is no file, or the file has a passphrase or is a public key.
-func readLogin(ctx context.Context, file string) (*login, error) {
-	l := &login{file: file}
-	if file == "" {
+func readLogin(ctx context.Context, t Target) (*login, error) {
+	l := &login{}
+	if ids, _ := t.offered(); ids != nil {
+		if t.IdentityFile != "" {
+			ids.Files = slices.Insert(ids.Files, 0, t.IdentityFile)
+		}
+		return l, l.useIdentities(ctx, *ids)
+	}
+	l.file = t.IdentityFile
+	if l.file == "" {
 		return l, l.useAgent(ctx, "no identity_file is set", nil)
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, unreadableKey(file, err)
+	key, failure := readKeyFile(l.file)
+	if failure != nil {
+		return nil, failure
 	}
-	if public, _, _, _, bad := ssh.ParseAuthorizedKey(text); bad == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
-		err = l.useAgent(ctx, "it is a public key", public)
-	} else {
-		err = l.usePrivateKey(ctx, text)
-	}
-	if err != nil {
+	if key.signer != nil {
+		l.offer(key.signer)
+	} else if err := l.useAgent(ctx, key.whyAgent, key.public); err != nil {
 		return nil, err
 	}
-	l.addCertificate()
+	l.offer(l.certificateBeside(l.file, l.signers)...)
 	return l, nil
 }
 
-func keyError(file, cause string, err error) *Error {
-	if file == "" {
-		return &Error{Kind: Setup, Doing: "looking for a key", Cause: cause, Err: err}
-	}
-	return &Error{Kind: Setup, Doing: "reading identity_file " + file, Cause: cause, Err: err}
-}
-
-func unreadableKey(file string, err error) *Error {
-	if errors.Is(err, os.ErrNotExist) {
-		return keyError(file, "there is no such file", err).
-			advised("make a key with %s, or correct identity_file", "ssh-keygen -t ecdsa -f "+file)
-	}
-	return keyError(file, err.Error(), err).advised("let alsbot's user read it, or correct identity_file")
-}
-
-// usePrivateKey takes the text of the file, and refuses a key that others can read.
-func (l *login) usePrivateKey(ctx context.Context, text []byte) error {
-	info, err := os.Stat(l.file)
-	if err != nil {
-		return unreadableKey(l.file, err)
-	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return keyError(l.file, fmt.Sprintf("others can read it (mode %04o)", mode), nil).advised("run %s", "chmod 600 "+l.file)
-	}
-	signer, err := ssh.ParsePrivateKey(text)
-	var locked *ssh.PassphraseMissingError
-	switch {
-	case errors.As(err, &locked):
-		public := locked.PublicKey
-		if public == nil { // the older format encrypts the public half too
-			if public, err = readPublicKey(l.file + ".pub"); err != nil {
-				const cause = "it has a passphrase, and alsbot needs its public half to find it in the SSH agent: "
-				return keyError(l.file, cause+err.Error(), err).advised("run %s", fmt.Sprintf("ssh-keygen -y -f %s >%[1]s.pub", l.file))
-			}
+// offer adds the keys that aren't offered yet. Each offer uses up one of the attempts that a host allows.
+func (l *login) offer(signers ...ssh.Signer) {
+	for _, s := range signers {
+		if !hasKey(l.signers, s.PublicKey()) {
+			l.signers = append(l.signers, s)
 		}
-		return l.useAgent(ctx, "it has a passphrase", public)
-	case err != nil:
-		return keyError(l.file, "it isn't a readable private key: "+err.Error(), err).advised("make one with %s", "ssh-keygen -t ecdsa")
 	}
-	l.signers = []ssh.Signer{signer}
-	return nil
 }
 
-func readPublicKey(file string) (ssh.PublicKey, error) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	key, _, _, _, err := ssh.ParseAuthorizedKey(text)
-	return key, err
+func hasKey(signers []ssh.Signer, key ssh.PublicKey) bool {
+	return slices.ContainsFunc(signers, func(s ssh.Signer) bool { return sameKey(s.PublicKey(), key) })
 }
 
-// privateFile is the name of the private key, also if identity_file names a public one.
-func (l *login) privateFile() string {
-	return strings.TrimSuffix(strings.TrimSuffix(l.file, "-cert.pub"), ".pub")
-}
-
-func (l *login) certificateFile() string { return l.privateFile() + "-cert.pub" }
-
-// addCertificate offers KEY-cert.pub after the key itself, as ssh does. A
+// certificateBeside returns the signer for KEY-cert.pub, if one of the signers has its key. A
 // certificate that can't be used doesn't stop the key from being tried.
-func (l *login) addCertificate() {
-	key, err := readPublicKey(l.certificateFile())
-	cert, isCert := key.(*ssh.Certificate)
-	switch {
+func (l *login) certificateBeside(file string, signers []ssh.Signer) []ssh.Signer {
+	file = certificateFile(file)
+	key, err := readPublicKey(file)
+	switch _, isCert := key.(*ssh.Certificate); {
 	case errors.Is(err, os.ErrNotExist):
-		return
 	case err != nil:
-		l.unusable = fmt.Sprintf("%s can't be read (%v)", l.certificateFile(), err)
-		return
+		l.unusable = append(l.unusable, fmt.Sprintf("%s can't be read (%v)", file, err))
 	case !isCert:
-		l.unusable = l.certificateFile() + " isn't a certificate"
-		return
-	// The agent already offers the certificate.
-	case slices.ContainsFunc(l.signers, func(s ssh.Signer) bool { return sameKey(s.PublicKey(), cert) }):
-		return
-	}
-	for _, s := range l.signers {
-		if signer, err := ssh.NewCertSigner(cert, s); err == nil {
-			l.signers = append(l.signers, signer)
-			return
+		l.unusable = append(l.unusable, file+" isn't a certificate")
+	default:
+		if signer := signerFor(key, signers); signer != nil {
+			return []ssh.Signer{signer}
 		}
+		l.unusable = append(l.unusable, file+" is the certificate of another key")
 	}
-	l.unusable = l.certificateFile() + " is the certificate of another key"
+	return nil
 }
 
 func (l *login) close() {
@@ -168,6 +139,8 @@ func (l *login) close() {
 
 func (l *login) String() string {
 	switch {
+	case l.identities != nil:
+		return l.identitiesText()
 	case l.agent == nil:
 		return "the key " + l.file
 	case l.file == "":
@@ -190,9 +163,7 @@ func (l *login) certificates() (all []*ssh.Certificate) {
 // problems says what is wrong with the certificates, unless one of them is good.
 // It doesn't judge their principals, because a host may map other names to a user.
 func (l *login) problems() (all []string) {
-	if l.unusable != "" {
-		all = append(all, l.unusable)
-	}
+	all = slices.Clone(l.unusable)
 	for _, cert := range l.certificates() {
 		problem := certificateProblem(cert, ssh.UserCert, time.Now())
 		if problem == "" {
@@ -205,14 +176,17 @@ func (l *login) problems() (all []string) {
 
 // renewal says how to replace a certificate.
 func (l *login) renewal() string {
+	if l.identities != nil {
+		return "get a new certificate, and replace the old one in its file or in the SSH agent; alsbot needs no restart"
+	}
 	if l.file == "" {
 		return "get a new certificate and add it to the SSH agent; alsbot needs no restart"
 	}
-	return fmt.Sprintf("put a new certificate in %s; alsbot needs no restart", l.certificateFile())
+	return fmt.Sprintf("put a new certificate in %s; alsbot needs no restart", certificateFile(l.file))
 }
 
 // refusal explains why a handshake failed at the login; nil if it failed elsewhere.
-func (l *login) refusal(ep endpoint, err error) *Error {
+func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 	e := &Error{Kind: Denied, Doing: "connecting to " + ep.Addr, Cause: fmt.Sprintf("%s doesn't accept %s", ep.User, l), Err: err}
 	says := func(words string) bool { return strings.Contains(err.Error(), words) }
 	tooMany := says("Too many authentication failures")
@@ -224,11 +198,22 @@ func (l *login) refusal(ep endpoint, err error) *Error {
 	case tooMany && l.file == "":
 		e.Cause = fmt.Sprintf("the host ended the login before alsbot had tried all of %s", l)
 		e.Next = "set identity_file to the public half of the right key"
+		if l.identities != nil {
+			e.Cause = fmt.Sprintf("the host ended the login after too many wrong keys (MaxAuthTries), and alsbot has %d to try", len(l.signers))
+			e.Next = fewerKeys
+		}
 		return e
 	case !says("unable to authenticate") && !says("no common public key signature algorithm") && !tooMany:
 		return nil
 	}
-	e.Next = "put its public half in that user's authorized_keys on that host (Ubuntu 12.04 takes no Ed25519 keys)"
+	e.Next = "put its public half in that user's authorized_keys on that host"
+	isOtherType := func(s ssh.Signer) bool { return plainKey(s.PublicKey()).Type() != ssh.KeyAlgoED25519 }
+	if server.lacksEd25519() && !slices.ContainsFunc(l.signers, isOtherType) {
+		return e.advised("its OpenSSH is too old for Ed25519 keys, so make a key with %s, and "+e.Next, "ssh-keygen -t ecdsa")
+	}
+	if l.identities != nil {
+		e.Next = "put the public half of one key in that user's authorized_keys on that host"
+	}
 	if problems := l.problems(); len(problems) > 0 {
 		e.Cause += ": " + strings.Join(problems, ", and ")
 		e.Next = l.renewal()
@@ -236,6 +221,10 @@ func (l *login) refusal(ep endpoint, err error) *Error {
 		e.Cause += fmt.Sprintf(", nor the certificate %s, which is for %s", quoted(certs[0].KeyId), principals(certs[0]))
 		e.Next = fmt.Sprintf("check that the certificate is for %s, and that TrustedUserCAKeys in that host's sshd_config has its authority, %s",
 			ep.User, ssh.FingerprintSHA256(certs[0].SignatureKey))
+	}
+	for _, skipped := range l.skipped {
+		e.Next += ". Also, alsbot is " + skipped.Error()
+		e.Commands = append(e.Commands, skipped.Commands...)
 	}
 	return e
 }

@@ -40,7 +40,8 @@ func (h Host) Name() string {
 
 var (
 	hostForm = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$`)
-	userForm = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9._-]{0,31}$`)
+	// userForm leaves out what looks like an option, a template or a piece of a shell command, and what can't be seen.
+	userForm = regexp.MustCompile(`^[^-\pC\pZ"\x60;&<>|(){}]( ?[^\pC\pZ"\x60;&<>|(){}])*$`)
 	// numbersOnly matches what can't be a name, because a resolver would take it for an address.
 	numbersOnly = regexp.MustCompile(`^[0-9.]+$`)
 	leadingZero = regexp.MustCompile(`(^|\.)0+([0-9])`)
@@ -48,8 +49,21 @@ var (
 	rangeForm = regexp.MustCompile(`\[([0-9]{1,9}|[a-z])[:-]([0-9]{1,9}|[a-z])(?::([0-9]{1,4}))?\]`)
 )
 
-// IsUser reports whether a text is a login name.
-func IsUser(text string) bool { return userForm.MatchString(text) }
+// IsUser reports whether a text is a login name, such as deploy, ann@corp.test or CORP\ann.
+func IsUser(text string) bool { return len(text) <= maxUser && userForm.MatchString(text) }
+
+// maxUser is the length of the longest login name on Linux.
+const maxUser = 255
+
+// IsUserBeforeHost reports whether a login name can be written as user@host. There, a space or a comma would more likely divide two
+// hosts, and a colon would begin a password.
+func IsUserBeforeHost(text string) bool { return IsUser(text) && !strings.ContainsAny(text, " ,:") }
+
+// CutUser divides user@host at its last @, as ssh does.
+func CutUser(text string) (user, host string, hasUser bool) {
+	at := strings.LastIndexByte(text, '@')
+	return text[:max(at, 0)], text[at+1:], at >= 0
+}
 
 // Parse reads one host, or a range of hosts.
 func Parse(text string) ([]Host, error) {
@@ -68,8 +82,8 @@ func Parse(text string) ([]Host, error) {
 
 // ParseOne reads a text that has no range.
 func ParseOne(text string) (h Host, err error) {
-	if user, rest, hasUser := strings.Cut(text, "@"); hasUser {
-		if !IsUser(user) {
+	if user, rest, hasUser := CutUser(text); hasUser {
+		if !IsUserBeforeHost(user) {
 			return h, errors.New("has no login name before its @: write it like deploy@web1")
 		}
 		h.User = user

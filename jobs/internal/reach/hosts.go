@@ -1,8 +1,6 @@
 package reach
 
 import (
-	"cmp"
-
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
@@ -29,10 +27,8 @@ func Hosts(c config.Cluster) (nodes []kato.Node) {
 // hostTarget returns how a plain host is reached. A name that the config doesn't have is an error, of type *model.Refusal.
 func hostTarget(c config.Cluster, name string) (executor.Target, error) {
 	h, ok := c.Host(name)
-	t := CoreTarget(c)
-	t.Name, t.Addr = name+" (@"+c.Name+")", h.Address
-	t.User = cmp.Or(h.User, c.User)
-	t.IdentityFile = cmp.Or(h.IdentityFile, c.IdentityFile)
+	t := targetAt(c, h)
+	t.Name = name + " (@" + c.Name + ")"
 	if !ok {
 		return t, &model.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
 			Next: model.Advise("Its hosts are %s.", prose.List(c.HostNames()))}

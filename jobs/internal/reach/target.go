@@ -61,14 +61,27 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 
 // CoreTarget returns how the core of a cluster is reached.
 func CoreTarget(c config.Cluster) executor.Target {
-	var keys []string
-	for _, b := range c.Bastions {
-		keys = append(keys, cmp.Or(b.IdentityFile, c.IdentityFile))
+	return targetAt(c, config.Host{Address: c.Core})
+}
+
+// targetAt returns how a machine is reached. What the host leaves open comes from its cluster.
+func targetAt(c config.Cluster, h config.Host) executor.Target {
+	keysOf := func(file string, own *config.Identities) (string, *executor.Identities) {
+		if file == "" && own == nil {
+			return c.IdentityFile, (*executor.Identities)(c.Identities)
+		}
+		return file, (*executor.Identities)(own)
 	}
+	viaFiles := make([]string, len(c.Bastions))
+	viaIdentities := make([]*executor.Identities, len(c.Bastions))
+	for i, b := range c.Bastions {
+		viaFiles[i], viaIdentities[i] = keysOf(b.IdentityFile, b.Identities)
+	}
+	file, identities := keysOf(h.IdentityFile, h.Identities)
 	return executor.Target{
-		Addr: c.Core, User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
+		Addr: h.Address, User: cmp.Or(h.User, c.User), IdentityFile: file, KnownHosts: c.KnownHosts,
 		Via: c.Via, RunAs: c.RunAs, Legacy: c.LegacySSH, RunsDir: c.RunsDir,
-	}.Through(keys...)
+	}.Through(viaFiles...).Offering(identities, viaIdentities...)
 }
 
 // CoreHost returns the name by which kato may know a cluster's core: that of the node whose
