@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -22,7 +23,12 @@ func (c *cli) trust() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			note := func(t app.Trusted) error { return noteTrust(cmd.Context(), cfg, t) }
+			hasAdded := false
+			note := func(t app.Trusted) error {
+				err := noteTrust(cmd.Context(), cfg, t)
+				hasAdded = err == nil && t.Failed == ""
+				return err
+			}
 			p := working(cmd.ErrOrStderr(), "asking the nodes")
 			defer p.end()
 			out := io.Writer(shown{p.above(cmd.OutOrStdout())})
@@ -40,10 +46,11 @@ func (c *cli) trust() *cobra.Command {
 				return app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
 			}
 			out = io.Discard
-			if err := app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out); err != nil {
+			err = app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
+			if err != nil && !hasAdded {
 				return err
 			}
-			return printJSON(cmd.OutOrStdout(), keys)
+			return errors.Join(err, printJSON(cmd.OutOrStdout(), keys))
 		},
 	}
 	jsonFlag(cmd, &asJSON)

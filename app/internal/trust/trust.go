@@ -40,7 +40,8 @@ func (t Addition) Entry(by runs.Principal) runs.Entry {
 }
 
 // Cluster calls each with the host keys that a cluster's bastions and nodes offer, and prints what to do next. With add, it writes
-// the unknown keys to known_hosts, after note has recorded them in the audit log. It never writes a changed key.
+// the unknown keys to known_hosts, after note has recorded them in the audit log. If a key has changed or is revoked, it writes
+// nothing. A host that can't be asked is an error too, but the keys of the other hosts are written.
 //
 // It logs in only to hosts that were trusted before the call. A call with add therefore accepts only the hosts that the same call
 // without add would have shown.
@@ -51,8 +52,12 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 	}
 	s := &keySurvey{exec: executor.New(slog.New(slog.DiscardHandler)), each: each, next: "the nodes that the core names"}
 	defer s.exec.Close() //nolint:errcheck // the process ends here
-	if err := s.cluster(ctx, cl); err != nil {
-		return err
+	failure := s.cluster(ctx, cl)
+	if failure != nil {
+		if s.hasBadKey || len(s.lines) == 0 || ctx.Err() != nil {
+			return failure
+		}
+		s.next = "the remaining hosts, when they answer"
 	}
 	switch {
 	case len(s.lines) == 0:
@@ -66,7 +71,7 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 				cl.Name, s.next)
 		}
 	}
-	return err
+	return errors.Join(failure, err)
 }
 
 // keySurvey collects the unknown host keys of a cluster.
@@ -75,6 +80,7 @@ type keySurvey struct {
 	each         func(executor.HostKeyOf)
 	lines, names []string // Each unknown key has a line for known_hosts and a name for the audit log.
 	next         string   // next describes the hosts that can be asked once the unknown keys are trusted.
+	hasBadKey    bool     // hasBadKey is true if a host has a changed or a revoked key.
 }
 
 // cluster asks the bastions in their order, then the nodes, as far as trusted hosts lead.
@@ -95,13 +101,24 @@ func (s *keySurvey) cluster(ctx context.Context, cl config.Cluster) error {
 	}
 	if cl.IsHosts() {
 		s.next = "that all its keys are trusted"
+		return s.hosts(ctx, targets)
 	}
-	if err := s.hosts(ctx, targets); err != nil || len(s.lines) > 0 || cl.IsHosts() {
-		return err
+	_, atCore := s.host(ctx, targets[0])
+	if isDenied(atCore) {
+		return atCore
+	}
+	failure := errors.Join(atCore, s.hosts(ctx, targets[1:]))
+	if atCore != nil || s.hasBadKey || len(s.lines) > 0 {
+		return failure
 	}
 	// Only a trusted core can name the other nodes.
 	more, err := otherNodes(ctx, s.exec, cl, targets)
-	return errors.Join(err, s.hosts(ctx, more))
+	return errors.Join(failure, err, s.hosts(ctx, more))
+}
+
+func isDenied(err error) bool {
+	refused, ok := errors.AsType[*executor.Error](err)
+	return ok && refused.Kind == executor.Denied
 }
 
 // hosts asks every host. It stops at a bastion's refusal: more failed logins could lock alsbot out.
@@ -109,8 +126,7 @@ func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad e
 	for _, t := range targets {
 		_, err := s.host(ctx, t)
 		bad = errors.Join(bad, err)
-		var refused *executor.Error
-		if errors.As(err, &refused) && refused.Kind == executor.Denied {
+		if isDenied(err) {
 			break
 		}
 	}
@@ -120,10 +136,15 @@ func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad e
 // host asks a host for its keys, and reports whether one of them is trusted.
 func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, bad error) {
 	keys, bad := s.exec.HostKeys(ctx, t)
+	// A failed lookup in known_hosts, such as that of a revoked key, is no executor.Error.
+	if failure, ok := errors.AsType[*executor.Error](bad); bad != nil && (!ok || failure.Kind == executor.HostKey) {
+		s.hasBadKey = true
+	}
 	for _, k := range keys {
 		s.each(k)
 		switch k.Standing {
 		case executor.Changed:
+			s.hasBadKey = true
 			bad = errors.Join(bad, changedKey(k, t.KnownHosts))
 		case executor.Unknown:
 			s.lines = append(s.lines, k.Line)
