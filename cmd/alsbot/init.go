@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -28,7 +29,8 @@ func (c *cli) init() *cobra.Command {
 		Use: "init [HOST…]", Short: "write a first config for hosts that you can reach with ssh", Args: cobra.ArbitraryArgs,
 		Long: "Write a small config, as ./config.yaml or at --config. An existing file is never overwritten.\n" +
 			"HOST is what you would give ssh, such as web1 or deploy@10.0.0.5, or a range such as 'web[01:20]'.\n" +
-			"alsbot asks `ssh -G` for each host's address, port, user, key, known hosts and bastions. It connects to no host.",
+			"alsbot asks `ssh -G` for each host's address, port, user, keys, known hosts and bastions. It connects to no host.\n" +
+			"With --inventory, it also asks `ansible-config`, so run it in the directory where you run Ansible.",
 		Example: `  alsbot init web1 web2 db1
   ansible-inventory -i hosts.ini --list | alsbot init --inventory -
   alsbot init --als helion@10.0.0.10`,
@@ -61,7 +63,7 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 		return err
 	}
 	var draft firstconfig.Draft
-	wanted, err := o.wanted(cmd.InOrStdin(), &draft, hosts)
+	wanted, err := o.wanted(cmd, &draft, hosts)
 	if err != nil {
 		return err
 	}
@@ -85,7 +87,7 @@ func errExists(path string) error {
 }
 
 // wanted returns the hosts of the arguments, of the inventory, and the core.
-func (o initOptions) wanted(stdin io.Reader, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
+func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
 	if len(hosts) == 0 && o.inventory == "" && o.core == "" {
 		return nil, advised{errors.New("no host is named"),
 			"Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
@@ -100,7 +102,7 @@ func (o initOptions) wanted(stdin io.Reader, draft *firstconfig.Draft, hosts []s
 		}
 	}
 	if o.inventory != "" {
-		listed, err := readInventory(stdin, draft, o.inventory)
+		listed, err := readInventory(cmd.Context(), cmd.InOrStdin(), draft, o.inventory)
 		if err != nil {
 			return nil, err
 		}
@@ -116,7 +118,7 @@ func (o initOptions) wanted(stdin io.Reader, draft *firstconfig.Draft, hosts []s
 	return wanted, nil
 }
 
-func readInventory(stdin io.Reader, draft *firstconfig.Draft, path string) ([]firstconfig.Wanted, error) {
+func readInventory(ctx context.Context, stdin io.Reader, draft *firstconfig.Draft, path string) ([]firstconfig.Wanted, error) {
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
@@ -125,7 +127,7 @@ func readInventory(stdin io.Reader, draft *firstconfig.Draft, path string) ([]fi
 		defer file.Close() //nolint:errcheck // The file is only read.
 		stdin = file
 	}
-	wanted, err := draft.ReadInventory(stdin)
+	wanted, err := draft.ReadInventory(stdin, draft.AskAnsible(ctx, path))
 	if err != nil {
 		return nil, fmt.Errorf("--inventory %s %w", path, err)
 	}

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,19 +23,26 @@ import (
 type Wanted struct {
 	hostform.Host
 	Name  string // Name is "" unless an inventory has one besides the address.
-	Key   string
-	Jump  string // Jump has bastions, as for ssh -J.
 	Roles []string
 	// IsCore is true for the core of an ALS cluster.
 	IsCore bool
+	// before and after are the options for ssh that come before and after the user and the port.
+	before, after []option
+}
+
+// options returns all options for ssh in their order.
+func (w Wanted) options() []option {
+	own := slices.DeleteFunc([]option{{'l', w.User}, {'p', w.Port}}, func(o option) bool { return o.value == "" })
+	return slices.Concat(w.before, own, w.after)
 }
 
 func (w Wanted) label() string { return cmp.Or(w.Name, w.Host.Host) }
 
 // host is a machine in the config.
 type host struct {
-	name, address, user, key string
-	roles                    []string
+	name, address, user string
+	keys                keys
+	roles               []string
 }
 
 // cluster has the hosts that share their bastions and their known hosts, which a host can't have for itself.
@@ -44,7 +50,7 @@ type cluster struct {
 	name, knownHosts string
 	via              []bastion
 	isALS            bool
-	hosts            []host
+	hosts            []*host
 	// untrusted has the hosts whose keys the known hosts lack.
 	untrusted []string
 }
@@ -86,10 +92,13 @@ var ErrNoHost = errors.New("no host is left for the config, so nothing was writt
 
 // Add asks ssh about some hosts, and adds those that alsbot can reach in the same way. name is that of the first cluster of plain hosts.
 func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted) error {
+	if err := ssh.askDefaults(ctx); err != nil {
+		return err
+	}
 	found := make([]way, len(wanted))
 	failures := make([]error, len(wanted))
-	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { found[i], failures[i] = ssh.wayTo(ctx, w) })
-	firstAt := map[machine.ID]string{}
+	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { found[i], failures[i] = ssh.wayTo(ctx, w, maxBastions) })
+	firstAt := map[machine.ID]*host{}
 	taken := map[string]bool{}
 	for i, w := range wanted {
 		to := found[i]
@@ -102,14 +111,15 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 		case failures[i] != nil:
 			return failures[i]
 		case twice && !w.IsCore:
-			d.notes.add(w.label(), "left out, because it is the same machine as "+first)
+			d.notes.add(w.label(), "left out, because it is the same machine as "+first.name)
+			first.roles = withRoles(first.roles, w.Roles)
 			continue
 		}
-		firstAt[id] = w.label()
 		for _, note := range to.notes {
 			d.notes.add(w.label(), note)
 		}
-		h := host{name: unique(hostName(w), taken), address: to.address, user: to.user, key: to.key, roles: w.Roles}
+		h := &host{name: unique(hostName(w), taken), address: to.address, user: to.user, keys: to.keys, roles: w.Roles}
+		firstAt[id] = h
 		d.clusterFor(name, w, to).add(h, to)
 	}
 	if len(d.clusters) == 0 {
@@ -146,7 +156,7 @@ func unique(name string, taken map[string]bool) string {
 func (d *Draft) clusterFor(name string, w Wanted, to way) *cluster {
 	taken := map[string]bool{}
 	for _, c := range d.clusters {
-		if !w.IsCore && !c.isALS && c.knownHosts == to.knownHosts && slices.Equal(c.via, to.via) {
+		if !w.IsCore && !c.isALS && c.knownHosts == to.knownHosts && slices.EqualFunc(c.via, to.via, bastion.equals) {
 			return c
 		}
 		taken[c.name] = true
@@ -162,17 +172,11 @@ func (d *Draft) clusterFor(name string, w Wanted, to way) *cluster {
 	return c
 }
 
-func (c *cluster) add(h host, to way) {
+func (c *cluster) add(h *host, to way) {
 	c.hosts = append(c.hosts, h)
-	// A host with a certificate has no key of its own in the file.
-	known, _ := os.ReadFile(c.knownHosts)
-	if strings.Contains(string(known), "@cert-authority") {
-		return
-	}
 	addresses := []string{h.address}
 	for _, b := range to.via {
-		_, address, _ := strings.Cut(b.host, "@")
-		addresses = append(addresses, address)
+		addresses = append(addresses, b.address)
 	}
 	for _, address := range addresses {
 		if len(executor.KnownKeys(executor.Target{Addr: address, KnownHosts: c.knownHosts})) == 0 {

@@ -63,13 +63,8 @@ func (d *Draft) Text(own Places) []byte {
 }
 
 func (c *cluster) text() string {
-	login := commonest(c.hosts, func(h host) string { return h.user })
-	key := commonest(c.hosts, func(h host) string { return h.key })
-	// A host or a bastion can't ask for the agent by itself, so the cluster has no key then.
-	if slices.ContainsFunc(c.hosts, func(h host) bool { return h.key == "" }) ||
-		slices.ContainsFunc(c.via, func(b bastion) bool { return b.key == "" }) {
-		key = ""
-	}
+	login := commonest(c.hosts, func(h *host) string { return h.user })
+	key := commonest(c.hosts, func(h *host) string { return h.keys.text() })
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("  - name: %s    # Commands name it as @%s.", quoted(c.name), c.name)
@@ -80,18 +75,18 @@ func (c *cluster) text() string {
 		line("    kind: hosts")
 		line("    user: %s    # This user needs sudo without a password.", quoted(login))
 	}
-	if key != "" {
-		line("    identity_file: %s", quoted(key))
+	if key != onlyAgent {
+		line("    %s", key)
 	}
 	line("    known_hosts: %s", quoted(c.knownHosts))
 	if len(c.via) > 0 {
 		line("    via:    # The bastions, the nearest first.")
 	}
 	for _, one := range c.via {
-		if one.key == key {
-			line("      - %s", quoted(one.host))
+		if one.keys.text() == key {
+			line("      - %s", quoted(one.host()))
 		} else {
-			line("      - {host: %s, identity_file: %s}", quoted(one.host), quoted(one.key))
+			line("      - {host: %s, %s}", quoted(one.host()), one.keys.text())
 		}
 	}
 	if c.isALS {
@@ -105,7 +100,7 @@ func (c *cluster) text() string {
 }
 
 // text returns a host's entry, with only what differs from its name and from its cluster.
-func (h host) text(login, key string) string {
+func (h *host) text(login, key string) string {
 	address := h.address
 	if name, port, _ := net.SplitHostPort(address); port == "22" && !strings.Contains(name, ":") {
 		address = name
@@ -118,25 +113,55 @@ func (h host) text(login, key string) string {
 	}
 	add("address", quoted(address), address != h.name)
 	add("user", quoted(h.user), h.user != login)
-	add("identity_file", quoted(h.key), h.key != key)
-	var roles []string
-	for _, role := range h.roles {
-		roles = append(roles, quoted(role))
+	if own := h.keys.text(); own != key {
+		keys = append(keys, own)
 	}
-	add("roles", "["+strings.Join(roles, ", ")+"]", len(roles) > 0)
+	add("roles", quotedList(h.roles), len(h.roles) > 0)
 	if len(keys) == 0 {
 		return quoted(h.name)
 	}
 	return "{name: " + quoted(h.name) + ", " + strings.Join(keys, ", ") + "}"
 }
 
+// onlyAgent asks for the keys of the agent, which a cluster gets without any setting.
+const onlyAgent = "identities: {}"
+
+// text returns the keys as one entry of a map.
+func (k keys) text() string {
+	if k.file != "" {
+		return "identity_file: " + quoted(k.file)
+	}
+	if k.identities == nil {
+		return onlyAgent
+	}
+	var parts []string
+	if len(k.identities.Files) > 0 {
+		parts = append(parts, "files: "+quotedList(k.identities.Files))
+	}
+	if k.identities.Only {
+		parts = append(parts, "only: true")
+	}
+	if k.identities.Agent != "" {
+		parts = append(parts, "agent: "+quoted(k.identities.Agent))
+	}
+	return "identities: {" + strings.Join(parts, ", ") + "}"
+}
+
+func quotedList(values []string) string {
+	var all []string
+	for _, value := range values {
+		all = append(all, quoted(value))
+	}
+	return "[" + strings.Join(all, ", ") + "]"
+}
+
 // commonest returns the value that most hosts have.
-func commonest(hosts []host, valueOf func(host) string) string {
+func commonest(hosts []*host, valueOf func(*host) string) string {
 	count := map[string]int{}
 	for _, h := range hosts {
 		count[valueOf(h)]++
 	}
-	return valueOf(slices.MaxFunc(hosts, func(a, b host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) }))
+	return valueOf(slices.MaxFunc(hosts, func(a, b *host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) }))
 }
 
 var plain = regexp.MustCompile(`^[A-Za-z0-9/_][A-Za-z0-9/_.@+-]*$`)
