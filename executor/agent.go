@@ -73,7 +73,7 @@ func (l *login) askAgent(ctx context.Context, socket string) ([]ssh.Signer, erro
 		return nil, err
 	}
 	l.agent = &agentConn{conn: conn, socket: socket}
-	defer context.AfterFunc(ctx, l.close)()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	signers, err := agent.NewClient(l.agent).Signers()
 	if err != nil {
 		l.close()
