@@ -28,7 +28,8 @@ type ansibleHost struct {
 func (h *ansibleHost) lookUp(names ...string) (value, source string) {
 	h.asked = append(h.asked, names...)
 	for _, name := range names {
-		if found, isSet := h.vars[name]; isSet && strings.HasPrefix(name, "ansible_") {
+		mayBeEmpty := strings.HasSuffix(name, "_args") // Empty arguments switch off those of ansible.cfg.
+		if found, isSet := h.vars[name]; isSet && strings.HasPrefix(name, "ansible_") && (found != "" || mayBeEmpty) {
 			return h.vars.filled(found), name
 		}
 		if found := h.config.values[name]; found != "" {
@@ -133,13 +134,13 @@ func (h *ansibleHost) arguments(name string) (known []option, err error) {
 const (
 	falseWords = "false no off 0"
 	plainSudo  = "alsbot becomes root with plain sudo, which must ask for no password"
-	noPassword = "alsbot can't log in with a password, so the host needs your public key"
+	needsKey   = "alsbot can't log in with a password, so the host needs your public key"
 )
 
 // unsupportedOfAnsible has the settings that alsbot's config has no key for. With one of the usual values, a setting needs no note.
 var unsupportedOfAnsible = []struct{ names, usual, instead string }{
-	{"ansible_ssh_password ansible_ssh_pass ansible_password CONNECTION_PASSWORD_FILE", "", noPassword},
-	{"DEFAULT_ASK_PASS", falseWords, noPassword},
+	{"ansible_ssh_password ansible_ssh_pass ansible_password CONNECTION_PASSWORD_FILE", "", needsKey},
+	{"DEFAULT_ASK_PASS", falseWords, needsKey},
 	{"ansible_become_password ansible_become_pass ansible_sudo_pass ansible_su_pass BECOME_PASSWORD_FILE", "", plainSudo},
 	{"DEFAULT_BECOME_ASK_PASS", falseWords, plainSudo},
 	{"ansible_become_method DEFAULT_BECOME_METHOD", "sudo ansible.builtin.sudo", plainSudo},
