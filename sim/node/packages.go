@@ -114,6 +114,8 @@ func (t *tool) dpkg(all []Package) int {
 		return 0
 	case len(a) != 4 || a[0] != "--compare-versions" || a[2] != "gt":
 		return t.unsimulated()
+	case slices.ContainsFunc(all, func(p Package) bool { return p.Installed == a[1] && p.Candidate == a[3] }):
+		return 1
 	case a[1] != a[3] && slices.ContainsFunc(all, func(p Package) bool { return p.Candidate == a[1] || isKernelOf(p, a[1]) }):
 		return 0
 	}
