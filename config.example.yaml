@@ -583,6 +583,10 @@ schedules:
     # true allows a monitor in your own network, or behind a proxy in your own network.
     # Default: false.
     ping_private: false
+    # How long before each time the schedule asks the approvers, such as 24h. Without approval,
+    # nothing runs. It needs Slack and a command that changes something: see docs/patch-week.md.
+    # Default: 0s, which runs without approval.
+    ask: 0s
   - name: patch-check
     cluster: prod
     cron: "0 9 * * *"

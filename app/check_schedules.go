@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )
 
@@ -27,6 +28,12 @@ func (c *checker) schedules(cfg *config.Config) {
 					s.Timezone, membersIn(members, s.Timezone))
 			}
 			told[s.Timezone] = true
+		}
+		if entry.Ask > 0 {
+			c.say("ok", what, "asks for approval %s before each time", prose.Duration(entry.Ask))
+		}
+		if entry.Ask > 0 && entry.CatchUp > 0 {
+			c.say("warn", what, "`catch_up` has no effect with `ask`, because an approval is for its time. Remove the key")
 		}
 		if entry.OneAtATime && !members[0].IsMember() {
 			c.say("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)

@@ -214,6 +214,8 @@ type Schedule struct {
 	PingPrivate bool   `koanf:"ping_private"`
 	// OneAtATime makes each cluster of a group wait until the clusters before it have succeeded.
 	OneAtATime bool `koanf:"one_at_a_time" json:",omitempty"`
+	// Ask is how long before each time the schedule requests approval. With 0, its runs need none.
+	Ask time.Duration `koanf:"ask" json:",omitempty"`
 	// Group is set by Load if the config names a group as the schedule's cluster. See Expand.
 	Group string `koanf:"-" json:",omitempty"`
 }

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/config/internal/span"
+	"alsbot/internal/text/span"
 )
 
 // Masked returns the whole config as YAML, in the order of the example: the

@@ -16,7 +16,7 @@ import (
 	"github.com/knadh/koanf/v2"
 
 	"alsbot/config/internal/problem"
-	"alsbot/config/internal/span"
+	"alsbot/internal/text/span"
 )
 
 // The struct tags of Config are the schema. The file and the environment are read into one tree of maps, lists and

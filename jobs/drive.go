@@ -178,7 +178,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil {
 			return err
 		}
-		if late || r.Cancel != nil || gate.IsEarly(*r) || !e.rules.NeedsApproval(*r) {
+		if late || r.Cancel != nil || gate.IsEarly(*r) || gate.IsAskedAhead(*r) || !e.rules.NeedsApproval(*r) {
 			return nil // No new request replaces the run.
 		}
 		r.Next = model.Advise("a new request says what changed: to see it, type %s", model.Typed("run "+again.ID))

@@ -25,7 +25,7 @@ func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
 	return p
 }
 
-// checkLike refuses a new run at once if its --like can't work.
+// checkLike refuses a new run at once if its --like or --tested-on can't work.
 func (e *Engine) checkLike(ctx context.Context, r runs.Run) error {
 	return e.planner.Promotions().Check(ctx, r, func(cluster string) model.Catalogue { return policy.CommandsOn(e.cfg, e.all, cluster) })
 }

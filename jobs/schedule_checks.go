@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/internal/reach"
 )
 
@@ -70,7 +72,10 @@ func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) 
 		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
 			s.Command, s.Cluster)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return cmp.Or(promotion.Finder{Config: cfg}.TestedProblem(r.Request), policy.Rules{Config: cfg, Commands: all}.AskProblem(s, r))
 }
 
 // unknownHosts says why the --node and --skip of a request choose no hosts of a cluster.

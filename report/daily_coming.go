@@ -9,6 +9,7 @@ import (
 	"alsbot/als/when"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
+	"alsbot/runs"
 )
 
 // ComingWithin is how far a daily report looks ahead for schedules and windows.
@@ -18,7 +19,8 @@ const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
 func (d Daily) nextLines() (lines []model.Line) {
-	starting := slices.DeleteFunc(Fold(Starting(d.Coming)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
+	once := slices.DeleteFunc(slices.Clone(d.Coming), d.hasApprovedRun)
+	starting := slices.DeleteFunc(Fold(Starting(once)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
 		if e.Command != "" {
 			e.What = e.Schedule + ", " + e.Command + e.Where()
@@ -37,6 +39,12 @@ func (d Daily) nextLines() (lines []model.Line) {
 		lines = append(lines, line)
 	}
 	return lines
+}
+
+// hasApprovedRun reports whether an event is the time of a schedule whose run is already listed.
+func (d Daily) hasApprovedRun(e Event) bool {
+	requester := runs.Principal{Source: runs.FromSchedule, ID: e.Schedule}.Name()
+	return slices.ContainsFunc(d.Coming, func(run Event) bool { return run.By == requester && run.Cluster == e.Cluster && run.At.Equal(e.At) })
 }
 
 // skippedLines names the events that won't start, in one line for each reason.

@@ -10,6 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
+	"alsbot/internal/records/running"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -66,7 +67,9 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 		return nil
 	}
 	if op := als.OperationOf(r.Request); r.Effect != model.Read && strings.HasPrefix(op.Name, "upgrade ") {
-		return inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)) // The new release has other patches.
+		// The new release has other patches.
+		return errors.Join(inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)),
+			running.Forget(tx, r.Request.Cluster, running.Patches))
 	}
 	var d model.Data
 	if r.Verdict != nil {
@@ -116,12 +119,28 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inve
 		return err // The record is newer than the reading, and its time is plausible.
 	}
 	entries := inv.after(seen, packages, from)
-	if slices.Equal(entries, inv.Entries) {
-		return nil
+	if packages {
+		err = running.See(tx, cluster, running.Packages, seen.Witnesses)
+	} else {
+		err = running.See(tx, cluster, running.Patches, []model.Witness{patchWitness(entries)})
+	}
+	if err != nil || slices.Equal(entries, inv.Entries) {
+		return err
 	}
 	inv.At = from.at
 	inv.Entries = entries
 	return inventories.Put(tx, inventoryKey(cluster, packages), inv)
+}
+
+// patchWitness returns the patches that are on every node that needs them.
+func patchWitness(entries []entry) model.Witness {
+	w := model.Witness{Node: model.Core, Runs: map[model.Software]bool{}}
+	for _, e := range entries {
+		if !e.Missing && !e.Partly {
+			w.Runs[e.Software] = true
+		}
+	}
+	return w
 }
 
 // after returns the entries of a record after a reading. An entry whose state stays the same keeps its time.

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/records/readings"
+	"alsbot/internal/records/running"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -20,7 +21,7 @@ import (
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, machinestore.ClusterItems.Name,
 	"daily.met", "daily.history", "watches", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
-	"inventories", readings.Bucket.Name, moreHosts.Name, nights.Name, machinestore.NamesBucket, machinestore.Stays.Name,
+	"inventories", running.Bucket, readings.Bucket.Name, moreHosts.Name, nights.Name, machinestore.NamesBucket, machinestore.Stays.Name,
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and

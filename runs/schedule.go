@@ -28,6 +28,10 @@ type Schedule struct {
 	// alsbot was down or late for. Early versions recorded neither.
 	Good   time.Time `json:"good,omitzero"`
 	Missed int       `json:"missed,omitempty"`
+	// AskedFor is the last time for which the schedule has requested approval, and Request is that run. A pause empties Request,
+	// which withdraws the run.
+	AskedFor time.Time `json:"asked_for,omitzero"`
+	Request  string    `json:"request,omitempty"`
 }
 
 // Outcome is what happened at a scheduled time.
@@ -37,7 +41,7 @@ type Outcome string
 const (
 	SlotRan     Outcome = "ran"
 	SlotSkipped Outcome = "skipped" // The schedule was paused, or its last run was still open.
-	SlotMissed  Outcome = "missed"  // alsbot was down or late.
+	SlotMissed  Outcome = "missed"  // alsbot was down or late, or nobody approved the run.
 )
 
 // Slot is one row of the slot ledger: the outcome of one scheduled time.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
@@ -75,7 +76,9 @@ func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 // success.
 func countFailures(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled { // A cancellation isn't a failure.
+		// A cancellation isn't a failure, and a request that wasn't approved counts as a missed time.
+		unapproved := gate.IsAskedAhead(*r) && r.Queued.IsZero() && (r.State == runs.Expired || r.State == runs.Rejected)
+		if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled || unapproved {
 			return nil
 		}
 		s, ok, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))

@@ -30,6 +30,8 @@ type Update struct {
 	Security bool
 	// Held says, as a clause, why the update is held back; "" if it isn't.
 	Held string
+	// Untested is true if OnlyTested holds the update back, for its own version or for one that it needs.
+	Untested bool
 	// Unsorted names the update's archive if that has no security source. Nobody can then tell whether it is a security update.
 	Unsorted string
 }
@@ -38,6 +40,7 @@ type Update struct {
 type Installed struct {
 	Version string
 	State   string // "installed", unless dpkg hasn't finished with the package
+	Source  string // Source is set only on a node that has old code, or needs a reboot.
 }
 
 // Reading is what one of the scripts has printed on a node. Each script fills only some fields.
@@ -94,7 +97,7 @@ var (
 	planLine   = regexp.MustCompile(`^Inst (` + namePattern + `) (?:\[(` + versionPattern + `)\] )?\((` + versionPattern + `) .*\)`)
 	updateLine = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (` + versionPattern + `) (security|other) ?(.*)$`)
 	sourceLine = regexp.MustCompile(`^(` + namePattern + `) (` + namePattern + `) (` + versionPattern + `)$`)
-	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) [a-z]+ ([a-z-]{1,20})$`)
+	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) [a-z]+ ([a-z-]{1,20})(?: (\S+))?$`)
 )
 
 // badConfig is the one reason in heldWords that no script gives: see Reading.BlameConfig.
@@ -111,6 +114,8 @@ var heldWords = map[string]string{
 	"removal":        "it would remove another package",
 	"needs-held":     "it needs a package that is on hold",
 	"needs-excluded": "it needs a package that os.exclude names",
+	"untested":       "it is untested",
+	"needs-untested": "it needs a package that is untested",
 	badConfig:        "it would restart a service whose config fails its test",
 	"dependencies":   "apt can't meet its dependencies",
 }
@@ -175,7 +180,8 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m[5] != "" && held == "" {
 			return false
 		}
-		r.Updates = append(r.Updates, Update{Package: Package{Name: m[1], Old: m[2], Version: m[3]}, Security: m[4] == "security", Held: held})
+		r.Updates = append(r.Updates, Update{Package: Package{Name: m[1], Old: m[2], Version: m[3]}, Security: m[4] == "security", Held: held,
+			Untested: m[5] == "untested"})
 	case "aside":
 		name, why, _ := strings.Cut(rest, " ")
 		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
@@ -183,6 +189,7 @@ func (r *Reading) takePackage(word, rest string) bool {
 			return false
 		}
 		r.Updates[i].Held = heldWords[why]
+		r.Updates[i].Untested = why == "needs-untested"
 	case "unsorted":
 		name, archive, _ := strings.Cut(rest, " ")
 		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
@@ -192,7 +199,7 @@ func (r *Reading) takePackage(word, rest string) bool {
 		r.Updates[i].Unsorted = printed.QuotedName(archive, 60)
 	case "have": // A package with an odd name is left out: no plan can have it.
 		if m := haveLine.FindStringSubmatch(rest); m != nil {
-			r.Installed[m[1]] = Installed{Version: m[2], State: m[3]}
+			r.Installed[m[1]] = Installed{Version: m[2], State: m[3], Source: m[4]}
 		}
 	case "source":
 		if m := sourceLine.FindStringSubmatch(rest); m != nil {

@@ -42,17 +42,27 @@ type Scope string
 
 // Each scope includes State. The last three also ask apt what it would install.
 const (
-	State        Scope = "state"    // the state of dpkg, and whether a reboot is needed
-	List         Scope = "list"     // the updates, and the installed versions of the named packages
-	Proof        Scope = "proof"    // the updates, and the installed versions of all packages
-	PlanSecurity Scope = "security" // the security updates, and the named ones, each as NAME=VERSION
-	PlanAll      Scope = "all"      // all updates
-	PlanNamed    Scope = "named"    // the updates of the named packages
+	State        Scope = "state"     // the state of dpkg, and whether a reboot is needed
+	Inventory    Scope = "inventory" // the installed versions of all packages
+	List         Scope = "list"      // the updates, and the installed versions of the named packages
+	Proof        Scope = "proof"     // the updates, and the installed versions of all packages
+	PlanSecurity Scope = "security"  // the security updates, and the named ones, each as NAME=VERSION
+	PlanAll      Scope = "all"       // all updates
+	PlanNamed    Scope = "named"     // the updates of the named packages
 )
 
 // ReadCommand returns the command that reads a node. exclude has the patterns of packages that must stay as they are.
 func ReadCommand(scope Scope, exclude []string, names ...string) []string {
 	return model.Script(readScript, "apt-read", slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
+}
+
+// OnlyTested returns a command of ReadCommand whose plan has no other versions than these. Apply it before WithNeverRestart.
+func OnlyTested(read []string, tested []Package) []string {
+	var versions []string
+	for _, p := range tested {
+		versions = append(versions, p.Name+"="+p.Version)
+	}
+	return slices.Insert(slices.Clone(read), len(ReadCommand(State, nil)), "--tested="+strings.Join(versions, " "))
 }
 
 // Stage says how far InstallCommand goes.

@@ -19,8 +19,11 @@ var (
 	findingUsers string
 	//go:embed node/search.sh
 	searching string
+	//go:embed node/use.sh
+	reportingUse string
 
 	searchScript = script(beginning, comparingKernels, listingEntries, listingProcesses, findingUsers, searching)
+	useScript    = script(beginning, comparingKernels, listingProcesses, findingUsers, reportingUse)
 	namesLine    = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `)$`)
 	kernelSeries = regexp.MustCompile(`^[0-9]+\.[0-9]+`)
 )
@@ -28,6 +31,11 @@ var (
 // SearchCommand returns the command that searches the changelogs of a node's installed packages for a CVE ID.
 func SearchCommand(id string) []string {
 	return model.Script(searchScript, "apt-search", id, embeddedInterpreters())
+}
+
+// UseCommand returns a command whose result has a hit for each of some source packages, without a version. It is not for kernels.
+func UseCommand(sources []string) []string {
+	return model.Script(useScript, "apt-search", append([]string{embeddedInterpreters()}, sources...)...)
 }
 
 // Search is what SearchCommand has found.

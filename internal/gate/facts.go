@@ -16,6 +16,7 @@ type Facts struct {
 	Freezes  []Freeze      // the freezes at the time that StartsAt returns
 	Queue    Queue
 	Night    Night
+	Ask      Ask
 	// Twin is a run of the same act that has begun since this run was requested. In a forecast it may be queued before it.
 	Twin *runs.Run
 	Step int // the index of the step that is to be sent

@@ -31,6 +31,8 @@ const (
 var rules = []rule{
 	{GlassAllowed, Request, question.glassAllowed},
 	{TimeInWindow, Request, question.timeInWindow},
+	{StillScheduled, Planning | Asking | Press | Approved | Queued | Forecast, question.stillScheduled},
+	{SlotRecorded, Queued, question.slotRecorded},
 	{LeadersSucceeded, Planning | Asking | Approved | Queued | Forecast, question.leadersSucceeded},
 	{NightInOrder, Queued, question.nightInOrder},
 	{TakesItsPlace, Queued, question.takesItsPlace},
@@ -61,6 +63,8 @@ type Rule string
 const (
 	GlassAllowed     Rule = "only what the config lists may break the glass"
 	TimeInWindow     Rule = "the time of --at lies in a window"
+	StillScheduled   Rule = "a schedule that is paused or removed withdraws its request"
+	SlotRecorded     Rule = "a request of a schedule waits for the schedules before it"
 	LeadersSucceeded Rule = "what takes one cluster at a time stops at the first failure"
 	NightInOrder     Rule = "the commands of a night run in their order on each cluster"
 	TakesItsPlace    Rule = "a run that is due joins the queue"

@@ -30,6 +30,8 @@ func OpenFor(r runs.Run, now time.Time, most time.Duration) time.Duration {
 	switch {
 	case TimeOf(r).IsZero():
 		return most
+	case IsAskedAhead(r) && (now.Before(r.At) || r.State == runs.Planned):
+		return r.At.Sub(now)
 	case r.State == runs.Queued: // Only now, at its turn, the run has turned out to need approval.
 		return min(most, latest(TimeOf(r), now).Add(StartBy).Sub(now))
 	case IsEarly(r): // The turn of a later cluster may come long after the sequence's --at.

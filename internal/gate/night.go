@@ -191,7 +191,7 @@ func (q question) leadersSucceeded() *Answer {
 		turn = latest(turn, l.Ended)
 	}
 	if !turn.IsZero() {
-		turn = q.Night.lastEvent()
+		turn = latest(q.Night.lastEvent(), q.run.Slot) // A request without work ends long before its time.
 	}
 	hasWaitedForOthers := q.Moment&(Asking|Approved) == 0 && !q.run.Held.IsZero()
 	// A running alsbot puts a held run into its queue as soon as the run waits for nothing, not even for a window.
@@ -217,7 +217,7 @@ func (q question) noFailureBefore() *Answer {
 			return q.endAfter(e.Run)
 		}
 	}
-	if !q.run.Slot.IsZero() { // Schedules are independent of each other, apart from their backups.
+	if !q.run.Slot.IsZero() && !IsAskedAhead(q.run) { // Schedules are independent of each other, apart from their backups.
 		return nil
 	}
 	others := slices.DeleteFunc(slices.Clone(q.Queue.Ahead), func(ahead runs.Run) bool {
@@ -270,7 +270,8 @@ func (n Night) Unprotected(r runs.Run) (hosts []string) {
 func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 	for i, e := range n.Earlier {
 		r := e.Run
-		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || r.Ended.Before(PlannedAt(run)) {
+		wasKnown := r.Ended.Before(PlannedAt(run)) && !IsAskedAhead(r)
+		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || wasKnown {
 			continue
 		}
 		replaced := slices.ContainsFunc(n.Earlier[i+1:], func(later Earlier) bool {

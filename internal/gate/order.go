@@ -28,7 +28,7 @@ func PositionOf(r runs.Run, p Policy, schedule int) Position {
 	case !r.Slot.IsZero():
 		due = r.Slot
 	}
-	return Position{Due: StartsAt(r, due, p), Asked: r.Asked, Schedule: schedule, ID: r.ID}
+	return Position{Due: StartsAt(r, due, p), Asked: cmp.Or(r.Slot, r.Asked), Schedule: schedule, ID: r.ID}
 }
 
 // Compare orders runs by when they are due, then by their requests. Schedules of one moment have the order of the config.

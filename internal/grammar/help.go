@@ -66,6 +66,10 @@ func placeholder(k model.Kind) string {
 		return "PERSON"
 	case model.KindTime:
 		return "TIME"
+	case model.KindCluster:
+		return "CLUSTER"
+	case model.KindDuration:
+		return "DURATION"
 	case model.KindRun:
 		return "RUN"
 	case model.KindSeconds:

@@ -60,8 +60,9 @@ func (p *parser) read(text string) error {
 func (p *parser) takeClusters(words []word) ([]word, error) {
 	var rest []word
 	for i, w := range words {
-		// The value of --by is a person, whose name may also begin with @.
-		if w.quoted || !strings.HasPrefix(w.text, "@") || i > 0 && words[i-1].text == "--by" {
+		// The value of --by is a person, and that of --tested-on is another cluster. Both may begin with @.
+		isValue := i > 0 && (words[i-1].text == "--by" || words[i-1].text == "--"+model.FlagTestedOn)
+		if w.quoted || !strings.HasPrefix(w.text, "@") || isValue {
 			rest = append(rest, w)
 			continue
 		}
@@ -316,7 +317,7 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 	case flagCluster:
 		return p.setCluster(value)
 	}
-	if f.Kind == model.KindPerson {
+	if f.Kind == model.KindPerson || f.Kind == model.KindCluster {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
 	}
 	if f.Kind != "" {

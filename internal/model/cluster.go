@@ -101,6 +101,8 @@ type Cluster struct {
 	Planned *Plan `json:"-"`
 	// Like is what the run that --like names has proved; nil without that flag.
 	Like *Proof `json:"like,omitempty"`
+	// Tested is what the cluster that --tested-on names has run; nil without that flag.
+	Tested *Tested `json:"tested,omitempty"`
 	// InList is true if the summary of a read stands behind the cluster's name in a list, without its report.
 	InList bool `json:"-"`
 	// Covered has the nodes on which the run's sequence has already done the same work, through another cluster.

@@ -52,4 +52,6 @@ type Inventory struct {
 	Partly, Missing []Software
 	// Whole is true if the reading has every missing patch, or every package of every node.
 	Whole bool
+	// Witnesses has an entry for each of the cluster's first MaxWitnesses nodes, if the reading is one of packages.
+	Witnesses []Witness
 }

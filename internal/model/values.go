@@ -13,6 +13,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/internal/apt/changelog"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/span"
 )
 
 // Patterns of values. Go's ^ and $ match the whole text only.
@@ -68,6 +69,10 @@ func DescribeKind(k Kind) Advice {
 		return Advise("the name of a package in lower case, such as openssl, without a version")
 	case KindPackageOrCVE:
 		return Advise("the name of a package in lower case, such as openssl, or an ID such as CVE-2026-1234")
+	case KindCluster:
+		return Advise("the name of a cluster, such as staging")
+	case KindDuration:
+		return Advise("a number and a unit, such as 2d or 36h")
 	case KindRun:
 		return Advise("the ID of a run; %s lists them", Typed("runs"))
 	case KindTime:
@@ -122,6 +127,11 @@ func CheckForm(name string, k Kind, v string) error {
 		return checkPattern(packagePattern, next, name, "isn't a package's name", v)
 	case KindSeconds:
 		return checkPattern(secondsPattern, next, name, "isn't a number of seconds", v)
+	case KindDuration:
+		if _, err := span.ParseDuration(v); err != nil {
+			return Refuse(next, "%s isn't a duration: %q", name, v)
+		}
+		return nil
 	case KindIP:
 		if a, err := netip.ParseAddr(v); err != nil || a.Zone() != "" || a.String() != v {
 			return Refuse(next, "%s isn't an IP address: %q", name, v)

@@ -1,13 +1,16 @@
 # Reads a node's updates, and changes nothing outside alsbot's own directory. $2 has the patterns of os.exclude. $1 is one of:
 #   state      only the state of dpkg, and whether a reboot is needed
+#   inventory  as state, with the installed versions of all packages
 #   list       also the updates, and the installed versions of the packages that follow
 #   proof      as list, with the installed versions of all packages
 #   security   as list, and what apt would install for the security updates, and for the NAME=VERSION that follow
 #   all, named as list, and what apt would install for all updates, or for those of the packages that follow
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
-mode=$1 exclude=$2
+# With --tested=LIST, a plan has only those NAME=VERSION.
+mode=$1 exclude=$2 tested=''
 shift 2
 case $1 in --never-restart=*) never=${1#*=}; shift ;; esac
+case $1 in --tested=*) tested=" ${1#*=}"; shift ;; esac
 named=$* tried=''
 
 # apt leaves the node's own architecture out of a package's name, and so does $named.
@@ -31,8 +34,9 @@ describe_node() {
   holder=$(lock_holder)
   list_packages
   if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem $left; fi
-  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " 'mode == "proof" || index(named, " " $1 " ") {
-    print "apt:have", $1, $2, $3, $4 }'
+  # The source of an installed package matters only if some code doesn't run yet.
+  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " -v waits="${replaced:+yes}${reboot%% *}" '
+    mode == "proof" || mode == "inventory" || index(named, " " $1 " ") { print "apt:have", $1, $2, $3, $4 (waits ~ /yes/ ? " " $5 : "") }'
   report_stale_sources
   report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
@@ -126,6 +130,8 @@ excluded() {
   return 1
 }
 
+untested() { [ -n "$tested" ] && ! among "$1" "$tested"; }
+
 # Reports each pattern of os.exclude that matches no installed package.
 report_unmatched() {
   [ -n "$exclude" ] || return 0
@@ -154,6 +160,7 @@ sort_updates() {
     elif [ "$mark" = phased ] && [ $kind = security ]; then new=$fix
     elif [ "$mark" != - ]; then why=$mark
     else why=$(obstacle "$name=$new"); fi
+    if [ -z "$why" ] && untested "$name=$new"; then why=untested; fi
     say update "$name" "$old" "$new" $kind $why
     [ -z "$archive" ] || say unsorted "$name" "$archive"
     if [ -n "$why" ]; then :
@@ -176,8 +183,8 @@ obstacle() {
   echo dependencies
 }
 
-# Succeeds if apt can install these versions, without a removal and without a package that is held or excluded. If an excluded
-# package is the reason, it sets $why.
+# Succeeds if apt can install these versions, without a removal and without a package that is held, excluded or untested.
+# If one of the last two is the reason, it sets $why.
 possible() {
   why=''
   # The plan usually has the very versions that were tried last.
@@ -188,6 +195,7 @@ possible() {
   fi
   for version in $(versions "$trial"); do
     if excluded "${version%%=*}"; then why=needs-excluded; return 1; fi
+    if untested "$version"; then why=needs-untested; return 1; fi
   done
 }
 
@@ -262,6 +270,6 @@ newline='
 '
 describe_node
 say described
-[ "$mode" = state ] || read_updates "$@"
+among "$mode" 'state inventory' || read_updates "$@"
 case $mode in security | all | named) plan ;; like) plan_like ;; esac
 say end

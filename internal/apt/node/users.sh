@@ -58,3 +58,17 @@ report_users() {
       if (complete && !denied && groups <= 2000) print "apt:all-processes"
     }'
 }
+
+# Reports when the packages of the source $1 were last installed, and what may use them.
+report_use() {
+  set -- $(printf '%s\n' "$packages" | awk -v source="$1" '$5 == source { print $1 }')
+  for binary; do
+    find "/var/lib/dpkg/info/$binary.list" "/var/lib/dpkg/info/$binary:$native.list" "/var/lib/dpkg/info/${binary%:*}.list" \
+      -printf '%T@\n' 2>/dev/null
+  done | sort -n | tail -n 1 | each installed
+  # dpkg refuses a bare name if a package is installed in two architectures, and a package for all architectures has only that name.
+  paths=$(for binary; do dpkg-query -L "$binary" 2>/dev/null || dpkg-query -L "$binary:$native" || exit; done) || return
+  [ -n "$users" ] || users=$(list_users)
+  printf '%s\n' "$paths" | report_signs
+  printf '%s\n' "$paths" "$users" | report_users
+}

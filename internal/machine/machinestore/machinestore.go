@@ -90,6 +90,12 @@ func idsOf(tx store.Tx, prefix string) (map[string]machine.ID, error) {
 	return ids, err
 }
 
+// IDOf returns the machine that a name stands for.
+func IDOf(tx store.Tx, name machine.Name) (machine.ID, error) {
+	id, _, err := lookUp(tx, name)
+	return id, err
+}
+
 // Get returns the state of the machine that has a name, as it is stored.
 func Get(tx store.Tx, name machine.Name) (machine.State, error) {
 	id, _, err := lookUp(tx, name)

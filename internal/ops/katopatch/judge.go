@@ -263,8 +263,10 @@ func missingPatches(now state.State, p model.Plan) []state.Miss {
 // its record lacks.
 func installAgain(r model.Request, c model.Cluster) model.Typed {
 	words := model.WithNode(r, append([]string{opInstallName}, r.Args...)...)
-	if r.Has(model.FlagLike) {
-		words = append(words, "--"+model.FlagLike, r.Flag(model.FlagLike))
+	for _, flag := range []string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor} {
+		if r.Has(flag) {
+			words = append(words, "--"+flag, r.Flag(flag))
+		}
 	}
 	for _, flag := range []string{probe.FlagOnlyThis, FlagNoRestart} {
 		if r.Has(flag) {

@@ -57,16 +57,12 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 
 // checkRelease stops a plan if the patches were proved on another release, because a patch of the same name has other code there.
 func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
-	withoutBuild := func(version string) []string {
-		numbers := strings.Split(version, ".")
-		return numbers[:min(len(numbers), 3)]
-	}
 	for version := range c.Like.Releases {
 		switch {
 		case version == "" || c.Version == "":
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-release",
 				Text: "It is unknown whether run " + c.Like.Run + " was on the same version of kato"})
-		case !slices.Equal(withoutBuild(version), withoutBuild(c.Version)):
+		case !isSameRelease(version, c.Version):
 			p.Findings.Stop("@"+c.Name+" has kato "+c.Version+", and run "+c.Like.Run+" installed its patches on kato "+version,
 				model.Offer("Name a run on the same version. To see this cluster's own patches, type %s.",
 					c.Command("patch", "status")).NeedingOtherWords())
@@ -76,10 +72,21 @@ func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 	return true
 }
 
+// isSameRelease compares two versions of kato without the numbers of their builds.
+func isSameRelease(a, b string) bool {
+	withoutBuild := func(version string) []string {
+		numbers := strings.Split(version, ".")
+		return numbers[:min(len(numbers), 3)]
+	}
+	return slices.Equal(withoutBuild(a), withoutBuild(b))
+}
+
+// goesOneByOne reports whether kato is called for each patch, and restarts roles each time. Otherwise one call covers all.
+func goesOneByOne(c model.Cluster) bool { return c.Like != nil || c.Tested != nil }
+
 // patchSteps returns the calls of kato on a node. The last has the key of id, and the keys of the others begin with that key.
 func patchSteps(id model.StepID, node string, r model.Request, c model.Cluster, patches []kato.Patch) (steps []model.Step) {
-	// Without --like, one call covers all patches.
-	if c.Like == nil {
+	if !goesOneByOne(c) {
 		return []model.Step{id.Step(node, patchArgv(r, c))}
 	}
 	for i, pt := range patches {

@@ -63,7 +63,7 @@ var Install = model.Operation{
 	Asks:    "Install {patches} on {target}",
 	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Names: model.NamesPatch, Optional: true,
 		Help: patchNameHelp + "; default: all missing patches"}},
-	Flags:  append(slices.Clip(patchFlags), firstFlag, likeFlag),
+	Flags:  slices.Concat(patchFlags, []model.Flag{firstFlag, likeFlag}, model.TestedFlags),
 	Checks: patchChecks,
 	Shows:  showsPatches,
 	Plan:   planPatch,

@@ -134,6 +134,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	}
 	p := model.NewPlan(r, restarts(r))
 	patches, stop := choosePatches(r, c, rs, &p)
+	patches = onlyTested(&p, c, patches)
 	if p.Nothing != "" {
 		noteOldCode(&p, c, rs, patchTarget(r, c))
 	}
@@ -166,8 +167,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Verify = patchVerify(r, c, rs)
 	p.Patience = probe.RolePatience
 	p.Roles = pairs
-	// With --like, kato is called once for each patch, and restarts roles each time.
-	if c.Like != nil && !r.Has(FlagNoRestart) {
+	if goesOneByOne(c) && !r.Has(FlagNoRestart) {
 		warnOfRepeatedRestarts(&p, patches)
 	}
 	noteOldCode(&p, c, rs, target)

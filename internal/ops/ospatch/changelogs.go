@@ -124,7 +124,7 @@ func wantsSecurityUpdates(r model.Request, c model.Cluster) bool {
 }
 
 // replan returns another read for each node on which apt has left out an update that only its changelog makes a security update,
-// and for each node that has packages to hold back.
+// and for each node that has packages to hold back. With --tested-on, that is every node.
 func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	if _, bound := boundWork(c); bound {
 		return nil
@@ -139,8 +139,8 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 				named = append(named, u.Name+"="+u.Version)
 			}
 		}
-		if held := heldPackages(foreseen[name].Hazards); len(named) > 0 || len(held) > 0 {
-			steps = append(steps, planningRead(r, c, name, held, named)...)
+		if held := heldPackages(foreseen[name].Hazards); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed {
+			steps = append(steps, planningRead(r, c, name, held, named, &n)...)
 		}
 	}
 	return steps

@@ -98,7 +98,7 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 		}
 		canUpdate := func(n node) bool {
 			u, waits := n.Update(n.NameOf(name))
-			return waits && u.Held == "" && !isUnknown(n)
+			return waits && (u.Held == "" || u.Untested) && !isUnknown(n)
 		}
 		if slices.ContainsFunc(nodes, canUpdate) {
 			continue
@@ -112,15 +112,19 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 }
 
+// asksFor reports whether a request is about one of the node's updates.
+func (n node) asksFor(r model.Request, u apt.Update) bool {
+	named := slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
+	return named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
+}
+
 // leftOut names the updates that a request asks for, and that are held back. It returns "" if there are none.
 func leftOut(r model.Request, nodes []node) string {
 	var names, reasons []string
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			named := slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
-			asked := named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
 			planned := slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == u.Name })
-			if asked && u.Held != "" && !planned {
+			if n.asksFor(r, u) && u.Held != "" && !u.Untested && !planned {
 				names = append(names, u.Name)
 				reasons = append(reasons, u.Held)
 			}

@@ -39,8 +39,8 @@ func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
 	nodes := slices.Clone(planned)
 	for i, n := range planned {
 		first := -1
-		if n.holdsBack() {
-			first = slices.IndexFunc(rs, func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == n.listedName })
+		if n.holdsBack() || c.Tested != nil {
+			first = slices.IndexFunc(rs, func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == c.StepNode(n.listedName) })
 		}
 		if first >= 0 {
 			n.Reading = apt.Read(rs[first])

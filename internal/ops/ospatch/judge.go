@@ -42,7 +42,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	remarkOnInstalls(&v, w, installed)
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
-	v.Data.PackageInventory = inventoryOf(c, after)
+	remarkOnUntested(&v, p)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)
@@ -86,6 +86,7 @@ func afterwards(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
 	v := model.Verdict{Outcome: model.Succeeded}
 	nodes := readNodes(c, rs, stepAfter, names)
+	v.Data.PackageInventory = inventoryOf(c, nodes)
 	met := roll.HazardsMet(rs)
 	for i := range nodes {
 		nodes[i].hazards = met[nodes[i].listedName].Hazards

@@ -47,11 +47,11 @@ var Patch = model.Operation{
 	Asks:    "Install {what} on {target}",
 	Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true,
 		Help: "update only these packages and their dependencies"}},
-	Flags: append([]model.Flag{
+	Flags: slices.Concat([]model.Flag{
 		{Name: flagAll, Help: "install all updates, not only the security updates"},
 		{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
 		likeFlag,
-	}, model.NodeFlag(nodeHelp)...),
+	}, model.TestedFlags, model.NodeFlag(nodeHelp)),
 	Shows:               model.FixedShows("os status", "status"),
 	LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
 	Checks:              patchChecks,
@@ -123,23 +123,28 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, model.Refuse(model.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
 	}
 	for _, name := range names {
-		checks = append(checks, planningRead(r, c, name, nil, nil)...)
+		checks = append(checks, planningRead(r, c, name, nil, nil, nil)...)
 	}
 	return checks, nil
 }
 
 // planningRead asks apt what it would install on a node. held has packages that stay as they are, besides those of os.exclude.
-// security has further versions that count as security updates.
-func planningRead(r model.Request, c model.Cluster, name string, held, security []string) []model.Step {
+// security has further versions that count as security updates. first is the result of the first such read, or nil.
+func planningRead(r model.Request, c model.Cluster, name string, held, security []string, first *node) []model.Step {
 	exclude := append(exclusionsOf(c, name), held...)
 	read := apt.ReadCommand(apt.PlanSecurity, exclude, security...)
 	switch {
 	case c.Like != nil:
 		read = apt.LikeCommand(*c.Like, exclude)
+	case c.Tested != nil && first == nil:
+		read = apt.ReadCommand(apt.PlanAll, exclude)
 	case len(r.Args) > 0:
 		read = apt.ReadCommand(apt.PlanNamed, exclude, r.Args...)
 	case r.Has(flagAll):
 		read = apt.ReadCommand(apt.PlanAll, exclude)
+	}
+	if c.Tested != nil && first != nil {
+		read = apt.OnlyTested(read, first.testedVersions(c.Tested))
 	}
 	return probes(c, stepRead, []string{name}, apt.WithNeverRestart(read, roll.NeverRestarted(c, name)))
 }
@@ -179,6 +184,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
+		noteUntested(&p, r, c, nodes)
 		p.Updates = plannedUpdates(c, w, nodes)
 	}
 	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
@@ -199,6 +205,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		if slices.ContainsFunc(nodes, node.holdsBack) {
 			p.Nothing = withSpared("no update can be installed safely", c, p)
 		}
+		explainNothingTested(&p, r, c, nodes)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}

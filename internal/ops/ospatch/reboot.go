@@ -73,7 +73,7 @@ func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	roll.Plan(&p, c, rs, reboots)
 	switch {
 	case len(p.Steps) > 0:
-		p.Verify = readsOf(c, stepAfter, choice.Nodes, apt.List)
+		p.Verify = readsOf(c, stepAfter, choice.Nodes, apt.Proof)
 		p.Notes = p.DurationNote(c)
 		p.Brief = withChecks(rebootBrief(c, p), foreseen.CheckLine(c, p))
 	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):

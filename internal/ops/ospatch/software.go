@@ -143,7 +143,7 @@ func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Plann
 
 // inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
 func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
-	seen := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}
+	seen := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList(), Witnesses: witnessesOf(c, nodes)}
 	distinct := map[model.Software]bool{}
 	for _, n := range nodes {
 		// The inventory is whole only if the installed packages of every node were read, which Described says.

@@ -30,9 +30,10 @@ func (c call) resumeSchedule(ctx context.Context) (reply.Answer, error) {
 // switched is a schedule, or a member of one, that a call has paused or resumed.
 type switched struct {
 	config.Schedule
-	channel string // the channel whose reports stop or resume
-	run     string // the schedule's open run, if it has one
-	state   runs.State
+	channel   string // the channel whose reports stop or resume
+	run       string // the schedule's open run, if it has one
+	state     runs.State
+	withdrawn string // the schedule's request for approval, which the pause ends
 }
 
 // setPaused pauses a schedule, or resumes it if pause is nil. The store keeps that, so it survives a restart. Of a schedule on a
@@ -46,8 +47,9 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 		return ans, err
 	}
 	wantPaused := pause != nil
+	var changed []switched
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		var changed []switched
+		changed = nil
 		for _, s := range meant {
 			st, ok, err := runs.Schedules.Get(tx, s.Key())
 			isPaused := st.Paused != nil
@@ -76,6 +78,11 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 		ans = reply.Answer{Text: c.switchedText(changed, wantPaused), Public: isUntold && !isHidden}
 		return c.tellSwitched(tx, changed, wantPaused)
 	})
+	for _, s := range changed {
+		if s.withdrawn != "" {
+			c.Kick(s.withdrawn)
+		}
+	}
 	return ans, err
 }
 
@@ -106,7 +113,16 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 	if st.Paused != nil {
 		action = "paused"
 	}
-	if st.Paused != nil && st.Run != "" {
+	if st.Paused != nil && st.Request != "" {
+		state, open, err := runs.ActiveState(tx, st.Request)
+		if err != nil {
+			return one, err
+		}
+		if open && state != runs.Running {
+			one.withdrawn, st.Request = st.Request, ""
+		}
+	}
+	if st.Paused != nil && st.Run != "" && st.Run != one.withdrawn {
 		var open bool
 		one.state, open, err = runs.ActiveState(tx, st.Run)
 		if open {
@@ -164,6 +180,9 @@ func (c call) switchedText(changed []switched, paused bool) string {
 	}
 	text := fmt.Sprintf("Schedule %s paused by %s%s. It won't run%s until someone types `schedule resume %s`.", name, c.By.Name(), on,
 		there, c.typedName(all))
+	if slices.ContainsFunc(changed, func(s switched) bool { return s.withdrawn != "" }) {
+		text += " Its request for the next time is withdrawn."
+	}
 	switch len(open) {
 	case 0:
 		return text

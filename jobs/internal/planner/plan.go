@@ -134,8 +134,14 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}
+	other, err := p.readStaging(ctx, r)
+	if err != nil {
+		return model.Cluster{}, model.Plan{}, err
+	}
+	r.Cluster.Tested = other.tested
 	cluster, plan, err := p.readAndPlan(ctx, op, r)
 	if err == nil && als.InstallsSoftware(r.Request) {
+		p.noteTrials(ctx, other, &plan)
 		err = p.noteSuspects(ctx, cluster, &plan, awaitTurn)
 	}
 	return cluster, plan, err
@@ -148,6 +154,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 		return cluster, model.Plan{}, err
 	}
 	cluster.Planned = r.Plan
+	cluster.Tested = r.Cluster.Tested
 	cluster.Renewed = r.Plan != nil && r.Plan.Version != p.Version && p.Rules.NeedsApproval(r)
 	var found model.Plan
 	var early answered
@@ -256,11 +263,16 @@ func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
 	if !disrupts || !time.Now().Before(at) || p.Rules.GatePolicy(r).Resumes {
 		return
 	}
-	if s, found := p.Rules.BackupAt(r.Request.Cluster, at); found {
-		plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-later", Volatile: true,
-			Text: "The scheduled backup " + s.Name + " has the same time, and comes after this run",
-			Fix:  model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(s.Command))})
+	s, found := p.Rules.BackupAt(r.Request.Cluster, at)
+	if !found || p.Config.ScheduleOn(s.Name, s.Cluster) < p.Rules.ScheduleOf(r) {
+		return
 	}
+	fix := model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(s.Command))
+	if gate.IsAskedAhead(r) {
+		fix = model.Advise("For a backup before it, list that schedule first in the config.")
+	}
+	plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-later", Volatile: true, Fix: fix,
+		Text: "The scheduled backup " + s.Name + " has the same time, and comes after this run"})
 }
 
 // settleWithMachines records what the checks of a plan have read of the machines. It stops a retry that would call its work done

@@ -108,7 +108,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 			"remove the schedule and request it in Slack", s.Command)
 	case als.InstallsSoftware(req) && req.Has(model.FlagLike):
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
-			"or request it once with --at", s.Command)
+			"use --tested-on, or request it once with --at", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", model.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:

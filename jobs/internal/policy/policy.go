@@ -80,7 +80,7 @@ func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 		return false
 	}
 	now, err := ScheduledRun(p.Config, p.Commands, p.Config.Schedules[i])
-	return err == nil && now.Text == asRequested(r)
+	return err == nil && now.Text == asRequested(r) && p.Config.Schedules[i].Ask == 0
 }
 
 // Quorum returns how many approvals a request needs: the number at the time of the request or the present number, whichever is

@@ -72,8 +72,10 @@ func FlagTime(req model.Request, flag string, read func(string, time.Time) (time
 }
 
 func withTime(req model.Request, flag string, t time.Time) model.Request {
-	req.Flags = maps.Clone(req.Flags)
-	req.Flags[flag] = []string{when.Full(t)}
+	flags := map[string][]string{}
+	maps.Copy(flags, req.Flags)
+	flags[flag] = []string{when.Full(t)}
+	req.Flags = flags
 	return req
 }
 

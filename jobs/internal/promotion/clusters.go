@@ -40,6 +40,10 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	switch _, proved := report.Proved(r); {
 	case len(peers) == 0 || len(list) == 0 || stopped:
 	case proved && r.Sequence != nil: // The sequence itself goes on to the next cluster.
+	case r.Cluster.Tested != nil:
+		if !r.State.Final() || r.Request.Dry {
+			p.Elsewhere, err = f.testedSince(ctx, r.Request.Cluster, *r.Cluster.Tested)
+		}
 	case proved:
 		return f.offer(ctx, r, peers, list)
 	case !r.State.Final() || r.Request.Dry:
@@ -135,6 +139,6 @@ func inputsOf(op model.Operation, like bool) model.Operation {
 	op.Flags[at].Required = true
 	op.Summary = "install exactly what an earlier run has installed"
 	op.Params = nil
-	op.Flags = slices.DeleteFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == "all" })
+	op.Flags = slices.DeleteFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == "all" || slices.Contains(model.TestedFlags, fl) })
 	return op
 }

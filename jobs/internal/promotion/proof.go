@@ -1,8 +1,10 @@
-// Package promotion carries patches and package versions from one cluster to the next. It finds what the run in --like has proved,
-// says where else a request's patches are installed, and chooses the clusters that can get the same. It only reads the store.
+// Package promotion carries patches and package versions from one cluster to the next. It finds what the run in --like has proved
+// and what has passed on the cluster in --tested-on. It says where else a request's patches are installed, and
+// chooses the clusters that can get the same. It only reads the store.
 package promotion
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,16 +28,19 @@ type Finder struct {
 	Rights *access.Rights
 }
 
-// Check refuses a new run whose --like can't work, on its cluster or on a member of its group.
+// Check refuses a new run whose --like or --tested-on can't work, on its cluster or on a member of its group.
 func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) model.Catalogue) error {
-	if !r.OnGroup() || !r.Request.Has(model.FlagLike) {
+	if !slices.ContainsFunc([]string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor}, r.Request.Has) {
+		return nil
+	}
+	if !r.OnGroup() {
 		_, err := f.Proof(ctx, r)
-		return err
+		return cmp.Or(f.CheckTested(ctx, r), err)
 	}
 	for _, m := range r.Members {
 		req, err := grammar.Parse(m.Command, commands(m.Cluster))
 		if err == nil {
-			_, err = f.Proof(ctx, runs.Run{By: r.By, Request: req})
+			err = f.Check(ctx, runs.Run{By: r.By, Request: req}, commands)
 		}
 		if err != nil {
 			return err

@@ -9,8 +9,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/text/statewords"
 	"alsbot/internal/timetable"
-	"alsbot/jobs/internal/policy"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -110,6 +110,9 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	}
 	slot := times.Next(time.Now())
 	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
+	if err == nil && st.AskedFor.Equal(slot) {
+		err = e.followRequest(tx, st.Request)
+	}
 	e.What = s.Name + ": " + s.Command
 	e.Command = s.Command
 	e.Schedule = s.Name
@@ -135,10 +138,28 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	return e, err
 }
 
+// followRequest corrects the forecast of a slot by what has become of its request.
+func (e *comingEntry) followRequest(tx store.Tx, id string) error {
+	if id == "" {
+		e.Skipped = "its request was withdrawn"
+		return nil
+	}
+	r, kept, err := runs.Head(tx, id)
+	switch {
+	case !kept:
+		e.Skipped = "its request has ended"
+	case r.State == runs.Succeeded:
+		e.Skipped = "there was nothing to do"
+	case r.State.Final():
+		e.Skipped = fmt.Sprintf("its request, run %s, %s", id, statewords.Of(r.State).Ended)
+	}
+	e.Asks = r.State != runs.Queued
+	return err
+}
+
 // forecastSlot says what will become of one slot of a schedule. last is the schedule's last run, if that run still waits.
 func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
-	r, bad := policy.ScheduledRun(q.Config, q.Commands, s)
-	r.Slot = slot.UTC()
+	r, bad := q.Rules.RequestFor(s, slot)
 	r.Asked = slot.UTC()
 	if bad != nil {
 		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, position: q.Position(r)}, nil

@@ -54,7 +54,8 @@ func watchesForTwins(r runs.Run, p gate.Policy) bool {
 // factsOf returns the facts that are on record about a run.
 func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (gate.Facts, error) {
 	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r)}
-	var approvalErr, freezesErr, queueErr, twinErr, nightErr error
+	var approvalErr, freezesErr, queueErr, twinErr, nightErr, askErr error
+	f.Ask, askErr = q.askFacts(tx, r)
 	if r.State != runs.Planned {
 		f.Approval, _, approvalErr = runs.GetApproval(tx, r.ID)
 	}
@@ -85,7 +86,16 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	for i, other := range f.Queue.Ahead {
 		f.Queue.Ahead[i] = q.AsSeenOn(r.Request.Cluster, other)
 	}
-	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr)
+	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr, askErr)
+}
+
+// askFacts says how the stored request of a schedule with `ask` stands with that schedule.
+func (q *Manager) askFacts(tx store.Tx, r runs.Run) (gate.Ask, error) {
+	if !gate.IsAskedAhead(r) || r.ID == "" {
+		return gate.Ask{}, nil
+	}
+	st, known, err := runs.Schedules.Get(tx, q.Config.ScheduleKey(r.By.ID, r.Request.Cluster))
+	return gate.Ask{Changed: !q.Rules.StillAsks(r), Paused: known && st.Request != r.ID, Recorded: !st.Last.Before(r.Slot)}, err
 }
 
 // ConsultGate is AskGate in its own read-only transaction.

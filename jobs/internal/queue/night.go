@@ -105,10 +105,11 @@ func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 // isStandIn reports whether a run comes from unrequestedMember.
 func isStandIn(r runs.Run) bool { return r.Text == "" }
 
-// laterFacts says how the commands stand that come after a run in its night. Schedules are independent of the later ones.
+// laterFacts says how the commands stand that come after a run in its night. A schedule is independent of the later
+// ones, unless those need approval.
 func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) (facts []gate.Later, err error) {
 	if !r.Slot.IsZero() {
-		return nil, nil
+		later = slices.DeleteFunc(later, func(other runs.Run) bool { return !gate.IsAskedAhead(other) })
 	}
 	for _, other := range later {
 		a, _, unread := runs.GetApproval(tx, other.ID)

@@ -31,6 +31,11 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		q.routeRead(r)
 		return nil
 	}
+	// Work that turns up later waits for the schedule's next time, because nobody is there to approve it at night.
+	if r.Plan.Nothing != "" && gate.IsAskedAhead(*r) && !q.Rules.GatePolicy(*r).Resumes {
+		EndWithNothingToDo(r)
+		return nil
+	}
 	a, _, err := runs.GetApproval(tx, r.ID)
 	if err != nil {
 		return err

@@ -55,6 +55,17 @@ type timer struct {
 	quietFrom, quietUntil time.Time
 }
 
+// bells returns the times at which the timer has work: its slots, and the times at which its schedules ask.
+func (t *timer) bells() []gocron.Cron {
+	all := []gocron.Cron{t.at}
+	for _, s := range t.schedules {
+		if s.Ask > 0 {
+			all = append(all, earlier{t.at, s.Ask})
+		}
+	}
+	return all
+}
+
 // quiet reports whether a check would find nothing again. That is no longer known once the clock has been set back.
 func (t *timer) quiet(now time.Time) bool {
 	return !now.Before(t.quietFrom) && now.Before(t.quietUntil)
@@ -87,8 +98,10 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 		}
 	})
 	for _, t := range timers {
-		if _, err := sched.NewJob(gocron.CronJob("", false), ring, gocron.WithCronImplementation(t.at)); err != nil {
-			return fmt.Errorf("scheduling %s: %w", t.schedules[0].Name, err)
+		for _, at := range t.bells() {
+			if _, err := sched.NewJob(gocron.CronJob("", false), ring, gocron.WithCronImplementation(at)); err != nil {
+				return fmt.Errorf("scheduling %s: %w", t.schedules[0].Name, err)
+			}
 		}
 	}
 	sc.settleDue(ctx, timers)
@@ -99,6 +112,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 	tick := time.NewTicker(onTime / 2)
 	defer tick.Stop()
 	for ctx.Err() == nil {
+		sc.askDue(ctx, timers)
 		select {
 		case <-ctx.Done():
 		case <-bell:

@@ -199,7 +199,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
 	why func(slot, now time.Time) string) (runs.Slot, error) {
 	row := runs.Slot{At: at.UTC(), Paused: st.Paused != nil}
-	r, err := policy.ScheduledRun(sc.Config, sc.Commands, s)
+	r, err := sc.Queues.Rules.RequestFor(s, at)
 	if err != nil {
 		return row, err
 	}
@@ -216,7 +216,9 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 	case st.Paused != nil:
 		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+st.Paused.By.Name()
 		return row, nil
-	case late > onTime && late > s.CatchUp:
+	case st.AskedFor.Equal(at):
+		return sc.slotOfRequest(tx, s, st, now, why)
+	case late > onTime && (late > s.CatchUp || s.Ask > 0):
 		row.Outcome, row.Why = runs.SlotMissed, why(at, now)
 		return row, nil
 	}
@@ -229,19 +231,30 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 			return row, nil
 		}
 	}
-	if r.ID, err = runs.SlotID(tx, s.Key(), at); err != nil {
+	if s.Ask > 0 {
+		row.Outcome, row.Why = runs.SlotMissed, "alsbot couldn't request approval in time"
+		return row, nil
+	}
+	created, err := sc.create(tx, s, st, &r, now)
+	row.Outcome, row.Run = runs.SlotRan, r.ID
+	if !created {
 		return row, err
 	}
-	r.Slot = row.At
+	return row, errors.Join(err, sc.pingStart(tx, s, r))
+}
+
+// create gives a run the ID of its slot, and stores the run unless that slot has one.
+func (sc *Scheduler) create(tx store.Tx, s config.Schedule, st runs.Schedule, r *runs.Run, now time.Time) (created bool, err error) {
+	if r.ID, err = runs.SlotID(tx, s.Key(), r.Slot); err != nil {
+		return false, err
+	}
 	r.Asked = now.UTC().Round(0)
 	if st.Failing != "" { // The last runs have failed, so this run reports in the thread of the first failure.
 		r.Series = st.Failing
 		r.Nth = st.Failures + 1
 	}
-	row.Outcome = runs.SlotRan
-	row.Run = r.ID
-	if _, ok, err := runs.Get(tx, r.ID); ok || err != nil {
-		return row, err
+	if _, exists, err := runs.Get(tx, r.ID); exists || err != nil {
+		return false, err
 	}
-	return row, errors.Join(sc.Queues.Create(tx, &r), sc.pingStart(tx, s, r))
+	return true, sc.Queues.Create(tx, r)
 }

@@ -149,7 +149,12 @@ func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	if ans.State == runs.Expired {
 		return runs.Expire(tx, r, ans.Why)
 	}
-	return runs.Invalidate(tx, r, ans.Why)
+	err := runs.Invalidate(tx, r, ans.Why)
+	if ans.State == runs.Cancelled {
+		r.State = runs.Cancelled
+		r.Cancel = &runs.Decision{By: runs.System, At: time.Now().UTC().Round(0)}
+	}
+	return err
 }
 
 // closeRequest queues a run that has its approvals. It gets its present plan in the same transaction: otherwise the

@@ -12,6 +12,9 @@
 //  2. no night ends with a healthy cluster stopped or in maintenance, if its plan would have ended that;
 //  3. no unseen run puts a host into service that somebody else took out.
 //
+// Weeks with the routine of docs/patch-week.md hold that production never gets a version that staging hasn't run for two days, or
+// that nobody has approved (routine_test.go).
+//
 // To run it:
 //
 //	go test ./test/simulated/truth                           # a sample of the usual weeks

@@ -70,9 +70,10 @@ var sights = []sight{sawSuccess, sawRetry, sawFailedRetry, sawSequence, sawPlann
 
 // season is a kind of week.
 type season struct {
-	usual  int // usual is how many weeks a whole sweep plays.
-	sights []sight
-	live   func(*week)
+	usual     int // usual is how many weeks a whole sweep plays.
+	sights    []sight
+	live      func(*week)
+	onlyHosts bool // Otherwise every fourth week is played on ALS.
 }
 
 func TestTruth(t *testing.T) {
@@ -100,7 +101,7 @@ func playAll(t *testing.T, of season) {
 	for _, seed := range seeds(t, of.usual) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
-			w := play(t, seed, of.live)
+			w := play(t, seed, of)
 			mu.Lock()
 			defer mu.Unlock()
 			played++
@@ -158,13 +159,13 @@ var alsNodes = node.Options{Pace: time.Second, Nodes: []node.Spec{
 }}
 
 // play plays the week of a seed.
-func play(t *testing.T, seed uint64, live func(*week)) *week {
+func play(t *testing.T, seed uint64, of season) *week {
 	w := &week{seed: seed, random: rand.New(rand.NewPCG(seed, 0)), wire: &wire{}}
 	w.requests = map[string]*request{}
 	w.reported = map[string]bool{}
 	w.seen = map[sight]int{}
 	options := bubble.Options{Nodes: node.Options{Hosts: true}}
-	if seed%4 == 0 {
+	if seed%4 == 0 && !of.onlyHosts {
 		options = bubble.Options{Nodes: alsNodes, Fresh: true}
 	}
 	options.Between = func(nodes executor.Runner) executor.Runner {
@@ -184,7 +185,7 @@ func play(t *testing.T, seed uint64, live func(*week)) *week {
 		defer w.printStory()
 		defer w.wire.cuts.Wait()
 		w.tell("the config has %s", w.layout)
-		live(w)
+		of.live(w)
 		w.must(w.wire.trouble())
 	})
 	return w

@@ -1,4 +1,4 @@
-// Package span reads and writes the lengths of time that the config has: durations, and spans of the calendar.
+// Package span reads and writes the lengths of time that the config and commands have: durations, and spans of the calendar.
 package span
 
 import (

@@ -1,0 +1,10 @@
+# Reports what may use some source packages, as search.sh does. $1 matches the libraries that are interpreters.
+embedded=$1 users=''
+shift
+list_packages
+for source; do
+  say names "$source" 0
+  report_use "$source"
+done
+if is_hardware; then say hardware; fi
+say end

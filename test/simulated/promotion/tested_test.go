@@ -1,0 +1,121 @@
+package promotion
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/sim/bubble"
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+var unwatched = bubble.Config{More: "watch: {every: 0}"}
+
+// hasNothingToDo checks that a command succeeds without asking anybody.
+func (m team) hasNothingToDo(command, pattern string) {
+	m.t.Helper()
+	r := m.Ended(m.Say(scene.Ann, command).Run, runs.Succeeded)
+	m.says(r.Verdict.Summary+" "+r.Verdict.Next.Text, "Nothing to do.*"+pattern)
+}
+
+func TestOnlyPatchesThatHaveRunForLongEnoughPass(t *testing.T) {
+	withTeam(t, bubble.Options{Config: unwatched}, func(m team) {
+		const command = "patch install --tested-on @fresh --tested-for 2h @prod"
+		m.do("patch install one @fresh")
+		m.hasNothingToDo(command, "untested: one, two")
+		m.Sleep(30 * time.Minute)
+		m.do("patch install two @fresh")
+		m.Sleep(100 * time.Minute)
+
+		m.must(m.Fresh.Fault("down", "yes"))
+		m.hasNothingToDo(command, "@fresh couldn't be read")
+		m.must(m.Fresh.Fault("down", ""))
+
+		id, text := m.request(command)
+		m.says(text, "Install one.*untested: two.*Running on @fresh since 2027-01-11 09:0")
+		m.Sleep(40 * time.Minute)
+		m.offer(m.Nodes, "one", "two", "three")
+		m.approve(id, runs.Succeeded)
+		m.has("one")
+
+		id, _ = m.request(command)
+		m.do("patch revert two @fresh")
+		m.says(m.approve(id, runs.Void).Why(), "two has been reverted on @fresh")
+	})
+}
+
+func TestAPatchCountsFromTheRestartOfItsRoles(t *testing.T) {
+	withTeam(t, bubble.Options{Config: unwatched}, func(m team) {
+		m.Ended(m.Say(scene.Ann, "patch install --no-restart @fresh").Run, runs.Succeeded)
+		m.hasNothingToDo("patch install --tested-on fresh @prod", "untested: one, two")
+		m.do("restart dea @fresh")
+		m.do("patch install --tested-on fresh @prod")
+		m.has("one two")
+	})
+}
+
+func TestATestThatCannotWorkIsRefused(t *testing.T) {
+	hidden := bubble.Config{Cluster: "access: {viewer: [S0LEADS], operator: [S0LEADS]}"}
+	withTeam(t, bubble.Options{Web: true, Config: hidden}, func(m team) {
+		for flags, want := range map[string]string{
+			"--tested-on fresh":                  "@fresh itself",
+			"--tested-on web":                    "another kind",
+			"--tested-on web --like abc":         "both choose",
+			"--tested-on prod":                   "names no cluster",
+			"--tested-on nowhere":                "names no cluster",
+			"--tested-for 2d":                    "needs --tested-on",
+			"--tested-on web --tested-for 2days": "such as 2d",
+		} {
+			m.refused("patch install @fresh "+flags, want)
+		}
+	})
+}
+
+// configOfTheManual returns the config of docs/patch-week.md, from its clusters on, for the simulated hosts.
+func configOfTheManual(t *testing.T) bubble.Config {
+	t.Helper()
+	page, err := os.ReadFile("../../../docs/patch-week.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	parts := regexp.MustCompile("(?s)(defaults:.*)clusters:\n(.*?)```").FindStringSubmatch(string(page))
+	return bubble.Config{More: "watch: {every: 0}", Clusters: func(b *bubble.Bubble) string {
+		b.Web.ReplayApt()
+		text := regexp.MustCompile(`web\d`).ReplaceAllStringFunc(parts[2]+parts[1], func(host string) string {
+			return fmt.Sprintf("{name: %s, address: %q}", host, b.Web.Addr(host))
+		})
+		return strings.NewReplacer("deploy", b.Web.User, "id_ed25519", b.Web.IdentityFile, ": known_hosts", ": "+b.Web.KnownHosts).Replace(text)
+	}}
+}
+
+func TestTheWeekOfTheManual(t *testing.T) {
+	sweep.Slow(t)
+	t.Parallel()
+	saturday := bubble.Monday.Add(-2 * day)
+	options := bubble.Options{Now: saturday, Nodes: node.Options{Hosts: true}, Config: configOfTheManual(t)}
+	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
+		m := team{b, t}
+		m.setPackages(m.Web, update("openssl", "1", "2"), update("curl", "1", "2"), update("redis", "1", "2"))
+		m.must(m.Web.SetPackages("web1", []node.Package{update("openssl", "1", "2"), update("curl", "1", "1")}))
+		m.Sleep(3 * day)
+		m.must(m.Web.SetPackages("web1", []node.Package{update("openssl", "2", "2"), update("curl", "1", "2")}))
+
+		id := m.at(saturday.Add(4*day), "weekly", runs.Awaiting)
+		m.See("Install openssl on @production.*@staging lacks redis.*os patch redis.*untested: curl.*Running on @staging since 2027-01-10")
+		m.Press(scene.Bob, "Approve", "run "+id)
+		m.at(saturday.Add(5*day), "weekly", runs.Succeeded)
+		packages, err := m.Web.Packages("web3")
+		m.must(err)
+		m.says(fmt.Sprint(packages), "openssl 2.*curl 1.*redis 1")
+		if backup := m.runsOf("backup")[4]; backup.State != runs.Succeeded || backup.Ended.After(m.Run(id).Started) {
+			t.Errorf("the backup of the night is %s at %s, and should have succeeded first", backup.State, backup.Ended)
+		}
+		m.hasNothingToDo("os patch --tested-on staging --tested-for 2d @production", "untested: curl.*lacks redis.*os patch redis")
+	})
+}

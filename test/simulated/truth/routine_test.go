@@ -1,0 +1,203 @@
+package truth
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+// This file holds the law about the patch week.
+
+const (
+	trialTime        = 2 * day
+	routineSchedules = `schedules:
+  - {name: staging, cluster: staging, cron: "0 3 * * *", command: os patch}
+  - {name: weekly, cluster: web, cron: "0 3 * * Thu", command: os patch --tested-on staging --tested-for 2d, ask: 24h}
+`
+)
+
+const (
+	sawPromotion  sight = "production got a tested version"
+	sawUntested   sight = "a request left a version out"
+	sawUnapproved sight = "nobody approved a request"
+)
+
+// routine is the patch week on one host of staging and two of production.
+type routine struct {
+	*week
+	staging  *machine
+	approved map[string]time.Time // approved has, for each "NAME VERSION" that Bob has approved, when he was asked.
+	presses  int
+}
+
+func newRoutine(w *week, staging cluster) *routine {
+	staging.name, staging.machines = "staging", w.machines[:1]
+	for _, m := range w.machines {
+		var packages []node.Package
+		for _, name := range routinePackages {
+			packages = append(packages, node.Package{Name: name, Installed: "10", Candidate: "10", Security: true, Reboot: name == "libc6"})
+		}
+		w.must(m.sim.SetPackages(m.id, packages))
+	}
+	w.wire.observeAll()
+	w.reload(func(l *layout) {
+		l.clusters = []cluster{staging, {name: "web", machines: w.machines[1:]}}
+		l.extra = routineSchedules
+	})
+	return &routine{week: w, staging: w.machines[0], approved: map[string]time.Time{}}
+}
+
+var routinePackages = []string{"curl", "libc6", "openssl"}
+
+// release puts the next version of a package into the archive, and returns that version.
+func (r *routine) release(name string) (version string) {
+	for _, m := range r.machines {
+		packages, err := m.sim.Packages(m.id)
+		r.must(err)
+		p := &packages[slices.Index(routinePackages, name)]
+		number, err := strconv.Atoi(p.Candidate)
+		r.must(err)
+		version = strconv.Itoa(number + 1)
+		p.Candidate = version
+		r.must(m.sim.SetPackages(m.id, packages))
+	}
+	r.tell("%s %s is released", name, version)
+	return version
+}
+
+var plannedVersion = regexp.MustCompile(`(\w+) \d+ → (\d+)`)
+
+// press has Bob approve the open request, if there is one. It notes what the message has shown him.
+func (r *routine) press() {
+	message, open := r.Offering(scene.Bob, "Approve", "schedule weekly")
+	if !open {
+		return
+	}
+	for _, shown := range plannedVersion.FindAllStringSubmatch(message.Text(), -1) {
+		// A request waits some minutes for staging's own run.
+		r.approved[shown[1]+" "+shown[2]] = nextNight().Add(-day + 15*time.Minute)
+	}
+	r.presses++
+	r.note(sawUntested, strings.Contains(message.Text(), "untested"))
+	r.tell("Bob approves: %s %s", message.Text(), r.PressOn(scene.Bob, "Approve", message).Text)
+}
+
+// nextDay lets a night pass, and holds the law for each version that production has got in it.
+func (r *routine) nextDay() {
+	before := time.Now()
+	r.SleepUntil(nextNight().Add(6 * time.Hour))
+	r.wire.observeAll()
+	for _, m := range r.machines[1:] {
+		for _, p := range r.wire.stateAt(m, time.Now()).packages {
+			if p.Installed == r.wire.stateAt(m, before).version(p.Name) {
+				continue
+			}
+			r.note(sawPromotion, true)
+			asked, isApproved := r.approved[p.Name+" "+p.Installed]
+			doesNotRun := func(s state) bool {
+				return s.version(p.Name) != p.Installed || p.Reboot && s.needsReboot ||
+					slices.Contains(slices.Concat(slices.Collect(maps.Values(s.oldCode))...), p.Name)
+			}
+			switch then := r.wire.stateAt(r.staging, asked); {
+			case !isApproved:
+				r.wrong("%s has got %s %s, which nobody has approved", m, p.Name, p.Installed)
+			case then.down, then.sick, len(then.ended) > 0, r.wire.wasEver(r.staging, asked.Add(-trialTime), asked, doesNotRun):
+				r.wrong("%s has got %s %s, which a healthy staging hadn't run for two days", m, p.Name, p.Installed)
+			}
+		}
+	}
+}
+
+func TestRoutine(t *testing.T) {
+	sweep.Slow(t)
+	playAll(t, season{usual: 6, sights: []sight{sawPromotion, sawUntested, sawUnapproved}, onlyHosts: true, live: func(w *week) {
+		r := newRoutine(w, pick(w, []cluster{{}, {}, {neverRestart: "nginx"}, {neverReboot: w.machines[0]}, {exclude: "curl"}}))
+		for range 10 {
+			if w.oneIn(2) {
+				r.release(pick(w, routinePackages))
+			}
+			if w.oneIn(6) {
+				pick(w, []trouble{fallsSick, isSwitchedOff, failsToInstall, updateHarms})(w, r.staging)
+			} else if w.oneIn(2) {
+				w.repair()
+			}
+			if _, open := w.Offering(scene.Bob, "Approve", "schedule weekly"); w.oneIn(4) {
+				w.note(sawUnapproved, open)
+			} else {
+				r.press()
+			}
+			if w.oneIn(5) {
+				w.Stop()
+				w.Start()
+			}
+			r.nextDay()
+		}
+	}})
+}
+
+func TestAQuarterNeedsOnePressAWeek(t *testing.T) {
+	sweep.Slow(t)
+	t.Parallel()
+	const weeks, badWeek = 13, 5
+	play(t, 1, season{live: func(w *week) {
+		r := newRoutine(w, cluster{})
+		for range 3 { // The quarter begins on a Thursday morning.
+			r.nextDay()
+		}
+		for n := range weeks {
+			name := routinePackages[n%len(routinePackages)]
+			if n == badWeek {
+				r.badWeek(name)
+				continue
+			}
+			if version := r.release(name); r.playWeek() != 1 || r.runOn(name, version) != len(w.machines) {
+				w.wrong("week %d hasn't brought %s %s to all hosts with one press", n+1, name, version)
+			}
+		}
+	}})
+}
+
+// playWeek lets seven days pass, in which Bob approves what he is asked. It returns the number of his presses.
+func (r *routine) playWeek() int {
+	before := r.presses
+	for range 7 {
+		r.press()
+		r.nextDay()
+	}
+	return r.presses - before
+}
+
+// runOn counts the machines that run a version, and have all their services.
+func (r *routine) runOn(name, version string) (machines int) {
+	for _, m := range r.machines {
+		if s := r.wire.stateAt(m, time.Now()); s.version(name) == version && len(s.ended)+len(s.oldCode) == 0 && !s.needsReboot {
+			machines++
+		}
+	}
+	return machines
+}
+
+// badWeek releases an update that breaks staging. Only after a week does a good version replace it, and somebody retries the run.
+func (r *routine) badWeek(name string) {
+	began := time.Now()
+	good := r.wire.stateAt(r.staging, began).version(name)
+	r.fault(r.staging, "update", "breaks=cron")
+	r.release(name)
+	if r.playWeek() > 0 || r.runOn(name, good) != len(r.machines)-1 {
+		r.wrong("the bad update of %s hasn't stayed on staging", name)
+	}
+	failed := slices.MinFunc(r.RunsSince(began), func(a, b runs.Run) int { return a.Asked.Compare(b.Asked) })
+	r.Ended(failed.ID, runs.Failed)
+	r.release(name)
+	r.repair()
+	r.Ended(r.say("retry %s", failed.ID).Run, runs.Succeeded)
+}
