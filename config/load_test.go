@@ -271,7 +271,7 @@ func TestBrokenSchedules(t *testing.T) {
 		got = append(got, b.Name+strings.TrimPrefix(b.String(), c.Path))
 	}
 	want := []string{
-		"nightly:13: schedules[0].catchup: isn't a key (did you mean catch_up?); use one of name, cluster, cron, timezone, command, catch_up, channel, report, ping, ping_private, one_at_a_time",
+		"nightly:13: schedules[0].catchup: isn't a key (did you mean catch_up?); use one of name, cluster, cron, timezone, command, catch_up, channel, report, ping, ping_private, one_at_a_time, ask",
 		`nightly:13: schedules[0].cron: "0 3 * *" should have five fields, or six with seconds in front: write minute, hour, day, month and weekday, such as "0 3 * * *" for 03:00`,
 		"morning:15: schedules[2].command: there is no command dialy",
 		"number 4:16: schedules[3]: should be a map of keys and values",

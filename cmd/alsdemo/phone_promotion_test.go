@@ -27,7 +27,7 @@ func TestPromotionsFitOnAPhone(t *testing.T) {
 	p.become(scene.Bob, inApprove)
 	for _, command := range []string{"patch install", "os patch --no-reboot"} {
 		first, _ := p.ask(command+" @staging", "Succeeded")
-		for _, like := range []string{"", " --like " + first} {
+		for _, like := range []string{"", " --like " + first, " --tested-on staging"} {
 			typed := strings.TrimSuffix(command, " --no-reboot") + like
 			run, _ := p.ask(typed+` @prod --reason "agreed for tonight"`, "Awaiting approval")
 			m, err := p.Workspace.WaitMessage(p.ctx, scene.Approve, func(m workspace.Message) bool {

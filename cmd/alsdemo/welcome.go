@@ -52,6 +52,7 @@ var paths = []workspace.Path{
 // sharedHints follow the hints of either path.
 var sharedHints = []string{
 	"While a command runs, press “Kill the bot” and then “Start the bot”. The run continues, and the command runs only once.",
+	"Give @web only what runs on staging: /als os patch --tested-on web-staging @web",
 	"List all commands: /als help",
 }
 

@@ -3,9 +3,12 @@
 package hosts
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"alsbot/runs"
+	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -28,4 +31,20 @@ func TestAnUpdateThatNeedsAnUntestedPackageStaysOut(t *testing.T) {
 	s.says(s.Request(id).Text(), "Install mailer and new", "untested: client, lib, plugin", "may not run there yet: mailer")
 	s.ends(s.Approve(id), runs.Succeeded, "untested: client, lib, plugin")
 	s.hasExactly(production, map[string]string{"app": "1", "lib": "1", "client": "1", "plugin": "1", "mailer": "2", "new": "2"})
+}
+
+func TestAReplicaThatTakesOverDoesNotAskAgain(t *testing.T) {
+	const schedule = `schedules: [{name: nightly, cluster: web, cron: "0 %d * * *", command: os reboot --all, ask: 24h}]`
+	s := newSiteWith(t, hostbot.Options{Hosts: 1, Etcd: etcdtest.Start(t, 1).Endpoints(),
+		Config: fmt.Sprintf(schedule, time.Now().UTC().Add(12*time.Hour).Hour())})
+	s.Await("the request of the schedule", func() bool { return len(s.Runs()) > 0 })
+	id := s.Runs()[0].ID
+	s.Request(id)
+
+	s.TakeOver()
+
+	approved := s.Until(s.Approve(id), func(r runs.Run) bool { return r.State == runs.Queued })
+	if all := s.Runs(); len(all) != 1 || approved.State != runs.Queued {
+		t.Errorf("there are %d runs, and the approved one is %s: %s", len(all), approved.State, approved.Why())
+	}
 }
