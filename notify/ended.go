@@ -10,6 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/records/pings"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -19,8 +20,8 @@ func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r)}
 		var bad error
-		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) {
-			bad = pingEnd(tx, cfg, r, n)
+		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) {
+			bad = pings.End(tx, cfg, r, n)
 		}
 		targets := cfg.Notified(string(r.State), r.Request.Cluster)
 		switch {

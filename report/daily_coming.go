@@ -19,8 +19,7 @@ const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
 func (d Daily) nextLines() (lines []model.Line) {
-	once := slices.DeleteFunc(slices.Clone(d.Coming), d.hasApprovedRun)
-	starting := slices.DeleteFunc(Fold(Starting(once)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
+	starting := slices.DeleteFunc(Fold(Starting(d.comingOnce())), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
 		if e.Command != "" {
 			e.What = e.Schedule + ", " + e.Command + e.Where()
@@ -41,10 +40,14 @@ func (d Daily) nextLines() (lines []model.Line) {
 	return lines
 }
 
-// hasApprovedRun reports whether an event is the time of a schedule whose run is already listed.
-func (d Daily) hasApprovedRun(e Event) bool {
-	requester := runs.Principal{Source: runs.FromSchedule, ID: e.Schedule}.Name()
-	return slices.ContainsFunc(d.Coming, func(run Event) bool { return run.By == requester && run.Cluster == e.Cluster && run.At.Equal(e.At) })
+// comingOnce returns the events without the time of a schedule whose approved run is among them.
+func (d Daily) comingOnce() []Event {
+	return slices.DeleteFunc(slices.Clone(d.Coming), func(e Event) bool {
+		requester := runs.Principal{Source: runs.FromSchedule, ID: e.Schedule}.Name()
+		return slices.ContainsFunc(d.Coming, func(run Event) bool {
+			return run.By == requester && run.Cluster == e.Cluster && run.At.Equal(e.At)
+		})
+	})
 }
 
 // skippedLines names the events that won't start, in one line for each reason.
@@ -77,7 +80,7 @@ func (d Daily) skippedLines() (lines []model.Line) {
 func (d Daily) comingText() (lines []string) {
 	zone := d.now().Location()
 	reasons := Reasons{}
-	for _, e := range Fold(d.Coming) {
+	for _, e := range Fold(d.comingOnce()) {
 		at := e.At.In(zone).Format("Mon 15:04 MST")
 		switch {
 		case e.InQueue:

@@ -137,7 +137,8 @@ func (q question) wayOutIsPlanned() *Answer {
 	}
 	for _, l := range q.Night.Later {
 		r := l.Run
-		wontRun := r.State.Final() && r.State != runs.Succeeded && (r.State != runs.Cancelled || l.Unapproved) && !r.Mistyped()
+		isChosen := r.State == runs.Cancelled && !l.Unapproved && (r.Cancel == nil || r.Cancel.By != runs.System)
+		wontRun := r.State.Final() && r.State != runs.Succeeded && !isChosen && !r.Mistyped()
 		replaced := slices.ContainsFunc(q.Night.Later, func(again Later) bool {
 			coversAll := again.Resumes && len(again.Run.Request.Args) == 0 && !again.Run.Request.Has(model.FlagNode)
 			return !again.Run.State.Final() && (coversAll || again.Run.BriefWithoutTime() == r.BriefWithoutTime())

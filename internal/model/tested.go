@@ -38,8 +38,10 @@ type Tested struct {
 	// Unsure has the planned source packages that may not run there yet. They count from their installation.
 	Unsure []string `json:"unsure,omitempty"`
 
-	// Unknown says, as a predicate about that cluster, why nothing counts as tested; "" if its state is known.
-	Unknown string `json:"-"`
+	// Known is true if some node of that cluster was read, and is healthy. Otherwise nothing counts as tested.
+	Known bool `json:"known"`
+	// Partial is true if the cluster may have nodes whose software was never read.
+	Partial bool `json:"-"`
 	// Releases has the cluster's software by the release of its nodes. For patches, the only key is kato's version.
 	Releases map[string]Trials `json:"-"`
 }
@@ -62,20 +64,28 @@ func (t *Tested) Passed(release string, one Software) bool {
 	return passed
 }
 
-// LeftOut says that some updates or patches stay out because they haven't passed.
-func (t *Tested) LeftOut(names []string) string {
-	text := "Left out as untested: " + prose.UpToThree(names)
-	if t.Unknown != "" {
-		text += ". @" + t.On + " " + t.Unknown
-	}
-	return text
+// Lacks reports whether the cluster is known to have no version of a package on a release, so that it will never test one.
+func (t *Tested) Lacks(release, name string) bool {
+	return t.Known && !t.Partial && !t.Releases[release].Has[name]
 }
 
-// Nothing says that no update or patch has passed.
-func (t *Tested) Nothing() string {
-	text := "nothing that is waiting has run on @" + t.On
-	if t.For > 0 {
-		text += " for " + prose.Duration(t.For)
+// LeftOut returns the warning that some updates or patches stay out of a run. It has nothing of the other cluster's state, which
+// the run's readers may not be allowed to see.
+func (t *Tested) LeftOut(key string, names []string, run string) Finding {
+	f := Finding{Level: Warn, Key: key, Text: "Left out as untested: " + prose.UpToThree(names)}
+	if !t.Known {
+		f.Fix = Advise("Check %s, then type %s.", Cluster{Name: t.On}.Command("status"), Typed("retry "+run))
 	}
-	return text
+	return f
+}
+
+// Nothing says that no update or patch of a request has passed.
+func (t *Tested) Nothing() string {
+	switch {
+	case !t.Known:
+		return "alsbot can't confirm any test on @" + t.On
+	case t.For > 0:
+		return "nothing that was requested has run on @" + t.On + " for " + prose.Duration(t.For)
+	}
+	return "nothing that was requested has run on @" + t.On
 }

@@ -21,14 +21,14 @@ func onlyTested(p *model.Plan, c model.Cluster, waiting []kato.Patch) (chosen []
 	if c.Tested == nil || len(waiting) == 0 {
 		return waiting
 	}
-	t := *c.Tested
+	t := c.Tested
 	var passed, untested []string
 	if c.Planned != nil {
 		passed = c.Planned.PatchNames()
 	}
 	for version, trials := range t.Releases {
 		if version == "" || !isSameRelease(version, c.Version) { // A patch of the same name has other code there.
-			t.Unknown = "isn't known to have the same version of kato"
+			p.Findings.Warn("@"+t.On+" isn't known to have the same version of kato, so its patches don't count", model.Advice{})
 			continue
 		}
 		for one := range trials.Passed {
@@ -43,7 +43,9 @@ func onlyTested(p *model.Plan, c model.Cluster, waiting []kato.Patch) (chosen []
 		}
 	}
 	if len(untested) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "untested", Volatile: true, Text: t.LeftOut(untested)})
+		warning := t.LeftOut("untested", untested, c.Run)
+		warning.Volatile = true
+		p.Findings.Add(warning)
 		p.Notes = append(p.Notes, "Still missing afterwards: "+prose.List(untested))
 	}
 	if len(chosen) == 0 {

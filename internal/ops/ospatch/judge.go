@@ -42,7 +42,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	remarkOnInstalls(&v, w, installed)
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
-	remarkOnUntested(&v, p)
+	remarkOnUntested(&v, r, c, p, after)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)

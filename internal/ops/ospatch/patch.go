@@ -205,7 +205,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		if slices.ContainsFunc(nodes, node.holdsBack) {
 			p.Nothing = withSpared("no update can be installed safely", c, p)
 		}
-		explainNothingTested(&p, r, c, nodes)
+		explainNothingTested(&p, c)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}

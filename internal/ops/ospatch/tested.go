@@ -32,7 +32,7 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) (untested, lacki
 		for _, u := range n.Updates {
 			switch {
 			case !u.Untested || !n.asksFor(r, u):
-			case t.Unknown == "" && !t.Releases[n.Release.String()].Has[u.Name]:
+			case t.Lacks(n.Release.String(), u.Name):
 				lacking = append(lacking, u.Name)
 			default:
 				untested = append(untested, u.Name)
@@ -45,32 +45,43 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) (untested, lacki
 // maxOffered is how many packages a command that alsbot offers names.
 const maxOffered = 20
 
-// noteUntested says in a first plan what stays out. The facts have all names.
-func noteUntested(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
-	note := func(key, label, text string, names []string, fix model.Advice) {
-		p.Facts = append(p.Facts, model.Fact{Key: keptPrefix + key, Name: label, Value: prose.JoinAll(names)})
-		p.Findings = slices.Insert(p.Findings, 0, model.Finding{Level: model.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
-	}
-	untested, lacking := untestedOf(r, c.Tested, nodes)
-	if len(untested) > 0 {
-		note("untested", "left out as untested", c.Tested.LeftOut(untested), untested, model.Advice{})
-	}
+// These are the keys of the facts and findings about what stays out.
+const (
+	keyUntested = keptPrefix + "untested"
+	keyLacking  = keptPrefix + "lacking"
+)
+
+// testFindings returns the warnings about the updates that stay out.
+func testFindings(r model.Request, c model.Cluster, untested, lacking []string) (found []model.Finding) {
 	if len(lacking) > 0 {
 		install := command(r, c, append([]string{patchName}, lacking[:min(len(lacking), maxOffered)]...)...)
-		note("lacking", "left out, because not on @"+c.Tested.On, "@"+c.Tested.On+" lacks "+prose.UpToThree(lacking)+", and can't test "+
-			agree(lacking, "it", "them"), lacking, model.Offer("To install without a test, type %s.", install))
+		found = append(found, model.Finding{Level: model.Warn, Key: keyLacking, Fix: model.Offer("To install without a test, type %s.", install),
+			Text: "@" + c.Tested.On + " lacks " + prose.UpToThree(lacking) + ", and can't test " + agree(lacking, "it", "them")})
+	}
+	if len(untested) > 0 {
+		found = append(found, c.Tested.LeftOut(keyUntested, untested, c.Run))
+	}
+	return found
+}
+
+// noteUntested says in a first plan what stays out. The facts have all names.
+func noteUntested(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
+	untested, lacking := untestedOf(r, c.Tested, nodes)
+	p.Findings = slices.Insert(p.Findings, 0, testFindings(r, c, untested, lacking)...)
+	if len(untested) > 0 {
+		p.Facts = append(p.Facts, model.Fact{Key: keyUntested, Name: "left out as untested", Value: prose.JoinAll(untested)})
+	}
+	if len(lacking) > 0 {
+		p.Facts = append(p.Facts, model.Fact{Key: keyLacking, Name: "not on @" + c.Tested.On, Value: prose.JoinAll(lacking)})
 	}
 }
 
-func isAboutTests(f model.Finding) bool {
-	return f.Key == keptPrefix+"untested" || f.Key == keptPrefix+"lacking"
-}
+func isAboutTests(f model.Finding) bool { return f.Key == keyUntested || f.Key == keyLacking }
 
 // explainNothingTested says why a plan has no work, if updates stay out. The summary of such a run has only its first warning,
 // so the others about tests move into the reason.
-func explainNothingTested(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
-	untested, lacking := untestedOf(r, c.Tested, nodes)
-	if len(untested)+len(lacking) == 0 {
+func explainNothingTested(p *model.Plan, c model.Cluster) {
+	if !slices.ContainsFunc(p.Findings, isAboutTests) {
 		return
 	}
 	p.Nothing = withSpared(c.Tested.Nothing(), c, *p)
@@ -82,11 +93,16 @@ func explainNothingTested(p *model.Plan, r model.Request, c model.Cluster, nodes
 	}
 }
 
-// remarkOnUntested repeats in a result what its plan has left out, because people may take the cluster for up to date.
-func remarkOnUntested(v *model.Verdict, p model.Plan) {
-	for _, f := range p.Findings {
-		if isAboutTests(f) {
-			v.AddRemark(f.Text, f.Fix)
-		}
+// remarkOnUntested repeats in a result what its plan has left out and what still waits, because people may take the cluster for up to date.
+func remarkOnUntested(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, after []node) {
+	if c.Tested == nil {
+		return
+	}
+	waiting, _ := updateNames(after, func(apt.Update) bool { return true })
+	still := func(key string) []string {
+		return slices.DeleteFunc(p.FactByKey(key).Items(), func(name string) bool { return !slices.Contains(waiting, name) })
+	}
+	for _, f := range testFindings(r, c, still(keyUntested), still(keyLacking)) {
+		v.AddRemark(f.Text, f.Fix)
 	}
 }

@@ -114,6 +114,8 @@ func nextCell(e report.Event) string {
 	switch {
 	case e.Paused:
 		return e.Skipped
+	case e.Skipped == "" && e.Asks:
+		return e.At.Format("Mon "+reply.TimeLayout) + ", if approved"
 	case e.Skipped == "":
 		return e.At.Format("Mon " + reply.TimeLayout)
 	case e.Resumes.IsZero():

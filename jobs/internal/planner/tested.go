@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
@@ -21,7 +22,7 @@ import (
 // This file reads the cluster that --tested-on names, which is called staging here.
 
 const (
-	// stagingPatience is how long a schedule's request waits for a change on staging. Their times are often the same.
+	// stagingPatience is how long a scheduled run waits for a change on staging. Their times are often the same.
 	stagingPatience = 15 * time.Minute
 	stagingPoll     = 5 * time.Second
 )
@@ -44,29 +45,21 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	other, _ := p.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
 	s.tested = &model.Tested{On: other.Name}
 	s.tested.For, _ = span.ParseDuration(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
-	if r.By.Source == runs.FromSchedule {
-		p.awaitChanges(ctx, other.Name, max(stagingPatience, time.Until(r.At)/4))
+	if gate.IsAskedAhead(r) {
+		p.awaitChanges(ctx, other.Name, time.Until(r.At)/4) // The approvers keep most of their time.
+	} else if r.By.Source == runs.FromSchedule {
+		p.awaitChanges(ctx, other.Name, stagingPatience)
 	}
-	kind := running.Patches
-	if r.Request.Operation == ospatch.Patch.Name {
-		kind = running.Packages
-	}
+	kind := promotion.KindOf(r.Request)
 	isHealthy, err := p.checkStaging(ctx, r, &s, kind)
 	if err != nil || isHealthy == nil {
-		s.tested.Unknown = "couldn't be read"
 		return s, err
 	}
-	return s, p.Store.View(ctx, func(tx store.Tx) error {
-		trials, witnessed, err := finder.Trials(tx, *s.tested, kind, isHealthy)
-		s.tested.Releases = trials
-		if kind == running.Patches {
-			s.tested.Releases = map[string]model.Trials{s.cluster.Version: trials[""]}
-		}
-		if !witnessed {
-			s.tested.Unknown = "isn't known to be healthy"
-		}
-		return err
-	})
+	err = p.Store.View(ctx, func(tx store.Tx) error { return finder.AddTrials(tx, s.tested, kind, isHealthy) })
+	if kind == running.Patches {
+		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
+	}
+	return s, err
 }
 
 // awaitChanges waits a while for the runs in a cluster's queue. A run with an unknown outcome may stay there for days.

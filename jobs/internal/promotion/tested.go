@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/running"
@@ -70,25 +71,26 @@ func (f Finder) CheckTested(ctx context.Context, r runs.Run) error {
 	return f.TestedProblem(r.Request)
 }
 
-// Trials returns the software of a cluster by release. A version has passed if it isn't suspect, and has been running for some time
-// on a node that has no open problem, and that isHealthy accepts. witnessed is false if there is no such node.
-func (f Finder) Trials(tx store.Tx, t model.Tested, kind running.Kind, isHealthy func(node string) bool) (
-	byRelease map[string]model.Trials, witnessed bool, err error) {
+// AddTrials fills in the software of the other cluster. A version has passed if it isn't suspect, and has been running for long enough
+// on a node that has no open problem, and that isHealthy accepts.
+func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind running.Kind, isHealthy func(node string) bool) error {
 	c, _ := f.Config.Cluster(t.On)
 	nodes, err := running.Get(tx, c.Name, kind)
 	suspects, unknown := running.Suspects(tx, c.Name)
 	items, unread := report.OpenItems(tx, f.Config, c)
 	latest := time.Now().Add(-t.For)
-	byRelease = map[string]model.Trials{}
+	t.Partial = len(nodes) == model.MaxWitnesses
+	t.Releases = map[string]model.Trials{}
 	for _, n := range nodes {
-		if _, known := byRelease[n.Release]; !known {
-			byRelease[n.Release] = model.Trials{Passed: map[model.Software]model.Trial{}, Has: map[string]bool{}}
+		if _, known := t.Releases[n.Release]; !known {
+			t.Releases[n.Release] = model.Trials{Passed: map[model.Software]model.Trial{}, Has: map[string]bool{}}
 		}
-		trials := byRelease[n.Release]
+		trials := t.Releases[n.Release]
 		counts := isHealthy(n.Name) && !slices.ContainsFunc(items, func(item machine.Shown) bool {
 			return (item.Node == n.Name || kind == running.Patches) && (item.OutOfService() || item.Kind == machine.FailedService)
 		})
-		witnessed = witnessed || counts
+		t.Known = t.Known || counts
+		t.Partial = t.Partial || len(n.Since) == 0
 		for one, since := range n.Since {
 			trials.Has[one.Name] = true
 			best, passed := trials.Passed[one]
@@ -97,24 +99,47 @@ func (f Finder) Trials(tx store.Tx, t model.Tested, kind running.Kind, isHealthy
 			}
 		}
 	}
-	return byRelease, witnessed, errors.Join(err, unknown, unread)
+	return errors.Join(err, unknown, unread)
+}
+
+// KindOf says which record has the software that a request installs.
+func KindOf(req model.Request) running.Kind {
+	if als.OperationOf(req).PatchAction == model.InstallsPatches {
+		return running.Patches
+	}
+	return running.Packages
 }
 
 // RequireStillTested refuses a planned run if somebody has since taken one of its versions off the other cluster.
 func (f Finder) RequireStillTested(ctx context.Context, r runs.Run) error {
-	planned := als.SoftwareOf(*r.Plan)
-	if len(planned) == 0 {
-		return nil
-	}
 	other, _ := f.Config.Cluster(r.Cluster.Tested.On)
 	return f.Store.View(ctx, func(tx store.Tx) error {
-		there := runs.Run{Request: model.Request{Cluster: other.Name}}
-		gone, err := report.Reverted(tx, there, model.Proof{Releases: map[string][]model.Software{"": planned}})
+		nodes, err := running.Get(tx, other.Name, KindOf(r.Request))
+		gone := reverted(als.SoftwareOf(*r.Plan), nodes)
 		if err != nil || len(gone) == 0 {
 			return err
 		}
 		return refuse(model.Advise("Find out why, then request it again"), "%s has been reverted on @%s", prose.UpToThree(gone), other.Name)
 	})
+}
+
+// reverted returns the patches that the nodes have lost, and the versions in whose place they have only older ones.
+// A package that is gone doesn't count, because old kernels are removed.
+func reverted(planned []model.Software, nodes []running.Node) (gone []string) {
+	newest := map[string]string{}
+	for _, n := range nodes {
+		for one := range n.Since {
+			if was, known := newest[one.Name]; !known || apt.CompareVersions(one.Version, was) > 0 {
+				newest[one.Name] = one.Version
+			}
+		}
+	}
+	for _, one := range planned {
+		if has, known := newest[one.Name]; known && apt.CompareVersions(has, one.Version) < 0 || !known && one.Version == "" {
+			gone = append(gone, one.String())
+		}
+	}
+	return gone
 }
 
 // testedSince says since when the other cluster has run all that a request installs, if the request's readers may see that cluster.

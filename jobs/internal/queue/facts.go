@@ -89,15 +89,6 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr, askErr)
 }
 
-// askFacts says how the stored request of a schedule with `ask` stands with that schedule.
-func (q *Manager) askFacts(tx store.Tx, r runs.Run) (gate.Ask, error) {
-	if !gate.IsAskedAhead(r) || r.ID == "" {
-		return gate.Ask{}, nil
-	}
-	st, known, err := runs.Schedules.Get(tx, q.Config.ScheduleKey(r.By.ID, r.Request.Cluster))
-	return gate.Ask{Changed: !q.Rules.StillAsks(r), Paused: known && st.Request != r.ID, Recorded: !st.Last.Before(r.Slot)}, err
-}
-
 // ConsultGate is AskGate in its own read-only transaction.
 func (q *Manager) ConsultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
 	err = q.Store.View(ctx, func(tx store.Tx) error {

@@ -167,6 +167,7 @@ func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.
 			all = append(all, other)
 		}
 	}
+	all = withoutRetried(all, r.ID)
 	slices.SortFunc(all, q.compareInNight)
 	q.moveRetypedBackups(all)
 	own := slices.IndexFunc(all, func(one runs.Run) bool { return one.ID == r.ID })

@@ -35,6 +35,9 @@ type Manager struct {
 
 // Create stores a new run. A change that is due joins its queue at once, and keeps that position while it is planned.
 func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
+	if err := q.askAgain(tx, r); err != nil {
+		return err
+	}
 	q.Rules.KeepRules(r)
 	if !policy.ReadOnly(*r) && gate.HoldsPlace(*r, time.Now(), q.Rules.GatePolicy(*r)) {
 		if err := q.Join(tx, r); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/records/pings"
 	"alsbot/internal/text/statewords"
 	"alsbot/internal/timetable"
 	"alsbot/runs"
@@ -90,6 +91,20 @@ func (sc *Scheduler) dueRequest(tx store.Tx, s config.Schedule, times timetable.
 	return &r, st, nil
 }
 
+// sharesNight reports whether a schedule's cluster has an approved request for a slot. That run may start some minutes late, and
+// must not do so without the backup before it, or the `start` after it.
+func (sc *Scheduler) sharesNight(tx store.Tx, s config.Schedule, slot time.Time) (bool, error) {
+	ids, err := runs.OfNight(tx, s.Cluster, slot)
+	for _, id := range ids {
+		r, _, unread := runs.Get(tx, id)
+		err = errors.Join(err, unread)
+		if gate.IsAskedAhead(r) && (r.State == runs.Queued || !r.Started.IsZero()) {
+			return true, err
+		}
+	}
+	return false, err
+}
+
 // slotOfRequest returns the row of a slot for which the schedule has made a request. It starts nothing.
 func (sc *Scheduler) slotOfRequest(tx store.Tx, s config.Schedule, st runs.Schedule, now time.Time,
 	why func(slot, now time.Time) string) (runs.Slot, error) {
@@ -99,13 +114,19 @@ func (sc *Scheduler) slotOfRequest(tx store.Tx, s config.Schedule, st runs.Sched
 	}
 	r, kept, err := runs.Get(tx, st.Request)
 	a, _, unread := runs.GetApproval(tx, st.Request)
-	err = errors.Join(err, unread)
+	restored, unknown := runs.RestoredSince(tx, r.Asked)
+	err = errors.Join(err, unread, unknown)
 	switch {
 	case !kept:
 		row.Why = "its request had ended"
 	case r.State == runs.Cancelled:
 	case r.State == runs.Succeeded, r.State == runs.Failed, !r.Started.IsZero(): // The run has reported its own end.
 		row = runs.Slot{At: row.At, Outcome: runs.SlotRan, Run: r.ID}
+		if s.Ping != "" && pings.IsEarly(r) {
+			err = errors.Join(err, pings.End(tx, sc.Config, &r, runs.Notification{Run: r.ID, Cluster: s.Cluster, Text: r.Verdict.Summary}))
+		}
+	case restored && now.Sub(r.At) > onTime:
+		row.Outcome, row.Why = runs.SlotMissed, why(r.At, now)
 	case r.State == runs.Rejected, r.State == runs.Void:
 		row.Outcome, row.Why = runs.SlotMissed, "run "+r.ID+" "+statewords.Of(r.State).Ended
 	case len(a.Votes) < max(a.Quorum, 1):

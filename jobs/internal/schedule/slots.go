@@ -153,6 +153,11 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 	newest, older := times[len(times)-1], times[:len(times)-1]
 	why := t.checks.why
 	if now.Sub(times[0]) > onTime {
+		if shared, err := sc.sharesNight(tx, s, newest); err != nil {
+			return "", err
+		} else if shared {
+			s.CatchUp = max(s.CatchUp, gate.StartBy)
+		}
 		if restored, err := runs.RestoredSince(tx, st.Last); err != nil {
 			return "", err
 		} else if restored {

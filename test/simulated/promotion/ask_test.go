@@ -156,8 +156,22 @@ func TestAnApprovedRequestFollowsTheBackupOfItsNight(t *testing.T) {
 	withSchedules(t, "  - {name: backup, cluster: prod, cron: \"0 12 * * *\", command: export cluster}\n"+patching, func(m team) {
 		m.approveRequestOf("patches")
 		m.must(m.Nodes.Fault("exit", "1:data export"))
-		m.at(afterRunning, "backup", runs.Failed)
 		m.at(afterRunning, "patches", runs.Void)
+
+		// On the second day the request is retried, and alsbot is down at its time.
+		first := m.at(afterAsking.Add(day), "patches", runs.Void, runs.Awaiting)
+		m.Say(scene.Ann, "cancel "+first)
+		again, _ := m.request("retry " + first)
+		m.refused("retry "+first, "has already asked again")
+		m.SleepUntil(tonight.Add(day - 5*time.Minute))
+		m.Press(scene.Bob, "Approve", "run "+again)
+		m.Sleep(time.Minute)
+		m.Stop()
+		m.Sleep(7 * time.Minute)
+		m.Start()
+		m.at(afterRunning.Add(day), "backup", runs.Failed, runs.Failed)
+		m.says(m.Ended(again, runs.Void).Why(), "export cluster.*came before it and failed")
+		m.VerifyAudit()
 		m.has("")
 	})
 }
@@ -167,6 +181,12 @@ func TestANightDoesNotBeginWhatNobodyLetsItEnd(t *testing.T) {
 		m.approveRequestOf("begin")
 		m.at(afterRunning, "end", runs.Expired)
 		m.at(afterRunning, "begin", runs.Void)
+
+		m.SleepUntil(afterAsking.Add(day))
+		m.Press(scene.Bob, "Approve", "schedule begin")
+		m.Press(scene.Bob, "Approve", "schedule end")
+		m.Say(scene.Ann, "schedule pause end")
+		m.at(afterRunning.Add(day), "begin", runs.Void, runs.Void)
 	})
 }
 
@@ -177,6 +197,17 @@ func TestAClusterFollowsOneThatHadNothingToDo(t *testing.T) {
 		m.Press(scene.Bob, "Approve", "schedule patches")
 		m.at(afterRunning, "patches", runs.Succeeded, runs.Succeeded)
 		m.has("one two")
+	})
+}
+
+func TestARetriedBackupLetsItsNightGoOn(t *testing.T) {
+	withSchedules(t, asking("backup", "export cluster")+patching, func(m team) {
+		m.approveRequestOf("patches")
+		first := m.runsOf("backup")[0].ID
+		m.Say(scene.Ann, "cancel "+first)
+		again, _ := m.request("retry " + first)
+		m.Press(scene.Bob, "Approve", "run "+again)
+		m.at(afterRunning, "patches", runs.Succeeded)
 	})
 }
 

@@ -34,7 +34,7 @@ func TestOnlyPatchesThatHaveRunForLongEnoughPass(t *testing.T) {
 		m.Sleep(100 * time.Minute)
 
 		m.must(m.Fresh.Fault("down", "yes"))
-		m.hasNothingToDo(command, "@fresh couldn't be read")
+		m.hasNothingToDo(command, "can't confirm any test on @fresh.*retry")
 		m.must(m.Fresh.Fault("down", ""))
 
 		id, text := m.request(command)

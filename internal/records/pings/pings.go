@@ -1,4 +1,5 @@
-package notify
+// Package pings decides what the monitor of a schedule is told about the end of a run.
+package pings
 
 import (
 	"errors"
@@ -9,9 +10,9 @@ import (
 	"alsbot/store"
 )
 
-// pingEnd tells the monitor of a run's schedule how the run has ended. A schedule on a group has one monitor for all its clusters.
+// End tells the monitor of a run's schedule how the run has ended. A schedule on a group has one monitor for all its clusters.
 // That monitor is told of a failure at once, and of a success only when the last scheduled time has succeeded on every cluster.
-func pingEnd(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) error {
+func End(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) error {
 	n.Signal = runs.SignalFail
 	if r.State == runs.Succeeded {
 		failed, pending, err := otherMembers(tx, cfg, r)
@@ -26,6 +27,10 @@ func pingEnd(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) 
 	}
 	return runs.Notify(tx, n, runs.PingOf(r.By.ID))
 }
+
+// IsEarly reports whether a run has succeeded before its time, because its request had nothing to do. The monitor expects its ping
+// at that time, so the scheduler calls End then.
+func IsEarly(r runs.Run) bool { return r.State == runs.Succeeded && r.Ended.Before(r.At) }
 
 // otherMembers returns the other clusters of a run's schedule on which the last scheduled time has failed, was skipped or was
 // missed. pending is true if the result on some cluster is still to come.
