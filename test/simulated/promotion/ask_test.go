@@ -11,6 +11,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
+	"alsbot/store"
 )
 
 const day = 24 * time.Hour
@@ -238,6 +239,26 @@ func TestAScheduleThatCannotAskIsAMistake(t *testing.T) {
 			"names @prod itself":                    scheduled(asking("own", "patch install --tested-on prod")),
 		} {
 			m.says(fmt.Sprint(m.TryReload(c)), want)
+		}
+	})
+}
+
+func TestAWeekWithoutWorkPingsItsMonitorOnceAtItsTime(t *testing.T) {
+	// Nothing listens at that address, so each ping stays in the store.
+	const keys = `both, ping: "https://127.0.0.1:1/ping", ping_private: true`
+	withSchedules(t, strings.Replace(patching, "prod", keys, 1)+"groups: {both: [fresh, prod]}", func(m team) {
+		m.offer(m.Nodes)
+		m.offer(m.Fresh)
+		for want, when := range []time.Time{tonight.Add(-119 * time.Minute), tonight.Add(time.Second)} {
+			m.at(when, "patches", runs.Succeeded, runs.Succeeded)
+			var got []runs.Signal
+			m.ViewStore(func(tx store.Tx) error {
+				return runs.EachNotification(tx, runs.PingOf("patches"), func(n runs.Notification) bool { got = append(got, n.Signal); return true })
+			})
+			if !slices.Equal(got, slices.Repeat([]runs.Signal{runs.SignalSuccess}, want)) {
+				t.Errorf("at %s, the pings are %q", when, got)
+			}
+			m.Start()
 		}
 	})
 }
