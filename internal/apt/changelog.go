@@ -98,7 +98,7 @@ func ReadChangelog(order changelog.Order, res model.Result, now time.Time) chang
 	}
 	fixes := changelog.Fixes{Read: now, Partial: !reached, Rules: changelog.Rules}
 	var lists [][]string
-	for _, e := range entries {
+	for i, e := range entries {
 		if e.isInstalled(order) {
 			fixes.Partial = false
 			break
@@ -110,7 +110,8 @@ func ReadChangelog(order changelog.Order, res model.Result, now time.Time) chang
 		lists = append(lists, e.cves)
 		// Only a security suite publishes at once. An entry for a point release may be months older than its update.
 		isFix := e.suite == entries[0].release()+"-security"
-		fixes.LacksIDs = fixes.LacksIDs || isFix && len(e.cves) == 0
+		isRebuild := i+1 < len(entries) && strings.HasPrefix(e.version, entries[i+1].version+"~") // The next entry has its IDs.
+		fixes.LacksIDs = fixes.LacksIDs || isFix && len(e.cves) == 0 && !isRebuild
 		plausible := e.date.Year() >= firstChangelogYear && !e.date.After(now)
 		if isFix && plausible && (fixes.Since.IsZero() || e.date.Before(fixes.Since)) {
 			fixes.Since = e.date

@@ -179,9 +179,9 @@ func TestOnlyWhatANodeLacksIsCountedAndDated(t *testing.T) {
 		return fixes
 	}
 	check("rsync", "CVE-2026-3333", 53)
-	check("jdk", "CVE-2026-2222", 5)
-	if check("pam", "CVE-2025-6020", undated).LacksIDs || !check("exim", "CVE-2026-4444", 8).LacksIDs {
-		t.Error("of pam and exim, only exim has a fix without an ID")
+	if check("jdk", "CVE-2026-2222", 5).LacksIDs || check("pam", "CVE-2025-6020", undated).LacksIDs ||
+		!check("exim", "CVE-2026-4444", 8).LacksIDs {
+		t.Error("only exim has a fix without an ID")
 	}
 	n.Install(jdk)
 	if late := changelogOf(t, n, r, "jdk"); !slices.Contains(late.CVEs, "CVE-2026-2222") {

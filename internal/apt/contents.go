@@ -10,38 +10,37 @@ import (
 // Language is a language whose modules are read and not mapped, so that /proc doesn't show their old versions.
 type Language struct {
 	endings []string
-	// programs and libraries have the beginnings of the file names of its interpreters.
-	programs, libraries []string
+	// interpreters has the beginnings of the file names of its programs, and of the libraries with which other programs embed it.
+	interpreters []string
 }
 
-func language(endings, programs, libraries string) *Language {
-	return &Language{strings.Fields(endings), strings.Fields(programs), strings.Fields(libraries)}
+func language(endings, interpreters string) *Language {
+	return &Language{strings.Fields(endings), strings.Fields(interpreters)}
 }
 
 var languages = []*Language{
-	language(".py .pyc .whl", "python pypy uwsgi", "libpython libpypy"),
-	language(".pm .pl", "perl", "libperl"),
-	language(".rb", "ruby", "libruby"),
-	language(".php .phar", "php", "libphp"),
-	language(".jar .war", "java jsvc", "libjvm"),
-	language(".js .mjs .cjs", "node", "libnode"),
-	language(".lua", "lua", "liblua"),
-	language(".beam .ez", "beam escript", ""),
-	language(".tcl", "tclsh", "libtcl"),
+	language(".py .pyc .whl", "python pypy uwsgi libpython libpypy"),
+	language(".pm .pl", "perl libperl"),
+	language(".rb", "ruby libruby"),
+	language(".php .phar", "php libphp"),
+	language(".jar .war", "java jsvc libjvm"),
+	language(".js .mjs .cjs", "node libnode"),
+	language(".lua", "lua liblua"),
+	language(".beam .ez", "beam escript"),
+	language(".tcl", "tclsh libtcl"),
 }
 
-// embeddedInterpreters returns a regular expression for the beginnings of the libraries that are interpreters.
-func embeddedInterpreters() string {
+// interpreterPattern returns a regular expression for the beginnings of the file names of all interpreters.
+func interpreterPattern() string {
 	var all []string
 	for _, l := range languages {
-		all = append(all, l.libraries...)
+		all = append(all, l.interpreters...)
 	}
 	return strings.Join(all, "|")
 }
 
 func (l *Language) isInterpreter(file string) bool {
-	begins := func(name string) bool { return strings.HasPrefix(file, name) }
-	return slices.ContainsFunc(l.programs, begins) || slices.ContainsFunc(l.libraries, begins)
+	return slices.ContainsFunc(l.interpreters, func(name string) bool { return strings.HasPrefix(file, name) })
 }
 
 // Interprets reports whether a process has an interpreter for one of some languages.

@@ -22,20 +22,20 @@ var (
 	//go:embed node/use.sh
 	reportingUse string
 
-	searchScript = script(beginning, comparingKernels, listingEntries, listingProcesses, findingUsers, searching)
-	useScript    = script(beginning, comparingKernels, listingProcesses, findingUsers, reportingUse)
+	searchScript = script(beginning, comparingKernels, listingEntries, findingOldCode, findingUsers, searching)
+	useScript    = script(beginning, comparingKernels, findingOldCode, findingUsers, reportingUse)
 	namesLine    = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `)$`)
 	kernelSeries = regexp.MustCompile(`^[0-9]+\.[0-9]+`)
 )
 
 // SearchCommand returns the command that searches the changelogs of a node's installed packages for a CVE ID.
 func SearchCommand(id string) []string {
-	return model.Script(searchScript, "apt-search", id, embeddedInterpreters())
+	return model.Script(searchScript, "apt-search", id, interpreterPattern())
 }
 
 // UseCommand returns a command whose result has a hit for each of some source packages, without a version. It is not for kernels.
 func UseCommand(sources []string) []string {
-	return model.Script(useScript, "apt-search", append([]string{embeddedInterpreters()}, sources...)...)
+	return model.Script(useScript, "apt-search", append([]string{interpreterPattern()}, sources...)...)
 }
 
 // Search is what SearchCommand has found.
@@ -95,6 +95,7 @@ type Process struct {
 	RunsReplaced  bool      // RunsReplaced is true if they run a file of the package that has been replaced.
 	Place         Place
 	Unit, Command string
+	Job           bool     // Job is true for an interpreter whose unit ends by itself.
 	Code          []string // Code has the file names of the program, and of its libraries that are interpreters.
 }
 
@@ -147,6 +148,10 @@ func (h *Hit) take(word, rest string) bool {
 		h.Installed = timeOf(rest)
 	case "apt:has":
 		h.Contents.add(rest)
+	case "apt:job":
+		for i, p := range h.Processes {
+			h.Processes[i].Job = p.Job || p.Unit == rest
+		}
 	case "apt:all-processes":
 		h.AllProcesses = true
 	case "apt:process":

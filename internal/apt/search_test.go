@@ -172,3 +172,11 @@ func TestKernelsAreComparedByTheirVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestAProgramThatAnUpdateHasMovedIsStillOldCode(t *testing.T) {
+	n := hostbed.New(t, "web1").Nodes[0]
+	n.Run(`mkfifo /run/ready /run/never; install -D /bin/sh /usr/local/app-1.0/app
+		setsid /usr/local/app-1.0/app -c 'echo >/run/ready; read x </run/never' >/dev/null 2>&1 & cat /run/ready; rm -r /usr/local/app-1.0`)
+	n.Install(fixed("app", "/usr/local/app-2.0/app", "/usr/local/app-2.0/libapp.so"))
+	wantCauses(t, n, map[string]evidence.Cause{"app": evidence.ReplacedFile})
+}

@@ -8,11 +8,11 @@
 never='' exclude='' only='' list_files='' restarted=/var/run/alsbot-restarted unpackers=/var/cache/alsbot/unpackers
 
 # Prints "KIND NAME…" for what runs old code. A unit's line is "unit NAME SELF PIDS PROGRAM FILE…", and SELF is 1 if this script runs
-# in the unit. The line has no files if one of them is a library of the system. A line "own NAME" comes first for each unit in which
-# alsbot runs. Lines of the input that are paths are the wanted files.
+# in the unit. The line has no files if one of them is a program, or a library of the system. A line "own NAME" comes first for each
+# unit in which alsbot runs. Lines of the input that are paths are the wanted files.
 group_processes() {
   awk -v filtered="${only:+1}" -v list_files="$list_files" "$read_processes"'
-    function replaced(path) { if (!filtered || (stem(path) in wanted)) old[pid] = old[pid] " " word(path) }
+    function replaced(path) { if (!filtered || is_wanted(path)) old[pid] = old[pid] " " word(path) }
     END {
       if (!complete || denied) print "unknown processes"
       own["alsbot.service"] = 1
@@ -27,12 +27,13 @@ group_processes() {
         else { pids[unit] = pids[unit] "," pid; sample[unit] = pid }
         for (i = split(old[pid], paths, " "); i > 0; i--) {
           if (list_files) files[stem(paths[i])] = 1
+          if (paths[i] == word(program[pid]) || paths[i] ~ /^(\/usr)?\/lib\/[^\/]*-linux-/) updated[unit] = 1
           if (!seen[unit, paths[i]]++) runs[unit] = runs[unit] " " paths[i]
         }
       }
       for (file in files) if (++listed <= 200) print "file", file
       for (unit in pids) {
-        if (runs[unit] ~ / (\/usr)?\/lib\/[^\/ ]*-linux-/) runs[unit] = ""
+        if (unit in updated) runs[unit] = ""
         print "unit", unit, (unit == unit_of("self")), pids[unit] ",", word(program[sample[unit]]) runs[unit]
       }
       for (line in named) if (++lines <= 20) print line
@@ -134,7 +135,7 @@ unpacked_in() {
   places=''
   for file; do
     if root test -e "$file" -o -e "${file%.so.*}.so"; then return 1; fi
-    place=$(echo "${file%/*}/" | sed -E 's,^/usr,,; s,(/te?mp/).*,\1,; s/[0-9]+/*/g')
+    place=$(echo "${file%/*}/" | sed -E 's,^/usr,,; s,(/(te?mp|work|cache)/).*,\1,; s/[0-9]+/*/g')
     [ -z "$(dpkg-query -S "*$place*.so*" "*$place$(basename "$file" .dpkg-new)" 2>/dev/null)" ] || return 1
     places="$places $place"
   done

@@ -13,13 +13,16 @@ list_processes() {
 }
 
 # This part of an awk program reads the lines of list_processes. It calls the program's function replaced(PATH) for each deleted file
-# that the process "pid" runs. Lines that are paths go into "wanted".
+# that the process "pid" runs. Lines that are paths are those for which is_wanted is true.
 read_processes='
   # A new version of a library has another number in its name, and /lib may be a link to /usr/lib.
   function stem(path) {
     sub(/[.]dpkg-(new|tmp)$/, "", path); sub(/^\/usr/, "", path); sub(/(-[0-9.]+)?[.]so([.].*)?$/, ".so", path)
     return path
   }
+  # An update may also move a file to a directory with another version in its name.
+  function unversioned(path) { path = stem(path); gsub(/[0-9][^\/]*\//, "/", path); return path }
+  function is_wanted(path) { return unversioned(path) in wanted }
   function word(text) { gsub(/[^A-Za-z0-9._@:+\/-]/, "_", text); return text == "" ? "-" : text }
   function unit_of(pid,   path, part, count, i) {
     path = cgroup[pid]
@@ -35,7 +38,7 @@ read_processes='
     if ((pid in login) || unit ~ /^(session-.*[.]scope|(user|sshd?)@.*)$/ || unit ~ /getty/ && command[pid] != "agetty") return "sessions"
     return !systemd ? "unmanaged" : pid == 1 ? "manager" : unit ~ /[.]service$/ ? "unit" : "process"
   }
-  /^\// { wanted[stem($0)] = 1; next }
+  /^\// { wanted[unversioned($0)] = 1; next }
   $0 == "complete" { complete = 1 }
   /^grep: .*(Permission denied|not permitted)$/ { denied = 1 }
   !/^([0-9]+|self)\// { next }

@@ -1,7 +1,7 @@
-# Searches the changelogs of the installed packages for the CVE ID $1, once for each source and version. $2 matches the libraries
-# that are interpreters. For each source that names the ID, it prints "names SOURCE VERSION" and the newest entry with the ID.
+# Searches the changelogs of the installed packages for the CVE ID $1, once for each source and version. $2 matches the file names
+# of interpreters. For each source that names the ID, it prints "names SOURCE VERSION" and the newest entry with the ID.
 # Then follows "kernel RELEASE FLAVOUR VERSION" for a kernel, and otherwise "installed TIME" and the lines of users.sh.
-wanted=$1 embedded=$2 users=''
+wanted=$1 interpreters=$2 users=''
 list_packages
 running=$(uname -r)
 # Each word is PACKAGE=RELEASE. Ubuntu has the changelog in the package of the modules, which has the System.map.

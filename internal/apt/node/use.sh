@@ -1,5 +1,5 @@
-# Reports what may use some source packages, as search.sh does. $1 matches the libraries that are interpreters.
-embedded=$1 users=''
+# Reports what may use some source packages, as search.sh does. $1 matches the file names of interpreters.
+interpreters=$1 users=''
 shift
 list_packages
 for source; do

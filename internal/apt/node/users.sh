@@ -1,6 +1,6 @@
 # These functions report what kind of files a package has, and which processes may use them. Times are in seconds since 1970.
 
-# Adds to list_processes when each process began, which interpreters it has loaded as libraries, and whether it sees the node's /usr.
+# Adds to list_processes when each process began, which interpreters it has loaded, and whether it sees the node's /usr.
 # The kernel counts in hundredths of a second since its own boot, so a new process serves as the present.
 list_users() {
   list_processes
@@ -11,7 +11,7 @@ list_users() {
     grep -sH "" self/stat [0-9]*/stat
     grep -sHE "^[^ ]+ ..x. .*/($1)[^/]*$" [0-9]*/maps
     find -L [0-9]*/root/usr -maxdepth 0 -samefile /usr 2>/dev/null
-    grep -salF -e ": $2@notty" -e ": $2 [priv]" [0-9]*/cmdline | sed s/cmdline/ours/' sh "$embedded" "$(id -un)"
+    grep -salF -e ": $2@notty" -e ": $2 [priv]" [0-9]*/cmdline | sed s/cmdline/ours/' sh "$interpreters" "$(id -un)"
 }
 
 # Reads the paths of a package, and prints "has SIGN" once for each sign of how its files are used. A sign is a file's ending, the
@@ -33,16 +33,18 @@ report_signs() {
 }
 
 # Reads the paths of a package and the lines of list_users. For the oldest of each group of like processes, it prints
-# "process BEGAN OLD PLACE UNIT COMMAND PROGRAM LIBRARY…". OLD is 1 if they run a replaced file of the package. It leaves out the
+# "process BEGAN OLD PLACE UNIT COMMAND PROGRAM INTERPRETER…". OLD is 1 if they run a replaced file of the package. It leaves out the
 # kernel's threads, containers with files of their own, and what serves alsbot's own login.
 report_users() {
-  awk -v manager="/user@$(id -u).service/init.scope" "$read_processes"'
-    function replaced(path) { if (stem(path) in wanted) old[pid] = 1 }
+  manager=/user@$(id -u).service/init.scope
+  [ ! -e "/var/lib/systemd/linger/$(id -un)" ] || manager=/outlives-the-login
+  awk -v manager="$manager" "$read_processes"'
+    function replaced(path) { if (is_wanted(path)) old[pid] = 1 }
     function base(path) { sub(/.*\//, "", path); return word(path) }
     function began(pid) { return (pid in ticks) && ("self" in ticks) ? now - (ticks["self"] - ticks[pid]) / 100 : 0 }
     file == "now" { now = text }
     file == "stat" && sub(/.*[)] /, "", text) && split(text, field, " ") >= 20 { ticks[pid] = field[20] }
-    file == "maps" && !loads[pid, text]++ && base(text) ~ /^('"$embedded"')/ { libraries[pid] = libraries[pid] " " base(text) }
+    file == "maps" && !loads[pid, text]++ && base(text) ~ /^('"$interpreters"')/ { loaded[pid] = loaded[pid] " " base(text) }
     file == "root/usr" { shares[pid] = 1 }
     file == "ours" { ours[pid] = 1 }
     END {
@@ -50,7 +52,8 @@ report_users() {
         if (program[pid] == "" && !(pid in old) || has_own_pids(pid) && !(pid in shares)) continue
         if ((pid in ours) && (pid in login) || index(cgroup[pid], manager)) continue
         place = place_of(pid); unit = unit_of(pid); gsub(/.x2d/, "-", unit)
-        group = (pid in old) " " place " " word(unit) " " word(command[pid]) " " base(program[pid]) libraries[pid]
+        if (unit ~ /^user@/ && cgroup[pid] ~ /[.]service$/) unit = unit "/" base(cgroup[pid])
+        group = (pid in old) " " place " " word(unit) " " word(command[pid]) " " base(program[pid]) loaded[pid]
         if (!(group in oldest) || began(pid) < oldest[group]) oldest[group] = began(pid)
       }
       for (group in oldest) if (++groups <= 2000) printf "apt:process %.2f %s\n", oldest[group], group
@@ -59,7 +62,7 @@ report_users() {
     }'
 }
 
-# Reports when the packages of the source $1 were last installed, and what may use them.
+# Reports when the packages of the source $1 were last installed, what may use them, and which interpreters are jobs.
 report_use() {
   set -- $(printf '%s\n' "$packages" | awk -v source="$1" '$5 == source { print $1 }')
   for binary; do
@@ -70,5 +73,9 @@ report_use() {
   paths=$(for binary; do dpkg-query -L "$binary" 2>/dev/null || dpkg-query -L "$binary:$native" || exit; done) || return
   [ -n "$users" ] || users=$(list_users)
   printf '%s\n' "$paths" | report_signs
-  printf '%s\n' "$paths" "$users" | report_users
+  found=$(printf '%s\n' "$paths" "$users" | report_users)
+  printf '%s\n' "$found"
+  for unit in $(printf '%s\n' "$found" | awk '$4 == "unit" && NF > 7 && !said[$5]++ { print $5 }'); do
+    if show_unit "$unit" && is_job; then say job "$unit"; fi
+  done
 }

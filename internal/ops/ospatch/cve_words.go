@@ -32,7 +32,7 @@ func (a fixAnswer) causeClause() string {
 func (a fixAnswer) users() (names []string) {
 	for _, p := range a.In {
 		switch {
-		case isService(p):
+		case isService(p), isUserManager(p):
 			names = append(names, baseline.Short(p.Unit))
 		case p.Unit != "-" && slices.Contains([]apt.Place{apt.InService, apt.InSession, apt.InMachine}, p.Place):
 			names = append(names, p.Command+" ("+p.Unit+")")
@@ -41,6 +41,11 @@ func (a fixAnswer) users() (names []string) {
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// isUserManager reports whether a process is a user's own systemd, or its helper. The user's services have a longer unit.
+func isUserManager(p apt.Process) bool {
+	return strings.HasPrefix(p.Unit, "user@") && !strings.Contains(p.Unit, "/")
 }
 
 // isService reports whether a process ends with a restart of its unit. What cron or a login has started outlives that.
@@ -53,7 +58,7 @@ func isService(p apt.Process) bool {
 // restartableUnits returns the units among the users of older code for which `restart` can be offered.
 func (a fixAnswer) restartableUnits(c model.Cluster) (units []string) {
 	for _, p := range a.In {
-		isSpared := baseline.Unsafe.HasUnit(p.Unit) || roll.NeverRestarted(c, a.node.listedName).HasUnit(p.Unit)
+		isSpared := p.Job || baseline.Unsafe.HasUnit(p.Unit) || roll.NeverRestarted(c, a.node.listedName).HasUnit(p.Unit)
 		if c.IsHosts() && isService(p) && !isSpared && model.CheckForm("UNIT", model.KindUnit, p.Unit) == nil {
 			units = append(units, p.Unit)
 		}
@@ -129,6 +134,8 @@ func adviceToRun(r model.Request, c model.Cluster, behind []fixAnswer) model.Adv
 		return rebootAdvice(r, c, []node{n})
 	case len(first.In) == 0:
 		return rebootAnyway(c, n)
+	case !slices.ContainsFunc(first.In, func(p apt.Process) bool { return !p.Job }):
+		return model.Advise("Let the job end, and ask again.")
 	case first.Cause == evidence.Interpreter && len(units) > 0:
 		unit := slices.Min(units)
 		var hosts []string

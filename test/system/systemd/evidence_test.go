@@ -31,7 +31,7 @@ func TestAFixInAPythonModuleRunsOnlyAfterGunicornsRestart(t *testing.T) {
 	s.Install(module("1"))
 	s.web1.Write("/etc/systemd/system/shop.service",
 		"[Service]\nType=notify\nUser=nobody\nExecStart=/usr/bin/gunicorn shop\n[Install]\nWantedBy=multi-user.target\n")
-	s.web1.Run("systemctl enable --now shop")
+	s.web1.Run(`systemctl enable --now shop; systemd-run --unit=report --service-type=exec python3 -c "import signal; signal.pause()"`)
 	serves("1")
 	s.Publish(hostbed.Security, withFix(module("2")))
 
@@ -42,6 +42,8 @@ func TestAFixInAPythonModuleRunsOnlyAfterGunicornsRestart(t *testing.T) {
 
 	s.green(s.patch("restart shop.service --node web1"))
 	serves("2")
+	s.warns(s.ask(askForCVE), "report started before", "Let the job end")
+	s.web1.Run("systemctl stop report")
 	s.green(s.ask(askForCVE), "the fix runs on web1, in python3-shop. Other packages may be affected")
 }
 
