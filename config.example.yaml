@@ -297,6 +297,9 @@ clusters:
       # Services that `os patch` doesn't restart when they run old code. alsbot reports them instead.
       # Write the names of systemd services, or patterns with * and ?. Default: none.
       never_restart: []     # e.g. [postgresql, "redis*"]
+      # Whether `os patch` first purges the kernels that apt no longer needs, on each node that gets
+      # updates. The running and the newest kernel always stay. Default: false.
+      remove_old_kernels: false
       # Whether a node downloads each new update once, to read the CVE IDs in its changelog. An update
       # that names a CVE is a security update. Default: true.
       changelogs: true

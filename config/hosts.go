@@ -60,6 +60,8 @@ type OS struct {
 	NeverReboot []string `koanf:"never_reboot"`
 	// NeverRestart has names or patterns of systemd services, with or without ".service".
 	NeverRestart []string `koanf:"never_restart" json:",omitempty"`
+	// RemoveOldKernels lets `os patch` purge a node's old kernels before it installs updates there.
+	RemoveOldKernels bool `koanf:"remove_old_kernels" json:",omitempty"`
 	// Changelogs lets nodes download the changelogs of their updates, which name the CVEs. nil means true.
 	Changelogs *bool `koanf:"changelogs" json:",omitempty"`
 	// MaxAge is how long a security fix may wait before it counts as late.

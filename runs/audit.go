@@ -83,6 +83,9 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 			return err
 		}
 		if r.State.Final() && en.Action == string(r.State) {
+			if err := notePurged(rev.Tx, r); err != nil {
+				return err
+			}
 			if err := noteInstalled(rev.Tx, r); err != nil {
 				return err
 			}

@@ -68,6 +68,7 @@ func exchangeHosts(a, b *model.Cluster) {
 	a.Covered, b.Covered = b.Covered, a.Covered
 	a.OS.ExcludeOn, b.OS.ExcludeOn = b.OS.ExcludeOn, a.OS.ExcludeOn
 	a.OS.NeverRestartOn, b.OS.NeverRestartOn = b.OS.NeverRestartOn, a.OS.NeverRestartOn
+	a.OS.KeepKernelsOn, b.OS.KeepKernelsOn = b.OS.KeepKernelsOn, a.OS.KeepKernelsOn
 	a.History.Rolls, b.History.Rolls = b.History.Rolls, a.History.Rolls
 }
 

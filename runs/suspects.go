@@ -56,7 +56,7 @@ func (r *Run) packagesOfVictims() map[string][]model.Software {
 	traces := r.traces()
 	for _, s := range r.Steps {
 		node := s.Step.Turn.Node
-		if t := traces[node]; ospatch.IsInstallation(s.Step) && t.Changed && (!t.Healthy || t.Relapsed) {
+		if t := traces[node]; ospatch.IsInstallation(s.Step) && s.Sent && t.Changed && (!t.Healthy || t.Relapsed) {
 			got[node] = slices.DeleteFunc(ospatch.InstalledBy(s.Step), func(one model.Software) bool {
 				return slices.Contains(untouched[node], one.Name)
 			})

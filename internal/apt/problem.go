@@ -102,7 +102,7 @@ func (p Problem) byKind(node string) (clause string, fix model.Advice) {
 		return "dpkg's lock on " + node + " is held by " + holderOf(p.Detail),
 			model.Advise("Let it finish, then try again. Do not delete the lock.")
 	case "full":
-		return fullDisk(node, p.Detail)
+		return p.fullDisk(node)
 	case "gone":
 		return "the package archive of " + node + " no longer has " + names, again
 	case "unproved":
@@ -113,6 +113,11 @@ func (p Problem) byKind(node string) (clause string, fix model.Advice) {
 		return names + " is now on hold on " + node, again
 	case "removed":
 		return names + " has been removed from " + node + " since the plan was made", again
+	case "kernel-needed":
+		return names + " can no longer be removed from " + node + ": it runs, is needed, or has changed",
+			model.Advise("Request the command again, to see which kernels are old now.")
+	case "kernel-stays":
+		return "apt reported success on " + node + ", but didn't remove " + names, model.ReadOutput
 	case "download":
 		return node + " couldn't download the packages" + p.quoted(), model.Advise("Check that it reaches its package sources.")
 	case "install":
@@ -196,14 +201,15 @@ func (p Problem) quoted() string {
 }
 
 // fullDisk explains "MOUNT FREE NEEDED", whose sizes are in KiB.
-func fullDisk(node, detail string) (clause string, fix model.Advice) {
+func (p Problem) fullDisk(node string) (clause string, fix model.Advice) {
 	var mount string
 	var free, needed int64
-	_, _ = fmt.Sscan(detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
+	_, _ = fmt.Sscan(p.Detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
 	clause = fmt.Sprintf("%s is too full on %s: %s are free, and the updates need %s",
 		cmp.Or(printed.QuotedName(mount, 60), "a disk"), node, prose.Size(free<<10), prose.Size(needed<<10))
-	if strings.HasPrefix(mount, "/var") {
+	if !p.IsFullKernelDisk() {
 		return clause, model.Advise("Free some space there. %s removes apt's downloads.", model.Typed("sudo apt-get clean"))
 	}
-	return clause, model.Advise("Free some space there. %s removes old kernels.", model.Typed("sudo apt-get autoremove"))
+	return clause, model.Advise("Free some space there. %s removes old kernels. With os.remove_old_kernels in the config, alsbot does that.",
+		model.Typed("sudo apt-get autoremove"))
 }

@@ -78,6 +78,8 @@ type Reading struct {
 	Unrefreshed []FailedSource
 	// Proved says, by package, what becomes of each version that LikeCommand names for the node's release.
 	Proved map[string]string
+	// OldKernels has the kernels that OldKernelsCommand has found.
+	OldKernels []OldKernel
 
 	Newer     map[string]string // the installed versions that are above the planned ones
 	Changed   []string          // the packages whose line in dpkg's list an installation has changed
@@ -205,6 +207,8 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m := sourceLine.FindStringSubmatch(rest); m != nil {
 			r.Origins[m[1]] = Origin{Source: m[2], Version: m[3]}
 		}
+	case "kernel":
+		return r.takeKernel(rest)
 	case "stale":
 		r.stale = append(r.stale, changelog.NameOf(printed.QuotedName(rest, 200)))
 	case "like":
@@ -260,6 +264,8 @@ func (r *Reading) takeState(word, rest string) {
 		}
 	case "kept":
 		r.Kept = append(r.Kept, printed.QuotedName(rest, 200))
+	case "kernel-room":
+		r.takeKernelRoom(rest)
 	case "marks-lost":
 		r.MarksLost = true
 	}

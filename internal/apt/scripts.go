@@ -78,6 +78,10 @@ const (
 // InstallCommand returns the command that installs exactly these versions, or nothing. It leaves out a package that already has
 // its version, or a newer one. Without packages, it only makes sure that dpkg is neither running nor interrupted.
 func InstallCommand(stage Stage, packages []Package) []string {
+	return installCommand(installScript, stage, packages)
+}
+
+func installCommand(text string, stage Stage, packages []Package) []string {
 	args := []string{string(stage)}
 	for _, p := range packages {
 		if p.New {
@@ -85,7 +89,7 @@ func InstallCommand(stage Stage, packages []Package) []string {
 		}
 		args = append(args, p.Name+"="+p.Version)
 	}
-	return model.Script(installScript, "apt-install", args...)
+	return model.Script(text, "apt-install", args...)
 }
 
 // PackagesOf returns the packages of a command that InstallCommand has made.

@@ -58,6 +58,8 @@ type OSNode struct {
 	BootID         string   `json:"-"`
 	// RebootRepeated is true if the run has rebooted the node for the reason that it still gives.
 	RebootRepeated bool `json:"-"`
+	// Purged has the packages of old kernels that the run has removed. It is nil if no purge has run on the node.
+	Purged []string `json:"-"`
 	// Unlisted is true if the run hasn't asked for the node's updates.
 	Unlisted bool `json:"-"`
 	// Processes is nil if the node's processes weren't read.

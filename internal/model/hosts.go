@@ -77,6 +77,9 @@ type OS struct {
 	NeverRestartOn map[string][]string `json:"never_restart_on,omitempty"`
 	// NoChangelogs is true if os.changelogs is off.
 	NoChangelogs bool `json:"no_changelogs,omitempty"`
+	// RemoveOldKernels is os.remove_old_kernels. KeepKernelsOn has the nodes, as steps name them, that a cluster without it lists too.
+	RemoveOldKernels bool     `json:"remove_old_kernels,omitempty"`
+	KeepKernelsOn    []string `json:"keep_kernels_on,omitempty"`
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

@@ -39,6 +39,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
 			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
 	}
+	judgePurges(&v, c, p, rs, after)
 	remarkOnInstalls(&v, w, installed)
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
@@ -136,7 +137,7 @@ func isFailedScript(r model.Result) bool {
 	switch r.Key {
 	case stepDownload.Key:
 		return !r.OK() && !r.LeftOut
-	case stepInstall.Key, stepIdle.Key, stepRestart.Key:
+	case stepInstall.Key, stepIdle.Key, stepPurge.Key, stepRestart.Key:
 		return r.Trouble == "" && r.Exit != 0
 	}
 	return false

@@ -18,6 +18,9 @@ var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The
 // explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
 func explain(c model.Cluster, problem apt.Problem, name string) (clause string, fix model.Advice) {
 	clause, fix = problem.Explain(name)
+	if c.OS.RemoveOldKernels && problem.IsFullKernelDisk() {
+		fix = roomAdvice(c, name)
+	}
 	// "gone" means that the archive no longer has a version, and "unproved" that a needed package is held back or new to the run.
 	if c.Like != nil && (problem.Kind == "gone" || problem.Kind == "unproved") {
 		fix = model.Advise("Patch the cluster of run %s again, and use the new run. To take the newest versions untried, type %s.",

@@ -35,7 +35,9 @@ var Patch = model.Operation{
 	Listing: model.Listing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
 	Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
 		"Each node gets exactly the planned versions, or no update at all. " +
-		"No package is removed, and local config files are kept.\n" +
+		"Local config files are kept.\n" +
+		"With os.remove_old_kernels, a node that gets updates first loses the kernels that apt no longer needs, " +
+		"but never the running or the newest one. No other package is removed.\n" +
 		"A security update comes from a security source, or has a changelog that names a CVE.\n" +
 		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
 		"If a service can't be restarted safely, the host reboots. " +
@@ -106,7 +108,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, err
 	}
 	names := choice.Nodes
-	checks := append(roll.Checks(c), roll.ForesightProbes(c, names)...)
+	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, names), kernelProbes(c, names))
 	if w, bound := boundWork(c); bound {
 		for _, name := range w.nodes(c) {
 			checks = append(checks, probes(c, stepCheck, []string{name}, apt.InstallCommand(apt.Check, w[name]))...)
@@ -161,7 +163,9 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if bound {
 		read, asked = stepCheck, w.nodes(c)
 	}
-	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, read, asked))
+	nodes := readNodes(c, rs, read, asked)
+	old := planPurges(&p, c, rs, nodes)
+	choice, nodes = withoutUnfit(&p, c, rs, choice, nodes)
 	names := choice.Nodes
 	for _, name := range choice.LeftOut {
 		delete(w, name)
@@ -183,7 +187,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
-		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
+		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes))
 		noteUntested(&p, r, c, nodes)
 		p.Updates = plannedUpdates(c, w, nodes)
 	}
@@ -196,7 +200,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	addRoll(&p, r, c, rs, choice, w, restarts)
+	addRoll(&p, r, c, rs, choice, w, old, restarts)
 	foreseen.StopIfInTheWay(&p)
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
@@ -211,7 +215,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	}
 	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
-	p.Brief = withChecks(patchBrief(r, c, p, w), foreseen.CheckLine(c, p))
+	p.Brief = withChecks(withPurges(patchBrief(r, c, p, w), c, p), foreseen.CheckLine(c, p))
 	keepsBrief := bound && !lacksOldVersions(*c.Planned)
 	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
@@ -233,7 +237,7 @@ func freshWork(r model.Request, c model.Cluster, nodes []node, restarts []string
 
 // addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
 // restarts has the nodes that have services to restart even if they get no packages.
-func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, restarts []string) {
+func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, old purges, restarts []string) {
 	var turns []roll.Turn
 	byNode := rs.ByNode()
 	for _, name := range w.nodes(c) {
@@ -242,18 +246,19 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 			turns = append(turns, rebootTurn(c, byNode[c.StepNode(name)], name, apt.RebootNeedCommand(limits)))
 			continue
 		}
-		first := idleStep(c, name)
+		steps := []model.Step{idleStep(c, name)}
 		if len(w[name]) > 0 {
 			on := c.StepNode(name)
-			download := stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit)
+			download := stepDownload.Step(on, old.downloadCommand(name, w[name])).WithLimit(downloadLimit)
 			download.Parallel = c.IsHosts()
 			p.Steps = append(p.Steps, download)
-			first = stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
+			install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
 			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
-			first.Finishes = true
-			first.Guard = turn.StopsTurn
+			install.Finishes = true
+			install.Guard = turn.StopsTurn
+			steps = append(old.steps(c, name), install)
 		}
-		turns = append(turns, roll.Turn{Node: name, Steps: []model.Step{first}, Reboot: !r.Has(flagNoReboot),
+		turns = append(turns, roll.Turn{Node: name, Steps: steps, Reboot: !r.Has(flagNoReboot),
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true})

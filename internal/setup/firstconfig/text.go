@@ -30,6 +30,11 @@ admin: {socket: %s}
 clusters:
 `
 
+const oldKernels = `    os:
+      # "os patch" first purges the kernels that apt no longer needs, so that /boot doesn't fill up.
+      remove_old_kernels: true
+`
+
 const healthCheck = `    # alsbot updates one host at a time, and continues only if its services, ports and mounts are back.
     # You can add a health check, which has to succeed too.
     # roll:
@@ -96,7 +101,7 @@ func (c *cluster) text() string {
 	for _, h := range c.hosts {
 		line("      - %s", h.text(login, key))
 	}
-	return b.String() + healthCheck + fmt.Sprintf(backupSources, quoted(c.hosts[0].name))
+	return b.String() + oldKernels + healthCheck + fmt.Sprintf(backupSources, quoted(c.hosts[0].name))
 }
 
 // text returns a host's entry, with only what differs from its name and from its cluster.

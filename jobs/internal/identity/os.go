@@ -12,7 +12,7 @@ import (
 // OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
 func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
-		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs}
+		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs, RemoveOldKernels: c.OS.RemoveOldKernels}
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {
 		for _, name := range machines.Names(own.ID) {
@@ -23,10 +23,14 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 			if !c.IsHosts() && !other.IsHosts() { // Two names for one core have all their nodes in common.
 				limits.Exclude = union(limits.Exclude, other.OS.Exclude...)
 				limits.NeverReboot = union(limits.NeverReboot, other.OS.NeverReboot...)
+				limits.RemoveOldKernels = limits.RemoveOldKernels && other.OS.RemoveOldKernels
 				continue
 			}
 			if neverReboots(other, name.Node) {
 				limits.NeverReboot = union(limits.NeverReboot, own.Node)
+			}
+			if c.OS.RemoveOldKernels && !other.OS.RemoveOldKernels {
+				limits.KeepKernelsOn = union(limits.KeepKernelsOn, own.Node)
 			}
 			limits.ExcludeOn = withPatterns(limits.ExcludeOn, own.Node, other.OS.Exclude)
 			limits.NeverRestartOn = withPatterns(limits.NeverRestartOn, own.Node, other.OS.NeverRestart)

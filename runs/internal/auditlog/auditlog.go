@@ -56,6 +56,7 @@ const (
 	ActionRenamed = "renamed" // The run's cluster was renamed.
 
 	ActionInstalled = "installed" // A run of `os patch` has installed packages on some hosts.
+	ActionPurged    = "purged"    // A run of `os patch` has removed old kernels from a host. Change.Software has their packages.
 	ActionRestored  = "restored"  // alsbot started with an older or empty store.
 )
 

@@ -48,6 +48,7 @@ clusters:
     known_hosts: /etc/alsbot/known_hosts
     channel: %s
     reads: channel
+    os: {remove_old_kernels: true}
     roll:
       drain: [{name: leave the pool, run: [sh, -c, "echo drain >>/home/deploy/notes"]}]
       healthy: [{name: nginx answers, run: [curl, -fsI, "http://localhost"]}]

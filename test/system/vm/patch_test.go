@@ -46,7 +46,8 @@ func TestRealMachinesArePatched(t *testing.T) {
 		t.Run("a new OpenSSL runs without a reboot", s.patchLibrary) &&
 		t.Run("a new kernel runs although alsbot is killed during dpkg", s.patchKernel) &&
 		t.Run("the fixes run, and the auditor finds them", s.findFixes) &&
-		t.Run("a reboot into a pinned kernel is not repeated", s.pinKernel)
+		t.Run("a reboot into a pinned kernel is not repeated", s.pinKernel) &&
+		t.Run("an old kernel is purged", s.removeOldKernel)
 }
 
 // newIDs prints the IDs in the changelog of the package $new that the installed package $old lacks. It shares

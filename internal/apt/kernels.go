@@ -1,0 +1,115 @@
+package apt
+
+import (
+	_ "embed"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+)
+
+// This file finds and purges old kernels. A kernel is old if apt's autoremove lists it, it isn't running, a newer one of its flavour
+// is installed, none of its packages is on hold, and no other package would go with it.
+
+var (
+	//go:embed node/kernels.sh
+	purging string
+
+	kernelScript = script(beginning, comparingKernels, purging)
+	// The second definition of check_room replaces the first.
+	earlyDownloadScript = script(beginning, refreshing, "check_room() { :; }\n", installing)
+)
+
+// OldKernel is a kernel that can be purged.
+type OldKernel struct {
+	Release  string // as `uname -r` prints it
+	Packages []Package
+
+	room map[string]int64 // room has the KiB that a purge frees, by mount point.
+}
+
+// OldKernelsCommand returns the command that lists a node's old kernels. It has a problem if PurgeCommand would refuse the approved ones.
+func OldKernelsCommand(approved []OldKernel) []string { return kernelCommand("check", approved) }
+
+// PurgeCommand returns the command that purges exactly these kernels, or nothing if one of them is no longer old. It leaves out the
+// packages that are gone already, and reports those that it has removed in Reading.Changed. It must not be ended.
+func PurgeCommand(approved []OldKernel) []string { return kernelCommand("purge", approved) }
+
+func kernelCommand(mode string, kernels []OldKernel) []string {
+	args := []string{mode}
+	for _, k := range kernels {
+		for _, p := range k.Packages {
+			args = append(args, k.Release+"/"+p.Name+"="+p.Version)
+		}
+	}
+	return model.Script(kernelScript, "apt-kernels", args...)
+}
+
+// KernelsOf returns the kernels of a command that PurgeCommand has made.
+func KernelsOf(argv []string) []OldKernel {
+	var r Reading
+	for _, arg := range argv[min(len(argv), len(PurgeCommand(nil))):] {
+		r.takeKernel(arg)
+	}
+	return r.OldKernels
+}
+
+// DownloadBeforePurge is the stage Download for a node that may have the room for its installation only after a purge. It doesn't
+// ask for that room. apt itself refuses a download that doesn't fit.
+func DownloadBeforePurge(packages []Package) []string {
+	return installCommand(earlyDownloadScript, Download, packages)
+}
+
+var kernelLine = regexp.MustCompile(`^(` + versionPattern + `)/(` + namePattern + `)=(` + versionPattern + `)$`)
+
+// takeKernel reads "RELEASE/NAME=VERSION". It returns false if the text is malformed.
+func (r *Reading) takeKernel(text string) bool {
+	m := kernelLine.FindStringSubmatch(text)
+	if m == nil {
+		return false
+	}
+	i := indexOfKernel(r.OldKernels, m[1])
+	if i < 0 {
+		i = len(r.OldKernels)
+		r.OldKernels = append(r.OldKernels, OldKernel{Release: m[1], room: map[string]int64{}})
+	}
+	r.OldKernels[i].Packages = append(r.OldKernels[i].Packages, Package{Name: m[2], Version: m[3]})
+	return true
+}
+
+// takeKernelRoom reads "RELEASE MOUNT KIB". Room that can't be read doesn't count.
+func (r *Reading) takeKernelRoom(text string) {
+	var release, mount string
+	var size int64
+	_, err := fmt.Sscan(text, &release, &mount, &size)
+	if i := indexOfKernel(r.OldKernels, release); err == nil && i >= 0 {
+		r.OldKernels[i].room[mount] += size
+	}
+}
+
+func indexOfKernel(kernels []OldKernel, release string) int {
+	return slices.IndexFunc(kernels, func(k OldKernel) bool { return k.Release == release })
+}
+
+// PurgeSolves reports whether a problem is a full filesystem that has enough room without these kernels. The reading has to come
+// from OldKernelsCommand. A kernel that it doesn't list frees nothing.
+func (r Reading) PurgeSolves(p Problem, purged []OldKernel) bool {
+	var mount string
+	var free, needed, freed int64
+	if _, err := fmt.Sscan(p.Detail, &mount, &free, &needed); err != nil || p.Kind != "full" {
+		return false
+	}
+	for _, k := range r.OldKernels {
+		if indexOfKernel(purged, k.Release) >= 0 {
+			freed += k.room[mount]
+		}
+	}
+	return freed > 0 && free+freed >= needed
+}
+
+// IsFullKernelDisk reports whether a problem is a full filesystem on which kernels take room.
+func (p Problem) IsFullKernelDisk() bool {
+	return p.Kind == "full" && !strings.HasPrefix(p.Detail, "/var")
+}

@@ -1,0 +1,123 @@
+# Reports a node's old kernels, and purges the approved ones. Each argument after $1 is RELEASE/NAME=VERSION, a package of an approved
+# kernel. $1 is "check", which changes nothing, or "purge", which removes all of those packages that are still installed, or none.
+mode=$1
+shift
+approved=$(printf '%s\n' "$@" | sed 's|.*/||')
+
+# apt gets no sources, so it can't install anything in a kernel's place, and a refresh of the lists can't disturb it.
+offline='-q -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts=/dev/null -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache='
+purge='-y -o APT::Get::AutomaticRemove=false purge'
+pretend() { root env LC_ALL=C LANGUAGE= apt-get -s $offline -o Debug::NoLocking=true "$@" 2>&1; }
+touched() { printf '%s\n' "$1" | awk '$1 == "Remv" || $1 == "Purg" || $1 == "Inst" { print $2 }'; }
+names() { printf '%s\n' "$@" | sed 's/=.*//'; }
+
+# Succeeds if apt would purge these NAME=VERSION, and change no other package.
+purges_only() {
+  trial=$(pretend $purge $(names "$@")) && [ "$(touched "$trial" | sort)" = "$(names "$@" | sort)" ]
+}
+
+# Succeeds if a newer kernel of the same flavour as $1 is installed. Sets $stem to the release without its flavour, which names such
+# packages as the common headers. If another flavour shares those packages, $stem is the whole release.
+is_superseded() {
+  split_kernel "$1"
+  own_version=$kernel_version own_flavour=$flavour stem=$kernel_version superseded=''
+  for other in $images; do
+    split_kernel "${other#*/}"
+    if [ "$flavour" != "$own_flavour" ]; then
+      [ "$kernel_version" != "$own_version" ] || stem=$1
+    elif dpkg --compare-versions "$kernel_version" gt "$own_version" 2>/dev/null; then superseded=yes; fi
+  done
+  [ -n "$superseded" ]
+}
+
+# Prints NAME=VERSION for each package of the kernel $1 that autoremove lists. It fails if any package of that kernel is on hold.
+unneeded_packages() {
+  printf '%s\n' "$packages" | awk -v release="$1" -v stem="$stem" -v unneeded=" $unneeded " '
+    function ends_in(end) { return index(name " ", "-" end " ") }
+    { name = $1; sub(/:.*/, "", name); sub(/-(signed|unsigned|dbg|common|common-rt|common-rpi)$/, "", name) }
+    name !~ /^(linux|proxmox|pve)-|-(modules|kernel)-/ || !(ends_in(release) || ends_in(stem)) { next }
+    $3 == "hold" { exit 1 }
+    index(unneeded, " " $1 " ") { print $1 "=" $2 }'
+}
+
+mount_of() { df -Pk "$1" | awk 'NR == 2 { print $NF }'; }
+
+# Reports how many KiB the kernel $1, whose packages are in $members, takes on each filesystem. The packages' sizes include the image
+# but not the initramfs, so the figure for /usr is a little low.
+report_room() {
+  in_boot=$(root find /boot/ -maxdepth 1 \( -name "vmlinu?-$1" -o -name "initrd.img-$1" -o -name "System.map-$1" \) -printf '%k\n' |
+    awk '{ sum += $1 } END { print sum + 0 }')
+  in_all=$(dpkg-query -W -f '${Installed-Size}\n' $(names $members) | awk '{ sum += $1 } END { print sum + 0 }')
+  say kernel-room "$1" "$(mount_of /boot/)" "$in_boot"
+  [ "$in_all" -le "$in_boot" ] || say kernel-room "$1" "$(mount_of /usr/)" $((in_all - in_boot))
+}
+
+# Reports the old kernels, and collects their packages in $old. apt's config can switch off its protection of the running and the
+# newest kernel, so this doesn't rely on that protection.
+find_old() {
+  old=''
+  images=$(dpkg-query -S '/boot/vmlinu?-*' 2>/dev/null | sed -n 's|^\([^ ,]*\): .*/vmlinu.-|\1/|p')
+  [ -n "$images" ] || return 0
+  trial=$(pretend autoremove) || stop simulation "$(complaint "$trial")"
+  unneeded=$(echo $(touched "$trial"))
+  for image in $images; do
+    release=${image#*/}
+    [ "$release" != "$(uname -r)" ] && is_superseded "$release" && members=$(unneeded_packages "$release") || continue
+    among "${image%%/*}" "$(echo $(names $members))" && purges_only $members || continue
+    for member in $members; do
+      say kernel "$release/$member"
+      old="$old $member"
+    done
+    report_room "$release"
+  done
+}
+
+# Prints the approved packages that are installed, in whatever version.
+remaining() {
+  installed=$(printf '%s\n' "$packages" | awk '{ printf "%s ", $1 }')
+  for member in $approved; do
+    if among "${member%%=*}" "$installed"; then printf '%s ' "$member"; fi
+  done
+}
+
+require_still_old() {
+  for member in $due; do
+    among "$member" "$old" || stop kernel-needed "${member%%=*}"
+  done
+  purges_only $due || stop differs $(names $due)
+}
+
+# apt gives this hook what it is about to do, while it holds its locks. install.sh describes the lines.
+hook='alsbot_hook () { awk "$ALSBOT_HOOK"; }; alsbot_hook'
+hook_program='
+  BEGIN { n = split(ENVIRON["ALSBOT_APPROVED"], list, " "); for (i = 1; i <= n; i++) { sub(/:[^=:]*=/, "=", list[i]); ok[list[i]] = 1 } }
+  NR == 1 { understood = $0 == "VERSION 2" }
+  actions && ($5 != "**REMOVE**" || !(($1 "=" $2) in ok)) { print "apt:problem differs " $1; refused = 1 }
+  $0 == "" { actions = 1 }
+  END { exit refused || !understood }'
+
+purge_due() {
+  root env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
+    NEEDRESTART_SUSPEND=1 "ALSBOT_APPROVED=$due" "ALSBOT_HOOK=$hook_program" \
+    apt-get $offline -o DPkg::Lock::Timeout=60 -o "DPkg::Pre-Install-Pkgs::=$hook" -o DPkg::Tools::Options::alsbot_hook::Version=2 \
+    $purge $(names $due) 2>&1
+  status=$?
+  echo
+  list_packages
+  stayed=$(remaining)
+  names $due $stayed | sort | uniq -u | each changed
+  if left=$(unfinished); then stop $left; fi
+  [ $status = 0 ] || stop install
+  [ -z "$stayed" ] || stop kernel-stays $(names $stayed)
+}
+
+say architecture "$native"
+list_packages
+find_old
+due=$(remaining)
+if [ -z "$due" ]; then :
+elif [ "$mode" = purge ]; then require_still_old; purge_due
+# While another program is changing the packages, only the check in the node's turn can be trusted.
+elif [ -z "$(lock_holder)" ]; then require_still_old
+fi
+say end
