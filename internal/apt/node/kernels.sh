@@ -96,6 +96,13 @@ hook_program='
   $0 == "" { actions = 1 }
   END { exit refused || !understood }'
 
+# After a failure, apt marks a half removed package as wanted again. alsbot would then advise people to reinstall an old kernel.
+mark_half_removed() {
+  for name in $(printf '%s\n' "$packages" | awk '$4 == "half-installed" { print $1 }'); do
+    if among "$name" "$(echo $(names $due))"; then echo "$name purge" | root dpkg --set-selections; fi
+  done
+}
+
 purge_due() {
   root env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
     NEEDRESTART_SUSPEND=1 "ALSBOT_APPROVED=$due" "ALSBOT_HOOK=$hook_program" \
@@ -106,6 +113,7 @@ purge_due() {
   list_packages
   stayed=$(remaining)
   names $due $stayed | sort | uniq -u | each changed
+  mark_half_removed
   if left=$(unfinished); then stop $left; fi
   [ $status = 0 ] || stop install
   [ -z "$stayed" ] || stop kernel-stays $(names $stayed)

@@ -178,7 +178,7 @@ func (all purges) phrase(c model.Cluster) string {
 	if releases = prose.Unique(releases); len(releases) == 0 {
 		return ""
 	}
-	return "the old " + agree(releases, "kernel ", "kernels ") + prose.UpToThree(releases) + " from " +
+	return "the old " + agree(releases, "kernel ", "kernels ") + prose.Series(releases) + " from " +
 		prose.NameOrCount(prose.Unique(nodes), "node")
 }
 

@@ -52,3 +52,17 @@ func TestLimitsHoldOnTheSharedMachinesOnly(t *testing.T) {
 		t.Errorf("the limits of prod are %+v", got)
 	}
 }
+
+func TestOldKernelsAreRemovedOnlyIfAllNamesAgree(t *testing.T) {
+	on := config.OS{RemoveOldKernels: true}
+	fleet, web := hostsAt("fleet", "a", "b", "c"), hostsAt("web", "a")
+	fleet.OS, web.OS = on, on
+	prod := config.Cluster{Name: "prod", Core: "10.0.0.10:22", OS: on}
+	cfg := &config.Config{Clusters: []config.Cluster{fleet, web, hostsAt("db", "b"), prod, {Name: "twin", Core: prod.Core}}}
+	if got := OSOf(cfg, fleet); !reflect.DeepEqual(got, model.OS{RemoveOldKernels: true, KeepKernelsOn: []string{"b"}}) {
+		t.Errorf("the limits of fleet are %+v", got)
+	}
+	if OSOf(cfg, prod).RemoveOldKernels {
+		t.Error("prod removes the kernels that twin keeps")
+	}
+}

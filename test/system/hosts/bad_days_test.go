@@ -47,7 +47,7 @@ func TestAnInterruptedDpkgIsFoundBeforeAnybodyIsAsked(t *testing.T) {
 func TestAFullBootIsFoundBeforeAnybodyIsAsked(t *testing.T) {
 	s, web2 := newSiteWithUpdates(t)
 	free := web2.FillBoot()
-	s.refused("os patch", "web2", "/boot")
+	s.refused("os patch", "web2", "/boot", "os.remove_old_kernels")
 	free()
 	s.patch("os patch --no-reboot")
 }
