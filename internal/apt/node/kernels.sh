@@ -1,5 +1,8 @@
 # Reports a node's old kernels, and purges the approved ones. Each argument after $1 is RELEASE/NAME=VERSION, a package of an approved
 # kernel. $1 is "check", which changes nothing, or "purge", which removes all of those packages that are still installed, or none.
+#
+# Lists are split into words on purpose, awk's programs are quoted, and apt.sh and reboot.sh set further variables.
+# shellcheck disable=SC2046,SC2086,SC2016,SC2154
 mode=$1
 shift
 approved=$(printf '%s\n' "$@" | sed 's|.*/||')
@@ -10,6 +13,7 @@ purge='-y -o APT::Get::AutomaticRemove=false purge'
 pretend() { root env LC_ALL=C LANGUAGE= apt-get -s $offline -o Debug::NoLocking=true "$@" 2>&1; }
 touched() { printf '%s\n' "$1" | awk '$1 == "Remv" || $1 == "Purg" || $1 == "Inst" { print $2 }'; }
 names() { printf '%s\n' "$@" | sed 's/=.*//'; }
+in_a_line() { tr '\n' ' '; }
 
 # Succeeds if apt would purge these NAME=VERSION, and change no other package.
 purges_only() {
@@ -59,11 +63,14 @@ find_old() {
   images=$(dpkg-query -S '/boot/vmlinu?-*' 2>/dev/null | sed -n 's|^\([^ ,]*\): .*/vmlinu.-|\1/|p')
   [ -n "$images" ] || return 0
   trial=$(pretend autoremove) || stop simulation "$(complaint "$trial")"
-  unneeded=$(echo $(touched "$trial"))
+  unneeded=$(touched "$trial" | in_a_line)
   for image in $images; do
     release=${image#*/}
-    [ "$release" != "$(uname -r)" ] && is_superseded "$release" && members=$(unneeded_packages "$release") || continue
-    among "${image%%/*}" "$(echo $(names $members))" && purges_only $members || continue
+    [ "$release" != "$(uname -r)" ] || continue
+    is_superseded "$release" || continue
+    members=$(unneeded_packages "$release") || continue
+    among "${image%%/*}" "$(names $members | in_a_line)" || continue
+    purges_only $members || continue
     for member in $members; do
       say kernel "$release/$member"
       old="$old $member"
@@ -99,7 +106,7 @@ hook_program='
 # After a failure, apt marks a half removed package as wanted again. alsbot would then advise people to reinstall an old kernel.
 mark_half_removed() {
   for name in $(printf '%s\n' "$packages" | awk '$4 == "half-installed" { print $1 }'); do
-    if among "$name" "$(echo $(names $due))"; then echo "$name purge" | root dpkg --set-selections; fi
+    if among "$name" "$(names $due | in_a_line)"; then echo "$name purge" | root dpkg --set-selections; fi
   done
 }
 
