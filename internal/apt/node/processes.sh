@@ -1,3 +1,6 @@
+# This file reads /proc for oldcode.sh and users.sh, which use its quoted part of an awk program.
+# shellcheck disable=SC2016,SC2034
+
 # Prints what the kernel says about each process, in lines that begin with PID/FILE. Only the directories in which packages install
 # programs count, because some programs unpack a library elsewhere and delete it. The pattern is expanded by root, for hidepid.
 list_processes() {

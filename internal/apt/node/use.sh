@@ -1,4 +1,6 @@
 # Reports what may use some source packages, as search.sh does. $1 matches the file names of interpreters.
+# users.sh reads the variables.
+# shellcheck disable=SC2034
 interpreters=$1 users=''
 shift
 list_packages

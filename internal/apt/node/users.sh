@@ -1,4 +1,6 @@
 # These functions report what kind of files a package has, and which processes may use them. Times are in seconds since 1970.
+# Quoted programs run in another shell, lists are split on purpose, and apt.sh and processes.sh set further variables.
+# shellcheck disable=SC2016,SC2046,SC2154
 
 # Adds to list_processes when each process began, which interpreters it has loaded, and whether it sees the node's /usr.
 # The kernel counts in hundredths of a second since its own boot, so a new process serves as the present.

@@ -219,8 +219,8 @@ func TestAChangeOfTheClocksNeitherDropsNorDoublesARequest(t *testing.T) {
 		t.Run(friday.Month().String(), func(t *testing.T) {
 			withTeam(t, bubble.Options{Now: friday, Config: scheduled(nightly)}, func(m team) {
 				var done []runs.State
-				for days := range time.Duration(4) {
-					m.Press(scene.Bob, "Approve", "run "+m.at(friday.Add(days*day+time.Hour), "nightly", append(done, runs.Awaiting)...))
+				for days := range 4 {
+					m.Press(scene.Bob, "Approve", "run "+m.at(friday.AddDate(0, 0, days).Add(time.Hour), "nightly", append(done, runs.Awaiting)...))
 					done = append(done, runs.Succeeded)
 				}
 			})
