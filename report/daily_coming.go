@@ -19,7 +19,9 @@ const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
 func (d Daily) nextLines() (lines []model.Line) {
-	starting := slices.DeleteFunc(Fold(Starting(d.comingOnce())), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
+	starting := slices.DeleteFunc(Fold(Starting(d.comingOnce())), func(e Folded) bool {
+		return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin
+	})
 	for i, e := range starting[:min(len(starting), 2)] {
 		if e.Command != "" {
 			e.What = e.Schedule + ", " + e.Command + e.Where()

@@ -104,8 +104,9 @@ security_is_fresh() {
 # Succeeds if a full disk is why the update in $out has failed, and prints that. apt often blames a source or its signature instead.
 lacks_room() {
   for dir in "$own" /tmp; do
-    df -Pk "$dir" | awk -v dir="$dir" 'NR == 2 && $2 > 0 && $4 < 256 { print dir ": No space left on device"; full = 1 } END { exit !full }' &&
-      return
+    df -Pk "$dir" | awk 'NR == 2 && $2 > 0 && $4 < 256 { full = 1 } END { exit !full }' || continue
+    echo "$dir: No space left on device"
+    return
   done
   cause=$(printf '%s\n' "$out" | grep -m 1 -oE 'No space left on device|Disk quota exceeded') && echo "$own: $cause"
 }

@@ -109,7 +109,8 @@ func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind
 }
 
 // readSoftware reads staging's packages or patches, and sets its cluster.
-func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind running.Kind) (found model.Data, seen model.Results, ok bool) {
+func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind running.Kind) (
+	found model.Data, seen model.Results, ok bool) {
 	read := runs.Run{Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: s.tested.On}}
 	c, err := p.clusterOf(ctx, status.Status, read)
 	if err == nil && !c.IsHosts() {
