@@ -35,8 +35,9 @@ func TestAnUpdateThatNeedsAnUntestedPackageStaysOut(t *testing.T) {
 
 func TestAReplicaThatTakesOverDoesNotAskAgain(t *testing.T) {
 	const schedule = `schedules: [{name: nightly, cluster: web, cron: "0 %d * * *", command: os reboot --all, ask: 24h}]`
-	s := newSiteWith(t, hostbot.Options{Hosts: 1, Etcd: etcdtest.Start(t, 1).Endpoints(),
-		Config: fmt.Sprintf(schedule, time.Now().UTC().Add(12*time.Hour).Hour())})
+	s := newSiteWith(t, hostbot.Options{Hosts: 1, Etcd: etcdtest.Start(t, 1).Endpoints()})
+	// The schedule asks at once, so it must not exist while the host gets its packages.
+	s.Reconfigure(hostbot.Options{Hosts: 1, Config: fmt.Sprintf(schedule, time.Now().UTC().Add(12*time.Hour).Hour())})
 	s.Await("the request of the schedule", func() bool { return len(s.Runs()) > 0 })
 	id := s.Runs()[0].ID
 	s.Request(id)
