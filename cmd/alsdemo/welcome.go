@@ -32,6 +32,7 @@ var paths = []workspace.Path{
 		"As Ann in #web, back up the shop's files on each host: /als backup @web",
 		"Test that those backups can be restored: /als backups rehearse latest @web",
 		"Get web2's files back, and approve as Bob: /als restore latest --node web2 @web",
+		"Give @web only the updates that run on staging: /als os patch --all --tested-on web-staging @web",
 	}},
 	{Name: alsPath, Label: "ALS or Stackato", Channel: scene.Prod, Hints: []string{
 		"As Ann in #prod, see which patches are missing: /als patch status @prod",
@@ -52,7 +53,6 @@ var paths = []workspace.Path{
 // sharedHints follow the hints of either path.
 var sharedHints = []string{
 	"While a command runs, press “Kill the bot” and then “Start the bot”. The run continues, and the command runs only once.",
-	"Give @web only what runs on staging: /als os patch --tested-on web-staging @web",
 	"List all commands: /als help",
 }
 

@@ -15,7 +15,7 @@ const (
 // TestedFlags are the flags of the operations that install software.
 var TestedFlags = []Flag{
 	{Name: FlagTestedOn, Kind: KindCluster, Label: "Tested on cluster", Help: "install only what runs on a healthy machine of this cluster"},
-	{Name: FlagTestedFor, Kind: KindDuration, Label: "Tested for", Help: "with --tested-on: only what has run there for this long, such as 2d"},
+	{Name: FlagTestedFor, Kind: KindDuration, Label: "Tested for", Help: "install only what has run on that cluster for this long, such as 2d"},
 }
 
 // MaxWitnesses is for how many nodes of a cluster alsbot records since when each version has been running.
