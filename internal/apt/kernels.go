@@ -24,7 +24,7 @@ var (
 
 // OldKernel is a kernel that can be purged.
 type OldKernel struct {
-	Release  string // as `uname -r` prints it
+	Release  string // Release is the kernel's name, as `uname -r` prints it.
 	Packages []Package
 
 	room map[string]int64 // room has the KiB that a purge frees, by mount point.

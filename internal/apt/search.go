@@ -70,7 +70,7 @@ func (h Hit) IsKernel() bool { return h.Kernel.Release != "" }
 
 // Kernel is an installed or a running kernel.
 type Kernel struct {
-	Release, Flavour string // such as 6.1.0-18-cloud-amd64 and -cloud-amd64
+	Release, Flavour string // The release 6.1.0-18-cloud-amd64 has the flavour -cloud-amd64.
 	Version          string // Version is that of its package, or "" if it has none.
 }
 
