@@ -68,6 +68,8 @@ type Cluster struct {
 	OS       *Reading  `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
 	Watches  []Concern `json:"watches,omitempty"`  // Watches has the problems that the hourly watch follows.
 	NotReady string    `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
+
+	sources []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
 }
 
 // Run is a run in a report.
@@ -80,12 +82,14 @@ type Run struct {
 	Good    bool         `json:"good"`
 	Effect  model.Effect `json:"effect"`
 	Why     string       `json:"why,omitempty"`
+	// After is the run that this one has followed without a request, to copy its backup or to remove old ones.
+	After string `json:"after,omitempty"`
 }
 
 // RunOf returns what a report says of a run.
 func RunOf(r runs.Run) Run {
 	return Run{ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
-		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why()}
+		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why(), After: r.After}
 }
 
 // Unreviewed holds the runs that somebody started without approval, until an approver has reviewed them. The key is cluster/ID.

@@ -26,6 +26,11 @@ type Concern struct {
 	Late     bool        `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
 	// Series has a line for each overdue series, so that the channel hears of a further one.
 	Series string `json:"series,omitempty"`
+
+	// The other fields serve the daily report's message.
+	brief string // brief takes the place of Text, if that has addresses, IDs or limits.
+	topic topic  // topic is the line that states the concern anyway.
+	doubt bool   // doubt is true if something is only unknown.
 }
 
 // These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.
@@ -151,7 +156,7 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	case good == nil:
 		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
 	case c.IsHosts() && len(c.Series) > 1 && len(c.overdue(now)) > 0: // judgeSeries names the series.
-	case c.Limit > 0 && now.Sub(good.At) > c.Limit:
+	case c.isBackupOld(now):
 		late := list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s",
 			prose.Age(now, good.At), prose.Duration(c.Limit))
 		late.Critical = now.Sub(good.At) > 2*c.Limit
@@ -172,6 +177,11 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	}
 }
 
+// isBackupOld reports whether the last good backup is older than backup.max_age allows.
+func (c Cluster) isBackupOld(now time.Time) bool {
+	return c.Backup != nil && c.Limit > 0 && now.Sub(c.Backup.At) > c.Limit
+}
+
 // judgeCopies judges the last of some backups that has all its copies, or has had the time to get them.
 func (c Cluster) judgeCopies(list *concerns, all []runs.Backup, now time.Time) {
 	for _, b := range slices.Backward(all) {
@@ -181,12 +191,14 @@ func (c Cluster) judgeCopies(list *concerns, all []runs.Backup, now time.Time) {
 			return
 		case !b.Good() || now.Sub(b.At) < copiesWithin:
 			continue
-		// Away is set while the location of a copy is unreachable.
-		case slices.ContainsFunc(b.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }):
-			list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %d of %d copies within reach", b.Run, have, c.Places)
-		default:
-			list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %d of %d copies", b.Run, have, c.Places)
 		}
+		count := fmt.Sprintf("%d of %d copies", have, c.Places)
+		// Away is set while the location of a copy is unreachable.
+		if slices.ContainsFunc(b.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }) {
+			count += " within reach"
+		}
+		about := list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %s", b.Run, count)
+		about.brief = "a backup has " + count
 		return
 	}
 }

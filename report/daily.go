@@ -49,6 +49,8 @@ type Day struct {
 	Unread      []string          `json:"unread,omitempty"`
 
 	Closed []string `json:"closed,omitempty"` // Closed has a clause for each of the cluster's channels that refuses messages.
+	// Forbidden has the next steps that a freeze would refuse. The report suggests none of them.
+	Forbidden []model.Typed `json:"-"`
 }
 
 // Slots counts the outcomes of the scheduled times. Came is the number of times according to the cron lines, so the other counts

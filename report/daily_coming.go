@@ -23,19 +23,24 @@ func (d Daily) nextLines() (lines []model.Line) {
 		return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin
 	})
 	for i, e := range starting[:min(len(starting), 2)] {
-		if e.Command != "" {
-			e.What = e.Schedule + ", " + e.Command + e.Where()
+		text := "Next: "
+		if i > 0 {
+			text = "Then: "
+		}
+		switch {
+		case e.Command == "":
+			text += e.What
+		case e.Clusters == nil && e.Cluster != "" && len(d.Clusters) > 1:
+			text += e.Command + " @" + e.Cluster
+		default:
+			text += e.Command + e.Where()
+		}
+		line := model.Line{At: e.At, Text: text + ", " + shortTime(e.At, d.now())}
+		if e.InQueue {
+			line = model.Line{Text: text + ", in the queue"}
 		}
 		if e.Asks {
-			e.What += " (will need approval)"
-		}
-		label := "Next: "
-		if i > 0 {
-			label = "Then: "
-		}
-		line := model.Line{At: e.At, Text: label + e.What}
-		if e.InQueue {
-			line = model.Line{Text: line.Text + ", in the queue"}
+			line.Text += " (will need approval)"
 		}
 		lines = append(lines, line)
 	}

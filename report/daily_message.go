@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"alsbot/backups"
@@ -11,170 +12,134 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-const (
-	maxProblems = 8  // A message has at most this many lines of problems.
-	maxNotified = 3  // A notification names at most this many problems.
-	maxClusters = 12 // A message has at most this many lines of clusters.
-	maxNames    = 3  // A line names at most this many patches or clusters.
+// This file lays the daily report out as a message: a title, a section for each cluster, and what comes next.
 
-	// Two screens of a phone, 390 by 700 px each, have room for about phoneRows rows of phoneColumns characters, besides the
-	// buttons and the small print.
-	phoneRows, phoneColumns = 47, 40
-	chartRows               = 12
+const (
+	maxNames = 3 // A line names at most this many patches or clusters.
+	// Up to fewClusters, each cluster has its own section, and the message has one screen of a phone. With more, it has two.
+	fewClusters = 5
+
+	// A phone's screen of 390 by 700 px has this much room, besides the sender, the small print and the link to the thread.
+	screenPixels, phoneColumns                            = 585, 37
+	rowPixels, paragraphPixels, buttonPixels, chartPixels = 22, 6, 42, 270
 )
 
 // layout says how much a message shows.
 type layout struct {
-	problems, names int  // These limit the lines of problems, and the patch names in a line.
-	refer           bool // If refer is true, a cluster with the same patches as an earlier cluster refers to that cluster.
+	problems int // problems limits a cluster's lines of further problems.
+	buttons  int // buttons limits the clusters that get a button.
+	names    int // names limits the patches that a line names.
+	// urgency adds how long a fix has waited, and how many patches are urgent.
+	urgency bool
+	// extras adds the size and the copies of a good backup, the hosts that lack updates, and a second coming event.
+	extras bool
 }
 
 // layouts go from the longest to the shortest, and a message takes the first that fits on a phone. The details leave nothing out.
 var layouts = []layout{
-	{maxProblems, maxNames, false}, {maxProblems, maxNames, true}, {maxProblems, 1, true},
-	{5, 1, true}, {5, 0, false}, {maxNotified, 0, false},
+	{problems: 4, buttons: model.MaxOffers, names: maxNames, urgency: true, extras: true},
+	{problems: 1, buttons: model.MaxOffers, names: maxNames, urgency: true, extras: true},
+	{problems: 1, buttons: model.MaxOffers, names: maxNames, urgency: true},
+	{problems: 1, buttons: 1, names: maxNames, urgency: true},
+	{buttons: 1, names: maxNames, urgency: true},
+	{buttons: 1, names: maxNames},
+	{buttons: 1, names: 1},
 }
 
-// Verdict writes the report as a message: the problems with their buttons, a line for each cluster, and what comes next.
-// Text has the rest.
+// Verdict writes the report as a message. Its summary is the title. Text has the details.
 func (d Daily) Verdict() model.Verdict {
 	clusters := d.judged()
-	problems := problemsOf(clusters, d.now())
-	for _, text := range d.events() {
-		problems = append(problems, problem{headline: text})
-	}
-	v := model.Verdict{Outcome: model.Succeeded, Concern: len(problems) > 0, Summary: d.fine(clusters), Table: d.table()}
+	title := d.title(clusters)
+	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
+	v.Concern = len(fineOf(clusters)) < len(clusters) || len(d.events()) > 0
 	v.Report = prose.Table(v.Table)
-	if v.Concern {
-		v.Summary = brief(problems)
+
+	room := screenPixels
+	if len(clusters) > fewClusters {
+		room *= 2
+	}
+	for _, l := range layouts {
+		if v.Lines = d.lines(title, clusters, l, room); pixels(v.Lines) <= room {
+			break
+		}
 	}
 	var todo []model.Typed
-	for _, p := range problems {
-		if p.do != "" && !slices.Contains(todo, p.do) && len(todo) < model.MaxOffers {
-			todo = append(todo, p.do)
+	for _, line := range v.Lines {
+		if line.Do != "" {
+			todo = append(todo, line.Do)
 		}
 	}
 	if len(todo) > 0 {
 		v.Next = model.Offer("Begin with %s.", todo...)
 	}
-	for _, l := range layouts {
-		v.Lines = slices.Concat(problemLines(problems, l.problems), d.clusterLines(clusters, v.Concern, l), d.closingLines())
-		if rows(v.Lines) <= phoneRows {
-			break
-		}
-	}
 	charts := d.charts()
-	v.Charts = charts[:min(len(charts), max(phoneRows-rows(v.Lines), 0)/chartRows)]
+	v.Charts = charts[:min(len(charts), max(room-pixels(v.Lines), 0)/chartPixels)]
 	return v
 }
 
-// rows estimates how many rows some lines take on a phone, which breaks them after a blank or a hyphen.
-func rows(lines []model.Line) (n int) {
-	for _, l := range lines {
-		used := phoneColumns
-		text := strings.ReplaceAll(l.Text, "-", " ")
-		if !l.At.IsZero() {
-			text += ", tomorrow at 03:00 AM"
-		}
-		for word := range strings.SplitAfterSeq(text, " ") {
-			width := utf8.RuneCountInString(word)
-			used += width
-			if used > phoneColumns {
-				n++
-				used = width
-			}
+// title names the day, and says how many clusters need somebody.
+func (d Daily) title(clusters []judgedDay) string {
+	needy := 0
+	for _, c := range clusters {
+		if needSomebody(c.problems) {
+			needy++
 		}
 	}
-	return n
+	result := fmt.Sprintf("%d of %d clusters need you", needy, len(clusters))
+	switch {
+	case needy == 0 && d.Own != "":
+		result = "alsbot itself needs you"
+	case needy == 0 && len(d.events()) > 0:
+		result = "not everything ran as planned"
+	case needy == 0 && len(fineOf(clusters)) < len(clusters):
+		result = "nothing needs you"
+	case needy == 0:
+		result = "all is well"
+	case len(clusters) == 1:
+		result = "1 cluster needs you"
+	case needy == 1:
+		result = fmt.Sprintf("1 of %d clusters needs you", len(clusters))
+	}
+	return "Daily report, " + d.now().Format("Mon 2 Jan") + ": " + result
 }
 
-// brief returns the worst problems as sentences, and counts the others.
-func brief(problems []problem) string {
-	var texts []string
-	for _, p := range problems[:min(len(problems), maxNotified)] {
-		texts = append(texts, p.headline)
+// lines returns the whole message in one layout.
+func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []model.Line {
+	lines := []model.Line{{Text: title, Head: title, Opens: true}}
+	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
+	closing := d.closingLines(w)
+
+	var fine, rest []judgedDay
+	if len(clusters) > fewClusters {
+		fine = slices.DeleteFunc(slices.Clone(clusters), w.hasProblem)
+		clusters = slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return !w.hasProblem(c) })
 	}
-	if more := len(problems) - maxNotified; more > 0 {
-		texts = append(texts, fmt.Sprintf("%d more", more))
+	const sharedPixels = 2 * (paragraphPixels + 6*rowPixels) // This is room for the two sections that clusters may share.
+	for i, c := range clusters {
+		section := w.section(c)
+		if i >= fewClusters && pixels(lines)+pixels(section)+sharedPixels+pixels(closing) > room {
+			rest = clusters[i:]
+			break
+		}
+		lines = append(lines, section...)
 	}
-	return strings.Join(texts, ". ") + "."
+	return slices.Concat(lines, w.shared(rest), w.shared(fine), closing)
 }
 
-// problemLines returns a line for each of the first problems, and a line that counts those beyond most.
-func problemLines(problems []problem, most int) (lines []model.Line) {
-	for _, p := range problems[:min(len(problems), most)] {
-		text := p.headline
-		if p.cause != "" {
-			text += ": " + p.cause
-		}
-		lines = append(lines, model.Line{Text: text, Wrong: true, Urgent: p.urgent})
-	}
-	if more := len(problems) - most; more > 0 {
-		lines = append(lines, model.Line{Text: "and " + prose.Count(more, "more problem"), Wrong: true})
-	}
-	return lines
-}
-
-// clusterLines returns a line for each cluster. In a large fleet, only the worst clusters get a line, and the others are counted.
-func (d Daily) clusterLines(clusters []judgedDay, hasProblems bool, limits layout) (lines []model.Line) {
-	say := func(text string) { lines = append(lines, model.Line{Text: text}) }
-	if !hasProblems {
-		say(d.fine(clusters))
-	}
-	shown := clusters
-	healthy := fineOf(clusters)
-	large := len(clusters) > maxClusters
-	unwell := len(clusters) - len(healthy)
-	if large {
-		shown = clusters[:min(unwell, maxClusters)]
-	}
-	const withoutBackupAge = false
-	for i, c := range shown {
-		if c.IsHosts() {
-			say(c.hostsLine(d.now(), withoutBackupAge))
-			continue
-		}
-		patches := patchWords(c.Patches, limits.names)
-		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && limits.refer {
-			patches = "patches: as on @" + shown[k].Name
-		}
-		lead := c.OldestFix().lead(d.now())
-		say("@" + c.Name + ": " + lead + c.backupWords(d.now(), withoutBackupAge) + " · " + patches + c.osSuffix(d.now()))
-	}
-	if !large {
-		return lines
-	}
-	if more := unwell - len(shown); more > 0 {
-		say("The details have " + prose.Count(more, "more cluster") + " with problems.")
-	}
-	if len(healthy) > 0 {
-		if hasProblems {
-			say(d.fine(clusters))
-		}
-		say(together(healthy, d.now(), maxNames))
-	}
-	return lines
-}
-
-// fine says how many clusters are fine.
-func (d Daily) fine(clusters []judgedDay) string {
-	if len(clusters) != 1 {
-		return fmt.Sprintf("%d of %d clusters are fine.", len(fineOf(clusters)), len(clusters))
-	}
-	return "@" + clusters[0].Name + " is fine."
-}
-
-// closingLines says what else happened, and what comes next.
-func (d Daily) closingLines() (lines []model.Line) {
+// closingLines says what else has happened, and what comes next.
+func (d Daily) closingLines(w sectionWriter) (lines []model.Line) {
 	say := func(format string, args ...any) {
 		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
+	}
+	if events := d.events(); len(events) > 0 {
+		lines = append(lines, model.Line{Icon: concernIcon, Text: strings.Join(events, ". "), Wrong: true})
+	}
+	if !w.commonFreeze.IsZero() {
+		say("All clusters are frozen until %s.", shortTime(w.commonFreeze, d.now()))
 	}
 	others := 0
 	for _, c := range d.Clusters {
 		others += len(c.Others)
-	}
-	if len(d.Runs) > 0 {
-		say("Last %.0f h: %s.", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"))
 	}
 	if others > 0 {
 		say("Others ran %s of kato.", prose.Count(others, "command"))
@@ -182,7 +147,64 @@ func (d Daily) closingLines() (lines []model.Line) {
 	if n := len(d.Waiting); n > 0 {
 		say("%s for approval: type `approvals`.", prose.Count(n, "open request"))
 	}
-	return slices.Concat(lines, d.nextLines(), d.skippedLines())
+	next := d.nextLines()
+	if !w.extras {
+		next = next[:min(len(next), 1)]
+	}
+	lines = slices.Concat(lines, next, d.skippedLines())
+	if len(lines) > 0 {
+		lines[0].Opens = true
+	}
+	return append(lines, model.Line{Text: d.now().Format("MST"), Small: true})
+}
+
+// shortTime writes a time in the zone of now, which the message names once. It has the day unless that is today.
+func shortTime(t, now time.Time) string {
+	t = t.In(now.Location())
+	switch {
+	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
+		return t.Format("15:04")
+	case t.Sub(now).Abs() < 3*24*time.Hour: // The name of the day is clear, in the past as in the future.
+		return t.Format("Mon 15:04")
+	}
+	return t.Format("2 Jan 15:04")
+}
+
+// atTime is shortTime for the middle of a clause.
+func atTime(t, now time.Time) string {
+	if t.In(now.Location()).Format(time.DateOnly) == now.Format(time.DateOnly) {
+		return "at " + shortTime(t, now)
+	}
+	return shortTime(t, now)
+}
+
+// pixels estimates how high some lines are on a phone, which breaks them after a blank or a hyphen.
+func pixels(lines []model.Line) (height int) {
+	for _, l := range lines {
+		if l.Small {
+			continue
+		}
+		text := strings.ReplaceAll(l.Text, "-", " ")
+		if l.Icon != "" {
+			text = "... " + text // An icon is about as wide as three letters.
+		}
+		if l.Opens {
+			height += paragraphPixels
+		}
+		if l.Do != "" {
+			height += buttonPixels
+		}
+		used := phoneColumns
+		for word := range strings.FieldsSeq(text) {
+			width := utf8.RuneCountInString(word)
+			used += 1 + width
+			if used > phoneColumns {
+				height += rowPixels
+				used = width
+			}
+		}
+	}
+	return height
 }
 
 // charts returns a chart of recent backup sizes for up to two clusters whose last backup has an unusual size.

@@ -2,6 +2,7 @@ package report_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -28,96 +29,158 @@ func unreachable(name string) report.Day {
 	return c
 }
 
+// message returns the report's message as plain text, with each button in brackets.
+func message(d report.Daily) string {
+	var lines []string
+	for _, l := range d.Verdict().Lines {
+		text := strings.TrimSpace(l.Icon + " " + l.Text)
+		if l.Do != "" {
+			text += " [" + string(l.Do) + "]"
+		}
+		if !l.Small {
+			lines = append(lines, text)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 func wantLines(t *testing.T, d report.Daily, want ...string) {
 	t.Helper()
-	var got []string
-	for _, l := range d.Verdict().Lines {
-		got = append(got, l.Text)
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	if got := message(d); got != strings.Join(want, "\n") {
+		t.Errorf("got\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 	}
 }
 
 func TestAGoodDayNamesBackupsAndPatches(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight, Zone: time.FixedZone("CET", 3600), Clusters: []report.Day{goodDay("prod", "a", "b", "c", "d"), goodDay("test")},
-		Coming: []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster", Schedule: "nightly", Command: "export cluster"}}}
-	wantLines(t, d, "2 of 2 clusters are fine.",
-		"@prod: backup 04:04 CET, 1.2 GiB, verified, 2 copies · patches: a, b, c and 1 more",
-		"@test: backup 04:04 CET, 1.2 GiB, verified, 2 copies · no patches waiting",
-		"Next: nightly, export cluster")
+	d := report.Daily{To: eight, Zone: time.FixedZone("CET", 3600),
+		Clusters: []report.Day{goodDay("prod", "a", "b", "c", "d"), goodDay("test")},
+		Coming:   []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster", Schedule: "nightly", Command: "export cluster"}}}
+	const backup = "Backup: verified at 04:04, 1.2 GiB, 2 copies"
+	wantLines(t, d, "Daily report, Sun 15 Nov: all is well",
+		"✅ @prod", backup, "Patches: a, b, c and 1 more",
+		"✅ @test", backup, "Patches: none",
+		"Next: export cluster, Mon 04:00")
+	if lines := d.Verdict().Lines; lines[len(lines)-1].Text != "Times in CET" {
+		t.Errorf("the small print doesn't name the zone: %+v", lines)
+	}
 	if text := d.Text(); !strings.Contains(text, "patches: a, b, c, d ·") {
 		t.Errorf("the details lack a patch:\n%s", text)
 	}
 }
 
-// The worst problem is first, whatever the order of the config. An unreachable cluster has that one problem.
+// failBackup has a cluster's backup of 03:00 fail. The good one is a day older.
+func failBackup(c *report.Day) report.Run {
+	c.Backup.Begun, c.Backup.At = eight.Add(-29*time.Hour), eight.Add(-29*time.Hour)
+	c.Newest = &backups.Archive{Run: "f-" + c.Name, Verdict: "failed", At: eight.Add(-5 * time.Hour)}
+	return report.Run{ID: c.Newest.Run, Cluster: c.Name, State: "failed", Effect: model.Change}
+}
+
+// The worst cluster is first, whatever the order of the config. No fact stands twice, and no failed backup also counts as a failed run.
 func TestABadDayBeginsWithTheWorst(t *testing.T) {
 	t.Parallel()
 	test, prod, us := goodDay("test"), goodDay("prod", "fix"), unreachable("us")
-	test.Backup, test.Newest = nil, nil
 	prod.Patches.Urgent = 1
-	us.Backup.Begun, us.Backup.At = eight.Add(-29*time.Hour), eight.Add(-29*time.Hour)
-	us.Newest = &backups.Archive{Verdict: "failed", At: eight.Add(-5 * time.Hour)}
-	d := report.Daily{From: eight.AddDate(0, 0, -1), To: eight, Clusters: []report.Day{prod, test, us},
-		Runs: []report.Run{{Cluster: "us", State: "failed", Effect: model.Read}}}
-	wantLines(t, d, "@us is unreachable since 01:53 UTC: 10.0.0.10 refuses connections", "@test: no backup", "@prod: 1 urgent patch missing",
-		"@us: backup failed at 03:00 UTC; the last good one is 29 h old · patches unknown",
-		"@test: no backup · no patches waiting",
-		"@prod: backup 03:04 UTC, 1.2 GiB, verified, 2 copies · patches: fix",
-		"Last 24 h: 1 run.")
-	if lines := d.Verdict().Lines; !lines[0].Urgent || lines[1].Urgent || !strings.Contains(d.Text(), "❌ unreachable") {
-		t.Errorf("only the unreachable cluster is urgent: %+v\n%s", lines, d.Text())
+	day := []report.Run{{Cluster: "us", State: "failed", Effect: model.Read}, failBackup(&us), failBackup(&test)}
+	d := report.Daily{From: eight.AddDate(0, 0, -1), To: eight, Clusters: []report.Day{prod, test, us, goodDay("eu")}, Runs: day}
+	wantLines(t, d, "Daily report, Sun 15 Nov: 3 of 4 clusters need you",
+		"❌ @us is unreachable since 01:53 [status @us]", "Backup: failed at 03:00; last good one 29 h old", "Patches: unknown",
+		"⚠️ @test: backup failed at 03:00 [run f-test]", "Backup: last good one 29 h old", "Patches: none",
+		"⚠️ @prod: 1 urgent patch missing [patch status @prod]", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: fix",
+		"✅ @eu", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: none")
+	if lines := d.Verdict().Lines; !lines[1].Urgent || lines[4].Urgent || !strings.Contains(d.Text(), "10.0.0.10 refuses connections") {
+		t.Errorf("only the unreachable cluster is urgent, and the details say why: %+v\n%s", lines, d.Text())
 	}
-	if offers := d.Verdict().Next.Offers; !slices.Equal(offers, []string{"status @us", "export cluster @test", "patch status @prod"}) {
+	if offers := d.Verdict().Next.Offers; !slices.Equal(offers, []string{"status @us", "run f-test", "patch status @prod"}) {
 		t.Errorf("it offers %q", offers)
 	}
 }
 
-// Twelve clusters keep their lines, and the names of patches that all of them wait for stand once.
-func TestTwelveClustersShareTheNamesOfPatches(t *testing.T) {
+// If the problems don't fit, the message counts some. It never drops a cluster's backup or patches, or the first button.
+func TestAVeryBadDayKeepsBackupsPatchesAndTheFirstButton(t *testing.T) {
 	t.Parallel()
 	d := report.Daily{To: eight}
-	const backup = ": backup 03:04 UTC, 1.2 GiB, verified, 2 copies · patches: "
-	want := []string{"12 of 12 clusters are fine."}
-	for i := range 12 {
-		d.Clusters = append(d.Clusters, goodDay(fmt.Sprint("prod-", i), "dea-memory-usage-reporting", "vsphere-autoscaling-fix"))
-		want = append(want, fmt.Sprint("@prod-", i, backup, "as on @prod-0"))
+	for i := range 5 {
+		c := goodDay(fmt.Sprint("prod-", i), "dea-memory-usage-reporting", "vsphere-autoscaling-fix")
+		c.Roles.Down, c.Roles.Text, c.Roles.Brief = 1, "dea on 10.0.0.12 is FATAL.", "dea is down"
+		c.Archives = []string{"backup abc is missing"}
+		c.Closed = []string{"its channel gets no messages"}
+		failBackup(&c)
+		d.Clusters = append(d.Clusters, c)
 	}
-	want[1] = "@prod-0" + backup + "dea-memory-usage-reporting, vsphere-autoscaling-fix"
-	wantLines(t, d, want...)
+	text := message(d)
+	for part, want := range map[string]int{"dea is down (+2 more)": 5, "Backup: failed at": 5, "Patches: as above": 4, "[status @prod-0]": 1,
+		"Patches: dea-memory": 1, "10.0.0": 0} {
+		if n := strings.Count(text, part); n != want {
+			t.Errorf("%q stands %d times, not %d:\n%s", part, n, want, text)
+		}
+	}
 }
 
+func TestAFreezeOfAllClustersStandsOnce(t *testing.T) {
+	t.Parallel()
+	d := report.Daily{To: eight, Clusters: []report.Day{goodDay("prod"), goodDay("test")}}
+	freeze := []report.Freeze{{Until: eight.AddDate(0, 0, 2), By: "@ann", Reason: "closing"}}
+	d.Clusters[1].Freezes = freeze
+	const backup = "Backup: verified at 03:04, 1.2 GiB, 2 copies"
+	wantLines(t, d, "Daily report, Sun 15 Nov: nothing needs you",
+		"⏸️ @test: frozen until Tue 08:00", backup, "Patches: none", "✅ @prod", backup, "Patches: none")
+	d.Clusters[0].Freezes = freeze
+	wantLines(t, d, "Daily report, Sun 15 Nov: nothing needs you",
+		"✅ @prod", backup, "Patches: none", "✅ @test", backup, "Patches: none", "All clusters are frozen until Tue 08:00.")
+}
+
+// A freeze doesn't hide that something is unknown.
 func TestUnknownIsNotFine(t *testing.T) {
 	t.Parallel()
-	c := goodDay("prod")
-	c.Cluster.Roles = &report.Reading{At: eight, Since: "abc"}
-	v := report.Daily{To: eight, Clusters: []report.Day{c}}.Verdict()
-	if !v.Concern || !strings.HasPrefix(v.Summary, "@prod: roles unknown: run abc") {
-		t.Errorf("concern: %t, %s", v.Concern, v.Summary)
+	for _, freezes := range [][]report.Freeze{nil, {{Until: eight.Add(time.Hour)}}} {
+		c := goodDay("prod")
+		c.Freezes = freezes
+		c.Cluster.Roles = &report.Reading{At: eight, Since: "abc"}
+		d := report.Daily{To: eight, Clusters: []report.Day{c}}
+		if text := message(d); !d.Verdict().Concern || !strings.Contains(text, "needs you\n❓ @prod: roles unknown: run abc") {
+			t.Errorf("concern: %t, %s", d.Verdict().Concern, text)
+		}
 	}
 }
 
-// Of a large fleet, the message counts the healthy clusters and joins those with the same problem. The details have them all.
+func TestTheDetailsCountFetchesAndPrunes(t *testing.T) {
+	t.Parallel()
+	d := report.Daily{To: eight, Runs: []report.Run{
+		{ID: "a", Text: "export cluster", State: "succeeded", Good: true},
+		{ID: "b", Text: "backups fetch a", State: "succeeded", Good: true, After: "a"},
+		{ID: "c", Text: "backups prune", State: "succeeded", Good: true, After: "a"},
+		{ID: "d", Text: "backups fetch z", State: "failed", After: "z"},
+	}}
+	text := d.Text()
+	if strings.Contains(text, "run b") || strings.Contains(text, "run c") || !strings.Contains(text, "2 runs of alsbot's own") {
+		t.Errorf("successful copies and prunes aren't counted:\n%s", text)
+	}
+	if !strings.Contains(text, "run a") || !strings.Contains(text, "run d") {
+		t.Errorf("the backup or the failed copy isn't listed:\n%s", text)
+	}
+}
+
+// Of a large fleet, the healthy clusters share a section, and so do those for which there is no room. The details have them all.
 func TestAReportOfManyClusters(t *testing.T) {
 	t.Parallel()
 	d := report.Daily{To: eight}
 	for i := range 200 {
 		d.Clusters = append(d.Clusters, goodDay(fmt.Sprintf("c%03d", i), fmt.Sprint("fix-", i%2)))
 	}
-	const theirs = "Their backups are verified, and at most 4 h 56 min old · patches: fix-0, fix-1"
-	wantLines(t, d, "200 of 200 clusters are fine.", theirs)
+	wantLines(t, d, "Daily report, Sun 15 Nov: all is well",
+		"✅ @c000, @c001, @c002 and 197 more", "Backups: 200 verified, at most 4 h 56 min old", "Patches: fix-0, fix-1")
 
-	want := []string{"@c180, @c181, @c182 and 17 more are unreachable"}
 	for i := 180; i < 200; i++ {
 		d.Clusters[i] = unreachable(d.Clusters[i].Name)
-		if len(want) <= 12 {
-			want = append(want, fmt.Sprintf("@c%d: backup 03:04 UTC, 1.2 GiB, verified, 2 copies · patches unknown", i))
-		}
 	}
-	wantLines(t, d, append(want, "The details have 8 more clusters with problems.", "180 of 200 clusters are fine.", theirs)...)
-	if text := d.Text(); strings.Count(text, ": backup 03:04") != 200 || strings.Count(text, "unreachable") != 20 {
+	failBackup(&d.Clusters[199])
+	pattern := `(?s)20 of 200 clusters need you\n❌ @c180 is unreachable.*\n❌ @c\d+, [^\n]* more: see the details\n` +
+		`Backups: failed or missing on @c199; \d+ verified[^\n]*\nPatches: unknown on \d+ clusters\n✅ @c000, @c001, @c002 and 177 more\n`
+	if text := message(d); !regexp.MustCompile(pattern).MatchString(text) {
+		t.Error(text)
+	}
+	if text := d.Text(); strings.Count(text, ": backup ") != 200 || strings.Count(text, "unreachable") != 20 {
 		t.Error(text)
 	}
 }

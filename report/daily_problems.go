@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/records/series"
 	"alsbot/internal/text/prose"
 )
 
@@ -24,14 +25,25 @@ func (d Day) concerns(now time.Time) []Concern {
 	case h.Unreachable():
 	case len(d.Unread) > 0:
 		list.add(other, "status @"+d.Name, "%s", some(d.Unread))
-	case len(doubts) > 0 && len(list) == 0: // A cluster with an unknown part must not count as fine.
-		check := CheckAgain(d.Name)
+	case len(doubts) > 0 && !needSomebody(list): // A cluster with an unknown part must not count as fine.
+		unknown := list.add(other, string(CheckAgain(d.Name)), "%s", some(doubts))
+		unknown.doubt = true
 		if d.IsHosts() && h.Patches.State == Unknown {
-			check = h.Patches.Check
+			unknown.Do = h.Patches.Check
+			unknown.topic = topicPatches
 		}
-		list.add(other, string(check), "%s", some(doubts))
+	}
+	for i, about := range list {
+		if slices.Contains(d.Forbidden, about.Do) {
+			list[i].Do = ""
+		}
 	}
 	return list
+}
+
+// needSomebody reports whether there is a problem that nobody has chosen.
+func needSomebody(problems []Concern) bool {
+	return slices.ContainsFunc(problems, func(about Concern) bool { return !about.Intended() })
 }
 
 // judgedDay is a cluster with its problems, the worst first.
@@ -47,8 +59,11 @@ func (d Daily) judged() []judgedDay {
 		clusters = append(clusters, judgedDay{c, c.concerns(d.now())})
 	}
 	rank := func(c judgedDay) int {
-		if len(c.problems) == 0 {
+		switch {
+		case len(c.problems) == 0:
 			return rankGood
+		case !needSomebody(c.problems):
+			return rankUnknown
 		}
 		return c.problems[0].Rank()
 	}
@@ -59,51 +74,6 @@ func (d Daily) judged() []judgedDay {
 // fineOf returns the clusters that have no problem.
 func fineOf(clusters []judgedDay) []judgedDay {
 	return slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return len(c.problems) > 0 })
-}
-
-// problem is a line at the top of the daily report.
-type problem struct {
-	headline, cause string // Neither has a full stop. A notification shows only the headline.
-	do              model.Typed
-	urgent          bool
-}
-
-// problemsOf returns the problems of all clusters, the worst first. If they are too many for a message, clusters with
-// the same problem share a line.
-func problemsOf(clusters []judgedDay, now time.Time) (problems []problem) {
-	type shared struct {
-		Concern
-		contact Contact
-		of      []string
-	}
-	total := 0
-	for _, c := range clusters {
-		total += len(c.problems)
-	}
-	var all []shared
-	for _, c := range clusters {
-		for _, w := range c.problems {
-			same := func(s shared) bool { return s.Kind == w.Kind && (s.Text == w.Text || w.Kind == Unreachable) }
-			if i := slices.IndexFunc(all, same); i >= 0 && total > maxProblems {
-				all[i].of = append(all[i].of, c.Name)
-			} else {
-				all = append(all, shared{w, c.Contact, []string{c.Name}})
-			}
-		}
-	}
-	slices.SortStableFunc(all, func(a, b shared) int { return cmp.Compare(a.Rank(), b.Rank()) })
-	for _, s := range all {
-		names := "@" + named(s.of, len(s.of), maxNames, ", @")
-		p := problem{headline: names + ": " + s.Text, do: s.Do, urgent: s.Urgent()}
-		if s.Kind == Unreachable && len(s.of) > 1 {
-			p.headline = names + " are unreachable"
-		} else if s.Kind == Unreachable {
-			p.headline = s.contact.Headline(s.of[0], now)
-			p.cause = s.contact.Cause
-		}
-		problems = append(problems, p)
-	}
-	return problems
 }
 
 // named joins the first most names, and counts the rest of total.
@@ -142,10 +112,15 @@ func (d Daily) events() (said []string) {
 	return said
 }
 
-// explains reports whether one of the cluster's problems already accounts for a run that didn't succeed.
+// explains reports whether the cluster's section already accounts for a run that didn't succeed.
 func (d Day) explains(r Run) bool {
+	failed := d.failedBackup()
+	hasFailedSeries := slices.ContainsFunc(d.Series, func(s series.State) bool { return s.HasFailed() && s.Run == r.ID })
+	switch {
+	case hasFailedSeries, failed != nil && cmp.Or(failed.Of, failed.Run) == r.ID:
+		return true
 	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
-	if d.Contact.Lost() {
+	case d.Contact.Lost():
 		return r.Cluster == d.Name && r.Effect == model.Read
 	}
 	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished)

@@ -51,13 +51,17 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 	return nights
 }
 
-// The first line of a report says what happened, and nothing else does.
+// The title says whether something has happened, and the report says what.
 func TestAFortnightOfReports(t *testing.T) {
 	t.Parallel()
-	said := map[int]string{
-		3: "@prod: its last export, run run3, failed. @prod: its last backup is 28 h 50 min old, the limit is 26 h.", 5: "1 scheduled run didn't start.",
-		9: "@prod: its last backup has 100 MiB, and 1005 MiB are usual.", 12: "@prod: maintenance mode is on.",
-		13: "1 run failed. 2 runs not confirmed.", 14: "This report is 3 h late.",
+	const needed, unplanned = "1 cluster needs you\n⚠️ @prod: ", "not everything ran as planned"
+	said := map[int][]string{
+		3:  {needed + "backup failed at 03:10 [run run3]\nBackup: last good one 29 h old\n"},
+		5:  {unplanned, "⚠️ 1 scheduled run didn't start"},
+		9:  {needed + "its last backup has 100 MiB, and 1005 MiB are usual [backups @prod]\nBackup: verified at 03:00\n"},
+		12: {"nothing needs you\n⏸️ @prod: maintenance mode is on"},
+		13: {unplanned, "⚠️ 1 run failed. 2 runs not confirmed"},
+		14: {unplanned, "⚠️ This report is 3 h late"},
 	}
 	nights := fortnight(map[int]func(*report.Daily, *report.Day){
 		3:  func(_ *report.Daily, c *report.Day) { c.Newest.Verdict = "failed" },
@@ -70,13 +74,14 @@ func TestAFortnightOfReports(t *testing.T) {
 		14: func(n *report.Daily, _ *report.Day) { n.Late = 3 * time.Hour },
 	})
 	for i, n := range nights {
-		want, wrong := said[i+1], true
-		if want == "" {
-			want, wrong = "@prod is fine.", false
+		parts, wrong := said[i+1]
+		if !wrong {
+			parts = []string{"all is well\n✅ @prod\n"}
 		}
-		v := n.Verdict()
-		if v.Summary != want || v.Concern != wrong || (len(v.Charts) > 0) != (i+1 == 9) {
-			t.Errorf("day %d: %q, concern %t, %d charts, not %q", i+1, v.Summary, v.Concern, len(v.Charts), want)
+		v, text := n.Verdict(), message(n)
+		lacks := slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+		if lacks || v.Concern != wrong || (len(v.Charts) > 0) != (i+1 == 9) {
+			t.Errorf("day %d: %q, concern %t, %d charts, not %q", i+1, text, v.Concern, len(v.Charts), parts)
 		}
 	}
 }
@@ -85,7 +90,7 @@ func TestAFortnightOfReports(t *testing.T) {
 func TestNoBackupYet(t *testing.T) {
 	t.Parallel()
 	n := report.Daily{To: eight, Clusters: []report.Day{{Cluster: report.Cluster{Name: "new", Met: eight}}}}
-	if v := n.Verdict(); v.Summary != "@new: no backup." || !v.Concern || v.Next.Offers[0] != "export cluster @new" {
+	if v := n.Verdict(); v.Lines[1].Text != "@new: no backup" || !v.Concern || v.Next.Offers[0] != "export cluster @new" {
 		t.Errorf("%+v", v)
 	}
 }
@@ -95,8 +100,9 @@ func TestNoBackupYet(t *testing.T) {
 func TestABackupOfAnotherCore(t *testing.T) {
 	t.Parallel()
 	n := report.Daily{To: eight, Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Former: &backups.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}}
-	if v := n.Verdict(); !strings.Contains(v.Summary, "is of another core, from ") || !strings.Contains(v.Summary, "`import cluster abc`") || strings.Contains(v.Next.Text, "export") {
-		t.Errorf("%s %s", v.Summary, v.Next.Text)
+	if v := n.Verdict(); !strings.Contains(message(n), "of another core") || !strings.Contains(n.Text(), "`import cluster abc`") ||
+		strings.Contains(v.Next.Text, "export") {
+		t.Errorf("%s\n%s", message(n), n.Text())
 	}
 }
 
@@ -160,12 +166,12 @@ func TestOneCommandExplainsOneAction(t *testing.T) {
 	}
 }
 
-// What is wrong with alsbot itself is in the first lines, however well the clusters are.
+// What is wrong with alsbot itself is in the message, however well the clusters are.
 func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 	t.Parallel()
 	n := report.Daily{Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod"}}}, Own: "another program uses its Slack app"}
-	if v := n.Verdict(); !v.Concern || !strings.Contains(v.Summary, "another program uses its Slack app") {
-		t.Errorf("concern: %v, %s", v.Concern, v.Summary)
+	if v := n.Verdict(); !v.Concern || !strings.Contains(message(n), "another program uses its Slack app") {
+		t.Errorf("concern: %v, %s", v.Concern, message(n))
 	}
 }
 

@@ -9,16 +9,19 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Text returns the whole report, with the worst clusters first.
+// maxListedUpdates is how many characters the details have for the names of a cluster's updates.
+const maxListedUpdates = 1000
+
+// Text returns the details of the report, with the worst clusters first.
 func (d Daily) Text() string {
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	for _, c := range d.judged() {
 		say("%s", c.details(d.now()))
 		for _, w := range c.problems {
-			icon := "⚠️"
+			icon := concernIcon
 			if w.Urgent() {
-				icon = "❌"
+				icon = urgentIcon
 			}
 			advice := ""
 			if w.Do != "" {
@@ -26,18 +29,29 @@ func (d Daily) Text() string {
 			}
 			say("  %s %s%s", icon, w.Text, advice)
 		}
+		if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
+			say("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
+		}
 		for _, a := range c.Others {
 			say("  run by others: %s on %s, %s %s", printed.Printable(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),
 				printed.Printable(a.Status, 40), printed.Printable(a.When, 40))
 		}
 	}
 	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Looks, "check"))
+	routine := 0
 	for _, r := range d.Runs {
+		if r.After != "" && r.Good {
+			routine++
+			continue
+		}
 		why := ""
 		if !r.Good && r.Why != "" {
 			why = ": " + strings.TrimSuffix(printed.Printable(r.Why, 150), ".")
 		}
 		say("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
+	}
+	if routine > 0 {
+		say("  %s of alsbot's own copied or pruned backups", prose.Count(routine, "run"))
 	}
 	if d.Slots.Came > 0 {
 		say("  %s", d.Slots.words())

@@ -292,7 +292,9 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		list.add(Lost, "run "+id, "nobody knows how run %s ended, so changes wait", id)
 	}
 	if n := c.Roles.roles(); n != nil && n.Down > 0 {
-		list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, ".")).Critical = true
+		down := list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, "."))
+		down.Critical = true
+		down.brief = n.Brief
 	}
 	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
 	for _, r := range c.Unreviewed {
@@ -303,7 +305,10 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	}
 	list = c.withMaintenance(append(list, c.lasting(now)...))
 	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
-		list.add(Patches, "patch status @"+c.Name, "%s missing", prose.Count(n.Urgent, "urgent patch")).Critical = true
+		missing := list.add(Patches, "patch status @"+c.Name, "%s missing", prose.Count(n.Urgent, "urgent patch"))
+		missing.Critical = true
+		missing.brief = prose.Count(n.Urgent, "urgent patch")
+		missing.topic = topicPatches
 	} else if n != nil && n.Doubt != "" { // kato's own count differs from its list.
 		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
 	}

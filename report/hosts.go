@@ -69,8 +69,8 @@ func (h *Health) forHosts(c Cluster) {
 	h.Backup.absent = !c.HasBackups() && len(c.Series) == 0
 }
 
-// hostsLine returns the line of plain hosts in the daily report. With whole, it has the age of the backup.
-func (d Day) hostsLine(now time.Time, whole bool) string {
+// hostsLine returns the line of plain hosts in the daily report's details.
+func (d Day) hostsLine(now time.Time) string {
 	hosts := "hosts unknown"
 	switch {
 	case d.Roles == nil, d.Roles.Doubt != "":
@@ -82,7 +82,7 @@ func (d Day) hostsLine(now time.Time, whole bool) string {
 		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
 	}
 	if d.HasBackups() {
-		hosts = d.backupWords(now, whole) + " · " + hosts
+		hosts = d.backupWords(now) + " · " + hosts
 	}
 	return "@" + d.Name + ": " + d.OldestFix().lead(now) + hosts + " · " + cmp.Or(d.osWords(now), "updates not read yet")
 }

@@ -124,7 +124,11 @@ func itemConcerns(items openitem.List, kind machine.Kind, as string) (list conce
 	for _, s := range items.Statements() {
 		// The operating system of ALS nodes is no problem of the cluster. Only Updates reports it.
 		if s.Kind == kind && !s.AtWork && (s.Problem || as == Patches) {
-			list = append(list, Concern{Kind: as, Text: s.Text, Do: s.Do})
+			about := Concern{Kind: as, Text: s.Text, Do: s.Do, brief: s.Brief}
+			if s.Installable {
+				about.topic = topicPatches
+			}
+			list = append(list, about)
 		}
 	}
 	return list
@@ -135,11 +139,12 @@ func asOne(list concerns) concerns {
 	if len(list) == 0 {
 		return nil
 	}
-	var clauses []string
+	var clauses, briefs []string
 	for _, about := range list {
 		clauses = append(clauses, about.Text)
+		briefs = append(briefs, about.briefly())
 	}
-	return concerns{{Kind: list[0].Kind, Text: some(clauses), Do: list[0].Do}}
+	return concerns{{Kind: list[0].Kind, Text: some(clauses), Do: list[0].Do, brief: some(briefs)}}
 }
 
 // hasItemOf reports whether a run has left an item of a kind.

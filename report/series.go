@@ -98,24 +98,35 @@ func (l *concerns) join(kind, do, text string) *Concern {
 	return l.add(kind, do, "%s", text)
 }
 
-// seriesWords says how the backups of several series stand: "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
-func (c Cluster) seriesWords(now time.Time) string {
-	verified, copied := 0, c.Places
-	oldest := now
-	var size int64
+// goodSeries sums up the series whose last backup is verified and recent.
+type goodSeries struct {
+	count  int
+	size   int64
+	copies int       // copies is the lowest number of copies that one of them has.
+	oldest time.Time // oldest is the present time if there is no such series.
+}
+
+func (c Cluster) goodSeries(now time.Time) goodSeries {
+	good := goodSeries{copies: c.Places, oldest: now}
 	for _, s := range c.Series {
 		if s.Last == backups.Verified && s.Good != nil && !s.IsOverdue(now) {
-			verified++
-			size = prose.AddSizes(size, s.Good.Size)
-			copied = min(copied, s.Good.Reachable())
-			if s.Good.Taken().Before(oldest) {
-				oldest = s.Good.Taken()
+			good.count++
+			good.size = prose.AddSizes(good.size, s.Good.Size)
+			good.copies = min(good.copies, s.Good.Reachable())
+			if s.Good.Taken().Before(good.oldest) {
+				good.oldest = s.Good.Taken()
 			}
 		}
 	}
-	text := fmt.Sprintf("%d of %d backups verified", verified, len(c.Series))
-	if verified > 0 {
-		text += ", the oldest " + timeWords(oldest, now, "at ") + ", " + prose.Size(size) + copiesWords(copied, c.Places)
+	return good
+}
+
+// seriesWords says how the backups of several series stand: "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
+func (c Cluster) seriesWords(now time.Time) string {
+	good := c.goodSeries(now)
+	text := fmt.Sprintf("%d of %d backups verified", good.count, len(c.Series))
+	if good.count > 0 {
+		text += ", the oldest " + timeWords(good.oldest, now, "at ") + ", " + prose.Size(good.size) + copiesWords(good.copies, c.Places)
 	}
 	return text
 }

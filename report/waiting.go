@@ -46,7 +46,7 @@ func (w Wait) Words(now time.Time) string {
 	return text
 }
 
-// lead returns the beginning of a cluster's line in the daily report.
+// lead returns the beginning of a cluster's line in the daily report's details.
 func (w Wait) lead(now time.Time) string {
 	if words := w.Words(now); words != "" {
 		return words + " · "
@@ -108,6 +108,21 @@ func (c Cluster) oldestUpdate() Wait {
 	return w
 }
 
+// waitingSources returns the source packages of the security updates that `os patch` would install, the longest waiting first.
+func waitingSources(machines machine.Cluster, hosts []string) (sources []string) {
+	var fixes []machine.Fix
+	for _, host := range hosts {
+		fixes = append(fixes, machines[host].Left.Fixes...)
+	}
+	slices.SortStableFunc(fixes, func(a, b machine.Fix) int { return a.Since.Compare(b.Since) })
+	for _, fix := range fixes {
+		if !fix.Held && !fix.Installed {
+			sources = append(sources, fix.Source)
+		}
+	}
+	return prose.Unique(sources)
+}
+
 // withLateFix puts a fix that has waited beyond os.max_age in the place of the concern that has the same next step.
 func (c Cluster) withLateFix(list concerns, now time.Time) concerns {
 	w := c.OldestFix()
@@ -122,6 +137,11 @@ func (c Cluster) withLateFix(list concerns, now time.Time) concerns {
 	late := list.add(Patches, string(w.do), "%s, the limit is %s", text, prose.Age(now, now.Add(-c.MaxFixAge)))
 	late.Critical = true
 	late.Late = true
+	late.brief = w.Words(now)
+	if w.state == "" && late.brief != "" { // The line of the patches names the fix.
+		late.brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: w.Since}.Days(now))
+		late.topic = topicPatches
+	}
 	return list
 }
 

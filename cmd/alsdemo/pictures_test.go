@@ -223,8 +223,6 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.approve("Restart dea")
 	f.become(scene.Ann, inProd)
 	failed := f.message("didn't come back", "Next:", "Output")
-	f.say("/als daily @all")
-	daily := f.message("@staging", "@prod-us", "patches: ")
 	f.become(scene.Bob, inApp)
 	f.press("Home")
 	f.until("document.querySelector('#home').innerText.includes('FATAL')")
@@ -235,7 +233,6 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.picture("request-and-result", request, done)
 	f.picture("roll", roll)
 	f.picture("failed", failed)
-	f.picture("daily", daily)
 	f.picture("home", home)
 }
 

@@ -32,6 +32,8 @@ type Data struct {
 type RoleCount struct {
 	Down int    `json:"down"`
 	Text string `json:"text"` // one sentence that names the roles
+	// Brief says, as a clause without addresses, which of ALS's roles are down; "" if none is.
+	Brief string `json:"brief,omitempty"`
 	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
 	Outage string `json:"outage,omitempty"`
 	// Doubt says, as a clause, why hosts that pass their checks may not be healthy; "" if there is no such reason.

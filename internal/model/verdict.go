@@ -66,8 +66,7 @@ type Verdict struct {
 	// File is for the person who made the request. alsbot posts it in the run's
 	// thread.
 	File *File `json:"file,omitempty"`
-	// Lines are a message of their own, what is wrong first; nil if Summary and Report are
-	// the answer.
+	// Lines are a message of their own, which begins with its title; nil if Summary and Report are the answer.
 	Lines []Line `json:"lines,omitempty"`
 	// Charts are shown below the report.
 	Charts []Chart `json:"charts,omitempty"`
@@ -86,13 +85,21 @@ func ReportForPeople(v Verdict) string {
 	return v.Report
 }
 
-// Line is a line of a message. At is shown in the reader's time zone where that is known.
+// Line is a line of a message. At is the time of a coming event that the text names.
 type Line struct {
 	At    time.Time `json:"at,omitzero"`
 	Text  string    `json:"text"`
 	Wrong bool      `json:"wrong,omitempty"`
 	// Urgent is true if what is wrong needs somebody now, such as a role that is down.
 	Urgent bool `json:"urgent,omitempty"`
+	// Opens is true for the first line of a paragraph. Do is the command that the paragraph offers, if any.
+	Opens bool  `json:"opens,omitempty"`
+	Do    Typed `json:"do,omitempty"`
+	// Icon stands before the text, and Head is the beginning of the text that is shown in bold.
+	Icon string `json:"icon,omitempty"`
+	Head string `json:"head,omitempty"`
+	// Small is true for a line of the small print.
+	Small bool `json:"small,omitempty"`
 }
 
 // Chart has a value for each label.

@@ -57,23 +57,28 @@ func addEndButtons(card *card, r runs.Run) {
 // suggestedButtons returns a button for each command that a run suggests.
 func suggestedButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 	for i, command := range r.Offers() {
-		label := card.Cleaner.Line(command)
-		if label == "" {
-			continue
+		if card.Cleaner.Line(command) != "" {
+			buttons = append(buttons, offerButton(card, r, i))
 		}
-		n := strconv.Itoa(i)
-		inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
-		if strings.HasPrefix(label, "run ") || inShortReport {
-			label = action.Label(label)
-		}
-		if r.Next.Undo {
-			label = "Undo…"
-		}
-		b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
-		b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+card.Cleaner.Line(command), maxButton))
-		buttons = append(buttons, b)
 	}
 	return buttons
+}
+
+// offerButton returns the button of the command that a run suggests at a position.
+func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement {
+	command := card.Cleaner.Line(r.Offers()[position])
+	label := command
+	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
+	if strings.HasPrefix(label, "run ") || inShortReport {
+		label = action.Label(label)
+	}
+	if r.Next.Undo {
+		label = "Undo…"
+	}
+	n := strconv.Itoa(position)
+	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
+	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
+	return b
 }
 
 // WithShareButton returns m with a button that shares the private result of a run in its channel.

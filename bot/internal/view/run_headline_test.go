@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -18,12 +19,15 @@ func TestARunShowsItsReasonOnce(t *testing.T) {
 	}
 }
 
-func TestAReportThatBeginsWithAnUrgentProblemHasACross(t *testing.T) {
+// A report that waited in the outbox during an upgrade has no paragraphs. It keeps its lines and its buttons.
+func TestAReportOfAnEarlierReleaseKeepsItsButtons(t *testing.T) {
 	r := run(runs.Succeeded, func(r *runs.Run) {
 		r.Verdict = &model.Verdict{Concern: true, Lines: []model.Line{{Text: "@prod is unreachable", Wrong: true, Urgent: true}}}
+		r.Next = model.Offer("Begin with %s.", "status @prod")
 	})
-	if _, _, text := parts(render.Run(view.RunStatus{Run: r})); !strings.HasPrefix(text, "❌ @prod is unreachable") {
-		t.Error(text)
+	_, blocks, text := parts(render.Run(view.RunStatus{Run: r}))
+	if raw, _ := json.Marshal(blocks); !strings.HasPrefix(text, "@prod is unreachable") || !strings.Contains(string(raw), "Check @prod") {
+		t.Errorf("%s\n%s", text, raw)
 	}
 }
 

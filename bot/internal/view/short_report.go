@@ -2,53 +2,59 @@ package view
 
 import (
 	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slack-go/slack"
 
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/runs"
 )
 
-// shortReport renders a verdict that consists of a few lines: first the problems, then the buttons, then the rest. The details
-// are folded, or in the thread.
+// shortReport renders a verdict that consists of a few paragraphs, each with its button. The details are folded, or in the thread.
 func shortReport(card *card, r runs.Run) Message {
 	v := r.Verdict
-	icon, _ := runLabel(r)
-	if len(v.Lines) > 0 && v.Lines[0].Urgent {
-		icon = urgentIcon
-	}
-	// Only the first line of the message gets the icon, so draw clears the icon after using it.
-	draw := func(lines []model.Line) {
-		var all [][]span
-		for i, l := range lines {
-			line := []span{card.text(l.Text)}
-			switch {
-			case icon != "" && i == 0:
-				line = []span{card.text(icon + " "), card.boldText(l.Text)}
-				icon = ""
-			case !l.At.IsZero():
-				line = []span{card.text(l.Text + ", "), date(l.At)}
+	left := r.Offers()
+	var smallPrint []string
+	for _, paragraph := range runview.Paragraphs(v.Lines) {
+		var lines [][]span
+		for _, l := range paragraph {
+			if l.Small {
+				smallPrint = append(smallPrint, l.Text)
+			} else {
+				lines = append(lines, reportLine(card, l))
 			}
-			all = append(all, line)
 		}
-		card.lines(all...)
+		card.lines(lines...)
+		if i := slices.Index(r.Offers(), string(paragraph[0].Do)); i >= 0 {
+			b := offerButton(card, r, i)
+			if i == 0 {
+				b.Style = slack.StylePrimary
+			}
+			card.add(slack.NewActionBlock("offers-"+r.ID+"-"+strconv.Itoa(i), b))
+			left = nil
+		}
 	}
-	firstGood := slices.IndexFunc(v.Lines, func(l model.Line) bool { return !l.Wrong })
-	if firstGood < 0 {
-		firstGood = len(v.Lines)
+	if len(left) > 0 { // The lines of a report that an earlier alsbot has stored don't say where its buttons belong.
+		addEndButtons(card, r)
 	}
-	draw(v.Lines[:firstGood])
-	addEndButtons(card, r)
-	draw(v.Lines[firstGood:])
 	for _, ch := range v.Charts {
 		card.chart(ch)
 	}
-	reportHasAllOutput := v.Whole
-	if reportHasAllOutput {
+	if v.Whole {
 		card.folded(wordDetails, func() { card.pre(v.Report, maxReport) })
 	} else {
-		card.line(card.text(detailsInThread))
+		smallPrint = slices.Insert(smallPrint, 0, detailsInThread)
 	}
 	addSharedNote(card, r)
-	addRequester(card, r, nil)
-	card.context(smallPrint(r)...)
+	card.context(append(smallPrint, "run "+r.ID)...)
 	return card.finish(fallbackText(r))
+}
+
+func reportLine(card *card, l model.Line) (line []span) {
+	if l.Icon != "" {
+		line = append(line, card.text(l.Icon+" "))
+	}
+	return append(line, card.bold(l.Head), card.text(strings.TrimPrefix(l.Text, l.Head)))
 }

@@ -84,7 +84,7 @@ func digestTitle(n int) string {
 // These texts say where the details of a short report are.
 const (
 	wordDetails     = "Details"
-	detailsInThread = "Details are in the thread."
+	detailsInThread = "Details in thread"
 )
 
 // Many buttons and modals share these words.

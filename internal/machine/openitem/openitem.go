@@ -36,11 +36,15 @@ type Statement struct {
 	Label string
 	// Text is a clause that names the nodes. It has no age in it, so it stays true on a page that is open for hours.
 	Text string
+	// Brief is Text without addresses and IDs of runs; "" if Text is as short as it can be.
+	Brief string
 	// Do is the command to type next, and Advice is a sentence that offers it.
 	Do     model.Typed
 	Advice model.Advice
 	// OnlyShows is true if Do only shows or accepts the item, and is no step of a repair.
 	OnlyShows bool
+	// Installable is true for security updates that are known to wait, and that `os patch` would install.
+	Installable bool
 	// AtWork is true for work in progress.
 	AtWork bool
 	// Problem is true if the item affects the cluster's health. Work in progress and the operating system of ALS nodes don't.
@@ -158,6 +162,11 @@ func (l List) word(items []machine.Shown) Statement {
 	names = prose.Unique(names)
 	subjects = prose.Unique(subjects)
 	nodes := prose.UpToThree(names)
+	fewNodes := nodes
+	if !l.Hosts { // ALS nodes have no names but their addresses.
+		fewNodes = prose.Count(len(names), "node")
+	}
+	command := printed.Printable(cmp.Or(first.Command, first.RunText, "a run"), maxCommand)
 	next := func(purpose string, command model.Typed) {
 		s.Do = command
 		s.Advice = model.Offer(purpose+", type %s.", command)
@@ -195,10 +204,12 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Label = "suspect update"
 		first.Subjects = subjects
 		s.Text = SuspectClause(first.Item, nodes)
+		s.Brief = suspects(subjects) + " suspect"
 		show("If the update is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
 
 	case first.Node == "":
 		s.Text = runWords(first) + " " + statewords.Of(first.RunState).Halfway
+		s.Brief = command + " " + statewords.Of(first.RunState).Halfway
 		show("To see what it did", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.FailedService:
@@ -211,6 +222,7 @@ func (l List) word(items []machine.Shown) Statement {
 	case first.Kind == machine.LeftOut:
 		s.Label = "left out of " + cmp.Or(first.Procedure, "a run")
 		s.Text = fmt.Sprintf("%s has left out %s", runWords(first), nodes)
+		s.Brief = fmt.Sprintf("%s has left out %s", command, fewNodes)
 		if first.CatchUp == "" {
 			show("To see that run", model.Typed("run "+first.Run))
 		} else {
@@ -220,6 +232,7 @@ func (l List) word(items []machine.Shown) Statement {
 	case first.Kind == machine.Unfinished:
 		s.Label = "unfinished change"
 		s.Text = fmt.Sprintf("%s %s on %s", runWords(first), statewords.Of(first.RunState).Halfway, nodes)
+		s.Brief = fmt.Sprintf("%s %s on %s", command, statewords.Of(first.RunState).Halfway, fewNodes)
 		switch {
 		case first.Acknowledged:
 			next("When "+names[0]+" is repaired", onCluster("status"))
@@ -258,6 +271,7 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Label = "old code in " + prose.UpToThree(subjects)
 		s.beginsWithName = true
 		s.Text = oldcode.Describe(oldRoles(items))
+		s.Brief = fmt.Sprintf("%s may still run old code on %s", prose.Series(subjects), fewNodes)
 		show("To see what was patched", model.Typed("run "+first.Run))
 
 	case first.Kind == machine.OldCode:
@@ -295,23 +309,30 @@ func (l List) word(items []machine.Shown) Statement {
 		}
 		s.Label = missing + " missing"
 		s.Text = s.Label + " on " + nodes
+		s.Brief = "security updates are waiting"
+		s.Installable = true
 		s.Problem = l.Hosts
 		next("To install the updates", onCluster("os", "patch"))
 	}
 	return s
 }
 
-// SuspectClause says that the versions or patches of an item are suspect, and why. Several versions are named only by their packages.
-func SuspectClause(item machine.Item, victims string) string {
-	what := "the update " + item.Subjects[0] + " is"
-	if len(item.Subjects) > 1 {
-		var names []string
-		for _, version := range item.Subjects {
-			name, _, _ := strings.Cut(version, " ")
-			names = append(names, name)
-		}
-		what = "the updates " + prose.Series(names) + " are"
+// suspects names suspect versions or patches, with their verb. Several versions are named only by their packages.
+func suspects(subjects []string) string {
+	if len(subjects) == 1 {
+		return "the update " + subjects[0] + " is"
 	}
+	var names []string
+	for _, version := range subjects {
+		name, _, _ := strings.Cut(version, " ")
+		names = append(names, name)
+	}
+	return "the updates " + prose.Series(names) + " are"
+}
+
+// SuspectClause says that the versions or patches of an item are suspect, and why.
+func SuspectClause(item machine.Item, victims string) string {
+	what := suspects(item.Subjects)
 	if item.Unchecked {
 		return fmt.Sprintf("%s suspect: run %s ended before it had checked %s", what, item.Run, victims)
 	}

@@ -72,8 +72,37 @@ func CountRoles(status kato.Status) *model.RoleCount {
 	count := &model.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
 	if len(bad) > 0 {
 		count.Running = runningRoles(status)
+		count.Brief = nameRolesDown(status)
 	}
 	return count
+}
+
+// nameRolesDown names the roles that don't run, and counts their nodes. The roles of an unreachable node aren't named.
+func nameRolesDown(status kato.Status) string {
+	var roles, clauses []string
+	away, affected := 0, 0
+	for _, node := range status.Nodes(model.AnyRole) {
+		down := slices.DeleteFunc(status.Roles(node), func(role string) bool { return status.Of(node, role).Healthy() })
+		if isAway(status, node) {
+			away++
+		} else if len(down) > 0 {
+			affected++
+			roles = prose.Unique(append(roles, down...))
+		}
+	}
+	if away > 0 {
+		clauses = append(clauses, prose.CountIs(away, "node")+" unreachable")
+	}
+	if affected > 0 {
+		clauses = append(clauses, prose.Series(roles)+" "+prose.IsOrAre(len(roles))+" down on "+prose.Count(affected, "node"))
+	}
+	return strings.Join(clauses, ", and ")
+}
+
+// isAway reports whether kato has heard from none of a node's roles.
+func isAway(status kato.Status, node string) bool {
+	roles := slices.Collect(maps.Values(status[node]))
+	return len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() })
 }
 
 func runningRoles(status kato.Status) *model.RolePairs {
@@ -95,8 +124,7 @@ func describeRolesDown(status kato.Status, down, all int) string {
 	rest := kato.Status{}
 	var away []string
 	for _, node := range status.Nodes(model.AnyRole) {
-		roles := slices.Collect(maps.Values(status[node]))
-		if len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() }) {
+		if isAway(status, node) {
 			away = append(away, model.NodeName(node))
 			continue
 		}

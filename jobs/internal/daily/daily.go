@@ -138,7 +138,14 @@ func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *re
 			if err := c.ReadLooks(tx); err != nil {
 				return err
 			}
+			own := c.Roles
 			c.Roles, c.Patches = c.SeenSince(began)
+			if own != nil && c.Roles != nil && own.At.Equal(c.Roles.At) { // The store doesn't keep which hosts have passed.
+				c.Roles = own
+			}
+			if c.Forbidden, err = rp.forbidden(tx, c.Cluster, day.To); err != nil {
+				return err
+			}
 		}
 		return nil
 	})
@@ -177,6 +184,7 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 		v := one.verdict
 		c.Unread = append(c.Unread, one.history.Unread...)
 		c.Others = append(c.Others, one.history.Others...)
+		c.Roles = cmp.Or(c.Roles, v.Data.Roles)
 		c.Maintenance = cmp.Or(c.Maintenance, v.Data.Maintenance)
 		if why := v.Data.Unseen; why != "" && !explained {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)

@@ -1,0 +1,55 @@
+package daily
+
+import (
+	"cmp"
+	"time"
+
+	"alsbot/internal/gate"
+	"alsbot/internal/grammar"
+	"alsbot/internal/model"
+	"alsbot/jobs/internal/policy"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// forbidden returns those next steps of a cluster's problems that a freeze would refuse now.
+func (rp *Reporter) forbidden(tx store.Tx, c report.Cluster, now time.Time) (commands []model.Typed, err error) {
+	if len(c.Freezes) == 0 {
+		return nil, nil
+	}
+	for _, about := range c.Concerns(now) {
+		r, isRun, err := rp.runFor(tx, c.Name, about.Do)
+		if err != nil {
+			return nil, err
+		}
+		if !isRun {
+			continue
+		}
+		answer, err := rp.Queues.AskGate(tx, r, gate.Request, gate.Found{})
+		if err != nil {
+			return nil, err
+		}
+		if answer.Ends() && answer.Rule == gate.NotFrozen {
+			commands = append(commands, about.Do)
+		}
+	}
+	return commands, nil
+}
+
+// runFor returns the run that a suggested command would request now. A command such as `acknowledge` requests none.
+func (rp *Reporter) runFor(tx store.Tx, cluster string, command model.Typed) (r runs.Run, isRun bool, err error) {
+	catalogue := policy.CommandsOn(rp.Config, rp.Commands, cluster)
+	req, unparsed := grammar.Parse(string(command), catalogue)
+	op, known := catalogue.Find(req.Operation)
+	switch {
+	case unparsed != nil, !known:
+	case op.Builtin && op.Name == "retry" && len(req.Args) > 0:
+		before, kept, err := runs.Head(tx, req.Args[0])
+		return runs.Run{Request: before.Request.Plain(), Effect: before.Effect, Asked: time.Now()}, kept, err
+	case !op.Builtin:
+		req.Cluster = cmp.Or(req.Cluster, cluster)
+		return runs.Run{Request: req, Effect: op.Effect(req), Asked: time.Now()}, true, nil
+	}
+	return r, false, nil
+}

@@ -1,0 +1,199 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// This file writes a cluster's section of the daily report: its worst problem, further problems, its backup and its patches.
+
+const (
+	urgentIcon  = "❌"
+	concernIcon = "⚠️"
+	unknownIcon = "❓"
+	chosenIcon  = "⏸️" // The cluster is frozen or in maintenance mode, and has no other problem.
+	goodIcon    = "✅"
+)
+
+// topic names the line of a section that states a problem anyway.
+type topic int
+
+const (
+	noTopic topic = iota
+	topicBackup
+	topicPatches
+)
+
+// sectionWriter writes the sections of one message, in their order.
+type sectionWriter struct {
+	layout
+	now time.Time
+	// commonFreeze is the end of a freeze that holds on all clusters. The message states it once, and no section does.
+	commonFreeze time.Time
+
+	offered      int      // offered counts the sections that have a button.
+	patchesAbove []string // patchesAbove has the patches or updates that the last section has.
+}
+
+// section returns the lines of one cluster. A problem that the backup's or the patches' line states gets no line of its own.
+// If it is the worst, it is in the headline instead.
+func (w *sectionWriter) section(c judgedDay) []model.Line {
+	head := model.Line{Icon: goodIcon, Head: "@" + c.Name, Text: "@" + c.Name, Opens: true}
+	problems := w.problemsOf(c)
+	if len(problems) == 0 {
+		return append([]model.Line{head}, w.topicLines(c, Concern{})...)
+	}
+	worst := problems[0]
+	head.Icon = iconOf(worst)
+	head.Wrong = true
+	head.Urgent = worst.Urgent()
+	if worst.Kind == Unreachable {
+		head.Text += " is unreachable since " + shortTime(c.Contact.Since, w.now)
+	} else {
+		head.Text += ": " + worst.briefly()
+	}
+
+	lines := []model.Line{head}
+	visible := []Concern{worst}
+	shown, counted := 0, 0
+	for _, about := range problems[1:] {
+		switch {
+		case about.topic != noTopic:
+		// A drained machine is easy to forget, and a freeze explains why a button is missing. No layout leaves them out.
+		case about.Kind == Drained, about.Kind == Frozen:
+			lines = append(lines, model.Line{Text: "Also: " + about.briefly(), Wrong: true})
+		case shown < w.problems:
+			shown++
+			lines = append(lines, model.Line{Text: "Also: " + about.briefly(), Wrong: true})
+		default:
+			counted++
+			continue
+		}
+		visible = append(visible, about)
+	}
+	if counted > 0 {
+		lines[len(lines)-1].Text += fmt.Sprintf(" (+%d more)", counted)
+	}
+	if i := slices.IndexFunc(visible, func(about Concern) bool { return about.Do != "" }); i >= 0 && w.offered < w.buttons {
+		w.offered++
+		lines[0].Do = visible[i].Do
+	}
+	return append(lines, w.topicLines(c, worst)...)
+}
+
+// topicLines returns the lines about a cluster's backup and patches, without what its headline says.
+func (w *sectionWriter) topicLines(c judgedDay, headline Concern) (lines []model.Line) {
+	if text := w.backupLine(c.Day, headline); text != "" {
+		lines = append(lines, model.Line{Text: "Backup: " + text})
+	}
+	if text := w.patchesLine(c.Day, headline); text != "" {
+		lines = append(lines, model.Line{Text: c.patchesLabel() + text})
+	}
+	return lines
+}
+
+func (w *sectionWriter) hasProblem(c judgedDay) bool { return len(w.problemsOf(c)) > 0 }
+
+// problemsOf returns the problems of a cluster as its section states them: each fact once, and what people have chosen last.
+func (w *sectionWriter) problemsOf(c judgedDay) (list []Concern) {
+	for _, about := range c.problems {
+		switch {
+		case about.Kind == Frozen && !w.commonFreeze.IsZero():
+			continue
+		case about.Kind == Frozen:
+			about.brief = "frozen until " + shortTime(c.Freezes[0].Until, w.now)
+		case about.Kind == Backup, about.Kind == export:
+			about.brief = c.backupTrouble(w.now).headline
+			about.topic = topicBackup
+		case about.Kind == service && len(list) > 0 && list[len(list)-1].Kind == Roles && c.servicesExplainChecks():
+			list[len(list)-1].brief = about.briefly()
+			continue
+		}
+		list = append(list, about)
+	}
+	chosen := slices.DeleteFunc(slices.Clone(list), func(about Concern) bool { return !about.Intended() })
+	return append(slices.DeleteFunc(list, Concern.Intended), chosen...)
+}
+
+// servicesExplainChecks reports whether each host that isn't healthy answers, and has a failed service.
+func (d Day) servicesExplainChecks() bool {
+	if d.Roles == nil || d.Roles.Healthy == nil || d.Roles.Services == nil {
+		return false
+	}
+	failed := d.items().Where(func(item machine.Shown) bool { return item.Kind == machine.FailedService }).Nodes()
+	return !slices.ContainsFunc(d.Hosts, func(host string) bool {
+		_, answers := (*d.Roles.Services)[host]
+		return !slices.Contains(*d.Roles.Healthy, host) && (!answers || !slices.Contains(failed, host))
+	})
+}
+
+// briefly returns the concern as the daily report's message has it.
+func (c Concern) briefly() string { return printed.Printable(cmp.Or(c.brief, c.Text), 2*maxHeadline) }
+
+func iconOf(worst Concern) string {
+	switch {
+	case worst.Urgent():
+		return urgentIcon
+	case worst.doubt:
+		return unknownIcon
+	case worst.Intended():
+		return chosenIcon
+	}
+	return concernIcon
+}
+
+// commonFreeze returns the end of the freeze that several clusters all have, or the zero time.
+func commonFreeze(clusters []judgedDay) time.Time {
+	if len(clusters) < 2 {
+		return time.Time{}
+	}
+	for _, c := range clusters {
+		if len(c.Freezes) == 0 || !c.Freezes[0].Until.Equal(clusters[0].Freezes[0].Until) {
+			return time.Time{}
+		}
+	}
+	return clusters[0].Freezes[0].Until
+}
+
+// shared returns one section for several clusters. Either all of them are fine, or the message has no room for their problems.
+func (w *sectionWriter) shared(clusters []judgedDay) []model.Line {
+	switch len(clusters) {
+	case 0:
+		return nil
+	case 1:
+		return w.section(clusters[0])
+	}
+	var names []string
+	for _, c := range clusters {
+		names = append(names, c.Name)
+	}
+	head := model.Line{Icon: goodIcon, Head: NameClusters(names), Text: NameClusters(names), Opens: true}
+	if problems := w.problemsOf(clusters[0]); len(problems) > 0 {
+		head.Icon = iconOf(problems[0])
+		head.Text += ": see the details"
+		head.Wrong = true
+		head.Urgent = problems[0].Urgent()
+	}
+	return []model.Line{head, {Text: "Backups: " + sharedBackups(clusters, w.now)}, {Text: "Patches: " + w.sharedPatches(clusters)}}
+}
+
+// joinClauses joins the parts of a line that aren't empty.
+func joinClauses(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+// onHosts names one or two hosts, and counts more.
+func onHosts(hosts []string) string {
+	if len(hosts) > 2 {
+		return "on " + prose.Count(len(hosts), "host")
+	}
+	return "on " + prose.Series(hosts)
+}
