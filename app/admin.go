@@ -160,9 +160,12 @@ func (ad *admin) local() http.Handler {
 			return
 		}
 		var err error
-		if query := r.URL.Query(); query.Has("plain") {
+		switch query := r.URL.Query(); {
+		case query.Has("plain"):
 			err = e.WritePlainOutput(r.Context(), r.PathValue("id"), w)
-		} else {
+		case query.Has("failed"):
+			err = e.WriteFailedOutput(r.Context(), r.PathValue("id"), w)
+		default:
 			withoutLabels := !query.Has("marked")
 			err = e.WriteOutput(r.Context(), r.PathValue("id"), w, withoutLabels)
 		}

@@ -110,6 +110,11 @@ func (e *Engine) WritePlainOutput(ctx context.Context, id string, w io.Writer) e
 	return e.outputs.WriteOutput(ctx, id, w, output.Plain)
 }
 
+// WriteFailedOutput is WriteOutput with labels, for only the steps that have failed.
+func (e *Engine) WriteFailedOutput(ctx context.Context, id string, w io.Writer) error {
+	return e.outputs.WriteOutput(ctx, id, w, output.Failures)
+}
+
 // WriteFile copies the file that a run has made from its node to w. The error is a *NotThereError if the file is gone or changed.
 func (e *Engine) WriteFile(ctx context.Context, id string, w io.Writer) error {
 	return e.courier.WriteFile(ctx, id, w)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -110,7 +109,7 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(cha
 	if err != nil {
 		return err
 	}
-	endProgress := sync.OnceFunc(working(cmd.ErrOrStderr(), "reading the audit log").end)
+	endProgress := working(cmd.ErrOrStderr(), "reading the audit log").end
 	defer endProgress()
 	use := func(r changes.Report) error {
 		endProgress()

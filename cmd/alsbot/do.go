@@ -8,11 +8,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"alsbot/internal/grammar"
+	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -20,12 +22,11 @@ import (
 
 // do requests a command and, if it becomes a run, follows the run to its end.
 func (c *cli) do() *cobra.Command {
-	var wait, asJSON bool
+	var wait, asJSON, verbose bool
 	cmd := &cobra.Command{
 		Use: "do COMMAND", Short: "send a command to the running bot, without Slack",
 		Long: "Send a command to the running bot, as you would type it in Slack, and wait for its run to end.\n" +
-			"This also works while Slack is down. `alsbot do help` lists the commands.\n" +
-			"If an answer tells you to type a command, put `alsbot do` before that command.",
+			"This also works while Slack is down. `alsbot do help` lists the commands.",
 		Example: `  alsbot do status @prod
   alsbot do patch install --no-restart --reason "advisory 12" @prod
   alsbot do help export cluster
@@ -47,10 +48,13 @@ func (c *cli) do() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			words, trailing := withoutVerbose(words, l.advisor.commands)
+			l.verbose = verbose || trailing
 			return c.giveCommand(cmd, l, grammar.Join(words), wait, asJSON)
 		},
 	}
 	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to end; exit with 0 if it succeeded, or 5 if its effect isn't confirmed")
+	cmd.Flags().BoolVar(&verbose, "verbose", false, "on a terminal, show every host of a roll and all that the nodes have printed")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }
@@ -69,6 +73,8 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 			return append(words, args[i+1:]...), cmd.Flags().Parse(own)
 		case asksHelp && len(words) == 0:
 			own = append(own, args[i])
+		case name == verboseFlag && len(words) > 0: // The command may have a flag of this name: see withoutVerbose.
+			words = append(words, args[i])
 		case asksHelp, flag == nil, !strings.HasPrefix(name, "--"):
 			words = append(words, args[i])
 		case valued || flag.NoOptDefVal != "": // The next word is not this flag's value.
@@ -79,6 +85,22 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 		}
 	}
 	return words, cmd.Flags().Parse(own)
+}
+
+const verboseFlag = "--verbose"
+
+// withoutVerbose takes --verbose out of a command that is valid only without it. A procedure with such a flag keeps it, and so does
+// a command that this program doesn't know.
+func withoutVerbose(words []string, commands func() model.Catalogue) (rest []string, taken bool) {
+	valid := func(words []string) bool {
+		_, err := grammar.ParseForAnyKind(grammar.Join(words), commands())
+		return err == nil
+	}
+	rest = slices.DeleteFunc(slices.Clone(words), func(word string) bool { return word == verboseFlag })
+	if len(rest) == len(words) || valid(words) || !valid(rest) {
+		return words, false
+	}
+	return rest, true
 }
 
 // done is what do prints with --json.
@@ -126,8 +148,8 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 		}
 		end = follow(ctx, l, ans.Run, accepted, out, cmd.ErrOrStderr())
 	} else {
-		show(out, said)
-		showRaw(out, ans.Pre)
+		l.advisor.say(out, said)
+		showReport(out, l.advisor.withExample(out, ans.Pre), ans.Table)
 	}
 	if ans.Bad {
 		return exitError(1)

@@ -35,10 +35,12 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	out = p.above(out)
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
-	story := narrator{out: out, accepted: accepted}
+	var story teller = &narrator{out: out, advisor: l.advisor, accepted: accepted}
+	if isTerminal(out) && screenOf(errOut).redraws {
+		story = &board{out: out, progress: p, accepted: accepted}
+	}
 	var archive meter
 	answered := time.Now() // This is when the bot last answered.
-	var rows earlyRows
 	for ; ; <-tick.C {
 		var r runs.Run
 		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
@@ -47,6 +49,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		case ctx.Err() != nil:
 			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
 		case (errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})) && time.Since(answered) < restartTime:
+			story.unanswered()
 			continue
 		case errors.Is(err, errNotRunning):
 			return fmt.Errorf("alsbot has stopped. Run %s isn't lost: commands that it has started on nodes continue, "+
@@ -61,19 +64,11 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		}
 		answered = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
-		if r.IsSequence() {
-			story.members(ctx, l, r)
-		} else {
-			beginsToWait := r.State == runs.Awaiting && story.lastState != r.State
-			story.state(r, answered)
-			if beginsToWait {
-				showPromotion(ctx, l, r, out)
-			}
-		}
+		story.tell(ctx, l, r, answered)
 		if r.State.Final() {
+			p.end()
 			return ended(ctx, l, r, out)
 		}
-		rows.print(out, r, answered)
 		step := longStep(r, answered)
 		bytes := archive.written(ctx, l, id, step)
 		story.step(id, step, bytes, answered)
@@ -81,9 +76,20 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	}
 }
 
-// narrator prints what happens to a run before its result. It prints nothing about a quick success.
+// teller shows what happens to a run before its result.
+type teller interface {
+	// tell gets each reading of the run, also the last.
+	tell(ctx context.Context, l *local, r runs.Run, now time.Time)
+	// step gets the step that takes long, or "", and the size of its archive.
+	step(id, step string, bytes int64, now time.Time)
+	// unanswered is called while the bot is away.
+	unanswered()
+}
+
+// narrator is the teller for pipes and for terminals that can't redraw. It only adds lines, and none about a quick success.
 type narrator struct {
 	out      io.Writer
+	advisor  advisor
 	accepted string // accepted is printed before the first line.
 
 	lastState runs.State
@@ -93,7 +99,26 @@ type narrator struct {
 
 	lastNotes  []string // lastNotes has what was printed last about each member of a sequence.
 	lastAsking string   // lastAsking is the last member's run that has waited for approval.
+
+	rows earlyRows
 }
+
+func (n *narrator) tell(ctx context.Context, l *local, r runs.Run, now time.Time) {
+	if r.IsSequence() {
+		n.members(ctx, l, r)
+		return
+	}
+	beginsToWait := r.State == runs.Awaiting && n.lastState != r.State
+	n.state(r, now)
+	if beginsToWait {
+		showPromotion(ctx, l, r, n.out)
+	}
+	if !r.State.Final() {
+		n.rows.print(n.out, r, now)
+	}
+}
+
+func (*narrator) unanswered() {}
 
 // state prints a run's state if that has changed.
 func (n *narrator) state(r runs.Run, now time.Time) {
@@ -106,7 +131,7 @@ func (n *narrator) state(r runs.Run, now time.Time) {
 	n.lastState = r.State
 	show(n.out, "run "+r.ID+": "+string(r.State))
 	if r.State == runs.Awaiting {
-		show(n.out, "Waiting for an approver in Slack; to see open requests, run `alsbot do \"approvals\"`. "+
+		n.advisor.say(n.out, "Waiting for an approver in Slack; to see open requests, run `alsbot do \"approvals\"`. "+
 			"Ctrl-C leaves it waiting; to withdraw it, run `alsbot do \"cancel "+r.ID+"\"`")
 	}
 }

@@ -20,7 +20,7 @@ func (n *narrator) members(ctx context.Context, l *local, seq runs.Run) {
 		show(n.out, "run "+m.Run+" on @"+m.Cluster+": "+m.Note)
 		if m.State == runs.Awaiting && n.lastAsking != m.Run {
 			n.lastAsking = m.Run
-			show(n.out, "Approvers decide in Slack. Ctrl-C leaves it waiting; to withdraw it, run `alsbot do \"cancel "+seq.ID+"\"`")
+			n.advisor.say(n.out, "Approvers decide in Slack. Ctrl-C leaves it waiting; to withdraw it, run `alsbot do \"cancel "+seq.ID+"\"`")
 			showPromotion(ctx, l, runs.Run{ID: m.Run, Request: seq.Request}, n.out)
 		}
 	}

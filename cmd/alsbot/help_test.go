@@ -21,12 +21,12 @@ func TestEveryHelpHasAnExample(t *testing.T) {
 			}
 		}
 	}
-	look(command())
+	look(new(cli).root())
 }
 
 // A flag of do itself never reaches the command behind it.
 func TestDoHidesNoFlagOfACommand(t *testing.T) {
-	do, _, err := command().Find([]string{"do"})
+	do, _, err := new(cli).root().Find([]string{"do"})
 	if err != nil {
 		t.Fatal(err)
 	}

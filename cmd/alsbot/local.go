@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,18 +11,21 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"syscall"
 
 	"alsbot/app"
 	"alsbot/internal/model"
-	"alsbot/internal/present/runview"
-	"alsbot/runs"
+	"alsbot/jobs"
 )
 
 // local sends requests to the running bot over its socket.
 type local struct {
 	http *http.Client
 	path string
+
+	advisor advisor
+	verbose bool // verbose makes a terminal get all output of a run.
 }
 
 var errNotRunning = errors.New("the bot isn't running")
@@ -104,42 +106,17 @@ func (c *cli) local() (*local, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newLocal(cfg.Admin.Socket), nil
+	l := newLocal(cfg.Admin.Socket)
+	l.advisor = c.advisor()
+	l.advisor.commands = sync.OnceValue(func() model.Catalogue {
+		all, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
+		return all
+	})
+	return l, nil
 }
 
-// unconfirmedStatus is the exit status of do for a run whose steps ended and
-// whose effect could not be seen.
-const unconfirmedStatus = 5
-
-// ended prints the result of a run that has ended, and returns the command's exit status as an error.
-func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
-	said := runview.Of(r)
-	if r.Verdict != nil {
-		show(out, said.Summary.Recorded)
-		showRaw(out, cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict))) // A terminal has room for all hosts.
-	}
-	show(out, said.Trouble.Recorded)
-	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole
-	if reportLacksOutput {
-		if err := printOutput(ctx, l, r.ID, out, "| "); err != nil {
-			return err
-		}
-	}
-	// On a screen, apt's output has pushed the result out of sight by now.
-	if reportLacksOutput && r.Verdict != nil && r.Plan != nil && r.Plan.Roll != nil && isTerminal(out) {
-		show(out, said.Summary.Recorded)
-	}
-	show(out, said.Next.Text)
-	showPromotion(ctx, l, r, out)
-	switch r.State {
-	case runs.Succeeded:
-		return nil
-	case runs.Unconfirmed:
-		return exitError(unconfirmedStatus)
-	default:
-		return exitError(1)
-	}
-}
+// maxShownOutput limits the bytes of output that a terminal gets.
+const maxShownOutput = 16 << 20
 
 // marked sets a mark before each line, so that no line that a node printed
 // passes for one of alsbot's own.
@@ -166,7 +143,7 @@ func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark s
 	}
 	defer body.Close()
 	if isTerminal(out) {
-		all, err := io.ReadAll(io.LimitReader(body, 16<<20))
+		all, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
 		showRaw(out, marked(inert(string(all)), mark))
 		return err
 	}

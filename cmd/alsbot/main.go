@@ -37,13 +37,14 @@ func main() {
 	// alsbot checks the store's file in a child process. If this process is that child, it ends here.
 	store.CheckMain()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := command().ExecuteContext(ctx)
+	c := &cli{}
+	err := c.root().ExecuteContext(ctx)
 	stop()
 	if err == nil {
 		return
 	}
 	if !errors.As(err, new(exitError)) { // An exitError has already been printed.
-		printError(os.Stderr, err, asksJSON(os.Args[1:]))
+		printError(os.Stderr, c.advisor(), err, asksJSON(os.Args[1:]))
 	}
 	os.Exit(status(err))
 }
@@ -102,8 +103,8 @@ type cli struct{ completer }
 // configFile is the file that --config names.
 type configFile struct{ path string }
 
-func command() *cobra.Command {
-	c := &cli{}
+// root returns the command `alsbot` with all its subcommands.
+func (c *cli) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "alsbot",
 		Short: "patch and back up ALS clusters and Debian or Ubuntu hosts from Slack",
@@ -338,7 +339,7 @@ func (c *cli) check() *cobra.Command {
 			defer p.end()
 			var found []app.Checked
 			passed := 0
-			line := app.PrintChecks(shown{p.above(cmd.OutOrStdout())})
+			line := app.PrintChecks(wrapped{p.above(cmd.OutOrStdout())})
 			tell := func(c app.Checked) {
 				switch {
 				case asJSON:

@@ -19,7 +19,7 @@ var manDir = flag.String("man", "", "keep manual pages and shell completions in 
 
 func TestEveryCommandHasAManualPage(t *testing.T) {
 	dir := cmp.Or(*manDir, t.TempDir())
-	root := command()
+	root := new(cli).root()
 	root.DisableAutoGenTag = true
 	root.PersistentFlags().Lookup("config").DefValue = systemConfig // not what this machine has
 	if err := errors.Join(

@@ -3,11 +3,16 @@ package main
 import (
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/dustin/go-humanize"
 )
+
+// redrawEvery is how often progress is drawn.
+const redrawEvery = 200 * time.Millisecond
 
 // progress shows on a terminal that a command is at work, once that takes
 // longer than a moment: what it does, for how long, and how many bytes came.
@@ -16,19 +21,21 @@ type progress struct {
 	what  string
 	began time.Time
 	stop  chan struct{}
+	once  sync.Once
 	over  sync.WaitGroup
 
 	mu    sync.Mutex
 	step  string
 	bytes int64
-	shown bool
+	view  func(screen, time.Time) []string // view draws several lines in place of the usual one, if it isn't nil.
+	shown string                           // shown is what stands on the screen now.
 }
 
 // working begins to show progress on errOut, if that is a terminal. The caller
 // must call end.
 func working(errOut io.Writer, what string) *progress {
 	p := &progress{out: errOut, what: what, began: time.Now(), stop: make(chan struct{})}
-	if screenOf(errOut).colours { // A terminal without colours can't erase a line either.
+	if screenOf(errOut).redraws {
 		p.over.Go(p.run)
 	}
 	return p
@@ -46,29 +53,60 @@ func checking(out, errOut io.Writer, asJSON bool) *progress {
 func (p *progress) atNodes(done, all int) { p.at(fmt.Sprintf("%d of %d nodes", done, all), 0) }
 
 func (p *progress) run() {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
+	for pause := time.Second; ; pause = redrawEvery {
 		select {
 		case <-p.stop:
 			return
-		case <-tick.C:
-			p.mu.Lock()
-			text := fmt.Sprintf("%s: %s", p.what, time.Since(p.began).Round(time.Second))
-			if p.step != "" {
-				text += ", " + p.step
-			}
-			if p.bytes > 0 {
-				text += ", " + humanize.IBytes(uint64(p.bytes))
-			}
-			if most := screenOf(p.out).columns; most > 0 {
-				text = text[:min(len(text), most-1)]
-			}
-			_, _ = io.WriteString(p.out, removeLine+text)
-			p.shown = true
-			p.mu.Unlock()
+		case now := <-time.After(pause):
+			p.draw(screenOf(p.out), now)
 		}
 	}
+}
+
+func (p *progress) draw(s screen, now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	lines := []string{p.usualLine(now)}
+	if p.view != nil {
+		lines = p.view(s, now)
+	}
+	if next := frame(s, lines); next != p.shown {
+		_, _ = io.WriteString(p.out, next)
+		p.shown = next
+	}
+}
+
+func (p *progress) usualLine(now time.Time) string {
+	text := fmt.Sprintf("%s: %s", p.what, now.Sub(p.began).Round(time.Second))
+	if p.step != "" {
+		text += ", " + p.step
+	}
+	if p.bytes > 0 {
+		text += ", " + humanize.IBytes(uint64(p.bytes))
+	}
+	return text
+}
+
+// frame returns the sequence that draws lines over those of the frame before. It leaves the cursor on the first line. If a resized
+// terminal wraps the lines anew, the next frame still begins at the right place.
+func frame(s screen, lines []string) string {
+	lines = lines[:min(len(lines), s.room())]
+	var fitted []string
+	for _, text := range lines {
+		fitted = append(fitted, s.cut(text, s.width()-1)) // Some terminals wrap as soon as the last column is written.
+	}
+	text := "\r" + strings.Join(fitted, ansi.EraseLineRight+"\r\n") + ansi.EraseScreenBelow
+	if len(lines) > 1 {
+		text += "\r" + ansi.CursorUp(len(lines)-1)
+	}
+	return text
+}
+
+// setView replaces the usual line by the lines that view returns for a screen and a time.
+func (p *progress) setView(view func(screen, time.Time) []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.view = view
 }
 
 // at sets the step that the command is at, and the bytes of that step.
@@ -79,19 +117,17 @@ func (p *progress) at(step string, bytes int64) {
 	p.bytes = bytes
 }
 
-// removeLine empties the line that the cursor is on.
-const removeLine = "\r\x1b[K"
-
 // clear makes room for other text.
 func (p *progress) clear() {
-	if p.shown {
-		_, _ = io.WriteString(p.out, removeLine)
-		p.shown = false
+	if p.shown != "" {
+		_, _ = io.WriteString(p.out, "\r"+ansi.EraseScreenBelow)
+		p.shown = ""
 	}
 }
 
+// end removes the progress. It may be called more than once.
 func (p *progress) end() {
-	close(p.stop)
+	p.once.Do(func() { close(p.stop) })
 	p.over.Wait()
 	p.clear()
 }

@@ -20,6 +20,6 @@ func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
 	}
 	show(out, p.Elsewhere)
 	if p.Command != "" {
-		show(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
+		l.advisor.say(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
 	}
 }

@@ -24,7 +24,7 @@ func TestReloadOfTheUnitNamesAMistake(t *testing.T) {
 	if err := os.WriteFile(file, []byte("clusters: [{nome: prod}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := command()
+	cmd := new(cli).root()
 	cmd.SetOut(io.Discard)
 	cmd.SetErr(io.Discard)
 	cmd.SetArgs(strings.Fields(strings.ReplaceAll(string(line[1]), systemConfig, file)))

@@ -33,12 +33,17 @@ func (c *cli) replicas() *cobra.Command {
 				return nil
 			}
 			var rows [][]string
+			version, since := "version ", "since "
+			if isTerminal(cmd.OutOrStdout()) {
+				rows = [][]string{{"HOST", "ROLE", "VERSION", "SINCE"}}
+				version, since = "", ""
+			}
 			for _, r := range all {
 				role := "stands by"
 				if r.Serves {
 					role = "serves"
 				}
-				rows = append(rows, []string{r.Host, role, "version " + r.Version, "since " + r.Since.Format(time.RFC3339)})
+				rows = append(rows, []string{r.Host, role, version + r.Version, since + r.Since.Format(time.RFC3339)})
 			}
 			return table(cmd.OutOrStdout(), rows)
 		},

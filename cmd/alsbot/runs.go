@@ -11,6 +11,8 @@ import (
 
 	"alsbot/app"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -98,6 +100,9 @@ func (c *cli) runs() *cobra.Command {
 				show(cmd.ErrOrStderr(), text)
 				return nil
 			}
+			if isTerminal(cmd.OutOrStdout()) {
+				return table(cmd.OutOrStdout(), runsForPeople(list, time.Now()))
+			}
 			var rows [][]string
 			for _, r := range list {
 				rows = append(rows, []string{r.ID, string(r.State), r.Asked.Format(time.RFC3339), r.By.Name(), r.Text})
@@ -111,4 +116,17 @@ func (c *cli) runs() *cobra.Command {
 	c.clusterFlag(cmd, &cluster, "only this cluster or group")
 	jsonFlag(cmd, &asJSON)
 	return cmd
+}
+
+// runsForPeople returns runs as a table with a header. Its cells are short, so that the commands have room in 80 columns.
+func runsForPeople(list []runs.Run, now time.Time) [][]string {
+	rows := [][]string{{"RUN", "STATE", "AGE", "BY", "COMMAND"}}
+	for _, r := range list {
+		by := r.By.Name()
+		if r.By.Source == runs.FromLocal {
+			by = r.By.ID
+		}
+		rows = append(rows, []string{r.ID, runview.Of(r).State, prose.Age(now, r.Asked), by, r.Text})
+	}
+	return rows
 }

@@ -20,9 +20,11 @@ import (
 // the zero screen, and gets all text as it is.
 type screen struct {
 	terminal bool
+	redraws  bool // redraws is true if the terminal can move its cursor and erase lines.
 	colours  bool
 	ascii    bool // ascii is true if the locale isn't UTF-8.
-	columns  int  // columns is 0 if the width is unknown.
+	// columns and lines are 0 if the size is unknown.
+	columns, lines int
 }
 
 func screenOf(out io.Writer) screen {
@@ -39,10 +41,11 @@ func screenOf(out io.Writer) screen {
 	}
 	locale := strings.ToLower(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG")))
 	term := os.Getenv("TERM")
+	redraws := term != "" && term != "dumb"
 	return screen{
-		terminal: true, columns: int(size.Col),
-		colours: os.Getenv("NO_COLOR") == "" && term != "" && term != "dumb",
-		ascii:   !strings.Contains(locale, "utf-8") && !strings.Contains(locale, "utf8"),
+		terminal: true, columns: int(size.Col), lines: int(size.Row),
+		redraws: redraws, colours: redraws && os.Getenv("NO_COLOR") == "",
+		ascii: !strings.Contains(locale, "utf-8") && !strings.Contains(locale, "utf8"),
 	}
 }
 
@@ -51,6 +54,7 @@ func isTerminal(out io.Writer) bool { return screenOf(out).terminal }
 // The sequences that change how a terminal shows text.
 const (
 	bold   = "\x1b[1m"
+	faint  = "\x1b[2m"
 	red    = "\x1b[31m"
 	green  = "\x1b[32m"
 	yellow = "\x1b[33m"
@@ -61,7 +65,7 @@ const (
 var colourOf = map[string]string{
 	string(runs.Succeeded): green, string(runs.Unconfirmed): yellow, string(runs.Awaiting): yellow,
 	string(runs.Failed): red, string(runs.Lost): red,
-	"ok": green, "warn": yellow, "bad": red,
+	"ok": green, "warn": yellow, "warning": yellow, "bad": red,
 }
 
 var (
@@ -87,15 +91,19 @@ func (s screen) words(text string) string {
 	return text
 }
 
-func (s screen) paint(word string) string {
-	if colour := colourOf[word]; s.colours && colour != "" {
-		return colour + word + normal
+func (s screen) paint(word string) string { return s.styled(colourOf[word], word) }
+
+// styled returns text in a style, such as bold, if the screen has colours.
+func (s screen) styled(style, text string) string {
+	if !s.colours || style == "" || text == "" {
+		return text
 	}
-	return word
+	return style + text + normal
 }
 
 // asASCII has what alsbot's own texts use beside ASCII.
-var asASCII = strings.NewReplacer("…", "...", "→", "->", "·", "-", "–", "-", "—", "-", "’", "'", "“", `"`, "”", `"`, "⚠️", "!", "⚠", "!", "✅", "ok", "⛔", "stop:")
+var asASCII = strings.NewReplacer("…", "...", "→", "->", "·", "-", "–", "-", "—", "-", "’", "'", "“", `"`, "”", `"`, "⚠️", "!", "⚠", "!",
+	"✅", "ok", "⛔", "stop:", "❌", "x")
 
 // plain returns text without control sequences, and in characters that the terminal can show.
 func (s screen) plain(text string) string {
@@ -114,8 +122,8 @@ func (s screen) plain(text string) string {
 	return b.String()
 }
 
-// show prints a text of alsbot's own.
-func show(out io.Writer, text string) { line(out, screenOf(out).words(text)) }
+// show prints a text of alsbot's own. On a terminal, it wraps the text at words.
+func show(out io.Writer, text string) { line(out, screenOf(out).paragraphs(text)) }
 
 // showRaw prints text in which back-ticks are only characters: what a node has
 // printed, or a table.
@@ -144,39 +152,4 @@ func (s shown) Write(p []byte) (int, error) {
 func inert(text string) string {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(printed.StripANSI(text))
 	return prose.Visible(text)
-}
-
-// table prints rows in columns, two blanks apart. If the terminal is too narrow,
-// a row goes on in indented lines, and breaks only between cells.
-func table(out io.Writer, rows [][]string) error {
-	const gap, indent = 2, "  "
-	s := screenOf(out)
-	var width []int
-	for _, row := range rows {
-		for i, cell := range row {
-			row[i] = strings.ReplaceAll(s.plain(cell), "\n", " ")
-			if i == len(width) {
-				width = append(width, 0)
-			}
-			width[i] = max(width[i], utf8.RuneCountInString(row[i]))
-		}
-	}
-	var b strings.Builder
-	for _, row := range rows {
-		var at, pad int // at is the cursor's column, and pad is the number of blanks before the next cell.
-		for i, cell := range row {
-			n := utf8.RuneCountInString(cell)
-			if at > 0 && s.columns > 0 && at+pad+n > s.columns {
-				b.WriteString("\n" + indent)
-				at = len(indent)
-				pad = 0
-			}
-			b.WriteString(strings.Repeat(" ", pad) + s.paint(cell))
-			at += pad + n
-			pad = width[i] - n + gap
-		}
-		b.WriteByte('\n')
-	}
-	_, err := io.WriteString(out, b.String())
-	return err
 }

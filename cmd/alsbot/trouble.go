@@ -43,9 +43,9 @@ func asksJSON(args []string) bool {
 }
 
 // printError prints why a command failed: for people, or as an object for programs.
-func printError(out io.Writer, err error, asJSON bool) {
+func printError(out io.Writer, a advisor, err error, asJSON bool) {
 	if !asJSON {
-		show(out, "alsbot: "+err.Error())
+		a.say(out, "alsbot: "+err.Error())
 		return
 	}
 	what, next := apart(err)

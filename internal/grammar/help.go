@@ -109,6 +109,9 @@ func Help(c model.Catalogue, topic string) (string, error) {
 		"there is no command %q", topic)
 }
 
+// ExampleLabel begins the line of a command's help that has an example to copy.
+const ExampleLabel = "Example: "
+
 // wrap breaks a list into lines, after commas.
 func wrap(list string, width int) []string {
 	var lines []string
@@ -160,7 +163,7 @@ func describe(op model.Operation) string {
 			b.WriteString("      " + line + "\n")
 		}
 	}
-	fmt.Fprintf(&b, "\nExample: %s\n", op.Example)
+	fmt.Fprintf(&b, "\n%s%s\n", ExampleLabel, op.Example)
 	if op.Detail != "" {
 		b.WriteString("\n" + op.Detail + "\n")
 	}

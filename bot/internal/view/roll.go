@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/bot/internal/phrase"
-	"alsbot/internal/model"
-	"alsbot/internal/model/turn"
+	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -25,34 +23,20 @@ func addRollProgress(card *card, r runs.Run) {
 	if r.State != runs.Running && r.State != runs.Lost {
 		return
 	}
-	all := r.RollProgress()
-	if len(all) == 0 || (len(all) == 1 && r.Plan.Roll == nil) {
+	turns := runview.Turns(r)
+	if len(turns) == 0 {
 		return
 	}
-	newest := map[string]*runs.StepRecord{} // newest has the last step that each turn has sent.
 	var pauseEnds time.Time
-	for i := range r.Steps {
-		s := &r.Steps[i]
-		if !s.Sent || s.Step.Turn.Node == "" {
-			continue
-		}
-		newest[s.Step.Turn.Node] = s
-		if ends := s.Started.Add(s.Step.Patience); s.Step.Turn.Phase == turn.Pause && s.Ended.IsZero() {
-			pauseEnds = cmp.Or(pauseEnds, ends)
-		}
-	}
 	nodes := map[activity][]string{}
 	var atWork []activity
-	verifying := r.Verifying()
-	for _, at := range all {
-		doing := activityOf(r, at, newest[at.Node], verifying)
+	for _, t := range turns {
+		doing := activity{turnIcons[t.Standing], t.Text}
 		if nodes[doing] == nil && doing != done && doing != untouched && doing != leftOut {
 			atWork = append(atWork, doing)
 		}
-		nodes[doing] = append(nodes[doing], model.NodeName(at.Node))
-	}
-	if r.Plan.Roll != nil {
-		nodes[leftOut] = append(nodes[leftOut], r.Plan.Roll.LeftOut...)
+		nodes[doing] = append(nodes[doing], t.Node)
+		pauseEnds = cmp.Or(pauseEnds, t.PauseEnds)
 	}
 	var lines [][]span
 	add := func(doing activity) {
@@ -92,6 +76,11 @@ type activity struct{ icon, text string }
 
 const workIcon = "⏳"
 
+var turnIcons = map[runview.Standing]string{
+	runview.Untouched: untouched.icon, runview.AtWork: workIcon, runview.HeldUp: "⚠️", runview.Stopped: "❌", runview.Unknown: "❓",
+	runview.Done: done.icon, runview.LeftOut: leftOut.icon,
+}
+
 var (
 	done      = activity{"✅", "done"}
 	untouched = activity{"•", "untouched"}
@@ -127,48 +116,6 @@ func withoutEmptySteps(r runs.Run, output string) string {
 		return output
 	}
 	return emptySteps.ReplaceAllString(output, "$1")
-}
-
-// activityOf says what is happening to a node. last is the newest step of its turn, or nil.
-func activityOf(r runs.Run, at turn.Progress, last *runs.StepRecord, verifying bool) activity {
-	doing := activity{icon: workIcon}
-	switch {
-	case at.State == turn.Done:
-		return done
-	case at.State == turn.LeftOut:
-		return leftOut
-	case last == nil && at.State == turn.Untouched:
-		return untouched
-	case last == nil: // An earlier run has begun the turn.
-		doing.text = "waiting for its turn"
-	case r.State == runs.Lost && !last.Bad(), r.State == runs.Lost && last.Exit == nil:
-		doing = activity{"❓", "outcome unknown"}
-	case last.Bad() || verifying:
-		doing = activity{"❌", "stopped"}
-	case slices.Contains(r.Troubled, last.ID):
-		doing = activity{"⚠️", taskName(last.Step) + ", held up"}
-	case last.Step.Reboots:
-		doing.text = "rebooting"
-	case last.Step.Turn.Phase == turn.Others:
-		doing.text = "beginning its turn"
-	case last.Step.Turn.Phase == turn.Baseline:
-		doing.text = "noting its services"
-	case last.Step.Turn.Phase == turn.Compare:
-		doing.text = "watching its services"
-	case last.Step.Turn.Phase == turn.Healthy:
-		doing.text = "waiting until it is healthy"
-	default:
-		doing.text = taskName(last.Step)
-	}
-	if at.Drained {
-		doing.text += " (drained)"
-	}
-	return doing
-}
-
-// taskName returns the name of a step without its node, which a step has in its name if it runs on another host.
-func taskName(s model.Step) string {
-	return strings.TrimSuffix(s.Name, " ("+model.NodeName(s.Turn.Node)+")")
 }
 
 // cancelInRoll says what a cancel does to a running step that it can't simply end. It returns "" for all other steps.

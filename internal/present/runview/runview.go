@@ -1,5 +1,5 @@
-// Package runview gives a run's label, its headline and its next commands. Slack, the terminal and mail only lay them out.
-// The package is pure.
+// Package runview gives a run's label, its headline, its next commands and the turns of its roll. Slack, the terminal and mail only
+// lay them out. The package is pure.
 package runview
 
 import (

@@ -221,6 +221,7 @@ const (
 	Unchanged Form = iota // every byte, for programs
 	Plain                 // without the lines that are meant for alsbot
 	Labelled              // like Plain, and the output of several steps is labelled by step and node
+	Failures              // like Labelled, but only the steps that have failed or whose outcome is unknown
 )
 
 // WriteOutput copies the whole output of a run to w, in the order of the steps.
@@ -233,11 +234,15 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, form 
 		return rd.writeMembers(ctx, r, w, form)
 	}
 	for i, s := range r.Steps {
+		if form == Failures && !s.Bad() && !s.InFlight() {
+			continue
+		}
 		var from io.Reader = &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
 		if form != Unchanged {
 			from = withoutMarkers(r, i, from)
 		}
-		if form != Labelled && !r.OnGroup() || len(r.Steps) == 1 {
+		labelled := form == Labelled || form == Failures || r.OnGroup()
+		if !labelled || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
 		} else {
 			err = writeLabelled(w, r, i, from)
