@@ -15,7 +15,7 @@ func TestAPersonIsAnsweredBeforeASlowCoreAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		answer := b.Say(scene.Ann, "version")
-		mustMatch(t, "the answer", answer.Text, "Run .*checking @prod")
+		mustMatch(t, "the answer", answer.Text, "Run .*requested for @prod")
 		b.See(`(?is)checking the cluster.*version @prod|version @prod  running`)
 		b.Sleep(time.Minute)
 		b.Ended(answer.Run, runs.Succeeded)

@@ -155,8 +155,14 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all model.Catal
 		*req = own
 		why = bad
 	}
-	if _, bad := grammar.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil { // The command may only lack its cluster.
-		if _, unclear := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(a.Text), a.Origin.Channel); unclear != nil {
+	named := grammar.NamedCluster(a.Text)
+	_, isGroup, err := e.rights.ResolveGroup(ctx, a.By, named)
+	if err != nil {
+		return reply.Refused(err)
+	}
+	// A command that is right for some kind of cluster may only lack its cluster.
+	if _, bad := grammar.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil && !isGroup {
+		if _, unclear := e.rights.ResolveCluster(ctx, a.By, named, a.Origin.Channel); unclear != nil {
 			why = unclear
 		}
 	}
@@ -195,7 +201,8 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	return e.accepted(ctx, r), nil
 }
 
-// accepted returns the answer to a command that has become a run.
+// accepted returns the answer to a command that has become a run. Slack never replaces that answer, so it says nothing there about
+// the run's progress.
 func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if r.IsSequence() {
 		return sequence.Accepted(r)
@@ -206,7 +213,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if name := cmp.Or(r.Request.Cluster, r.Request.Group); name != "" {
 		where = "@" + name
 	}
-	text := run + "checking " + where + "."
+	text := run + "requested for " + where + "."
 	if r.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text = run + r.Text
 	}
@@ -223,7 +230,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		}
 		text += e.rules.StartClause(r)
 		text += ". To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + r.ID + "`."
-	case needsApproval:
+	case needsApproval && r.By.Source == runs.FromLocal:
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
 	}
 	if !r.At.IsZero() && !r.Request.Dry {
