@@ -67,12 +67,18 @@ func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clus
 	return text, err
 }
 
-// offer suggests the first cluster that isn't known to have everything, or else the first of all.
+// offer suggests the first cluster that isn't known to have everything. It never leads back to a cluster from which the run has its
+// patches, and it suggests nothing if no cluster is left.
 func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, list []model.Software) (p reply.Promotion, err error) {
-	p.Command = model.Command(model.Request{Operation: r.Request.Operation, Flags: map[string][]string{model.FlagLike: {r.ID}}})
-	p.Next = peers[0].Name
 	err = f.Store.View(ctx, func(tx store.Tx) error {
+		earlier, err := earlierStages(tx, r)
+		if err != nil {
+			return err
+		}
 		for _, c := range peers {
+			if slices.Contains(earlier, c.Name) {
+				continue
+			}
 			if has, err := report.HoldingOf(tx, c.Name, list); err != nil || !has.Whole {
 				p.Next = c.Name
 				return err
@@ -80,7 +86,22 @@ func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, li
 		}
 		return nil
 	})
+	if p.Next != "" {
+		p.Command = model.Command(model.Request{Operation: r.Request.Operation, Flags: map[string][]string{model.FlagLike: {r.ID}}})
+	}
 	return p, err
+}
+
+// earlierStages returns the cluster of the run that a run's --like names, and those of the runs that were promoted before that.
+func earlierStages(tx store.Tx, r runs.Run) (clusters []string, err error) {
+	for r.Cluster.Like != nil {
+		var kept bool
+		if r, kept, err = runs.Get(tx, r.Cluster.Like.Run); err != nil || !kept {
+			break
+		}
+		clusters = append(clusters, r.Request.Cluster)
+	}
+	return clusters, err
 }
 
 // Narrow makes a form the choice of where to do the same as the run that its request names with --like. It leaves only the other

@@ -49,5 +49,10 @@ func TestProductionGetsOnlyThePackagesOfStaging(t *testing.T) {
 		m.setPackages(m.Fresh, update("app", "1", "2"), update("lib", "3", "3"))
 		m.Ended(m.Say(scene.Ann, "os status @all").Run, runs.Succeeded)
 		m.refused(like, ", app 2 has been reverted")
+
+		// Staging now lacks what production has, and still isn't the next cluster.
+		if back := m.Engine().Promotion(t.Context(), m.Run(id)); back.Command != "" {
+			t.Errorf("production offers %s on @%s", back.Command, back.Next)
+		}
 	})
 }

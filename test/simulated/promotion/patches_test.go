@@ -151,6 +151,10 @@ func TestProductionGetsExactlyThePatchesOfStaging(t *testing.T) {
 						t.Errorf("the run ends with a warning: %s", r.Verdict.Summary)
 					}
 					m.has("one two")
+					m.Sleep(time.Minute)
+					if _, back := m.Offering(scene.Ann, "Do the same on…", "run "+id); back {
+						t.Error("production offers to do the same on staging")
+					}
 				})
 			})
 		}
