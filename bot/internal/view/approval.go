@@ -140,11 +140,16 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 // addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
 func addRiskAndExtent(card *card, plan model.Plan) {
 	extent := extentLines(card, plan)
-	lines := [][]span{{card.bold(impact.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}}
+	risk := []span{card.bold(impact.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}
+	card.lines(append([][]span{risk}, changeLines(card, extent)...)...)
+}
+
+// changeLines returns the list of changes that follows the first line of a plan's extent. For packages, that list has the CVEs.
+func changeLines(card *card, extent []string) (lines [][]span) {
 	for _, change := range extent[1:] {
 		lines = append(lines, []span{card.text(change)})
 	}
-	card.lines(lines...)
+	return lines
 }
 
 // planFits reports whether the message of a request has room for everything that an approval covers.

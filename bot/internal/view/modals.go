@@ -1,10 +1,13 @@
 package view
 
 import (
+	"strings"
+
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
 	"alsbot/internal/grammar"
+	"alsbot/internal/planning/impact"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -63,6 +66,7 @@ func addPreviewedPlan(card *card, r runs.Run) bool {
 		return false
 	}
 	card.line(card.bold(impactText(r)))
+	card.lines(changeLines(card, strings.Split(impact.Extent(*r.Plan), "\n"))...)
 	addElsewhere(card)
 	addImpact(card, *r.Plan)
 	addPlan(card, *r.Plan, planRoom-addWarnings(card, *r.Plan))
