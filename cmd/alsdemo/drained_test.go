@@ -54,7 +54,10 @@ func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
 	f.say("/als acknowledge " + regexp.MustCompile(`retry (\w{10})`).FindStringSubmatch(failure)[1])
 	f.newestWith("is acknowledged", "acknowledged")
 	f.say("/als status")
-	f.newestWith("NEXT", "status unhealthy")
+	status := f.newestWith("NEXT", "status unhealthy")
+	if !strings.Contains(status, "nginx failed on web2") || strings.Contains(status, "fails the check") {
+		t.Errorf("status doesn't say once that nginx has failed:\n%s", status)
+	}
 
 	f.control("Repair web2")
 	for _, screen := range [][2]string{{"hosts", "ROLES"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "2 of 3 hosts"}} {

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
@@ -61,6 +62,8 @@ type hostState struct {
 	failed string     // the first check of roll.healthy that has failed, or ""
 	cause  string
 	fix    model.Advice
+	// failsOtherwise is true if a failed check is about something other than the host's failed services.
+	failsOtherwise bool
 	glance
 }
 
@@ -87,6 +90,7 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 			state = "failed"
 			h.failed = cmp.Or(h.failed, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
+			h.failsOtherwise = h.failsOtherwise || !asksForService(check, host, h.failures.Subjects)
 		}
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
@@ -94,6 +98,24 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 		h.rows = [][]string{{host, checkContact, model.CheckPassed}}
 	}
 	return h
+}
+
+// asksForService reports whether a check only asks systemd about one of some services of a host.
+func asksForService(check model.Step, host string, services []string) bool {
+	isOne := func(word string) bool { return slices.Contains(services, baseline.Short(word)) }
+	return check.Node == host && slices.Contains(check.Argv, "systemctl") && slices.ContainsFunc(check.Argv, isOne)
+}
+
+// failedServicesSayAll reports whether the sentences about failed services already say all that is wrong with some hosts.
+func failedServicesSayAll(bad []hostState, items openitem.List) bool {
+	statements := items.Statements()
+	var said []string
+	for _, s := range statements[:min(len(statements), maxItemSentences)] {
+		if s.Kind == machine.FailedService {
+			said = append(said, s.Nodes...)
+		}
+	}
+	return !slices.ContainsFunc(bad, func(h hostState) bool { return h.silent || h.failsOtherwise || !slices.Contains(said, h.name) })
 }
 
 // bad reports whether the host is unreachable or fails a check.
@@ -142,6 +164,9 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	}
 	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
 	v.Summary += " " + cause
+	if failedServicesSayAll(bad, items) { // The table still has the failed checks.
+		v.Summary = ""
+	}
 	unit := "UNIT"
 	if failed := bad[0].failures.Subjects; len(failed) > 0 {
 		unit = failed[0]
