@@ -4,6 +4,7 @@ package main
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -24,6 +25,19 @@ func (f film) has(screen string, texts ...string) {
 			f.t.Errorf("%q is missing in:\n%s", text, screen)
 		}
 	}
+}
+
+// fitsOneScreen returns the newest message that contains a text, and checks that a phone shows it without scrolling.
+func (f film) fitsOneScreen(text, picture string) string {
+	f.t.Helper()
+	screen := f.newestWith(text, picture)
+	height := f.read("String([...document.querySelectorAll('article')].findLast((a) => a.innerText.includes(" + quote(text) +
+		")).offsetHeight)")
+	f.t.Logf("%s: %s px", picture, height)
+	if px, _ := strconv.Atoi(height); px == 0 || px > 700 {
+		f.t.Errorf("%s takes %s px", picture, height)
+	}
+	return screen
 }
 
 // A visitor with a phone first sees the choice of a path, and afterwards only the hints and controls of the chosen path.
@@ -69,7 +83,10 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.message("@all", "took ") // The answer grows until all clusters have answered.
 	f.has(f.newestWith("is waiting on web1", "cve before"), "CVE-2026-1234", "waiting on web1, web2 and web3", "waiting on stage1")
 	f.say("/als os status @web")
-	f.has(f.newestWith("3 security updates", "os status"), "rsync", "16 days")
+	f.has(f.fitsOneScreen("3 security updates", "os status"), "glibc", "rsync", "16 days")
+	f.say("/als os status @all")
+	f.message("os status @all", "took ")
+	f.has(f.fitsOneScreen("os status @all", "os status of a group"), "@web-staging", "@prod-us", "glibc")
 	f.say("/als daily @web")
 	f.has(f.newestWith("openssl has waited 16 days on", "daily"), "daily @web", "14 days")
 
@@ -81,12 +98,15 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.press("Next")
 	f.sees("Request approval")
 	f.snap("promotion form")
+	f.has(f.read("document.querySelector('dialog[open]').innerText"), "CVE-2026-1234")
 	f.press("Request approval")
 	f.become(scene.Bob, inApprove)
 	f.has(f.newestWith("Reject", "promotion request"), "--like", "Already on @web-staging", "CVE-2026-1234")
 	f.approve("on @web?")
 	f.become(scene.Bob, inWebStaging)
-	f.newestWith("Rebooted web1, web2 and web3", "result")
+	if result := f.newestWith("Rebooted web1, web2 and web3", "result"); strings.Contains(result, "Do the same on…") {
+		t.Errorf("production leads back to staging:\n%s", result)
+	}
 
 	f.say("/als os status CVE-2026-1234 @all")
 	f.message("@all", "took ")

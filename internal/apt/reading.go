@@ -40,7 +40,7 @@ type Update struct {
 type Installed struct {
 	Version string
 	State   string // "installed", unless dpkg hasn't finished with the package
-	Source  string // Source is set only on a node that has old code, or needs a reboot.
+	Source  string // Source is set only on a node that has old code or needs a reboot, or if the reading was asked for that source.
 }
 
 // Reading is what one of the scripts has printed on a node. Each script fills only some fields.

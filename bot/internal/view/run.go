@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slack-go/slack"
@@ -229,6 +230,13 @@ func addOutcome(card *card, r runs.Run) {
 	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
 	if r.Effect != model.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
 		card.folded(wordDetails, func() { card.pre(report, maxReport) })
+		return
+	}
+	// The lists below the table of `os status` grow with the updates, and the summary has their most urgent facts.
+	if r.Effect == model.Read && r.Verdict != nil && r.Verdict.Data.OS != nil && len(r.Request.Args) == 0 {
+		table, lists, _ := strings.Cut(report, "\n\n")
+		card.pre(table, maxReport)
+		card.folded(wordDetails, func() { card.pre(lists, maxReport) })
 		return
 	}
 	card.report(report, rows)

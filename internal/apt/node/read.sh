@@ -2,7 +2,7 @@
 #   state      only the state of dpkg, and whether a reboot is needed
 #   inventory  as state, with the installed versions of all packages
 #   list       also the updates, and the installed versions of the packages that follow
-#   proof      as list, with the installed versions of all packages
+#   proof      as list, with the installed versions of all packages. The names that follow may be those of source packages
 #   security   as list, and what apt would install for the security updates, and for the NAME=VERSION that follow
 #   all, named as list, and what apt would install for all updates, or for those of the packages that follow
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
@@ -34,9 +34,10 @@ describe_node() {
   holder=$(lock_holder)
   list_packages
   if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem $left; fi
-  # The source of an installed package matters only if some code doesn't run yet.
+  # The source of an installed package matters only if some code doesn't run yet, or if that source is named.
   printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " -v waits="${replaced:+yes}${reboot%% *}" '
-    mode == "proof" || mode == "inventory" || index(named, " " $1 " ") { print "apt:have", $1, $2, $3, $4 (waits ~ /yes/ ? " " $5 : "") }'
+    { matters = waits ~ /yes/ || index(named, " " ($5 ~ /^linux-(signed|meta)/ ? "linux" : $5) " ") }
+    mode == "proof" || mode == "inventory" || index(named, " " $1 " ") { print "apt:have", $1, $2, $3, $4 (matters ? " " $5 : "") }'
   report_stale_sources
   report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then

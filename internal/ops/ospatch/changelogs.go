@@ -196,7 +196,7 @@ func fixesClause(c model.Cluster, nodes []node) string {
 		}
 	}
 	var clauses []string
-	if all.CVEs = changelog.Union(lists...); len(all.CVEs) > 0 {
+	if all.CVEs = changelog.Union(lists...); len(all.CVEs) > 0 && !c.InList {
 		clauses = append(clauses, "The changelogs name "+all.Listed(0))
 	}
 	if days := oldest.Days(c.PlannedAt()); oldest.Source != "" && days > 0 {

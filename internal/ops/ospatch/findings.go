@@ -83,6 +83,24 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 }
 
+// notInstalled says that no node has a package. People may have taken the name from `os status`, which shows source packages.
+func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (clause string, fix model.Advice) {
+	var packages []string
+	for _, n := range nodes {
+		for _, u := range n.updatesOf(name) {
+			packages = append(packages, u.Name)
+		}
+	}
+	if len(packages) == 0 {
+		return name + " isn't installed on " + prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
+			model.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status"))
+	}
+	meant := r
+	meant.Cluster = c.Name
+	meant.Args = prose.Unique(slices.Concat(slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return arg == name }), packages))
+	return name + " is a source package", model.Offer("To update its packages, type %s.", model.Typed(model.Command(meant)))
+}
+
 // checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
 func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, name := range r.Args {
@@ -91,9 +109,8 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 		}
 		// A node whose installed packages weren't read may have the package.
 		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
-			p.Findings.Stop(name+" isn't installed on "+prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
-				model.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status")).
-					NeedingOtherWords())
+			clause, fix := notInstalled(r, c, nodes, name)
+			p.Findings.Stop(clause, fix.NeedingOtherWords())
 			continue
 		}
 		canUpdate := func(n node) bool {

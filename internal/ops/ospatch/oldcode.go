@@ -212,8 +212,7 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 		}
 	}
 	if len(names) > 0 {
-		clause := "Old code still runs in " + series(names) + " on " +
-			prose.NameOrCount(namesOf(nodes, runsOldCode), "node")
+		clause := "Old code still runs in " + series(names) + onNodes(c, namesOf(nodes, runsOldCode))
 		if reasons = prose.Unique(reasons); len(reasons) == 1 && reasons[0] != "" {
 			clause += ": " + reasons[0]
 		}

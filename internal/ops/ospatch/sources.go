@@ -57,14 +57,14 @@ func unsortedArchives(nodes ...node) (archives []string) {
 
 // unsortedClause names the updates that may or may not be security updates; "" if there are none.
 func unsortedClause(nodes []node) string {
-	names, on := updateNames(nodes, isUnsorted)
-	if len(names) == 0 {
+	_, on := updateNames(nodes, isUnsorted)
+	if len(on) == 0 {
 		return ""
 	}
 	archives := unsortedArchives(nodes...)
 	return "The " + agree(archives, "archive ", "archives ") + prose.UpToThree(archives) + agree(archives, " has", " have") +
 		" no security suite, so alsbot can't tell whether " + prose.NameOrCount(on, "node") + agree(on, " lacks", " lack") +
-		" a security fix in " + prose.UpToThree(names)
+		" a security fix in " + prose.UpToThree(updateSources(nodes, isUnsorted))
 }
 
 // failedSourceClause names the first source that a node couldn't refresh, with all nodes on which it has failed; "" if none has.

@@ -25,7 +25,7 @@ var Status = model.Operation{
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Example: "os status @prod",
 	Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true,
-		Help: "show the versions and CVEs of this package; with an ID such as CVE-2026-1234, show where its fix runs"}},
+		Help: "show the versions and CVEs of this package or source package; with an ID such as CVE-2026-1234, show where its fix runs"}},
 	Flags:      model.NodeFlag(nodeHelp),
 	Changelogs: changelogNeeds,
 	Plan:       planStatus,
@@ -38,7 +38,11 @@ func planStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, 
 		return model.NewReadPlan(r), err
 	}
 	searches, err := searchSteps(r, c, names)
-	return model.NewReadPlan(r, append(readsOf(c, stepRead, names, apt.Proof), searches...)...), err
+	var packages []string
+	if _, asksForCVE := changelog.ParseCVE(r.Arg(0)); !asksForCVE {
+		packages = r.Args
+	}
+	return model.NewReadPlan(r, append(readsOf(c, stepRead, names, apt.Proof, packages...), searches...)...), err
 }
 
 func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
@@ -156,7 +160,19 @@ func endedClause(c model.Cluster, nodes []node) string {
 	if len(all) > len(same) {
 		release = "The release"
 	}
-	return release + " on " + prose.NameOrCount(all, "node") + " is no longer supported, and gets no new security updates"
+	clause := release + onNodes(c, all) + " is no longer supported"
+	if c.InList {
+		return clause
+	}
+	return clause + ", and gets no new security updates"
+}
+
+// onNodes says on which nodes something is true. In a list of clusters, it returns "" for all nodes, because the row names the cluster.
+func onNodes(c model.Cluster, names []string) string {
+	if c.InList && len(names) == len(c.Nodes) {
+		return ""
+	}
+	return " on " + prose.NameOrCount(names, "node")
 }
 
 // updateNames returns the packages of the updates that meet a condition, and the nodes that have one. Unknown nodes don't count.
@@ -172,27 +188,30 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []stri
 	return prose.Unique(packages), prose.Unique(on)
 }
 
-// waiting says in sentences what is waiting on the nodes that could be read, and what to do first.
+func isHeldFix(u apt.Update) bool { return u.Security && u.Held != "" }
+
+// waiting says in sentences what is waiting on the nodes that could be read, and what to do first. In a list of clusters, it leaves
+// out what is less urgent than the security updates.
 func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, next model.Advice) {
 	security, on := updateNames(nodes, isInstallableFix)
-	held, _ := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held != "" })
+	held, _ := updateNames(nodes, isHeldFix)
 	other, _ := updateNames(nodes, isOther)
 	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !inDoubt(n) && !n.Release.Ended(c.PlannedAt()) })
 	switch {
 	case len(security) > 0:
-		found = append(found, prose.CountIs(len(security), "security update")+" waiting on "+prose.NameOrCount(on, "node")+": "+
-			prose.UpToThree(security))
+		found = append(found, prose.CountIs(len(security), "security update")+" waiting"+onNodes(c, on)+", for "+
+			series(updateSources(nodes, isInstallableFix)))
 		next = model.Offer("To install, type %s.", command(r, c, "os", "patch"))
 	case len(held) == 0 && len(fine) > 0:
 		found = append(found, "No security updates are waiting on "+prose.NameOrCount(fine, "node"))
 	}
 	if len(held) > 0 {
-		found = append(found, prose.CountIs(len(held), "security update")+" held back: "+prose.UpToThree(held))
+		found = append(found, prose.CountIs(len(held), "security update")+" held back, for "+series(updateSources(nodes, isHeldFix)))
 	}
 	if clause := fixesClause(c, nodes); clause != "" {
 		found = append(found, clause)
 	}
-	if len(other) > 0 {
+	if len(other) > 0 && (!c.InList || len(security) == 0) {
 		found = append(found, prose.CountIs(len(other), "other update")+" waiting")
 	}
 	if clause := unreadClause(c, nodes); clause != "" {
@@ -276,7 +295,7 @@ func rebootList(nodes []node) string {
 	for _, n := range nodes {
 		switch {
 		case n.RebootFor != "":
-			reasons.add("needed for "+n.RebootFor, n.name())
+			reasons.add("needed for "+n.rebootSources(), n.name())
 		case n.Reboot == model.RebootUnknown && n.OldCode.Unknown != "":
 			reasons.add("unknown: "+n.OldCode.Unknown, n.name())
 		// The node was read, and couldn't tell. A node that wasn't read has its own explanation.
@@ -304,15 +323,21 @@ func unknownList(nodes []node) string {
 // packageStatus says which version of one package each node has, and which update is waiting for it.
 func packageStatus(r model.Request, c model.Cluster, nodes []node, name string) (found []string, rows [][]string, next model.Advice) {
 	var states groups
+	var installable []string
 	for _, n := range nodes {
-		state := packageState(n, n.NameOf(name))
+		state := packageState(n, n.packageFor(name))
 		rows = append(rows, []string{n.name(), state})
 		if !isUnknown(n) {
 			states.add(state, n.name())
 		}
-		if u, ok := n.Update(n.NameOf(name)); ok && u.Held == "" {
-			next = model.Offer("To install, type %s.", command(r, c, "os", "patch", name))
+		for _, u := range n.updatesOf(name) {
+			if u.Held == "" {
+				installable = append(installable, u.Name)
+			}
 		}
+	}
+	if len(installable) > 0 {
+		next = model.Offer("To install, type %s.", command(r, c, append([]string{"os", "patch"}, prose.Unique(installable)...)...))
 	}
 	for _, state := range states.texts[:min(len(states.texts), model.MaxProblems)] {
 		found = append(found, name+" on "+prose.NameOrCount(states.nodes[state], "node")+": "+state)

@@ -80,8 +80,8 @@ func (l *updateList) show(c model.Cluster, heading string, all int) string {
 	l.below = map[string][]string{}
 	for text, d := range l.details {
 		var lines []string
-		if !slices.Equal(d.packages, []string{d.source}) {
-			lines = append(lines, prose.JoinAll(d.packages))
+		if len(d.packages) > 1 { // The table counts each of them.
+			lines = append(lines, prose.Count(len(d.packages), "package"))
 		}
 		if d.clock.Source != "" {
 			lines = append(lines, d.clock.Waited(c.PlannedAt()))
@@ -99,13 +99,16 @@ func packageFixes(c model.Cluster, nodes []node, name string) string {
 	const idsInALine = 2 // Two IDs fit on a phone.
 	var updates updateList
 	for _, n := range nodes {
-		if u, waits := n.Update(n.NameOf(name)); waits {
+		for _, u := range n.updatesOf(name) {
 			updates.addUpdate(c, n, u, "")
 		}
 	}
 	updates.below = map[string][]string{}
 	for text, d := range updates.details {
 		var lines []string
+		if !slices.Equal(d.packages, []string{d.source}) { // apt, `os patch` and os.exclude take only these names.
+			lines = append(lines, "as "+prose.JoinAll(d.packages))
+		}
 		if d.clock.Source != "" {
 			lines = append(lines, d.clock.Waited(c.PlannedAt()))
 		}

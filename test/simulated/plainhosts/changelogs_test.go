@@ -239,3 +239,24 @@ func TestAnALSPatchHasWaitedSinceAlsbotFirstSawIt(t *testing.T) {
 			matches(t, daily(), `@prod: \S+ has waited 3 days, the limit is 2 days`)
 		})
 }
+
+func TestOSStatusCallsAPackageByItsSource(t *testing.T) {
+	sweep.Slow(t)
+	bubble.Test(t, onlyHosts(noApproval), func(t *testing.T, b *bubble.Bubble) {
+		offer(t, b, node.Package{Name: "libc6", Source: "glibc", Installed: "1", Candidate: "2", Security: true, Reboot: true},
+			node.Package{Name: "libssl3", Source: "openssl", Installed: "1", Candidate: "2", Security: true},
+			node.Package{Name: "openssl", Installed: "1", Candidate: "2", Security: true})
+		all := ends(t, b, "os status", runs.Succeeded, "3 security updates are waiting on web1, web2 and web3, for glibc and openssl").Verdict
+		lacks(t, all.Summary+all.Report, "libc6")
+		lacks(t, all.Summary+all.Report, "libssl3")
+		one := ends(t, b, "os status openssl", runs.Succeeded, "openssl on web1, web2 and web3: 1, security update 2 is waiting")
+		matches(t, one.Verdict.Next.Text, "os patch libssl3 openssl @web")
+		ends(t, b, "os status glibc", runs.Succeeded, "glibc on web1, web2 and web3: 1, security update 2 is waiting")
+		matches(t, ends(t, b, "os patch glibc", runs.Failed, "glibc is a source package").Next.Text, "os patch libc6 @web")
+
+		ends(t, b, "os patch --no-reboot --node web1", runs.Succeeded, "Installed")
+		matches(t, ends(t, b, "os status --node web1", runs.Succeeded, "web1 needs a reboot").Verdict.Report, "needed for glibc")
+		ends(t, b, "os reboot --node web1", runs.Succeeded, "web1")
+		ends(t, b, "os status glibc --node web1", runs.Succeeded, "glibc on web1: 2, no update is waiting")
+	})
+}
