@@ -41,7 +41,7 @@ const (
 	keyBlobs    = "blobs/"    // The output is at blobs/NAME/OFFSET.
 )
 
-// patience is how long a caller waits for etcd at most.
+// patience is how long one request to etcd may take.
 const patience = 2 * time.Second
 
 func dial(cfg Config) (*clientv3.Client, error) {
@@ -87,9 +87,14 @@ type keys struct {
 	client *clientv3.Client
 }
 
-// get reads keys. Its error says what to do.
+// get reads keys. Its error says what to do. A frozen member keeps its connection and never answers, so a read that times out is
+// repeated, once for each further endpoint. The client sends its requests to the members in turn.
 func (k *keys) get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) { return k.client.Get(ctx, key, opts...) })
+	read := func(ctx context.Context) (*clientv3.GetResponse, error) { return k.client.Get(ctx, key, opts...) }
+	resp, err := within(ctx, read)
+	for tries := 1; tries < len(k.cfg.Endpoints) && errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil; tries++ {
+		resp, err = within(ctx, read)
+	}
 	if err != nil {
 		return nil, explain(err)
 	}
@@ -105,7 +110,7 @@ func (k *keys) value(ctx context.Context, key string) ([]byte, error) {
 	return resp.Kvs[0].Value, nil
 }
 
-// within runs fn with the time that a caller has at most.
+// within runs fn with the time that one request may take.
 func within[T any](ctx context.Context, fn func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"alsbot/store"
 	"alsbot/store/etcd"
 	"alsbot/store/etcdtest"
@@ -195,4 +197,37 @@ func TestForeignRecords(t *testing.T) {
 	if !errors.Is(err, etcd.ErrForeign) {
 		t.Errorf("joining the replicas of another alsbot: %v", err)
 	}
+}
+
+func TestOutputIsReadWhileAMemberIsFrozen(t *testing.T) {
+	c := etcdtest.Start(t, 3)
+	cfg := fresh(c)
+	cfg.Lease = time.Minute
+	st, _ := open(t, cfg)
+	if err := st.WriteBlob(t.Context(), "run-1", 0, []byte("output")); err != nil {
+		t.Fatal(err)
+	}
+	follower := slices.IndexFunc(c.Members, func(m *etcdtest.Member) bool { return !leads(t, m.URL) })
+	c.Members[follower].Signal(syscall.SIGSTOP)
+	defer c.Members[follower].Signal(syscall.SIGCONT)
+	for range c.Members { // One of these reads goes to the frozen member first.
+		if _, err := st.ReadBlob(t.Context(), "run-1", 0, make([]byte, len("output"))); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// leads reports whether the member at a URL is etcd's leader.
+func leads(t *testing.T, url string) bool {
+	t.Helper()
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{url}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	status, err := client.Status(t.Context(), url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return status.Leader == status.Header.MemberId
 }
