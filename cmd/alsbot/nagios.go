@@ -204,6 +204,10 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 		return finding{}
 	}
 	age := now.Sub(w.Backup.At)
+	old := age.Round(time.Minute).String()
+	if age < time.Minute {
+		old = "less than a minute"
+	}
 	where := w.Backup.Path
 	if w.IsHosts() {
 		where = w.Backup.Place()
@@ -212,7 +216,7 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 		where = "backup " + w.Backup.Run + ", of which only copies are left"
 	}
 	return finding{
-		text: fmt.Sprintf("the last verified backup of %s is %s old%s: %s", w.Name, age.Round(time.Minute), w.Backup.LeftOut(), where),
+		text: fmt.Sprintf("the last verified backup of %s is %s old%s: %s", w.Name, old, w.Backup.LeftOut(), where),
 		perf: fmt.Sprintf("age=%.0fs;%.0f;%.0f;0 size=%dB;;;0", age.Seconds(), w.Limit.Seconds(), 2*w.Limit.Seconds(), w.Backup.Size),
 	}
 }
