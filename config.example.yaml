@@ -412,6 +412,7 @@ notify:
     #   overdue                     the last backup is older than backup.max_age
     #   slack_away                  alsbot has had no contact with Slack for 5 minutes
     #   unreachable, roles_down     an automatic check (`watch`) raised this alert
+    #   daily                       a schedule with `command: daily` made the daily report
     # Default: [failed, lost, unconfirmed, missed, overdue, slack_away].
     on: []
     # The clusters or groups whose events this target receives. Default: all.

@@ -18,7 +18,9 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/jobs"
+	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
 // admin serves health and metrics over TCP, which reveal nothing about runs.
@@ -152,6 +154,12 @@ func (ad *admin) local() http.Handler {
 		// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
 		run.Origin.ResponseURL = ""
 		run.Approvers = approval.Approvers()
+		if err == nil && run.Request.Has(model.FlagBreakGlass) {
+			err = ad.app.store.View(r.Context(), func(tx store.Tx) (err error) {
+				run.Next, err = report.NextWithReview(tx, ad.app.cfg, run)
+				return err
+			})
+		}
 		ad.replyRun(r, w, withoutScriptsIfHuge(withWholeReport(run), r.URL.Query().Has("brief")), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {

@@ -118,9 +118,10 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {
-		a.chat = noSlack{store: st, ledger: a.ledger, log: log, clean: client.Clean}
+		a.chat = &noSlack{store: st, ledger: a.ledger, log: log, clean: client.Clean, logged: map[uint64]bool{}}
 	}
-	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.chat.Away})
+	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.chat.Away,
+		CleanLines: func(text string) string { return bot.Masked(text, cfg.Secrets()...) }})
 	m.Watch(cfg, st, a.chat.Ready, exec.Connections)
 	a.admin = newAdmin(a, m)
 	a.admin.reload = how.Reload

@@ -55,11 +55,11 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 		"⚠️ alsbot now runs on %s, where its config differs from that on %s: access, approvals or schedules may be different. If no one has changed the config, copy the right one to %s and run `alsbot reload` there.", host, before.Host, host))
 }
 
-// tellChannels posts a text once in every channel that belongs to a cluster.
+// tellChannels posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.
 func tellChannels(tx store.Tx, cfg *config.Config, text string) (err error) {
 	var told []string
 	for _, c := range cfg.Clusters {
-		if c.Channel != "" && !slices.Contains(told, c.Channel) {
+		if (c.Channel != "" || !cfg.HasSlack()) && !slices.Contains(told, c.Channel) {
 			told = append(told, c.Channel)
 			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name, Text: text}))
 		}

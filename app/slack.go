@@ -30,13 +30,14 @@ type noSlack struct {
 	ledger *runs.Ledger
 	log    *slog.Logger
 	clean  func(string) string
+	logged map[uint64]bool // logged has the alerts that are in the log, and that the store has not yet removed.
 }
 
-func (noSlack) Ready() error { return nil }
-func (noSlack) Posts() error { return nil }
-func (noSlack) Away() bool   { return false }
+func (*noSlack) Ready() error { return nil }
+func (*noSlack) Posts() error { return nil }
+func (*noSlack) Away() bool   { return false }
 
-func (n noSlack) RunWithoutListening(ctx context.Context) error { return n.Run(ctx) }
+func (n *noSlack) RunWithoutListening(ctx context.Context) error { return n.Run(ctx) }
 
 const (
 	discardAtOnce = 500
@@ -45,7 +46,7 @@ const (
 )
 
 // Run empties the outbox until ctx ends.
-func (n noSlack) Run(ctx context.Context) error {
+func (n *noSlack) Run(ctx context.Context) error {
 	n.log.Info(noSlackNote)
 	changed := n.ledger.OutboxChanged(ctx)
 	for {
@@ -64,10 +65,13 @@ func (n noSlack) Run(ctx context.Context) error {
 }
 
 // discard removes the first rows of the outbox. What would have been an alert in a channel goes into the log.
-func (n noSlack) discard(ctx context.Context) (empty bool, err error) {
+func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 	rows, err := n.ledger.Outbox(ctx, discardAtOnce)
 	if err != nil || len(rows) == 0 {
 		return true, err
+	}
+	for _, row := range rows { // The log comes first, so that a crash loses no alert.
+		n.logAlert(ctx, row)
 	}
 	err = n.store.Update(ctx, func(tx store.Tx) (err error) {
 		for _, row := range rows {
@@ -75,10 +79,22 @@ func (n noSlack) discard(ctx context.Context) (empty bool, err error) {
 		}
 		return err
 	})
-	for _, row := range rows {
-		if isAlert := row.Kind == runs.TellChannel || row.Kind == runs.TellAlarm; isAlert && err == nil {
-			n.log.Warn(n.clean(row.Text), "cluster", row.Cluster)
-		}
+	if err == nil {
+		clear(n.logged)
 	}
 	return false, err
+}
+
+// logAlert logs an alert as a warning, and its end as information.
+func (n *noSlack) logAlert(ctx context.Context, row runs.Outgoing) {
+	isAlert := row.Kind == runs.TellChannel || row.Kind == runs.TellAlarm || row.Kind == runs.TellFollowUp
+	if !isAlert || n.logged[row.Seq] {
+		return
+	}
+	level := slog.LevelWarn
+	if row.Solved {
+		level = slog.LevelInfo
+	}
+	n.log.Log(ctx, level, n.clean(row.Text), "cluster", row.Cluster)
+	n.logged[row.Seq] = true
 }

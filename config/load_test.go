@@ -388,7 +388,7 @@ func TestOneMistake(t *testing.T) {
 		{"notice state", "access:", "notices: [{channel: '*', mention: [fail]}]\naccess:", "notices[0].mention[0]: \"fail\" should be one of"},
 		{"notice channel", "access:", "notices: [{channel: ops}]\naccess:", "notices[0].channel"},
 		{"notice twice", "access:", "notices: [{channel: '*'}, {channel: '*'}]\naccess:", "notices[1].channel: \"*\" appears twice"},
-		{"notify event", "access:", "notify: [{name: a, url: 'https://a.example/x', on: [fail]}]\naccess:", `notify[0].on[0]: "fail" should be one of failed, lost, unconfirmed, missed, overdue, slack_away, unreachable, roles_down`},
+		{"notify event", "access:", "notify: [{name: a, url: 'https://a.example/x', on: [fail]}]\naccess:", `notify[0].on[0]: "fail" should be one of failed, lost, unconfirmed, missed, overdue, slack_away, unreachable, roles_down, daily`},
 		{"notify cluster", "access:", "notify: [{name: a, url: 'https://a.example/x', clusters: [prd]}]\naccess:", `notify[0].clusters[0]: "prd" isn't configured (did you mean prod?)`},
 		{"notify without url", "access:", "notify: [{name: a}]\naccess:", "notify[0].url: is required"},
 		{"notify unknown service", "access:", "notify: [{name: a, url: 'telegram://hush@telegram'}]\naccess:", "notify[0].url: should begin with https:// for a webhook"},

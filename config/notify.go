@@ -25,13 +25,15 @@ const (
 
 	OnUnreachable = "unreachable" // a cluster's core can't be reached
 	OnRolesDown   = "roles_down"  // roles of a cluster don't run
+
+	OnDaily = "daily" // a schedule has made the daily report
 )
 
 var (
 	defaultEvents = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
 	// watchEvents go only to targets that list them: most clusters have another monitor that already pages for these.
 	watchEvents = []string{OnUnreachable, OnRolesDown}
-	events      = slices.Concat(defaultEvents, watchEvents)
+	events      = slices.Concat(defaultEvents, watchEvents, []string{OnDaily})
 )
 
 // Notified returns the names of the targets that receive an event on a cluster. An empty cluster matches all clusters, and an empty
@@ -45,6 +47,14 @@ func (c *Config) Notified(event, cluster string) (names []string) {
 		}
 	}
 	return names
+}
+
+// reportsTo reports whether a schedule makes a daily report on one of a target's clusters.
+func (c *Config) reportsTo(n Notify) bool {
+	return slices.ContainsFunc(c.Schedules, func(s Schedule) bool {
+		covers := func(cluster string) bool { return c.ScheduleCovers(s, cluster) }
+		return s.Daily() && (len(n.Clusters) == 0 || slices.ContainsFunc(n.Clusters, covers))
+	})
 }
 
 // Pings reports whether a schedule has a monitor to ping.

@@ -55,3 +55,13 @@ func TestIsPublic(t *testing.T) {
 		}
 	}
 }
+
+func TestADailyReportNeedsASchedule(t *testing.T) {
+	const target = `notify: [{name: me, url: "https://a.example/x", on: [daily]}]` + "\n"
+	const schedule = `schedules: [{name: morning, cron: "0 8 * * *", command: daily, channel: C0OPS}]`
+	for more, warns := range map[string]bool{target: true, target + schedule: false} {
+		if all := strings.Join(load(t, minimal+more).Warnings, "\n"); strings.Contains(all, "me gets no daily report") != warns {
+			t.Errorf("with %s, the warnings are %s", more, all)
+		}
+	}
+}

@@ -98,6 +98,10 @@ func (c *Config) warn() {
 		if len(n.On) == 0 {
 			c.warnf("%s.on: is empty: %s gets no messages", at("notify", i), n.Name)
 		}
+		if slices.Contains(n.On, OnDaily) && !c.reportsTo(n) {
+			c.warnf("%s.on: %s gets no daily report, because no schedule makes one for its clusters: "+
+				`add {name: morning, cron: "0 8 * * *", command: daily} to schedules`, at("notify", i), n.Name)
+		}
 	}
 	if u, err := url.Parse(c.S3.Endpoint); err == nil && u.Scheme == "http" && !loopback(u.Hostname()) {
 		c.warnf("s3.endpoint: %s has no encryption: anyone on the network path can read archives that aren't encrypted", c.S3.Endpoint)

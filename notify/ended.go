@@ -23,6 +23,9 @@ func Ended(cfg *config.Config) runs.EndHook {
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) {
 			bad = pings.End(tx, cfg, r, n)
 		}
+		if !cfg.HasSlack() && !answered(r) {
+			bad = errors.Join(bad, tellLog(tx, r))
+		}
 		targets := cfg.Notified(string(r.State), r.Request.Cluster)
 		switch {
 		case answered(r):
@@ -32,6 +35,28 @@ func Ended(cfg *config.Config) runs.EndHook {
 		}
 		return errors.Join(bad, runs.Notify(tx, n, targets...))
 	}
+}
+
+// tellLog reports that a run has failed, or that its schedule works again. Without Slack, no message of the run says so, and the
+// alerts of the outbox go into the log.
+func tellLog(tx store.Tx, r *runs.Run) error {
+	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster}
+	switch {
+	case r.After != "": // A follow-up run has its own alert.
+		return nil
+	case r.State == runs.Failed, r.State == runs.Lost, r.State == runs.Unconfirmed:
+		row.Text = textOf(r)
+	case r.State == runs.Succeeded && r.Series != "":
+		row.Text = worksAgain(r)
+		row.Solved = true
+	default:
+		return nil
+	}
+	return runs.Tell(tx, row)
+}
+
+func worksAgain(r *runs.Run) string {
+	return fmt.Sprintf("Schedule %s works again: %s, run %s. Failures before: %d.", r.By.ID, r.Brief(), r.ID, r.Nth-1)
 }
 
 // failures holds when a target was last notified that a schedule fails.
@@ -53,7 +78,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 				continue
 			}
 			if r.Series != "" { // Without a series, the schedule's command has changed since the run began.
-				n.Text = fmt.Sprintf("Schedule %s works again: %s, run %s. Failures before: %d.", r.By.ID, r.Brief(), r.ID, r.Nth-1)
+				n.Text = worksAgain(r)
 				err = errors.Join(err, runs.Notify(tx, n, t.Name))
 			}
 			err = errors.Join(err, failures.Delete(tx, key))

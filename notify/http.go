@@ -30,11 +30,26 @@ type webhook struct {
 func newWebhook(to config.Secret) webhook { return webhook{newClient(&net.Dialer{}), to} }
 
 func (w webhook) send(ctx context.Context, n runs.Notification) error {
-	body, err := json.Marshal(map[string]string{"text": literal(n.Text)})
+	body, err := json.Marshal(map[string]string{"text": literal(forChat(n))})
 	if err != nil {
 		return fmt.Errorf("writing the message: %w", err)
 	}
 	return post(ctx, w.client, w.url.Reveal(), "application/json", string(body))
+}
+
+// forChat returns the text of a notification for a chat service. Of a report, that is the title and the first lines that fit.
+func forChat(n runs.Notification) string {
+	if n.Report == "" {
+		return n.Text
+	}
+	whole := n.Text + "\n\n" + strings.TrimSpace(strings.TrimPrefix(n.Report, n.Text))
+	letters := []rune(whole)
+	if len(letters) <= textMost {
+		return whole
+	}
+	const rest = "… For the whole report, run `alsbot daily` on the alsbot host."
+	fitting := string(letters[:textMost-len(rest)])
+	return fitting[:strings.LastIndexByte(fitting, '\n')+1] + rest
 }
 
 // Chat services read links and mentions in what they get. A node must not be able

@@ -154,11 +154,16 @@ func (m mailer) message(n runs.Notification) *mail.Msg {
 		msg.AddToMailAddress(&netmail.Address{Address: to})
 	}
 	subject, _, _ := strings.Cut(n.Text, ". ")
+	body := n.Text + "\r\n"
+	if n.Report != "" {
+		subject = n.Text
+		body = n.Report
+	}
 	msg.Subject("[alsbot] " + subject)
 	msg.SetDateWithValue(n.At)
 	target, _, _ := strings.Cut(n.To, ":")
 	msg.SetMessageIDWithValue(fmt.Sprintf("%x.%s@%s", n.Seq, target, m.domain()))
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
-	msg.SetBodyString(mail.TypeTextPlain, n.Text+"\r\n")
+	msg.SetBodyString(mail.TypeTextPlain, body)
 	return msg
 }

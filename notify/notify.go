@@ -31,6 +31,8 @@ type Options struct {
 	Log    *slog.Logger
 	Clean  func(string) string // Clean makes a text safe to show, on one line.
 	Away   func() bool         // Away reports whether Slack is unreachable.
+	// CleanLines is Clean for a report, whose lines it keeps. If it is nil, Clean takes its place.
+	CleanLines func(string) string
 }
 
 // timing has the waits that tests shorten.
@@ -52,6 +54,9 @@ const (
 
 // New returns a Notifier that has started nothing.
 func New(o Options) *Notifier {
+	if o.CleanLines == nil {
+		o.CleanLines = o.Clean
+	}
 	return &Notifier{Options: o, timing: timing{retryFirst: retryFirst, sendLimit: sendLimit, tellAfter: tellAfter}}
 }
 

@@ -18,12 +18,13 @@ import (
 	"alsbot/config"
 	"alsbot/notify"
 	"alsbot/runs"
+	"alsbot/sim/bubble"
 	"alsbot/sim/faraway"
 	"alsbot/store"
 )
 
 func TestMain(m *testing.M) {
-	store.CheckMain()
+	bubble.Main()
 	m.Run()
 }
 

@@ -44,13 +44,17 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	if was.More > 0 {
 		more = fmt.Sprintf(" Since %s, it has missed %d more.", clock(was.Told), was.More)
 	}
+	missed := strings.TrimSuffix(n.Text, ".")
+	if n.Report != "" { // The title may name clusters that the channel must not see.
+		missed = "the daily report"
+	}
 	text := fmt.Sprintf("⚠️ %s didn't get a message: %s.%s The message was: %s. To test `notify`, run `alsbot check --notify` on the alsbot host.",
-		nf.nameOf(n.To), why, more, strings.TrimSuffix(n.Text, "."))
+		nf.nameOf(n.To), why, more, missed)
 	isPing := n.Signal != ""
 	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}
-	return errors.Join(nf.tell(tx, n, text), outages.Put(tx, n.To, outage{Since: was.Since, Told: now}))
+	return errors.Join(nf.tell(tx, n, runs.Outgoing{Text: text}), outages.Put(tx, n.To, outage{Since: was.Since, Told: now}))
 }
 
 // tellReached tells the channel that a target gets messages again.
@@ -60,15 +64,16 @@ func (nf *Notifier) tellReached(tx store.Tx, n runs.Notification) error {
 		return err
 	}
 	if was.More > 0 || time.Since(was.Since) > briefly {
-		err = nf.tell(tx, n, "✅ "+nf.nameOf(n.To)+" gets messages again.")
+		err = nf.tell(tx, n, runs.Outgoing{Text: "✅ " + nf.nameOf(n.To) + " gets messages again.", Solved: true})
 	}
 	return errors.Join(err, outages.Delete(tx, n.To))
 }
 
 // tell says something in the channel that a notification is about: that of its cluster or
 // schedule, or else of the first cluster.
-func (nf *Notifier) tell(tx store.Tx, n runs.Notification, text string) error {
-	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: n.Cluster, Text: text}
+func (nf *Notifier) tell(tx store.Tx, n runs.Notification, row runs.Outgoing) error {
+	row.Kind = runs.TellChannel
+	row.Cluster = n.Cluster
 	for _, s := range nf.Config.Schedules {
 		if runs.PingOf(s.Name) == n.To {
 			row.Origin.Channel = s.Channel

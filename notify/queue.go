@@ -156,6 +156,10 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 // shown returns a notification as people get it.
 func (nf *Notifier) shown(n runs.Notification) runs.Notification {
 	n.Text = shorten(nf.Clean(n.Text))
+	if n.Report != "" { // A report has its own date.
+		n.Report = nf.CleanLines(n.Report)
+		return n
+	}
 	isPing := n.Signal != ""
 	if !isPing {
 		n.Text += runs.AsOf(n.At)

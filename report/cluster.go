@@ -60,6 +60,8 @@ type Cluster struct {
 	// Unfinished has the open items of the cluster as a whole, each as the run that began a change and didn't succeed.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
+	// SelfReview is true if the requesters of those runs may review them, because the config has no Slack.
+	SelfReview bool `json:"self_review,omitempty"`
 
 	Contact  Contact   `json:"contact,omitzero"`
 	Mode     *Reading  `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
@@ -178,6 +180,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
 		if _, kept, _ := runs.Get(tx, r.ID); kept { // Nobody can review a run that retention has removed.
 			c.Unreviewed = append(c.Unreviewed, r)
+			c.SelfReview = !cfg.HasSlack()
 		}
 		return true
 	})

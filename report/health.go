@@ -297,8 +297,12 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		down.brief = n.Brief
 	}
 	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
+	review := "An approver should read it"
+	if c.SelfReview {
+		review = "Read it"
+	}
 	for _, r := range c.Unreviewed {
-		list.add(other, "run "+r.ID, "%s started `%s` alone. An approver should read it, then type `acknowledge %s`", r.By, r.Text, r.ID)
+		list.add(other, "run "+r.ID, "%s started `%s` alone. %s, then type `acknowledge %s`", r.By, r.Text, review, r.ID)
 	}
 	if len(c.Freezes) > 0 {
 		list.add(Frozen, "", "%s", c.Freezes[0])

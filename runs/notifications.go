@@ -16,6 +16,7 @@ type Notification struct {
 	Run     string    `json:"run,omitempty"`
 	Cluster string    `json:"cluster,omitempty"`
 	Text    string    `json:"text"`
+	Report  string    `json:"report,omitempty"` // Report is a text of many lines, such as the daily report. Text is its title then.
 	At      time.Time `json:"at"`
 }
 

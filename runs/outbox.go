@@ -41,6 +41,8 @@ type Outgoing struct {
 	Origin  Origin    `json:"origin,omitzero"`
 	Text    string    `json:"text,omitempty"`
 	At      time.Time `json:"at"`
+	// Solved is true if Text says that a problem is over.
+	Solved bool `json:"solved,omitempty"`
 }
 
 var outbox = store.Bucket[Outgoing]{Name: "outbox"} // The key is the sequence number.

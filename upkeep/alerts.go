@@ -154,7 +154,7 @@ func (a *alerter) noteContact(contact report.Contact) error {
 	case !a.Missed && open:
 		lasted := a.now.Sub(a.Unreachable)
 		a.Unreachable = time.Time{}
-		return a.tell(config.OnUnreachable, "✅", fmt.Sprintf("@%s is reachable again after %s.", name, prose.Duration(lasted)))
+		return a.tell(config.OnUnreachable, solvedIcon, fmt.Sprintf("@%s is reachable again after %s.", name, prose.Duration(lasted)))
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func (a *alerter) tellRecovery(check rolesCheck) error {
 	items := openitem.List{Cluster: a.cluster.Name, Hosts: check.hosts, Items: check.verdict.Data.OpenItems}
 	items = items.Where(machine.Shown.IsUnwell)
 	if !items.HasProblem() {
-		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster, check))
+		return a.tell(config.OnRolesDown, solvedIcon, recovered(a.cluster, check))
 	}
 	worst := items.Statements()[0]
 	return a.tell(config.OnRolesDown, "⚠️", fmt.Sprintf("@%s passes its checks again, but %s. %s", a.cluster.Name, worst.Text, worst.Advice))
@@ -240,8 +240,11 @@ func recovered(c config.Cluster, check rolesCheck) string {
 	return text
 }
 
+// solvedIcon marks the end of an alert.
+const solvedIcon = "✅"
+
 // tell posts a text in the cluster's channel, and sends it to the notify targets that list the event.
 func (a *alerter) tell(event, icon, text string) error {
-	return errors.Join(tellChannel(a.tx, a.cluster, icon+" "+text),
+	return errors.Join(tellChannel(a.tx, a.cfg, a.cluster, runs.Outgoing{Text: icon + " " + text, Solved: icon == solvedIcon}),
 		runs.Notify(a.tx, runs.Notification{Cluster: a.cluster.Name, Text: text}, a.cfg.Notified(event, a.cluster.Name)...))
 }

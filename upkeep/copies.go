@@ -180,7 +180,8 @@ func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []
 	}
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		return errors.Join(runs.RecordBackupReadings(tx, c.Name, news, now),
-			tellChannel(tx, c, fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)))
+			tellChannel(tx, u.cfg, c, runs.Outgoing{
+				Text: fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)}))
 	})
 }
 

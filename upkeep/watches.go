@@ -107,18 +107,21 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 
 // tellOf posts a concern or its end in the cluster's channel. An overdue backup is also sent to the notify targets.
 func (u *Upkeep) tellOf(tx store.Tx, c config.Cluster, about report.Concern, icon, text string) error {
-	err := tellChannel(tx, c, icon+text)
+	err := tellChannel(tx, u.cfg, c, runs.Outgoing{Text: icon + text, Solved: about.Text == ""})
 	if about.Kind == report.Backup {
 		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: c.Name, Text: text}, u.cfg.Notified(config.OnOverdue, c.Name)...))
 	}
 	return err
 }
 
-func tellChannel(tx store.Tx, c config.Cluster, text string) error {
-	if c.Channel == "" {
+// tellChannel posts a message in a cluster's channel, if the cluster has one. Without Slack, the message goes into the log.
+func tellChannel(tx store.Tx, cfg *config.Config, c config.Cluster, row runs.Outgoing) error {
+	if c.Channel == "" && cfg.HasSlack() {
 		return nil
 	}
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name, Text: text})
+	row.Kind = runs.TellChannel
+	row.Cluster = c.Name
+	return runs.Tell(tx, row)
 }
 
 // lately reports whether told is less than a day ago. A time in the future comes from a wrong clock, and doesn't count.
@@ -126,10 +129,12 @@ func lately(told, now time.Time) bool {
 	return !told.After(now.Add(time.Minute)) && now.Sub(told) < sayAgain
 }
 
-// inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count.
+// inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count, nor does a report that
+// nobody gets.
 func (u *Upkeep) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
+	delivered := u.cfg.HasSlack() || len(u.cfg.Notified(config.OnDaily, cluster)) > 0
 	for _, s := range u.cfg.Schedules {
-		if s.Daily() && u.cfg.HasSlack() && u.cfg.ScheduleCovers(s, cluster) {
+		if s.Daily() && delivered && u.cfg.ScheduleCovers(s, cluster) {
 			known, _, bad := runs.Schedules.Get(tx, s.Name)
 			reported = reported || known.Paused == nil
 			err = errors.Join(err, bad)

@@ -196,7 +196,11 @@ func (b *Bubble) start() error {
 	if err != nil {
 		return err
 	}
-	log := slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	level := slog.LevelWarn
+	if !cfg.HasSlack() {
+		level = slog.LevelInfo
+	}
+	log := slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{Level: level}))
 	a, err := app.New(cfg, log, app.Start{InProcess: &app.InProcess{Nodes: b.toNodes, Slack: b.toSlack}})
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"alsbot/config"
@@ -21,7 +22,12 @@ type Config struct {
 	More    string // YAML: more top-level keys, such as `approval: {quorum: 2}`
 	// Clusters, if set, returns the YAML of all entries under `clusters`. It takes the place of Name, Cluster and Backup.
 	Clusters func(*Bubble) string
+	// WithoutSlack leaves out all keys that need Slack. People then use Bubble.Do, and the log has the level info.
+	WithoutSlack bool
 }
+
+// slackKeys matches the lines of a config that need Slack.
+var slackKeys = regexp.MustCompile(`(?m)^(slack|access|    channel|    approvals):.*\n`)
 
 // load writes the config's file, and reads it as `alsbot serve` does.
 func (b *Bubble) load(c Config) (*config.Config, error) {
@@ -65,6 +71,9 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 }
 
 func (b *Bubble) loadText(text string) (*config.Config, error) {
+	if b.config.WithoutSlack {
+		text = slackKeys.ReplaceAllString(text, "")
+	}
 	path := filepath.Join(b.dir, "config.yaml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the config: %w", err)

@@ -52,6 +52,13 @@ const schedules = `
 # Commands that run by themselves, without approval. The times are in UTC.
 # schedules:
 #   - {name: %s, cluster: %s, cron: "30 6 * * *", command: %s}
+#   - {name: morning, cron: "0 8 * * *", command: daily}
+
+# Alerts go into the log. This target also gets some of them by mail, and the daily report: see docs/notices.md.
+# notify:
+#   - name: me
+#     url: "smtp://localhost:25/?from=alsbot@example.com&to=me@example.com"
+#     on: [daily, failed, lost, unconfirmed, missed, overdue, unreachable, roles_down]
 `
 
 // Text returns the config.

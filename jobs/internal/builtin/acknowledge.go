@@ -48,7 +48,14 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	var ans reply.Answer
 	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = acknowledgeRun(tx, r, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
-		return err
+		if err != nil || c.Config.HasSlack() {
+			return err
+		}
+		// Without Slack, whoever accepts the outcome of a break-glass run has also reviewed it.
+		if _, unreviewed, err := report.Unreviewed.Get(tx, reviewKey(*r)); err != nil || !unreviewed {
+			return err
+		}
+		return c.recordReview(tx, *r)
 	})
 	if err == nil {
 		for _, id := range append(c.Queues.List(ctx, runs.QueueOf(r.Request)), r.ID) {
@@ -150,8 +157,9 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 	return ""
 }
 
-// review records that an approver has reviewed a break-glass run of somebody else. ok is false if the call means something else:
-// the run needs no review, or has an outcome to acknowledge.
+// review records that an approver has reviewed a break-glass run of somebody else. Without Slack nobody is an approver, so any
+// operator may review it, also its requester. ok is false if the call means something else: the run needs no review, or has an
+// outcome to acknowledge.
 func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
 	r, _, err := c.namedRun(ctx)
 	awaitsAcknowledgement := r.State == runs.Lost && r.Settled == nil
@@ -165,19 +173,43 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 	if no != nil && r.Unfinished() { // A person who may not review the run may still acknowledge its partial change.
 		return ans, false, nil
 	}
-	key := r.Request.Cluster + "/" + r.ID
+	text := fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name())
+	if !c.Config.HasSlack() {
+		if r.Unfinished() {
+			return ans, false, nil
+		}
+		no = c.Rights.RequireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
+		text = fmt.Sprintf("Run %s is acknowledged. The audit log says that no approver has reviewed it.", r.ID)
+	}
 	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, _ *runs.Run) (err error) {
-		_, ok, err = report.Unreviewed.Get(tx, key)
+		_, ok, err = report.Unreviewed.Get(tx, reviewKey(r))
 		if !ok || err != nil {
 			return cmp.Or(err, runs.ErrUnchanged)
 		}
 		if no != nil {
 			return no
 		}
-		return errors.Join(report.Unreviewed.Delete(tx, key), runs.Record(tx, c.By, "reviewed", r.ID, c.req.Reason))
+		return c.recordReview(tx, r)
 	})
-	return reply.Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()),
-		Public: true}, ok, err
+	return reply.Answer{Text: text, Public: true}, ok, err
+}
+
+func reviewKey(r runs.Run) string { return r.Request.Cluster + "/" + r.ID }
+
+// recordReview ends a break-glass run's need of a review. The audit entry says so if the reviewer is no approver.
+func (c call) recordReview(tx store.Tx, r runs.Run) error {
+	detail := c.req.Reason
+	if !c.Config.HasSlack() {
+		who := "an operator"
+		if c.Rights.SamePerson(c.By, r.By) {
+			who = "its own requester"
+		}
+		detail = "by " + who + " and no approver, because the config has no Slack"
+		if c.req.Reason != "" {
+			detail += ": " + c.req.Reason
+		}
+	}
+	return errors.Join(report.Unreviewed.Delete(tx, reviewKey(r)), runs.Record(tx, c.By, "reviewed", r.ID, detail))
 }
 
 // acknowledgeDetail returns the help for all kinds of cluster. shows is a command that shows what a run has done.
@@ -191,5 +223,6 @@ func acknowledgeDetail(shows string) string {
 		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
 		"you acknowledge it.\n" +
 		"- A machine has failed with its updates. Schedules then install those updates again.\n" +
-		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it."
+		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it. " +
+		"Without Slack, the requester can."
 }

@@ -10,7 +10,9 @@ import (
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/reply"
+	"alsbot/report"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
 // runParam is the parameter of commands that name a run.
@@ -89,6 +91,12 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 			r.Plan = &brief
 			ans.Small = fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
 		}
+	}
+	if err == nil && r.Request.Has(model.FlagBreakGlass) {
+		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+			r.Next, err = report.NextWithReview(tx, c.Config, r)
+			return err
+		})
 	}
 	ans.Pre = describeRun(r, a, waits, others.Elsewhere)
 	return ans, err

@@ -93,7 +93,11 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	} else if whole, err = rp.storeDetails(ctx, r.ID, details); err != nil {
 		return err
 	}
-	_, err = rp.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
+	notified, err := rp.notificationsOf(ctx, r, seen, day)
+	if err != nil {
+		return err
+	}
+	_, err = rp.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged
 		}
@@ -102,7 +106,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		r.Verdict = &verdict
 		r.Next = verdict.Next
 		r.Steps = whole
-		return nil
+		return notified.add(tx)
 	})
 	return err
 }

@@ -50,8 +50,12 @@ func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 	if !p.breaksGlass(*r) {
 		return nil
 	}
-	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
-		r.By.Name(), r.Brief(), model.Code(r.Request.Reason), r.ID)
+	review := "Approvers: read `run %s`, then type `acknowledge %[1]s`."
+	if !p.Config.HasSlack() {
+		review = "When it has ended, read `alsbot do run %s`, then run `alsbot do acknowledge %[1]s`."
+	}
+	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. ", r.By.Name(), r.Brief(), model.Code(r.Request.Reason)) +
+		fmt.Sprintf(review, r.ID)
 	const anyEvent = ""
 	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
 		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)),

@@ -1,6 +1,9 @@
 package policy
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,13 +16,16 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	if p.Config.HasSlack() || r.Request.Dry || !p.NeedsApproval(r) {
 		return nil
 	}
-	const connect = "Connect Slack, as docs/slack.md shows"
-	refusal := model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack",
-		Next: model.Advise(connect)})
-	// No line of the config lifts an approval that is needed for another reason than the effect.
+	next := p.adviseNoApproval(r).And(p.adviseBreakGlass(r)).And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
+	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
+}
+
+// adviseNoApproval says how the config lets routine work run without approval. It doesn't advise that for destroying data.
+func (p Rules) adviseNoApproval(r runs.Run) model.Advice {
+	// No list of effects lifts an approval that is needed for another reason than the effect.
 	const noEffect = ""
-	if p.Guards(r.Request, noEffect) {
-		return refusal
+	if r.Effect == model.Destroy || p.Guards(r.Request, noEffect) {
+		return model.Advice{}
 	}
 	stronger := slices.Index(model.Effects, r.Effect) + 1
 	var kept []string
@@ -28,7 +34,55 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 			kept = append(kept, string(effect))
 		}
 	}
-	refusal.Next = model.Advise(connect+". Or let it run without approval: uncomment or add the line `approval: {effects: [%s]}` in %s, "+
-		"and run `alsbot reload`", strings.Join(kept, ", "), p.Config.Path)
-	return refusal
+	return model.Advise("To let such commands run without approval, uncomment or add the line `approval: {effects: [%s]}` in %s, "+
+		"and run `alsbot reload`.", strings.Join(kept, ", "), p.Config.Path)
+}
+
+// adviseBreakGlass gives the command that starts a run without approval, and first the setting that the config lacks for it.
+func (p Rules) adviseBreakGlass(r runs.Run) model.Advice {
+	if r.Effect == model.Read { // The config can't allow --break-glass for reads.
+		return model.Advice{}
+	}
+	alone := r.Request.Plain()
+	if alone.Flags == nil {
+		alone.Flags = map[string][]string{}
+	}
+	alone.Flags[model.FlagBreakGlass] = []string{""}
+	alone.Reason = cmp.Or(alone.Reason, "no approver without Slack")
+	if slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect)) {
+		return model.Advise("To start it alone now, run `%s`.", forShell(alone))
+	}
+	return model.Advise("To start it alone now, %s in %s, and run `alsbot reload`. Then run `%s`.",
+		p.allowBreakGlass(r), p.Config.Path, forShell(alone))
+}
+
+// allowBreakGlass says which edit of the config allows --break-glass for a run. A cluster's own list replaces the general one, and
+// clusters that share a machine get the strictest of their lists.
+func (p Rules) allowBreakGlass(r runs.Run) string {
+	effect := string(r.Effect)
+	var strict []string
+	for _, name := range append([]string{r.Request.Cluster}, p.Config.Machines().Sharing(r.Request.Cluster)...) {
+		if c, _ := p.Config.Cluster(name); c.Approval.BreakGlass != nil && !slices.Contains(c.Approval.BreakGlass, effect) {
+			strict = append(strict, "@"+name)
+		}
+	}
+	if len(strict) > 0 {
+		return "add " + effect + " to `approval.break_glass` of " + strings.Join(strict, " and ")
+	}
+	const noCluster = ""
+	general := p.Config.ApprovalOf(noCluster)
+	return fmt.Sprintf("set `approval: {effects: [%s], break_glass: [%s]}`",
+		strings.Join(general.Effects, ", "), strings.Join(append(slices.Clone(general.BreakGlass), effect), ", "))
+}
+
+// plainForShell matches a command in which a shell changes nothing that matters: only its reason is quoted.
+var plainForShell = regexp.MustCompile(`^[\w@%+=:,./ -]+ --reason "[\w@%+=:,./ -]+" @[\w.-]+$`)
+
+// forShell returns a request as a line to paste into a shell.
+func forShell(req model.Request) string {
+	command := model.Command(req)
+	if !plainForShell.MatchString(command) {
+		command = "'" + strings.ReplaceAll(command, "'", `'\''`) + "'"
+	}
+	return "alsbot do " + command
 }

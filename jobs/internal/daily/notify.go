@@ -1,0 +1,76 @@
+package daily
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file writes the report for the targets of the config's notify.
+
+// maxNotifiedBytes keeps a report within one record of the store, even if JSON escapes every character.
+const maxNotifiedBytes = 128 << 10
+
+// notifications are the reports for the targets. Each has its target's name in To.
+type notifications []runs.Notification
+
+// notificationsOf returns a scheduled report as each target gets it that lists the event daily. A report that a person has
+// requested goes to no target.
+func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access.Clusters, day report.Daily) (notifications, error) {
+	if r.By.Source != runs.FromSchedule || r.Request.Dry {
+		return nil, nil
+	}
+	var all notifications
+	for _, target := range rp.Config.Notify {
+		own := slices.DeleteFunc(slices.Clone(seen), func(c config.Cluster) bool {
+			return !slices.Contains(rp.Config.Notified(config.OnDaily, c.Name), target.Name)
+		})
+		if len(own) == 0 {
+			continue
+		}
+		part, err := rp.limitedTo(ctx, r, own, day)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, runs.Notification{To: target.Name, Run: r.ID, Cluster: r.Request.Cluster,
+			Text: part.Verdict().Summary, Report: rp.bodyOf(part)})
+	}
+	return all, nil
+}
+
+// limitedTo returns the report that a person would get who may see only some of its clusters. It reads no cluster again.
+func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Clusters, day report.Daily) (report.Daily, error) {
+	if len(own) == len(day.Clusters) {
+		return day, nil
+	}
+	part, _, err := rp.recorded(ctx, r, own)
+	part.Clusters = slices.DeleteFunc(slices.Clone(day.Clusters), func(c report.Day) bool { return !own.Has(c.Name) })
+	return part, err
+}
+
+func (rp *Reporter) bodyOf(day report.Daily) string {
+	text := day.Text()
+	if len(text) > maxNotifiedBytes {
+		wholeLines := text[:strings.LastIndexByte(text[:maxNotifiedBytes], '\n')+1]
+		text = wholeLines + "… For the whole report, run `alsbot daily` on the alsbot host.\n"
+	}
+	if !rp.Config.HasSlack() {
+		text += "\nTo run a command of this report, put `alsbot do` before it on the alsbot host.\n"
+	}
+	return text
+}
+
+// add queues the reports. The caller ends the report's run in the same transaction, so a crash neither loses nor repeats them.
+func (all notifications) add(tx store.Tx) (err error) {
+	for _, n := range all {
+		err = errors.Join(err, runs.Notify(tx, n, n.To))
+	}
+	return err
+}

@@ -1,0 +1,26 @@
+package report
+
+import (
+	"alsbot/config"
+	"alsbot/internal/model"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// NextWithReview returns what to do after a run. While a finished break-glass run has no review, that ends with how to give one.
+// The run doesn't store this advice, because a review or a new config outdates it.
+func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, error) {
+	_, unreviewed, err := Unreviewed.Get(tx, r.Request.Cluster+"/"+r.ID)
+	if err != nil || !unreviewed || !r.State.Final() {
+		return r.Next, err
+	}
+	next := r.Next
+	if r.Verdict != nil {
+		next = next.Or(r.Verdict.Next)
+	}
+	words := "It started without approval, so another approver has to read it and type %s."
+	if !cfg.HasSlack() {
+		words = "It started without approval, so the daily report lists it until you type %s."
+	}
+	return next.Ended().And(model.Advise(words, model.Typed("acknowledge "+r.ID))), nil
+}
