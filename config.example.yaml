@@ -58,14 +58,11 @@ admin:
   # The Unix socket through which the `alsbot` command reaches the running bot. Everyone who can
   # open the socket has operator access. Default: alsbot.sock.
   socket: alsbot.sock
-  # Maps login names on the alsbot host to Slack user IDs, such as {ann: U0ANN}. Ann then can't
-  # approve in Slack what she requested on the command line. A user who isn't listed can't request
-  # commands that need approval.
-  # Warning: if the map is empty, alsbot can't match login names with people in Slack. Everybody who
-  # can use the command line can then request such commands. An approver can approve their own
-  # request in Slack, even with approval.self: false. The request shows a warning about this.
-  # Under sudo and su, alsbot uses the name of the person who logged in. If nobody logged in, as in
-  # a service, alsbot uses the name of the process's user. Default: empty.
+  # Maps login names on the alsbot host to Slack user IDs, such as {ann: U0ANN}. A user who isn't
+  # listed can't request commands that need approval. Under sudo and su, the person who logged in
+  # counts, or else the process's user. Default: empty.
+  # Warning: if the map is empty, everybody on the command line can request such commands, and an
+  # approver can approve their own request in Slack. The request shows a warning about this.
   users: {}
 
 # The store is alsbot's database of runs, backups and audit entries. See docs/operating.md.
@@ -140,13 +137,8 @@ approval:
   break_glass: []
 
 # Settings that every cluster inherits. Any key of a cluster is allowed, except name, formerly,
-# core, hosts, addresses, nodes and os.never_reboot. A cluster's own value wins: maps are merged,
-# and lists are replaced. Plain hosts don't inherit kato, generation and scratch.
-# Default: none. See docs/several-clusters.md. Example:
-#   defaults:
-#     user: helion
-#     known_hosts: /etc/alsbot/known_hosts
-#     backup: {keep: {daily: 14}}
+# core, hosts, addresses, nodes and os.never_reboot. Plain hosts don't inherit kato, generation and
+# scratch. Default: none. See docs/several-clusters.md.
 defaults: {}
 
 # Groups of clusters. People type a group like a cluster: @production. A change on a group goes
@@ -159,16 +151,13 @@ clusters:
   # The cluster's name, which people type as @prod. Use lower-case letters, digits, dots, - and _.
   # Required.
   - name: prod
-    # When you rename a cluster, put its previous name here. The cluster then keeps its runs, queue,
-    # schedules and backups, even if another cluster takes the previous name. Default: none.
-    # See docs/operating.md.
+    # The cluster's previous name, after a rename. Default: none. See docs/operating.md.
     formerly: ""            # e.g. production
     # als: an ALS or Stackato cluster. hosts: plain Debian or Ubuntu machines. Default: als.
     kind: als
     # The machines of a cluster with `kind: hosts`. Such a cluster has no keys core, kato,
-    # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order. Roles
-    # are labels that you choose, and procedures use them to select hosts. A host may have its own
-    # user, identity_file and identities. docs/hosts.md has all forms. Example:
+    # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order.
+    # docs/hosts.md has all forms. Example:
     #   hosts:
     #     - web[01:20]
     #     - deploy@db1.example.com:2222
@@ -179,42 +168,30 @@ clusters:
     core: 10.0.0.10:22
     # The user that alsbot logs in as. Required, unless every host has its own.
     user: helion
-    # The user's private SSH key. If a certificate such as id_ecdsa-cert.pub is beside the key,
-    # alsbot offers the certificate too. alsbot uses the SSH agent at SSH_AUTH_SOCK if this file has
-    # a passphrase or is a public key. Default: none, which also uses the agent. See docs/ssh.md.
+    # The user's private SSH key. Default: none, which uses the SSH agent. docs/ssh.md explains
+    # passphrases, agents and certificates.
     identity_file: /etc/alsbot/id_ecdsa
-    # Several keys, which alsbot tries in the same order as ssh. If identity_file is set too, it
-    # counts as the first file. Default: none. See docs/ssh.md. Example:
-    #   identities:
-    #     files: [/etc/alsbot/id_new, /etc/alsbot/id_old]
-    #     only: true        # Leaves out the agent's other keys. Default: false.
-    #     agent: /run/alsbot-agent/socket    # A socket, or none. Default: SSH_AUTH_SOCK.
+    # Several keys, which alsbot tries in the same order as ssh. Default: none. See docs/ssh.md.
+    # Example: {files: [/etc/alsbot/id_new, /etc/alsbot/id_old], only: true, agent: none}
     identities:
     # The file with the nodes' host keys. alsbot refuses a node whose key isn't in this file.
     # `alsbot trust prod` shows the keys, and adds them if you give --yes. Required.
     known_hosts: /etc/alsbot/known_hosts
-    # Runs commands as another user than the login user. With `user: root` and `run_as: helion`,
-    # alsbot runs `su - helion -c …`, as the ALS handbook does for scheduled exports. Default: the
-    # login user.
+    # Runs commands as this user, with `su -`. Default: the login user. See docs/cluster.md.
     run_as: ""
     # How to call kato, the administration tool of ALS, on the nodes. Write a command that the login
     # shell finds, or an absolute path. Default: kato.
     kato: kato
     # The version of ALS: als10, als11 or als13. Default: auto, which detects the version.
     generation: auto
-    # A bastion (SSH jump host) to connect through, as user@host:port. For several bastions, write a
-    # list that begins with the one nearest to alsbot. A bastion without identity_file or
-    # identities uses the cluster's keys. Default: none. See docs/ssh.md. Example:
-    #   via:
-    #     - ops@gate.example.com:22
-    #     - {host: ops@10.0.0.2:22, identity_file: /etc/alsbot/id_inner}
+    # A bastion (SSH jump host) to connect through, as user@host:port, or a list that begins with the
+    # one nearest to alsbot. Default: none. See docs/ssh.md.
     via: ""
     # true also allows old SSH algorithms that are no longer safe. OpenSSH 5.9 works without them.
     # Default: false.
     legacy_ssh: false
-    # By default, alsbot connects to each node at the IP that kato reports, on the core's SSH port.
-    # If a node needs another address, map its IP to a host:port here. If `core` isn't written with
-    # the IP that kato reports, add the core too, so that alsbot can identify it.
+    # Maps the IP that kato reports for a node to a host:port. If `core` isn't written with the IP
+    # that kato reports, add the core too. Default: that IP, and the core's port.
     addresses: {}           # e.g. {10.0.0.11: "203.0.113.7:2211"}
     # The nodes that alsbot may connect to, as IP addresses, networks or host names. If the core
     # reports any other node, alsbot refuses that node. Default: any node that doesn't appear in
@@ -241,28 +218,23 @@ clusters:
     channel: C0PROD
     # The ID of the channel for approval requests. Default: the cluster's channel.
     approvals: C0APPROVE
-    # Maintenance windows: the times at which approved restarts may start. A window has days (a list
-    # or a range), hours and a time zone. Without days, it applies every day. Without a time zone,
-    # it uses `zone`. Default: any time. See docs/planning.md.
+    # Maintenance windows: the times at which approved restarts may start. Default: any time.
+    # See docs/planning.md.
     windows: []             # e.g. ["Sat 02:00-05:00 Europe/Berlin", "Mon-Fri 22:00-02:00"]
     # The time zone of the times that people read and type. Windows and schedules without their own
     # time zone use it too. Default: UTC.
     zone: Europe/Berlin
-    # Who sees the answer to a command that only reads, such as `status`.
-    # private: only the person who asked, who gets a button to share the answer.
-    # channel: everyone in the channel.
-    # Default: private.
+    # Who sees the answer to a command that only reads, such as `status`. private: only the person
+    # who asked. channel: everyone in the channel. Default: private.
     reads: private
     # true marks a cluster for test restores. `backups rehearse` may then WIPE this cluster without
     # approval, even on a schedule. List the `nodes` of such a cluster. Default: false.
     # See docs/backups.md.
     scratch: false
-    # A roll works on one node after the other. `os patch`, `os reboot` and procedures with `roll:
-    # true` are rolls. These keys add your own steps for each node. Write them like the steps of a
-    # procedure. A step runs on the node whose turn it is, unless `on` names a host of any cluster.
-    # {NODE} and {ADDRESS} stand for the node whose turn it is. `for` limits a step to the turns
-    # of some nodes, as in `for: [db1, "role:web"]`. Default: no steps.
-    # See docs/os-updates.md.
+    # `os patch`, `os reboot`, `restart` on plain hosts and procedures with `roll: true` are rolls:
+    # they work on one node, or on a few hosts, at a time. Write the steps below like those of a
+    # procedure. docs/os-updates.md explains their `on`, `for`, {NODE} and {ADDRESS}.
+    # Default: no steps.
     roll:
       # How many plain hosts may be out of service at once, as a number or a percentage such as 25%.
       # Hosts that are at work, drained, unhealthy or unreachable all count. ALS nodes always go one
@@ -308,10 +280,8 @@ clusters:
       max_age: 14d
     # Where backups go, and how long they stay. See docs/backups.md.
     backup:
-      # What `backup` saves on a cluster with `kind: hosts`. Each entry has one of postgresql,
-      # mariadb and paths. `on` has hosts and role:NAME; without it, every host has the source.
-      # `exclude` has patterns of files, or of databases under `all`. Default: none.
-      # See docs/host-backups.md. Example:
+      # What `backup` saves on a cluster with `kind: hosts`. Default: none. docs/host-backups.md
+      # explains the keys. Example:
       #   sources:
       #     - {postgresql: all, on: db1}
       #     - {mariadb: [wiki], on: "role:db"}
@@ -333,10 +303,7 @@ clusters:
       age_identity: ""
       # Retention: which backups stay on the nodes and in the locations of `fetch`. alsbot removes
       # the others after every verified backup. A backup stays if at least one key keeps it. Days
-      # begin at midnight UTC. Scheduled backups and each person's backups are counted separately.
-      # Periods without a backup don't count toward the numbers.
-      # The last verified backup always stays. So does an archive whose name a person chose with
-      # `export cluster FILE`, but not one whose name is in a schedule.
+      # begin at midnight UTC. Periods without a backup don't count toward the numbers.
       # To keep everything, set all numbers to 0 and within to "". The values below are the
       # defaults.
       keep:
@@ -359,9 +326,8 @@ clusters:
       # the duration is under half or over double the usual value. Default: 0.5.
       band: 0.5
 
-# When alsbot mentions the person who requested a run. alsbot shows a result by editing the run's
-# message, and Slack notifies nobody of an edit. A mention in the message's thread does notify the
-# requester. Default: the entry below. See docs/daily-use.md.
+# When alsbot mentions the person who requested a run. Slack notifies nobody of an edited message.
+# Default: the entry below. See docs/daily-use.md.
 notices:
   # A channel's ID, or "*" for every channel that has no entry of its own.
   - channel: "*"
@@ -391,9 +357,8 @@ freezes:
     # true lets backups run during the freeze. Default: false.
     allow_backups: false
 
-# Automatic checks. alsbot runs `status` on each cluster at an interval. If two checks in a row find
-# the cluster unreachable or roles down, alsbot posts an alert in the cluster's channel. It posts
-# again when the cluster has recovered. See docs/daily-use.md.
+# alsbot runs `status` on each cluster at an interval, and alerts the cluster's channel if something
+# is down. See docs/daily-use.md.
 watch:
   # The time between two checks. 0 turns the checks off. Default: 5m.
   every: 5m
@@ -432,8 +397,7 @@ monitoring:
   # you may need to use your own mirror or another agent.
   newrelic:
     # The license key: 40 letters and digits. To keep it out of this file, set
-    # ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY. alsbot sends the key to the nodes on stdin, so it
-    # appears in no argument, output or record.
+    # ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY.
     license_key: ""
     # The name of the agent's package.
     package: newrelic-sysmond
@@ -458,93 +422,68 @@ monitoring:
 # A directory with more procedures. Each *.yaml file there has one procedure or a list of
 # procedures. Default: none.
 procedures_dir: ""
-# Procedures are your own commands. alsbot checks, approves, runs and verifies them like its
-# built-in commands. Default: none. docs/procedures.md explains every key.
+# Procedures are your own commands. Default: none. docs/procedures.md explains every key.
 procedures:
-  - name: db dump                  # the words that people type; no other command may have them
-    summary: dump the external customers database  # shown in `help`; required
-    effect: change                 # read, change, restart or destroy; required
-    parallel: false                # true runs each step on all its nodes at once; needs the effect read
-    roll: false                    # true finishes all steps on one node before the next node begins
-    clusters: []                   # the clusters or groups that offer it; default: all on which it can run
-    who: []                        # user or group IDs of the operators who may request it; default: all
-    # The arguments that people type after the name. `kind` is name, role, ip, path, archive,
-    # version, seconds, one_of or backup. The kind one_of needs `values`. The kind backup needs
-    # `files`, a pattern for the backup's file name, such as customers-*.dump. `pattern` is a
-    # regular expression that the whole argument must match.
-    # In a command, {NAME} stands for the argument, or for the path of a backup's file. {RUN} stands
-    # for the run's ID, and {CLUSTER} for the cluster's name. A value always stays within one word
-    # of the command, and no shell interprets it. Default: no arguments.
+  - name: db dump
+    summary: dump the external customers database
+    effect: change
+    parallel: false
+    roll: false
+    clusters: []
+    who: []
     params:
       - {name: NAME, kind: one_of, values: [customers, orders], pattern: "", files: "", help: the database}
-    # Read-only commands that run before alsbot asks for approval. Default: none.
+    # Read-only commands that run before alsbot asks for approval.
     checks:
       - name: is the database up
-        # Where the command runs: core, all, role:NAME, an IP, a host's name, or a {PARAM} of kind
-        # ip. Default: core, or all with `roll: true`. Plain hosts have no core.
         on: core
-        # The command and its arguments. No shell interprets them.
         run: [pg_isready, -h, db1]
-        # The required exit status, and a regular expression that the output must match. ^ and $
-        # match at each line. Default: status 0 and any output.
         expect: {exit: 0, match: accepting}
-        limit: 1m                  # the time limit; default: 2m
-        level: stop                # if the check fails: stop (the default), or warn the approver
-        # If the check fails, alsbot shows `why` as the reason and `mend` as the fix.
+        limit: 1m
+        level: stop
         why: the database must accept connections
         mend: start it on db1
-    # The commands that do the work, in order. At least one step is required.
+    # The commands that do the work, in order. No shell interprets them.
     steps:
       - name: write the dump
         on: role:filesystem
-        # pg_dump reads the password from ~/.pgpass on the node. umask 077 keeps the dump private.
         run: [sh, -c, 'umask 077; exec pg_dump "$@"', pg_dump, -w, -h, db1, -Fc, -f, "/mnt/nas/{NAME}-{RUN}.dump", "{NAME}"]
-        limit: 1h                  # the time limit; default: 12h
-        always: false              # true runs the step even after a failed step, to clean up
-        tolerate: false            # true continues the procedure if this step fails
-        secret: ""                 # one line for the command's stdin, or file:PATH; default: none
-        # A file that the step writes, and that alsbot then treats as a backup. Default: none.
+        limit: 1h
+        always: false
+        tolerate: false
+        secret: ""
         produces: "/mnt/nas/{NAME}-{RUN}.dump"
-        expect: {exit: 0, match: ""}   # the required result, as for a check
-        patience: 0s               # how long alsbot repeats the step until it ends as expected
-        reboots: false             # true if the step reboots its node; needs the effect restart or destroy
-    # Read-only commands that prove that the steps have worked. Without them, a procedure that
-    # changes something ends as not confirmed. Default: none.
+        expect: {exit: 0, match: ""}
+        patience: 0s
+        reboots: false
+    # Read-only commands that prove that the steps have worked.
     verify:
       - name: read the whole dump
         on: role:filesystem
         run: [pg_restore, -f, /dev/null, "/mnt/nas/{NAME}-{RUN}.dump"]
         expect: {exit: 0, match: ""}
-        limit: 1h                  # the time limit; default: 2m
-        patience: 0s               # how long alsbot repeats the command until it ends as expected
+        limit: 1h
+        patience: 0s
 
-# Hooks are your own steps before and after another command. Approvers see them in that command's
-# plan. The example below is active, so remove it if you don't need it. Default: none.
-# See docs/procedures.md.
+# Hooks are your own steps before and after another command. The example below is active, so remove
+# it if you don't need it. Default: none. docs/procedures.md explains every key.
 hooks:
-  - around: export cluster         # the command, without arguments
-    clusters: []                   # clusters or groups; default: all clusters that have the command
-    # Steps that run before the command. Write them like the steps of a procedure.
+  - around: export cluster
+    clusters: []
     before:
       - name: dump the customers
         on: role:filesystem
-        # A hook has no `verify`, so this step also reads the whole dump to check it.
         run: [sh, -c, 'umask 077; pg_dump -w -h db1 -Fc -f "$1" customers && pg_restore -f /dev/null "$1"', dump-customers, "/mnt/nas/customers-{RUN}.dump"]
         limit: 1h
         always: false
         tolerate: false
         secret: ""
         produces: "/mnt/nas/customers-{RUN}.dump"
-    # Steps that run after the command, even if the command has failed.
     after:
       - {name: say so, on: core, run: [logger, "alsbot exported {CLUSTER}"], limit: 1m, always: false, tolerate: false, secret: "", produces: ""}
-    # What a failed step of the hook does.
-    # stop: the run fails. If the step is in `before`, the command doesn't start.
-    # warn: alsbot only reports the failure.
-    # Default: stop.
     on_failure: stop
 
-# A schedule runs a command at set times, without approval. Default: none. See docs/planning.md.
+# A schedule runs a command at set times. Default: none. See docs/planning.md.
 schedules:
   # This schedule posts the daily report. Without `cluster`, the report covers all clusters.
   - name: morning
@@ -564,7 +503,7 @@ schedules:
     # When the command runs: five fields as in crontab(5), or six fields with seconds first.
     cron: "0 3 * * *"
     # The command as you would type it in Slack, without /als. alsbot refuses commands that can
-    # destroy data, except `backups rehearse` on a scratch cluster.
+    # destroy data, except `backups rehearse`.
     command: export cluster
     # If alsbot misses a scheduled time, it still runs the command once, up to this much later. A
     # backup also waits this long for an unreachable cluster, and at least 10 minutes. Default: 0s,
@@ -580,9 +519,8 @@ schedules:
     # changes: a message only if the result differs from the last one that was posted.
     # Default: channel.
     report: channel
-    # The https URL of a check at healthchecks.io or a similar monitor. The monitor alerts you when
-    # no run succeeds in time. alsbot calls URL/start when a run starts, then URL after a success or
-    # URL/fail after a failure. Default: none. See docs/notices.md.
+    # The https URL of a check at healthchecks.io or a similar monitor, which alerts you when no run
+    # succeeds in time. Default: none. See docs/notices.md.
     ping: ""                # e.g. https://hc-ping.com/UUID
     # true allows a monitor in your own network, or behind a proxy in your own network.
     # Default: false.

@@ -61,7 +61,7 @@ func TestAGoodDayNamesBackupsAndPatches(t *testing.T) {
 		"✅ @prod", backup, "Patches: a, b, c and 1 more",
 		"✅ @test", backup, "Patches: none",
 		"Next: export cluster, Mon 04:00")
-	if lines := d.Verdict().Lines; lines[len(lines)-1].Text != "Times in CET" {
+	if lines := d.Verdict().Lines; lines[len(lines)-1].Text != "CET" {
 		t.Errorf("the small print doesn't name the zone: %+v", lines)
 	}
 	if text := d.Text(); !strings.Contains(text, "patches: a, b, c, d ·") {
@@ -86,7 +86,7 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 	wantLines(t, d, "Daily report, Sun 15 Nov: 3 of 4 clusters need you",
 		"❌ @us is unreachable since 01:53 [status @us]", "Backup: failed at 03:00; last good one 29 h old", "Patches: unknown",
 		"⚠️ @test: backup failed at 03:00 [run f-test]", "Backup: last good one 29 h old", "Patches: none",
-		"⚠️ @prod: 1 urgent patch missing [patch status @prod]", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: fix",
+		"⚠️ @prod: 1 urgent patch [patch status @prod]", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: fix",
 		"✅ @eu", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: none")
 	if lines := d.Verdict().Lines; !lines[1].Urgent || lines[4].Urgent || !strings.Contains(d.Text(), "10.0.0.10 refuses connections") {
 		t.Errorf("only the unreachable cluster is urgent, and the details say why: %+v\n%s", lines, d.Text())
