@@ -8,13 +8,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"alsbot/internal/grammar"
-	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -48,8 +46,7 @@ func (c *cli) do() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			words, trailing := withoutVerbose(words, l.advisor.commands)
-			l.verbose = verbose || trailing
+			l.verbose = verbose
 			return c.giveCommand(cmd, l, grammar.Join(words), wait, asJSON)
 		},
 	}
@@ -73,8 +70,6 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 			return append(words, args[i+1:]...), cmd.Flags().Parse(own)
 		case asksHelp && len(words) == 0:
 			own = append(own, args[i])
-		case name == verboseFlag && len(words) > 0: // The command may have a flag of this name: see withoutVerbose.
-			words = append(words, args[i])
 		case asksHelp, flag == nil, !strings.HasPrefix(name, "--"):
 			words = append(words, args[i])
 		case valued || flag.NoOptDefVal != "": // The next word is not this flag's value.
@@ -85,22 +80,6 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 		}
 	}
 	return words, cmd.Flags().Parse(own)
-}
-
-const verboseFlag = "--verbose"
-
-// withoutVerbose takes --verbose out of a command that is valid only without it. A procedure with such a flag keeps it, and so does
-// a command that this program doesn't know.
-func withoutVerbose(words []string, commands func() model.Catalogue) (rest []string, taken bool) {
-	valid := func(words []string) bool {
-		_, err := grammar.ParseForAnyKind(grammar.Join(words), commands())
-		return err == nil
-	}
-	rest = slices.DeleteFunc(slices.Clone(words), func(word string) bool { return word == verboseFlag })
-	if len(rest) == len(words) || valid(words) || !valid(rest) {
-		return words, false
-	}
-	return rest, true
 }
 
 // done is what do prints with --json.

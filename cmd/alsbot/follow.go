@@ -114,7 +114,7 @@ func (n *narrator) tell(ctx context.Context, l *local, r runs.Run, now time.Time
 		showPromotion(ctx, l, r, n.out)
 	}
 	if !r.State.Final() {
-		n.rows.print(n.out, r, now)
+		n.rows.show(n.out, r, now)
 	}
 }
 

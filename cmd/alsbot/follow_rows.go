@@ -16,8 +16,8 @@ type earlyRows struct {
 	printed map[string]bool // the clusters whose answers are printed; nil before the first table
 }
 
-// print prints the whole table once the first answers have waited for a moment. After that it prints each new answer.
-func (e *earlyRows) print(out io.Writer, r runs.Run, now time.Time) {
+// show prints the whole table once the first answers have waited for a moment. After that it prints each new answer.
+func (e *earlyRows) show(out io.Writer, r runs.Run, now time.Time) {
 	if !groupresult.Covers(r) || groupresult.Answered(r) == 0 {
 		return
 	}

@@ -20,7 +20,7 @@ func TestEarlyRowsArePrintedOnceAfterAMoment(t *testing.T) {
 		t.Helper()
 		var out strings.Builder
 		now = now.Add(d)
-		if rows.print(&out, r, now); strings.Join(strings.Fields(out.String()), " ") != want {
+		if rows.show(&out, r, now); strings.Join(strings.Fields(out.String()), " ") != want {
 			t.Errorf("printed %q, want %q", &out, want)
 		}
 	}

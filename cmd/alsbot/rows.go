@@ -76,7 +76,9 @@ func hostRows(r runs.Run) (rows []row) {
 		next := row{mark: turnMarks[t.Standing], name: t.Node, text: cmp.Or(t.Result, t.Text), kind: t.Text, began: t.Began, ended: t.Ended}
 		switch {
 		case t.Standing == runview.Done && inDoubt:
-			next.mark, next.text, next.kind = markIdle, "steps finished", "steps finished"
+			next.mark = markIdle
+			next.text = "steps finished"
+			next.kind = next.text
 		case t.Standing == runview.Stopped && t.Failure != "":
 			next.text = t.Failure
 		case t.Standing == runview.Untouched, t.Standing == runview.LeftOut:
@@ -152,7 +154,8 @@ func (s screen) rows(rows []row, now time.Time) (lines []string) {
 		durationWidth = len("  1 h 30 min")
 		steadyWidth   = 32 // The texts change while a run goes on, and the durations shouldn't jump.
 	)
-	names, texts, reserved := 0, steadyWidth, 0
+	var names, reserved int
+	texts := steadyWidth
 	for _, r := range rows {
 		names = max(names, ansi.StringWidth(s.oneLine(r.name)))
 		texts = max(texts, ansi.StringWidth(s.oneLine(r.text)))

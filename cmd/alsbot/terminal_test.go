@@ -10,7 +10,6 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"alsbot/internal/model"
-	"alsbot/jobs"
 )
 
 func terminalOf(columns, lines int) screen {
@@ -99,30 +98,5 @@ func TestTheEndOfAFailedStepLacksAptsProgress(t *testing.T) {
 	if got := lastLines("first\n(Reading database ... 5%\r(Reading database ... 9 files)\r\n\nE: broken\n", 2); got !=
 		"(Reading database ... 9 files)\nE: broken" {
 		t.Errorf("got %q", got)
-	}
-}
-
-func TestVerboseStaysWithAProcedureThatHasIt(t *testing.T) {
-	t.Parallel()
-	status, _ := jobs.Operations.Find("status")
-	status.Name, status.Alias, status.Flags = "inspect", "", []model.Flag{{Name: "verbose"}}
-	commands := func() model.Catalogue { return append(slices.Clone(jobs.Operations), status) }
-	for typed, want := range map[string]string{
-		"os patch --verbose @web":     "os patch @web, verbose",
-		"--verbose os patch":          "os patch, verbose",
-		"inspect --verbose":           "inspect --verbose",
-		"--verbose inspect --verbose": "inspect --verbose, verbose",
-		"unknown-here --verbose":      "unknown-here --verbose",
-	} {
-		do := new(cli).do()
-		words, err := ownFlags(do, strings.Fields(typed))
-		words, taken := withoutVerbose(words, commands)
-		got := strings.Join(words, " ")
-		if taken || do.Flags().Changed("verbose") {
-			got += ", verbose"
-		}
-		if err != nil || got != want {
-			t.Errorf("%q is read as %q, %v", typed, got, err)
-		}
 	}
 }
