@@ -42,10 +42,10 @@ func (s screens) daily() string {
 	for _, l := range v.Lines {
 		lines = append(lines, l.Text)
 	}
-	return strings.Join(lines, "\n")
+	return strings.Join(lines, "\n") + "\nDETAILS " + s.Ended(s.Do("daily").Run, runs.Succeeded).Verdict.Report
 }
 
-// all returns the daily report, then the list of clusters, then the clusters on the Home tab.
+// all returns the daily report with its details, then the list of clusters, then the clusters on the Home tab.
 func (s screens) all() string {
 	daily := s.daily()
 	_, home, _ := strings.Cut(s.Home(scene.Ann), "Clusters")
@@ -84,14 +84,14 @@ func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
 		s.upToDate("os status --node web1", runs.Succeeded, "web1")
 		s.show(`LIST.*updates unknown: web2 hasn't been read`)
 		s.upToDate("os status", runs.Succeeded)
-		s.show(`3 security updates missing on web2, web3.*LIST.*3 security updates missing.*HOME.*Patch @web`)
+		s.show(`Updates: curl, libc6, openssl, on web2 and web3.*DETAILS.*3 security updates missing on web2, web3.*LIST.*3 security updates missing.*HOME.*Patch @web`)
 		s.Sleep(time.Minute)
 		s.upToDate("os status", runs.Succeeded) // This reading has the changelogs that the last one has ordered.
 		s.Sleep(5 * time.Hour)
 		s.upToDate("os status --node web2", runs.Succeeded, "web2")
 		s.show(`missing on web3; 1 other update \(read 5 h ago\)`)
 		s.upToDate("os status", runs.Succeeded, "web3")
-		s.show(`@web is fine.*LIST.*good.*HOME.*✅.*No security updates waiting`)
+		s.show(`all is well.*Updates: none.*LIST.*good.*HOME.*✅.*No security updates waiting`)
 		s.Sleep(27 * time.Hour)
 		s.show(`read 27 h ago.*LIST.*updates unknown: the last check is more than.*HOME.*❓`)
 		s.upToDate("os status", runs.Succeeded)
@@ -118,7 +118,7 @@ func TestAlertsTellOneHostFromTheWholeCluster(t *testing.T) {
 		s.Nodes.SetDown("web1", true)
 		s.Sleep(20 * time.Minute)
 		s.See(`@web: web1 is unreachable`)
-		s.show(`1 host not healthy.*HOME.*web1 is unreachable`)
+		s.show(`@web: web1 is unreachable.*DETAILS.*1 host not healthy.*HOME.*web1 is unreachable`)
 		s.must(s.Nodes.Fault("down", "yes"))
 		s.Sleep(20 * time.Minute)
 		s.See(`@web is unreachable since.*no other host answers`)
@@ -133,7 +133,7 @@ func TestAProcedureThatProducesAFileIsTheBackupOfHosts(t *testing.T) {
 	onHosts(t, bubble.Config{More: noWatch + dump}, func(s screens) {
 		s.show(`@web: no backup.*HOME.*no backup.*Back up`)
 		s.Ended(s.Say(scene.Ann, "dump site").Run, runs.Succeeded)
-		s.show(`@web: backup \d\d:\d\d UTC, .*verified.*HOME.*Last backup`)
+		s.show(`Backup: verified at \d\d:\d\d, .*HOME.*Last backup`)
 		s.Sleep(30 * time.Hour)
 		s.See(`its last backup is .* old.*dump site @web`)
 	})
@@ -148,6 +148,6 @@ func TestTheDailyReportOfALSPrintsTheOperatingSystemOnceItWasRead(t *testing.T) 
 		}
 		s.upToDate("os status", runs.Succeeded)
 		b.Sleep(3 * time.Hour)
-		s.show(`OS: 3 security updates missing on .* no longer supported.*\(read 3 h ago\)\n`)
+		s.show(`DETAILS.*OS: 3 security updates missing on .* no longer supported.*\(read 3 h ago\)\n`)
 	})
 }

@@ -99,7 +99,7 @@ func TestClustersListsTheGroupsThatAPersonSees(t *testing.T) {
 func TestAnUnknownFlagOnAGroupIsBlamedOnTheFlag(t *testing.T) {
 	manyClusters(t, 6, func(t *testing.T, b *bubble.Bubble) {
 		for _, group := range []string{"both", "pair", "all"} {
-			mustMatch(t, "the answer", b.Say(scene.Ann, "patch install --all @"+group).Text, "`patch install` has no flag --all")
+			mustMatch(t, "the answer", b.Say(scene.Ann, "patch install --all @"+group).Text, "patch install has no flag --all")
 		}
 		mustMatch(t, "the answer", b.Say(scene.Ann, "patch install --all @nowhere").Text, "nowhere")
 	})

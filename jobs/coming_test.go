@@ -89,7 +89,7 @@ func TestAllScreensShowThePlannedNight(t *testing.T) {
 			"  Tue 02:00 UTC  nightly: export cluster")
 		b.Say(scene.Ann, "daily")
 		hasLines(t, "the daily report", b.See("Next: ").Text(),
-			"Next: maintenance on @prod, 2027-01-12 02:00 UTC", "Then: export cluster @prod, 2027-01-12 02:00 UTC",
+			"Next: maintenance on @prod, Tue 02:00", "Then: export cluster @prod, Tue 02:00",
 			"Won't start: routers, restart dea @prod (@prod is frozen)")
 		var day struct{ Coming json.RawMessage }
 		want, err := json.Marshal(comingFor(t, b, scene.Ann))
@@ -146,7 +146,7 @@ func TestRequestsForLaterWithNothingToDoNow(t *testing.T) {
 			"Will need approval: `stop mysql @prod`, Tue 2027-01-12 03:00 UTC (@ann, run "+again+")")
 		hasLines(t, "Home", b.Home(scene.Ann), "stop mysql @prod, will need approval 2027-01-12 03:00 UTC")
 		daily := b.Ended(b.Do("daily").Run, runs.Succeeded).Verdict
-		hasLines(t, "the daily report", fmt.Sprint(daily.Lines), "Then: stop mysql @prod (will need approval)")
+		hasLines(t, "the daily report", fmt.Sprint(daily.Lines), "Then: stop mysql @prod, Tue 03:00 (will need approval)")
 		hasLines(t, "the daily report's details", daily.Report, again+") will need approval")
 	})
 }

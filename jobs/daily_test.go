@@ -3,6 +3,7 @@ package jobs_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -207,16 +208,17 @@ func TestAHalfChangedClusterIsNotFine(t *testing.T) {
 			return errors.Join(err, enginetest.Records.Put(tx, id, r), machinestore.ClusterItems.Put(tx, "prod", []machine.ClusterItem{item}))
 		})
 	}
-	named := func() (headline string, named bool) {
+	named := func() (report string, named bool) {
 		t.Helper()
 		r := h.Until(h.Run("U0DAN", "daily"), runs.Succeeded)
-		return r.Verdict.Summary, strings.Contains(r.Verdict.Summary, id)
+		report = fmt.Sprint(r.Verdict.Lines) + details(h, r)
+		return report, strings.Contains(report, " run "+id+" (")
 	}
 	for state, want := range map[runs.State]string{
 		runs.Failed: "failed", runs.Cancelled: "was cancelled after it had begun", runs.Unconfirmed: "isn't confirmed", runs.Succeeded: "",
 	} {
 		became(state)
-		if said, _ := named(); strings.Contains(said, "@prod: run "+id+" (maintenance on @prod) "+want) != (want != "") {
+		if said, _ := named(); strings.Contains(said, " run "+id+" (maintenance on @prod) "+want) != (want != "") {
 			t.Errorf("%s: %s", state, said)
 		}
 	}

@@ -69,7 +69,8 @@ func TestAScheduleOnAGroupRunsOnEachClusterByItself(t *testing.T) {
 		textHas(t, b.Transcript(), "!works again on @prod")
 		textHas(t, b.Do("runs --by noon @fresh").Pre, "@fresh.*@fresh", "!@prod")
 		b.Say(scene.Ann, "daily @both")
-		textHas(t, b.See("Next: noon").Text(), "Next: noon, maintenance off on @fresh, @prod", "!Then: noon")
+		textHas(t, b.See("Daily report").Text(), "Next: maintenance off on @fresh, @prod", "!Then: ")
+		textHas(t, b.Transcript(), "2 scheduled runs due: 2 ran")
 	})
 }
 

@@ -62,11 +62,14 @@ notify:
 		b.Sleep(24 * time.Hour)
 
 		all, some := server.mailsTo(t, "all@"), server.mailsTo(t, "some@")
-		if usual := server.mailsTo(t, "usual@"); len(all) != 2 || len(some) != 2 || len(usual) > 0 {
+		usual := strings.Join(server.mailsTo(t, "usual@"), "\n")
+		if len(all) != 2 || len(some) != 2 || strings.Contains(usual, "Daily report") {
 			t.Fatalf("after a day without Slack and a day with it, the mails are %q, %q and %q", all, some, usual)
 		}
 		for day := range all {
-			t.Logf("%s\n%s", all[day], some[day])
+			if !strings.HasPrefix(all[day], "[alsbot] Daily report, ") || !strings.Contains(all[day], "\r\nBackup: ") {
+				t.Errorf("the mail lacks its title or its sections:\n%s", all[day])
+			}
 			if !strings.Contains(all[day], "maintenance off @prod") || !strings.Contains(all[day], "\r\nAudit log: ") {
 				t.Errorf("the whole report is:\n%s", all[day])
 			}

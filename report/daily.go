@@ -82,7 +82,8 @@ func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
 			err = errors.Join(err, bad)
 		}
 		switch {
-		case r.ID != "" && r.Effect != model.Read && r.Started.IsZero(): // The run still waits, or ended before its turn.
+		// The run still waits, or ended before its turn. A run that had nothing to do has succeeded without a start.
+		case r.ID != "" && r.Effect != model.Read && r.Started.IsZero() && r.State != runs.Succeeded:
 			d.Slots.Idle += n
 		case row.Outcome == runs.SlotRan:
 			d.Slots.Ran += n

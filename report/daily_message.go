@@ -46,7 +46,7 @@ var layouts = []layout{
 	{buttons: 1, names: 1},
 }
 
-// Verdict writes the report as a message. Its summary is the title. Text has the details.
+// Verdict writes the report as a message. Its summary has the title and the worst problem, for a notification. Text has the details.
 func (d Daily) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
@@ -62,6 +62,9 @@ func (d Daily) Verdict() model.Verdict {
 		if v.Lines = d.lines(title, clusters, l, room); pixels(v.Lines) <= room {
 			break
 		}
+	}
+	if i := slices.IndexFunc(v.Lines, func(l model.Line) bool { return l.Wrong }); i >= 0 {
+		v.Summary += " " + strings.TrimSuffix(v.Lines[i].Text, ".") + "."
 	}
 	var todo []model.Typed
 	for _, line := range v.Lines {

@@ -109,7 +109,7 @@ func TestAVeryBadDayKeepsBackupsPatchesAndTheFirstButton(t *testing.T) {
 		d.Clusters = append(d.Clusters, c)
 	}
 	text := message(d)
-	for part, want := range map[string]int{"dea is down (+2 more)": 5, "Backup: failed at": 5, "Patches: as above": 4, "[status @prod-0]": 1,
+	for part, want := range map[string]int{"dea is down (+2 problems)": 5, "Backup: failed at": 5, "Patches: as above": 4, "[status @prod-0]": 1,
 		"Patches: dea-memory": 1, "10.0.0": 0} {
 		if n := strings.Count(text, part); n != want {
 			t.Errorf("%q stands %d times, not %d:\n%s", part, n, want, text)
@@ -124,7 +124,7 @@ func TestAFreezeOfAllClustersStandsOnce(t *testing.T) {
 	d.Clusters[1].Freezes = freeze
 	const backup = "Backup: verified at 03:04, 1.2 GiB, 2 copies"
 	wantLines(t, d, "Daily report, Sun 15 Nov: nothing needs you",
-		"⏸️ @test: frozen until Tue 08:00", backup, "Patches: none", "✅ @prod", backup, "Patches: none")
+		"• @test: frozen until Tue 08:00", backup, "Patches: none", "✅ @prod", backup, "Patches: none")
 	d.Clusters[0].Freezes = freeze
 	wantLines(t, d, "Daily report, Sun 15 Nov: nothing needs you",
 		"✅ @prod", backup, "Patches: none", "✅ @test", backup, "Patches: none", "All clusters are frozen until Tue 08:00.")

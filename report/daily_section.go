@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +18,7 @@ const (
 	urgentIcon  = "❌"
 	concernIcon = "⚠️"
 	unknownIcon = "❓"
-	chosenIcon  = "⏸️" // The cluster is frozen or in maintenance mode, and has no other problem.
+	chosenIcon  = "•" // The cluster is frozen or in maintenance mode, and has no other problem.
 	goodIcon    = "✅"
 )
 
@@ -39,8 +38,8 @@ type sectionWriter struct {
 	// commonFreeze is the end of a freeze that holds on all clusters. The message states it once, and no section does.
 	commonFreeze time.Time
 
-	offered      int      // offered counts the sections that have a button.
-	patchesAbove []string // patchesAbove has the patches or updates that the last section has.
+	offered      []model.Typed // offered has the buttons so far. Clusters that share a machine may have the same next step.
+	patchesAbove []string      // patchesAbove has the patches or updates that the last section has.
 }
 
 // section returns the lines of one cluster. A problem that the backup's or the patches' line states gets no line of its own.
@@ -80,10 +79,11 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 		visible = append(visible, about)
 	}
 	if counted > 0 {
-		lines[len(lines)-1].Text += fmt.Sprintf(" (+%d more)", counted)
+		lines[len(lines)-1].Text += " (+" + prose.Count(counted, "problem") + ")"
 	}
-	if i := slices.IndexFunc(visible, func(about Concern) bool { return about.Do != "" }); i >= 0 && w.offered < w.buttons {
-		w.offered++
+	hasNewStep := func(about Concern) bool { return about.Do != "" && !slices.Contains(w.offered, about.Do) }
+	if i := slices.IndexFunc(visible, hasNewStep); i >= 0 && len(w.offered) < w.buttons {
+		w.offered = append(w.offered, visible[i].Do)
 		lines[0].Do = visible[i].Do
 	}
 	return append(lines, w.topicLines(c, worst)...)

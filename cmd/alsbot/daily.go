@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -19,7 +20,7 @@ import (
 // daily prints the daily report. With --json it prints the facts behind it, for
 // programs.
 func (c *cli) daily() *cobra.Command {
-	var asJSON bool
+	var asJSON, verbose bool
 	cmd := &cobra.Command{
 		Use: "daily [@CLUSTER|@GROUP]", Short: "print the daily report", Args: cobra.MaximumNArgs(1),
 		Example: `  alsbot daily
@@ -30,6 +31,7 @@ func (c *cli) daily() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			l.verbose = verbose
 			ctx := cmd.Context()
 			out := cmd.OutOrStdout()
 			var ans jobs.Answer
@@ -56,6 +58,31 @@ func (c *cli) daily() *cobra.Command {
 			return e.Encode(r.Verdict.Data.Night)
 		},
 	}
+	cmd.Flags().BoolVar(&verbose, "verbose", false, "on a terminal, show the details, as a pipe gets them")
 	jsonFlag(cmd, &asJSON)
 	return cmd
+}
+
+// hasSections reports whether a run's result is a daily report with a title and sections. That of an older bot has neither.
+func hasSections(r runs.Run) bool {
+	return r.Verdict != nil && len(r.Verdict.Lines) > 0 && r.Verdict.Lines[0].Opens
+}
+
+// showSections lays out the daily report on a terminal as Slack does, with a command to paste in the place of each button.
+func showSections(out io.Writer, a advisor, r runs.Run) {
+	s := screenOf(out)
+	var paragraphs []string
+	for _, paragraph := range runview.Paragraphs(r.Verdict.Lines) {
+		var lines []string
+		for _, l := range paragraph {
+			text := s.words(wrap(s.oneLine(runview.Plain(l)), s.columns, len(rowIndent)))
+			lines = append(lines, strings.Replace(text, l.Head, s.styled(bold, l.Head), 1))
+		}
+		if command := paragraph[0].Do; command != "" {
+			lines = append(lines, rowIndent+s.styled(bold, s.plain(a.forShell(string(command)))))
+		}
+		paragraphs = append(paragraphs, strings.Join(lines, "\n"))
+	}
+	small := append(runview.SmallPrint(r.Verdict.Lines), "--verbose shows the details")
+	line(out, strings.Join(append(paragraphs, s.styled(faint, s.plain(strings.Join(small, " · ")))), "\n\n"))
 }

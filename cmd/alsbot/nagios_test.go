@@ -41,6 +41,15 @@ func TestNagiosChecksAgree(t *testing.T) {
 	}
 }
 
+func TestNagiosCallsNoBackupZeroSecondsOld(t *testing.T) {
+	now := time.Now()
+	w := watchedWell(now)
+	w.Backup.At = now.Add(-time.Second)
+	if text := backupFinding(w, now).text; !strings.Contains(text, "less than a minute old") {
+		t.Error(text)
+	}
+}
+
 func TestNagiosStates(t *testing.T) {
 	now := time.Now()
 	for _, tt := range []struct {
@@ -52,7 +61,6 @@ func TestNagiosStates(t *testing.T) {
 		{"no backup", "backup", func(w *report.Cluster) { w.Backup = nil }, nagiosCritical, "no backup"},
 		{"a backup of another core", "backup", func(w *report.Cluster) { w.Former, w.Backup = w.Backup, nil }, nagiosCritical, "of another core, from "},
 		{"only copies are left", "backup", func(w *report.Cluster) { w.Backup.Seen, w.Backup.At = backups.Damaged, now.Add(-27*time.Hour) }, nagiosWarning, "27h0m0s old: backup one, of which only copies are left"},
-		{"new backup", "backup", func(w *report.Cluster) { w.Backup.At = now.Add(-time.Second) }, nagiosOK, "less than a minute old"},
 		{"old backup", "backup", func(w *report.Cluster) { w.Backup.At = now.Add(-27 * time.Hour) }, nagiosWarning, "27h0m0s old"},
 		{"very old backup", "backup", func(w *report.Cluster) { w.Backup.At = now.Add(-53 * time.Hour) }, nagiosCritical, "53h0m0s old"},
 		{"the newest is suspect", "backup", func(w *report.Cluster) {

@@ -65,6 +65,10 @@ func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.
 
 // resultForTerminal prints what may be long first, so that the result and the next step stay in sight.
 func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+	if hasSections(r) && !l.verbose {
+		showSections(out, l.advisor, r)
+		return nil
+	}
 	s := screenOf(out)
 	hosts := hostRows(r)
 	if r.Started.IsZero() {

@@ -88,7 +88,7 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.message("os status @all", "took ")
 	f.has(f.fitsOneScreen("os status @all", "os status of a group"), "@web-staging", "@prod-us", "glibc")
 	f.say("/als daily @web")
-	f.has(f.newestWith("openssl has waited 16 days on", "daily"), "daily @web", "14 days")
+	f.has(f.newestWith("a fix has waited 16 days", "daily"), "daily @web", "Updates: openssl")
 
 	f.become(scene.Ann, inWebStaging)
 	f.say("/als os patch @web-staging")

@@ -60,7 +60,7 @@ func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
 	}
 
 	f.control("Repair web2")
-	for _, screen := range [][2]string{{"hosts", "ROLES"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "2 of 3 hosts"}} {
+	for _, screen := range [][2]string{{"hosts", "ROLES"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "Daily report"}} {
 		f.say("/als " + screen[0])
 		if text := f.newestWith(screen[1], screen[0]); !strings.Contains(text, drained) {
 			t.Errorf("%s says:\n%s", screen[0], text)

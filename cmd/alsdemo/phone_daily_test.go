@@ -4,30 +4,35 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"alsbot/runs"
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
+	"alsbot/store"
 )
 
-// daily asks for the report on all clusters, and returns its height on a phone and its text.
-func (p phone) daily(name string) (px int, text string) {
+// daily types a command for the report, and returns the report's height on a phone and its text.
+func (p phone) daily(command, name string) (px int, text string) {
 	p.t.Helper()
 	// After a person's message, the report has its sender above it, as it has in the morning.
 	_, err := p.Workspace.Say(p.ctx, scene.Ann, scene.Prod, "Good morning")
 	p.must(err)
-	run, ok := p.ask("daily @all", "Succeeded")
+	run, ok := p.ask(command, "Succeeded")
 	if !ok {
 		p.t.FailNow()
 	}
 	m, err := p.Workspace.WaitMessage(p.ctx, scene.Prod, func(m workspace.Message) bool {
-		return strings.Contains(m.Fallback, "Succeeded: daily @all, run "+run)
+		return strings.Contains(m.Fallback, "Succeeded: "+command+", run "+run)
 	})
 	p.must(err)
 	article := fmt.Sprintf(`article[data-ts="%s"][data-edits="%d"]`, m.TS, m.Edits)
@@ -35,6 +40,31 @@ func (p phone) daily(name string) (px int, text string) {
 	px, text = p.measure(article, "daily "+name)
 	p.t.Logf("%s: %d px\n%s", name, px, text)
 	return px, text
+}
+
+// ageBackups makes the backups of a cluster older. It stops the bot meanwhile.
+func (p phone) ageBackups(d *director, cluster string, by time.Duration) {
+	p.t.Helper()
+	d.kill()
+	p.must(p.Workspace.Wait(p.ctx, func() bool { return p.Workspace.Sockets() == 0 }))
+	db, err := store.OpenBolt(filepath.Join(d.dir, "alsbot.db"), store.Ballast(0), store.Migrations(runs.Migrations()...))
+	p.must(err)
+	bucket := store.Bucket[runs.Backup]{Name: "backups"}
+	err = db.Update(p.ctx, func(tx store.Tx) error {
+		found := map[string]runs.Backup{}
+		err := bucket.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b runs.Backup) bool {
+			found[key] = b
+			return true
+		})
+		for key, b := range found {
+			b.Begun, b.At = b.Begun.Add(-by), b.At.Add(-by)
+			err = errors.Join(err, bucket.Delete(tx, key), bucket.Put(tx, cluster+"/"+b.At.UTC().Format("20060102T150405.000000000Z"), b))
+		}
+		return err
+	})
+	p.must(errors.Join(err, db.Close()))
+	p.must(d.start(p.ctx))
+	p.must(p.Workspace.Wait(p.ctx, func() bool { return p.Workspace.Sockets() > 0 }))
 }
 
 // On a bad day, the report on the demo's five clusters fits on one screen of a phone. The README shows this report.
@@ -52,13 +82,15 @@ func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 		for _, cluster := range []string{"@staging", "@prod", "@prod-us"} {
 			p.ask("export cluster "+cluster, "Succeeded")
 		}
+		p.ageBackups(d, "prod", 24*time.Hour)
 		p.ask("os status @all", "Succeeded")
+		p.ask("status @web", "Succeeded") // alsbot reports a failed service only if it has seen that service running.
 		p.must(p.Cluster.Fault("export", "truncated"))
 		p.ask("export cluster @prod", "Failed")
 		p.must(p.ProdUS.Fault("down@"+scene.CoreOfProdUS, "yes"))
 		p.must(p.Web.Fault("unhealthy@"+brokenHost, "yes"))
 
-		px, text := p.daily("on a bad day")
+		px, text := p.daily("daily @all", "on a bad day")
 		if px == 0 || px > 700 {
 			t.Errorf("the report takes %d px", px)
 		}
@@ -67,7 +99,8 @@ func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 				t.Errorf("the report has %q %d times, not %d", part, n, want)
 			}
 		}
-		p.has(text, "@prod-us is unreachable", "Check @prod-us", "nginx failed on web2", "vsphere-autoscaling-fix", "openssl, glibc, rsync")
+		p.has(text, "@prod-us is unreachable", "Check @prod-us", "@prod: backup failed", "last good one 24 h old")
+		p.has(text, "nginx failed on web2", "vsphere-autoscaling-fix", "openssl, glibc, rsync")
 		p.picture("daily", p.message("Daily report"))
 	}))
 }
@@ -95,7 +128,7 @@ func TestTheDailyReportFitsOnTwoScreens(t *testing.T) {
 	p.Scene, p.film = d.scene, browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))
 	p.become(scene.Ann, inProd)
 	fits := func(day string) {
-		if px, text := p.daily(day); px == 0 || px > 2*700 || !strings.Contains(text, "12 of 12 clusters need you") {
+		if px, text := p.daily("daily", day); px == 0 || px > 2*700 || !strings.Contains(text, "12 of 12 clusters need you") {
 			t.Errorf("%s: the report takes %d px, or lacks a cluster", day, px)
 		}
 	}

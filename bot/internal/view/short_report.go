@@ -7,6 +7,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/runs"
@@ -16,15 +17,10 @@ import (
 func shortReport(card *card, r runs.Run) Message {
 	v := r.Verdict
 	left := r.Offers()
-	var smallPrint []string
 	for _, paragraph := range runview.Paragraphs(v.Lines) {
 		var lines [][]span
 		for _, l := range paragraph {
-			if l.Small {
-				smallPrint = append(smallPrint, l.Text)
-			} else {
-				lines = append(lines, reportLine(card, l))
-			}
+			lines = append(lines, reportLine(card, l))
 		}
 		card.lines(lines...)
 		if i := slices.Index(r.Offers(), string(paragraph[0].Do)); i >= 0 {
@@ -42,10 +38,14 @@ func shortReport(card *card, r runs.Run) Message {
 	for _, ch := range v.Charts {
 		card.chart(ch)
 	}
+	smallPrint := runview.SmallPrint(v.Lines)
 	if v.Whole {
 		card.folded(wordDetails, func() { card.pre(v.Report, maxReport) })
 	} else {
 		smallPrint = slices.Insert(smallPrint, 0, detailsInThread)
+	}
+	if isPartial := r.Request.Cluster != "" || (r.Request.Group != "" && r.Request.Group != config.GroupAll); isPartial {
+		smallPrint = append(smallPrint, r.Brief())
 	}
 	addSharedNote(card, r)
 	card.context(append(smallPrint, "run "+r.ID)...)

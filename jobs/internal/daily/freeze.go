@@ -46,10 +46,14 @@ func (rp *Reporter) runFor(tx store.Tx, cluster string, command model.Typed) (r 
 	case unparsed != nil, !known:
 	case op.Builtin && op.Name == "retry" && len(req.Args) > 0:
 		before, kept, err := runs.Head(tx, req.Args[0])
-		return runs.Run{Request: before.Request.Plain(), Effect: before.Effect, Asked: time.Now()}, kept, err
+		return newRun(before.Request.Plain(), before.Effect), kept, err
 	case !op.Builtin:
 		req.Cluster = cmp.Or(req.Cluster, cluster)
-		return runs.Run{Request: req, Effect: op.Effect(req), Asked: time.Now()}, true, nil
+		return newRun(req, op.Effect(req)), true, nil
 	}
 	return r, false, nil
+}
+
+func newRun(req model.Request, effect model.Effect) runs.Run {
+	return runs.Run{Request: req, Effect: effect, State: runs.Planned, Asked: time.Now()}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"alsbot/config"
+	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/jobs/internal/access"
 	"alsbot/report"
 	"alsbot/runs"
@@ -39,8 +41,9 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access
 		if err != nil {
 			return nil, err
 		}
+		message := part.Verdict().Lines
 		all = append(all, runs.Notification{To: target.Name, Run: r.ID, Cluster: r.Request.Cluster,
-			Text: part.Verdict().Summary, Report: rp.bodyOf(part)})
+			Text: message[0].Text, Report: rp.bodyOf(message, part.Text())})
 	}
 	return all, nil
 }
@@ -55,8 +58,19 @@ func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Cluste
 	return part, err
 }
 
-func (rp *Reporter) bodyOf(day report.Daily) string {
-	text := day.Text()
+// bodyOf returns the report's message as plain text, with a command in the place of each button, and then its details.
+func (rp *Reporter) bodyOf(message []model.Line, details string) string {
+	var b strings.Builder
+	for _, paragraph := range runview.Paragraphs(message) {
+		for _, l := range paragraph {
+			b.WriteString(runview.Plain(l) + "\n")
+		}
+		if command := paragraph[0].Do; command != "" {
+			b.WriteString(model.Advise("Type %s.", command).Text + "\n")
+		}
+		b.WriteString("\n")
+	}
+	text := b.String() + strings.Join(append([]string{"Details"}, runview.SmallPrint(message)...), " · ") + "\n\n" + details
 	if len(text) > maxNotifiedBytes {
 		wholeLines := text[:strings.LastIndexByte(text[:maxNotifiedBytes], '\n')+1]
 		text = wholeLines + "… For the whole report, run `alsbot daily` on the alsbot host.\n"

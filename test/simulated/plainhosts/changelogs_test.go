@@ -128,7 +128,8 @@ func TestAFixIsLateUntilItRuns(t *testing.T) {
 		newer.Security = true
 		offer(t, b, newer)
 		ends(t, b, "os status CVE-2026-1234", runs.Succeeded, "the fix is waiting on web1, web2 and web3")
-		daily := screens(t, b)["daily"]
+		matches(t, screens(t, b)["daily"], `Updates: openssl.*; waited 12 days`)
+		daily := dailyDetails(b)
 		matches(t, daily, `@web: openssl has waited 12 days on web1, web2 and web3 · 3 hosts healthy`)
 		lacks(t, daily, "the limit is")
 
@@ -138,7 +139,8 @@ func TestAFixIsLateUntilItRuns(t *testing.T) {
 		offer(t, b, newer)
 		ends(t, b, "os patch --node web1,web2", runs.Succeeded, "Old code still runs in nginx")
 		ends(t, b, "os status cve-2026-1234", runs.Succeeded, "waiting on web3. The fix is installed and doesn't run yet on web1 and web2")
-		matches(t, screens(t, b)["daily"], `^@web: openssl has waited 16 days.* on web1, web2 and web3, the limit is 14 days`)
+		matches(t, screens(t, b)["daily"], `needs you\n@web: openssl has waited 16 days`)
+		matches(t, dailyDetails(b), `openssl has waited 16 days.* on web1, web2 and web3, the limit is 14 days`)
 		watched, err := b.Engine().Watched(t.Context(), "web")
 		if worst := watched.Health(time.Now()).Problems[0]; err != nil || !worst.Late {
 			t.Errorf("the worst problem is %+v: %v", worst, err)
@@ -151,7 +153,7 @@ func TestAFixIsLateUntilItRuns(t *testing.T) {
 			}
 		}
 		ends(t, b, "os status CVE-2026-1234", runs.Succeeded, "doesn't run yet on web3. The fix runs on web1 and web2")
-		matches(t, screens(t, b)["daily"], `openssl has waited 16 days to run on web3, the limit`)
+		matches(t, screens(t, b)["daily"], `openssl has waited 16 days to run on web3`)
 
 		// Old code of another library keeps the host's item open, and doesn't keep the clock of openssl running.
 		if err := b.Web.StartService("web3", "nginx"); err != nil {
@@ -163,7 +165,7 @@ func TestAFixIsLateUntilItRuns(t *testing.T) {
 		if r := ends(t, b, "os status CVE-2026-1234", runs.Succeeded, "the fix runs on web1, web2 and web3"); r.Verdict.Concern {
 			t.Error("a fix that runs everywhere is a concern")
 		}
-		lacks(t, screens(t, b)["daily"], "has waited")
+		lacks(t, screens(t, b)["daily"]+dailyDetails(b), "waited")
 	})
 }
 
@@ -228,15 +230,15 @@ func TestAnALSPatchHasWaitedSinceAlsbotFirstSawIt(t *testing.T) {
 				for _, line := range ends(t, b, "daily", runs.Succeeded, "").Verdict.Lines {
 					text += line.Text + "\n"
 				}
-				return text
+				return text + dailyDetails(b)
 			}
 			lacks(t, daily(), "has waited")
 			b.Sleep(day + time.Hour)
 			text := daily()
-			matches(t, text, `@prod: \S+ has waited 1 day · no backup`)
+			matches(t, text, `(?s)Patches: .*; waited 1 day.*@prod: \S+ has waited 1 day · no backup`)
 			lacks(t, text, "the limit is")
 			b.Sleep(2 * day)
-			matches(t, daily(), `@prod: \S+ has waited 3 days, the limit is 2 days`)
+			matches(t, daily(), `\S+ has waited 3 days, the limit is 2 days`)
 		})
 }
 

@@ -55,6 +55,11 @@ func screens(t *testing.T, b *bubble.Bubble) map[string]string {
 	return said
 }
 
+// dailyDetails returns what the thread of a daily report says.
+func dailyDetails(b *bubble.Bubble) string {
+	return b.Ended(b.Do("daily").Run, runs.Succeeded).Verdict.Report
+}
+
 func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 	sweep.Slow(t)
 	bubble.Test(t, onlyHosts(noApproval+"watch: {every: 0}"), func(t *testing.T, b *bubble.Bubble) {

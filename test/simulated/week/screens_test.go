@@ -152,7 +152,8 @@ func (w *week) look() {
 	}
 	id := w.say(scene.Bob, "daily").Run
 	for _, m := range w.Slack.Messages(scene.Prod) {
-		if id != "" && strings.Contains(m.Fallback, id) && strings.HasPrefix(m.Text(), "✅") {
+		isGreen := regexp.MustCompile("✅ @|all is well|nothing needs you").MatchString(m.Text())
+		if id != "" && strings.Contains(m.Fallback, id) && isGreen {
 			w.fail("the daily report is green: %s", m.Text())
 		}
 	}
