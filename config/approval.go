@@ -1,7 +1,6 @@
 package config
 
 import (
-	"reflect"
 	"slices"
 	"time"
 )
@@ -80,5 +79,15 @@ func (a Approval) strictest(b Approval) Approval {
 
 // otherRulesFor returns the clusters that have a machine in common with cl, and another `approval`.
 func (c *Config) otherRulesFor(cl *Cluster) []Cluster {
-	return slices.DeleteFunc(c.sharing(cl.Name), func(other Cluster) bool { return reflect.DeepEqual(other.Approval, cl.Approval) })
+	return c.sharing(cl.Name, func(other *Cluster) bool { return !other.Approval.equal(&cl.Approval) })
 }
+
+// equal reports whether two clusters set the same keys to the same values.
+func (own *OwnApproval) equal(other *OwnApproval) bool {
+	sameList := func(a, b []string) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
+	return sameList(own.Effects, other.Effects) && sameList(own.BreakGlass, other.BreakGlass) &&
+		sameValue(own.ExpiresAfter, other.ExpiresAfter) && sameValue(own.Quorum, other.Quorum) &&
+		sameValue(own.Self, other.Self) && sameValue(own.Reason, other.Reason)
+}
+
+func sameValue[T comparable](a, b *T) bool { return a == b || (a != nil && b != nil && *a == *b) }

@@ -35,7 +35,7 @@ func (r *report) checkMembers(c *Config, list string, members, clusters []string
 		p := at(list, i)
 		cl, known := c.Cluster(name)
 		_, isGroup := c.Groups[name]
-		twins := slices.DeleteFunc(c.sharing(cl.Name), func(other Cluster) bool { return !before[other.Name] })
+		twins := c.sharing(cl.Name, func(other *Cluster) bool { return before[other.Name] })
 		// Releases have accepted a core that is also a plain host, and a core in two spellings.
 		refused := slices.IndexFunc(twins, func(other Cluster) bool { return other.Core == cl.Core })
 		switch {

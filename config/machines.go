@@ -73,11 +73,20 @@ func (c *Config) Machines() *machine.Index {
 	return c.resolveMachines().index
 }
 
-// sharing returns the other clusters that have a machine of a cluster.
-func (c *Config) sharing(cluster string) (others []Cluster) {
+// sharing returns the other clusters that have a machine of a cluster, and that matter to the caller. A list of schedules asks for
+// each of its rows, and usually no cluster matters, so that is checked before the machines are.
+func (c *Config) sharing(cluster string, matters func(*Cluster) bool) (others []Cluster) {
+	first := 0
+	for first < len(c.Clusters) && !matters(&c.Clusters[first]) {
+		first++
+	}
+	if first == len(c.Clusters) {
+		return nil
+	}
 	for _, name := range c.Machines().Sharing(cluster) {
-		other, _ := c.Cluster(name)
-		others = append(others, other)
+		if other, _ := c.Cluster(name); matters(&other) {
+			others = append(others, other)
+		}
 	}
 	return others
 }
@@ -106,10 +115,9 @@ func (c *Config) commonWindows(cl Cluster) (windows []Window, ignored []string) 
 		lists = append(lists, cl.Windows)
 	}
 	var obeyed []string
-	for _, other := range c.sharing(cl.Name) {
+	for _, other := range c.sharing(cl.Name, func(other *Cluster) bool { return len(other.Windows) > 0 }) {
 		isSame := func(list []Window) bool { return window.Text(list) == window.Text(other.Windows) }
 		switch {
-		case len(other.Windows) == 0:
 		case slices.ContainsFunc(lists, isSame):
 			if !isSame(cl.Windows) {
 				obeyed = append(obeyed, other.Name)
