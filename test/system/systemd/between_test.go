@@ -13,7 +13,7 @@ func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
 
 	s.web1.Run(crash)
 	s.warns(s.ask("status"), "nginx failed on web1", "logs nginx --node web1")
-	s.says(s.ask("daily"), "nginx failed on web1")
+	s.says(s.Shown(s.Ask("daily"), "Daily report"), "@web: nginx failed on web1")
 	s.green(s.patch("restart nginx"))
 	s.green(s.ask("status"))
 
