@@ -59,7 +59,7 @@ func TestAFortnightOfReports(t *testing.T) {
 		3:  {needed + "backup failed at 03:10 [run run3]\nBackup: last good one 29 h old\n"},
 		5:  {unplanned, "⚠️ 1 scheduled run didn't start"},
 		9:  {needed + "its last backup has 100 MiB, and 1005 MiB are usual [backups @prod]\nBackup: verified at 03:00\n"},
-		12: {"nothing needs you\n⏸️ @prod: maintenance mode is on"},
+		12: {"nothing needs you\n• @prod: maintenance mode is on"},
 		13: {unplanned, "⚠️ 1 run failed. 2 runs not confirmed"},
 		14: {unplanned, "⚠️ This report is 3 h late"},
 	}
