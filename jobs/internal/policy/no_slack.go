@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"alsbot/internal/model"
 	"alsbot/runs"
 )
@@ -82,7 +84,7 @@ var plainForShell = regexp.MustCompile(`^[\w@%+=:,./ -]+ --reason "[\w@%+=:,./ -
 func forShell(req model.Request) string {
 	command := model.Command(req)
 	if !plainForShell.MatchString(command) {
-		command = "'" + strings.ReplaceAll(command, "'", `'\''`) + "'"
+		command = shellescape.Quote(command)
 	}
 	return "alsbot do " + command
 }
