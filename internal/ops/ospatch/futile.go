@@ -27,7 +27,7 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 	names := namesOf(nodes, func(n node) bool { return needsReboot(n) && !rebootHelps(c, n) })
 	if len(names) > 0 && warn {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-futile", Volatile: true,
-			Text: prose.NameOrCount(names, "node") + agree(names, " still asks", " still ask") + " for a reboot, but the last one didn't help",
+			Text: "a reboot is still due on " + prose.NameOrCount(names, "node") + ", but the last one didn't help",
 			Fix: model.Advise("Check which kernel the boot loader starts. Then type %s.",
 				c.Command("os", "reboot", "--all", "--node", names[0]))})
 	}

@@ -160,7 +160,7 @@ func TestARebootThatDidNotHelpIsNotRepeated(t *testing.T) {
 		f.must(f.Cluster.SetPackages("web1", []node.Package{kernel}))
 		f.ends(f.start("os reboot"), runs.Succeeded, "Rebooted web1", "still asks for a reboot")
 		f.hasItems("web1", "reboot in vain")
-		f.ends(f.Run("U0ANN", "os reboot"), runs.Succeeded, "Nothing to do", "the last one didn't help")
+		f.ends(f.Run("U0ANN", "os reboot"), runs.Succeeded, "Nothing to do", "A reboot is still due on web1, but the last one didn't help")
 		f.ends(f.Run("U0ANN", "os patch"), runs.Succeeded, "Nothing to do", "the last one didn't help")
 
 		f.must(f.Cluster.SetPackages("web1", []node.Package{kernel, {Name: "curl", Installed: "1", Candidate: "2", Security: true}}))
