@@ -25,7 +25,6 @@ func TestEnterpriseGrid(t *testing.T) {
 	t.Parallel()
 	for _, orgWide := range []bool{false, true} {
 		s := newStageWith(t, stageOptions{tune: quickRetries, workspace: func(o *workspace.Options) { o.Org, o.OrgWide = "E0ORG", orgWide }})
-		s.until("Slack has said who the bot is", func() bool { return !s.bot.Away() })
 		ack, err := s.ws.Say(s.ctx, ann, prod, "/als status")
 		if err != nil || strings.Contains(ack.Text, "heard status") == orgWide {
 			t.Errorf("for the organization %v: the answer is %q, %v", orgWide, ack.Text, err)

@@ -120,6 +120,8 @@ func newStageWith(t *testing.T, o stageOptions) *stage {
 	s := &stage{T: t, ws: ws, cfg: cfg, tune: o.tune, engine: &engine{st: st, progress: make(chan string, 64)}}
 	s.ctx = patience(t)
 	s.start()
+	// The bot connects and asks who it is at the same time, so it can be ready before it has the answer.
+	s.until("Slack has said who the bot is", s.client.API().HasIdentity)
 	return s
 }
 
