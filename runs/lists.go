@@ -134,34 +134,6 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 	return err
 }
 
-// head has the fields of a stored run that lists show. It decodes several times faster than a Run.
-type head struct {
-	ID, Text              string
-	Request               model.Request
-	By                    Principal
-	State                 State
-	Asked, Started, Ended time.Time
-	Queued, Unheard       time.Time
-	Settled               *Decision
-	Members               []Member
-	Trouble               string
-	RetryOf               string `json:"retry_of"`
-	Verdict               struct{ Summary string }
-}
-
-// Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
-// needs its plan. Why works, unless the run is stored in parts or compressed: it returns "" then.
-func Head(tx store.Tx, id string) (Run, bool, error) {
-	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
-	if h.State == Failed && h.Started.IsZero() {
-		return Get(tx, id)
-	}
-	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
-	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
-		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members,
-		RetryOf: h.RetryOf}, ok, err
-}
-
 func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {
 	if cluster != "" {
 		return latestIn(tx, byCluster, cluster+"/", get, fn)

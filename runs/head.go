@@ -1,0 +1,97 @@
+package runs
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/store"
+)
+
+// head has the fields of a stored run that lists show. It decodes several times faster than a Run.
+type head struct {
+	ID, Text              string
+	Request               model.Request
+	By                    Principal
+	State                 State
+	Asked, Started, Ended time.Time
+	Queued, Unheard       time.Time
+	Settled               *Decision
+	Members               []Member
+	Trouble               string
+	RetryOf               string `json:"retry_of"`
+	Verdict               struct{ Summary string }
+}
+
+// Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
+// needs its plan. Why works, unless the run is stored in parts or compressed: it returns "" then.
+func Head(tx store.Tx, id string) (Run, bool, error) {
+	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
+	if h.State == Failed && h.Started.IsZero() {
+		return Get(tx, id)
+	}
+	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
+	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
+		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members,
+		RetryOf: h.RetryOf}, ok, err
+}
+
+// UnmarshalJSON reads the head of a record. Lists read the same few records again and again, so it remembers the result.
+func (h *head) UnmarshalJSON(record []byte) error {
+	key := sha256.Sum256(record)
+	if known, ok := decodedHeads.get(key); ok {
+		*h = known
+		return nil
+	}
+	type fields head // This type has no methods, so decoding it doesn't lead here again.
+	err := json.Unmarshal(record, (*fields)(h))
+	if err == nil && h.Members == nil { // The members of a run on a group can be large, because each has a verdict.
+		decodedHeads.put(key, *h)
+	}
+	return err
+}
+
+// clone returns a copy of a head without members. The two share nothing that a caller could change.
+func (h head) clone() head {
+	h.Request.Args = slices.Clone(h.Request.Args)
+	h.Request.Flags = maps.Clone(h.Request.Flags)
+	for name, values := range h.Request.Flags {
+		h.Request.Flags[name] = slices.Clone(values)
+	}
+	if h.Settled != nil {
+		settled := *h.Settled
+		h.Settled = &settled
+	}
+	return h
+}
+
+// maxCachedHeads is how many heads a headCache holds. A full cache starts anew.
+const maxCachedHeads = 256
+
+// headCache has decoded heads. The key is the digest of the whole record, so an entry is never out of date, whoever writes the store.
+type headCache struct {
+	mu    sync.Mutex
+	heads map[[sha256.Size]byte]head
+}
+
+var decodedHeads = headCache{heads: map[[sha256.Size]byte]head{}}
+
+func (c *headCache) get(key [sha256.Size]byte) (head, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	h, ok := c.heads[key]
+	return h.clone(), ok
+}
+
+func (c *headCache) put(key [sha256.Size]byte, h head) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.heads) == maxCachedHeads {
+		clear(c.heads)
+	}
+	c.heads[key] = h.clone()
+}
