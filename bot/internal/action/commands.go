@@ -65,7 +65,7 @@ var (
 // WithSlash puts the slash command before each command in back-ticks that s tells people to type. Without it, Slack wouldn't send
 // the command to alsbot.
 func WithSlash(slash, s string) string {
-	if slash == "" {
+	if slash == "" || !strings.Contains(s, "`") {
 		return s
 	}
 	pieces := strings.Split(s, "`")

@@ -10,7 +10,12 @@ import (
 // maskPatterns masks what looks like a secret on one line, whether or not the config has it.
 func maskPatterns(text string) string {
 	all := normalized(text)
-	likely := slices.DeleteFunc(slices.Clone(patterns), func(p pattern) bool { return !p.markedIn(all) })
+	var likely []pattern
+	for _, p := range patterns {
+		if p.markedIn(all) {
+			likely = append(likely, p)
+		}
+	}
 	if len(likely) == 0 {
 		return text
 	}

@@ -3,6 +3,7 @@ package view
 import (
 	"math"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/slack-go/slack"
@@ -35,6 +36,10 @@ var writtenTime = regexp.MustCompile(`“[^”]*”?|` +
 // withDates returns text with each time in UTC replaced by a date in the reader's time zone. The texts themselves have UTC,
 // because they are stored, and also printed on the command line.
 func withDates(text string, style *slack.RichTextSectionTextStyle) (p span) {
+	// Most texts have no time, and this test is much faster than writtenTime.
+	if !strings.Contains(text, " UTC") {
+		return richText(text, style)
+	}
 	done := 0
 	for _, at := range writtenTime.FindAllStringSubmatchIndex(text, -1) {
 		// The match is a quotation, which stays as it is.
