@@ -10,7 +10,7 @@ import (
 // of callers keeps one processor reading all the time, and on a small machine everything else waits, such as /healthz. The rest is
 // short, because each caller that waits occupies one of the bot's workers.
 const (
-	restFactor = 4
+	restFactor = 9
 	maxRest    = 50 * time.Millisecond
 )
 

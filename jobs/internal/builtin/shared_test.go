@@ -67,7 +67,7 @@ func TestCallersWithOtherKeysShareNothing(t *testing.T) {
 
 // The clock is simulated, so the pauses are exact.
 func TestAReadIsFollowedByARest(t *testing.T) {
-	for took, want := range map[time.Duration]time.Duration{10 * time.Millisecond: 40 * time.Millisecond, time.Second: maxRest} {
+	for took, want := range map[time.Duration]time.Duration{4 * time.Millisecond: 36 * time.Millisecond, time.Second: maxRest} {
 		synctest.Test(t, func(t *testing.T) {
 			var s sharedRead[time.Time]
 			ended, _ := s.get("prod", func() (time.Time, error) {
