@@ -15,6 +15,18 @@ import (
 	"alsbot/store"
 )
 
+// calledBy reports whether the call stack has a function whose name ends in suffix.
+func calledBy(suffix string) bool {
+	pc := make([]uintptr, 30)
+	frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
+	for f, more := frames.Next(); more; f, more = frames.Next() {
+		if strings.HasSuffix(f.Function, suffix) {
+			return true
+		}
+	}
+	return false
+}
+
 // away is a store that can't be reached for one read of the planner, as etcd while it
 // chooses a leader.
 type away struct {
@@ -23,12 +35,8 @@ type away struct {
 }
 
 func (a *away) View(ctx context.Context, fn func(store.Tx) error) error {
-	pc := make([]uintptr, 30)
-	frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
-	for f, more := frames.Next(); more; f, more = frames.Next() {
-		if strings.HasSuffix(f.Function, "Planner).Build") && a.armed.CompareAndSwap(true, false) {
-			return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
-		}
+	if calledBy("Planner).Build") && a.armed.CompareAndSwap(true, false) {
+		return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
 	}
 	return a.Store.View(ctx, fn)
 }
@@ -40,12 +48,8 @@ type awayAtLast struct {
 }
 
 func (a *awayAtLast) Update(ctx context.Context, fn func(store.Tx) error) error {
-	pc := make([]uintptr, 30)
-	frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
-	for f, more := frames.Next(); more; f, more = frames.Next() {
-		if strings.Contains(f.Function, "Starter).Apply") && a.armed.CompareAndSwap(true, false) {
-			return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
-		}
+	if calledBy("Starter).Apply") && a.armed.CompareAndSwap(true, false) {
+		return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
 	}
 	return a.Store.Update(ctx, fn)
 }
@@ -91,4 +95,41 @@ func TestAStoreThatIsAwayEndsNoRun(t *testing.T) {
 	h.Until(id, runs.Succeeded)
 	w.armed.Store(true)
 	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
+}
+
+// nearlyFull is a store whose disk has no room for one write of the planner, but has room for the next write.
+type nearlyFull struct {
+	store.Store
+	armed atomic.Bool
+}
+
+func (s *nearlyFull) Update(ctx context.Context, fn func(store.Tx) error) error {
+	if calledBy("Planner).Build") && s.armed.CompareAndSwap(true, false) {
+		return fmt.Errorf("%w: make room on the disk of alsbot.db", store.ErrFull)
+	}
+	return s.Store.Update(ctx, fn)
+}
+
+// A full disk says nothing about a request, at its first plan or when it is checked again after the approval.
+func TestAFullDiskEndsNoRunThatIsPlanned(t *testing.T) {
+	sweep.Slow(t)
+	h := enginetest.New(t, nil)
+	h.Stop()
+	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
+	must(t, err)
+	w := &nearlyFull{Store: st}
+	p, halt := enginetest.Assemble(t, h.Config, w, h.Groups, slog.New(slog.DiscardHandler), func(runs.Run) {})
+	h.Parts = p
+	defer func() { _ = halt(); _ = p.Close(); h.Open() }()
+	w.armed.Store(true)
+	id := h.Run("U0ANN", "restart router")
+	h.Until(id, runs.Awaiting)
+	if w.armed.Swap(true) {
+		t.Error("the first plan wrote nothing")
+	}
+	h.Press("U0BOB", id, true)
+	h.Until(id, runs.Succeeded)
+	if w.armed.Load() {
+		t.Error("the second plan wrote nothing")
+	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/gate"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
 // Pool holds the driver of each open run.
@@ -145,6 +146,12 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 
 // MaxSleep is the longest time that a driver sleeps without checking the clock, which may have been set.
 const MaxSleep = time.Minute
+
+// WaitsForStore reports whether an error only means that the store can't be reached or is full. That says nothing about a run or its
+// cluster, so the driver tries again.
+func WaitsForStore(err error) bool {
+	return errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrFull)
+}
 
 // ErrInterrupted says that probing ended early, because a person cancelled or ended the run, or because alsbot is stopping.
 var ErrInterrupted = errors.New("the run was decided about meanwhile")

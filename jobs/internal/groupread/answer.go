@@ -15,11 +15,11 @@ import (
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
-	"alsbot/store"
 )
 
 // This file gets the answer of one cluster, and divides it into a row and its details.
@@ -42,7 +42,7 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 	a := arrival{index: i, member: r.Members[i], step: r.Steps[i]}
 	a.step.Started = time.Now().UTC().Round(0)
 	got, err := p.answerOf(ctx, r, a.member)
-	if errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil {
+	if driver.WaitsForStore(err) || ctx.Err() != nil {
 		a.err = errors.Join(err, ctx.Err())
 		return a
 	}

@@ -65,10 +65,10 @@ func OperationOf(all model.Catalogue, r runs.Run) (model.Operation, error) {
 	return op, nil
 }
 
-// FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable or has refused a
-// record, it only returns that error.
+// FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable or full, or has
+// refused a record, it only returns that error.
 func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) error {
-	if errors.Is(err, store.ErrUnavailable) { // This says nothing about the request, so the driver tries again.
+	if driver.WaitsForStore(err) {
 		return err
 	}
 	if errors.Is(err, store.ErrTooLong) { // The driver ends the run.

@@ -207,7 +207,7 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 		plan = rc.Planner.BuildUntilCancelled
 	}
 	cluster, now, err := plan(ctx, d, r)
-	if errors.Is(err, driver.ErrInterrupted) || errors.Is(err, store.ErrUnavailable) {
+	if errors.Is(err, driver.ErrInterrupted) || driver.WaitsForStore(err) {
 		return nil, err
 	}
 	reading := Reading(r, cluster, now, err)

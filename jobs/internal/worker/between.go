@@ -60,7 +60,7 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 	if r.Plan.FollowsHooks(i) {
 		again, err := w.afterHooks(ctx, d, *r)
 		switch {
-		case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrTooLong), ctx.Err() != nil:
+		case driver.WaitsForStore(err), errors.Is(err, store.ErrTooLong), ctx.Err() != nil:
 			return false, err
 		case err != nil:
 			return false, w.withhold(ctx, r, i, err)
