@@ -32,7 +32,7 @@ func (l Listener) connect(ctx context.Context) error {
 	for i := range sockets {
 		g.Go(func() error {
 			if grace.Sleep(ctx, time.Duration(i)*l.Timing.Stagger) {
-				l.keepConnected(ctx)
+				l.keepConnected(ctx, (*socket).serve)
 			}
 			return nil
 		})
@@ -42,28 +42,36 @@ func (l Listener) connect(ctx context.Context) error {
 
 // keepConnected opens one socket after another. If Slack announces the end of a socket, the next one is opened before that end.
 // The first socket that fails is replaced at once, because people are typing. If further sockets fail early, the pauses grow.
-func (l Listener) keepConnected(ctx context.Context) {
+// A pause after a failed renewal ends with the socket that was to be renewed.
+func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context.Context) error) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	retire := func() {} // This function closes the previous socket.
+	inUse := ctx        // This context ends with the socket that Slack has greeted last.
 	wait := time.Duration(0)
 	for {
 		began := time.Now()
+		if inUse.Err() != nil {
+			inUse = ctx
+		}
+		pausing := ctx
 		life, end := context.WithCancel(ctx)
 		s := &socket{Listener: l, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
-		all.Go(func() { defer end(); s.requestSuccessor(s.serve(life)) })
+		all.Go(func() { defer end(); s.requestSuccessor(serve(s, life)) })
 		var err error
 		select {
 		case recount := <-s.hello:
 			// Slack may deliver to the previous socket until it closes that socket.
 			time.AfterFunc(l.Timing.RenewalOverlap, retire)
 			retire = end
+			inUse = life
 			select {
 			case err = <-s.leaving:
 			case <-time.After(recount):
 				// Open a new socket, because only Slack's greeting says how many sockets the app has.
 			}
 		case err = <-s.leaving:
+			pausing = inUse
 			if ctx.Err() == nil {
 				l.Client.Outages.Failed(err)
 			}
@@ -74,25 +82,25 @@ func (l Listener) keepConnected(ctx context.Context) {
 		if time.Since(began) >= stableAfter {
 			wait = 0
 		}
-		if !grace.Sleep(ctx, pauseAfter(err, wait)) {
+		if !pauseAfter(ctx, pausing, err, wait) {
 			return
 		}
 		wait = min(max(wait*2, l.Timing.RetryFirst), slackapi.RetryMax)
 	}
 }
 
-// pauseAfter returns how long to wait after a socket has failed. If the error doesn't determine the wait, it is a random time
-// between half of rest and rest.
-func pauseAfter(err error, rest time.Duration) time.Duration {
+// pauseAfter waits after a socket has failed, and reports whether ctx is still going. If the error doesn't determine the wait, it is
+// a random time between half of rest and rest. Only that wait ends early with pausing, which is ctx or derives from it.
+func pauseAfter(ctx, pausing context.Context, err error, rest time.Duration) bool {
 	switch t := slackapi.Classify(err); {
 	case t.Class == slackapi.RateLimited:
-		return t.RetryAfter
+		grace.Sleep(ctx, t.RetryAfter)
 	case slackapi.IsPermanent(err):
-		return refusedPause
+		grace.Sleep(ctx, refusedPause)
 	case rest > 0:
-		return rest/2 + rand.N(rest/2+1) //nolint:gosec // spreads tries, keeps no secret
+		grace.Sleep(pausing, rest/2+rand.N(rest/2+1)) //nolint:gosec // spreads tries, keeps no secret
 	}
-	return 0
+	return ctx.Err() == nil
 }
 
 // socket is one connection of Socket Mode. The client of slack-go is not used here, because it drops a socket as soon as Slack
