@@ -180,11 +180,11 @@ func shown(status *int) string {
 	return fmt.Sprint(*status)
 }
 
-// percentile returns the pth percentile of some durations.
+// percentile returns the pth percentile of some durations, by the nearest rank.
 func percentile(all []time.Duration, p int) time.Duration {
 	if len(all) == 0 {
 		return 0
 	}
 	all = slices.Sorted(slices.Values(all))
-	return all[min(len(all)-1, len(all)*p/100)]
+	return all[(len(all)*p+99)/100-1]
 }
