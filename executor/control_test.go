@@ -1,10 +1,13 @@
 package executor_test
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -25,6 +28,32 @@ func TestCancelBeforeStart(t *testing.T) {
 	}
 	if _, err := os.Stat(canary); err == nil {
 		t.Error("it ran")
+	}
+}
+
+// A shell reads byte by byte. If a command writes its line into `inner` meanwhile, the shell gets blanks and the tail of that line.
+// The number in the session's place is then another field of /proc/PID/stat, and may be the session of any service.
+func TestCancelSparesAProcessThatATornLineNames(t *testing.T) {
+	t.Parallel()
+	s := newServer(t).listen(t)
+	x := newExecutor(t)
+	ctx := testContext(t)
+	bystander := exec.CommandContext(ctx, "sleep", "1000")
+	bystander.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	must(t, bystander.Start())
+	_, err := x.Run(ctx, s.target(), executor.Command{ID: "torn", Argv: sh("true")}, newSink())
+	must(t, err)
+	tail := fmt.Sprintf("0 0 0 0 0 %d %send", bystander.Process.Pid, strings.Repeat("0 ", 20))
+	write(t, filepath.Join(s.run("torn"), "inner"), "\n\n    "+tail+"\n", 0o600)
+	write(t, filepath.Join(s.run("torn"), "exit"), "\n\n", 0o600)
+
+	must(t, x.Cancel(ctx, s.target(), "torn", time.Minute))
+
+	// The first signal that ends a process stays its cause of death.
+	must(t, bystander.Process.Signal(syscall.SIGUSR1))
+	_ = bystander.Wait()
+	if status, _ := bystander.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGUSR1 {
+		t.Errorf("the cancel has ended another process: %v", bystander.ProcessState)
 	}
 }
 

@@ -125,7 +125,8 @@ members() {
 	pids= sessions=' ' su= cmd=
 	{
 		while read -r who pid line; do
-			case $line in *' end') ;; *) continue ;; esac
+			# A line that is written during the read lacks its start, and its fields are shifted.
+			case $who:$line in su:*' end' | cmd:*' end') ;; *) continue ;; esac
 			fields ${line##*) } || continue
 			wasbegun=$begun wassession=$session
 			if stat "$wassession" && [ "$pid" = "$wassession" ] && [ "$begun" != "$wasbegun" ]; then
