@@ -57,7 +57,11 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 		pausing := ctx
 		life, end := context.WithCancel(ctx)
 		s := &socket{Listener: l, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
-		all.Go(func() { defer end(); s.requestSuccessor(serve(s, life)) })
+		all.Go(func() {
+			why := serve(s, life)
+			end()
+			s.requestSuccessor(why)
+		})
 		var err error
 		select {
 		case recount := <-s.hello:
