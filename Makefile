@@ -110,7 +110,7 @@ bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 	mkdir -p bin/bolt && cp $(<D)/package*.json bin/bolt
 	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
-faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (about 50 minutes on two cores)
+faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (40 to 50 minutes on two cores)
 	ALSBOT_FAULTS=ci go test -tags full -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/system/faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
