@@ -55,7 +55,7 @@ func (d *desk) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // ages matches what a command prints differently each second, whatever the answer was.
-var ages = regexp.MustCompile(`age=\d+s|is \S+ old`)
+var ages = regexp.MustCompile(`age=\d+s|is [\w ]+ old`)
 
 // learn runs a command of the release and finds out, by taking fields away and by changing their
 // kinds, what the command relies on in the bot's answers.
