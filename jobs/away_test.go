@@ -27,6 +27,20 @@ func calledBy(suffix string) bool {
 	return false
 }
 
+// engineOver starts an engine whose store is wrapper. It puts the real store into inner, which is a field of wrapper.
+func engineOver(t *testing.T, wrapper store.Store, inner *store.Store) *enginetest.Rig {
+	t.Helper()
+	h := enginetest.New(t, nil)
+	h.Stop()
+	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
+	must(t, err)
+	*inner = st
+	p, halt := enginetest.Assemble(t, h.Config, wrapper, h.Groups, slog.New(slog.DiscardHandler), func(runs.Run) {})
+	h.Parts = p
+	t.Cleanup(func() { _ = halt(); _ = p.Close(); h.Open() })
+	return h
+}
+
 // away is a store that can't be reached for one read of the planner, as etcd while it
 // chooses a leader.
 type away struct {
@@ -57,14 +71,8 @@ func (a *awayAtLast) Update(ctx context.Context, fn func(store.Tx) error) error 
 // Nor does it make another plan of the one that was approved, if the cluster is better since.
 func TestAStoreThatIsAwayMakesNoOtherPlan(t *testing.T) {
 	sweep.Slow(t)
-	h := enginetest.New(t, nil)
-	h.Stop()
-	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
-	must(t, err)
-	w := &awayAtLast{Store: st}
-	p, halt := enginetest.Assemble(t, h.Config, w, h.Groups, slog.New(slog.DiscardHandler), func(runs.Run) {})
-	h.Parts = p
-	defer func() { _ = halt(); _ = p.Close(); h.Open() }()
+	w := &awayAtLast{}
+	h := engineOver(t, w, &w.Store)
 	must(t, h.Cluster.SetRole("10.0.0.13", "dea", "FATAL"))
 	id := h.Run("U0ANN", "patch install --node 10.0.0.12")
 	h.Until(id, runs.Awaiting)
@@ -80,14 +88,8 @@ func TestAStoreThatIsAwayMakesNoOtherPlan(t *testing.T) {
 // A store that is away for a moment says nothing about a run.
 func TestAStoreThatIsAwayEndsNoRun(t *testing.T) {
 	sweep.Slow(t)
-	h := enginetest.New(t, nil)
-	h.Stop()
-	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
-	must(t, err)
-	w := &away{Store: st}
-	p, halt := enginetest.Assemble(t, h.Config, w, h.Groups, slog.New(slog.DiscardHandler), func(runs.Run) {})
-	h.Parts = p
-	defer func() { _ = halt(); _ = p.Close(); h.Open() }()
+	w := &away{}
+	h := engineOver(t, w, &w.Store)
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)
 	w.armed.Store(true)
@@ -95,6 +97,9 @@ func TestAStoreThatIsAwayEndsNoRun(t *testing.T) {
 	h.Until(id, runs.Succeeded)
 	w.armed.Store(true)
 	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
+	if w.armed.Load() {
+		t.Error("the store was there")
+	}
 }
 
 // nearlyFull is a store whose disk has no room for one write of the planner, but has room for the next write.
@@ -113,14 +118,8 @@ func (s *nearlyFull) Update(ctx context.Context, fn func(store.Tx) error) error 
 // A full disk says nothing about a request, at its first plan or when it is checked again after the approval.
 func TestAFullDiskEndsNoRunThatIsPlanned(t *testing.T) {
 	sweep.Slow(t)
-	h := enginetest.New(t, nil)
-	h.Stop()
-	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
-	must(t, err)
-	w := &nearlyFull{Store: st}
-	p, halt := enginetest.Assemble(t, h.Config, w, h.Groups, slog.New(slog.DiscardHandler), func(runs.Run) {})
-	h.Parts = p
-	defer func() { _ = halt(); _ = p.Close(); h.Open() }()
+	w := &nearlyFull{}
+	h := engineOver(t, w, &w.Store)
 	w.armed.Store(true)
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)
