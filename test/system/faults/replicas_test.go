@@ -275,7 +275,8 @@ var etcdTroubles = []etcdTrouble{
 // etcdFails breaks etcd in the middle of a run, for longer than a lease. A trial is
 // a trouble.
 func etcdFails(t *testing.T, r *report) {
-	s := newReplicas(t, options{oracle: oracle{Min: time.Second, Max: 8 * time.Second}}, 3*time.Second)
+	const lease = 3 * time.Second
+	s := newReplicas(t, options{oracle: oracle{Min: time.Second, Max: 8 * time.Second}}, lease)
 	var refused []time.Duration
 	for i := range r.n {
 		trouble := etcdTroubles[i%len(etcdTroubles)]
@@ -292,8 +293,12 @@ func etcdFails(t *testing.T, r *report) {
 		}
 		trouble.end(s)
 		s.etcd.Ready(t)
+		next := s.accepted()
+		// Before etcd 3.4.31 and 3.5.13, a leader that wakes can revoke every lease (etcd's issue 15247).
+		// The serving replica then ends within one lease, and cuts off its answers. So the runs are judged after that time.
+		time.Sleep(lease)
 		s.serving(nil)
-		if err := errors.Join(err, s.judged(id), s.judged(s.accepted())); err != nil {
+		if err := errors.Join(err, s.judged(id), s.judged(next)); err != nil {
 			r.trial(fmt.Errorf("%s: %w", trouble.name, err))
 		} else {
 			r.trial(nil)
