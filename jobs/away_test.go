@@ -95,10 +95,12 @@ func TestAStoreThatIsAwayEndsNoRun(t *testing.T) {
 	w.armed.Store(true)
 	h.Press("U0BOB", id, true)
 	h.Until(id, runs.Succeeded)
-	w.armed.Store(true)
+	if w.armed.Swap(true) {
+		t.Error("the check after the approval never found the store away")
+	}
 	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
 	if w.armed.Load() {
-		t.Error("the store was there")
+		t.Error("the plan of status never found the store away")
 	}
 }
 
