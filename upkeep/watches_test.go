@@ -109,9 +109,10 @@ func TestTheChannelIsReminded(t *testing.T) {
 func TestTheChannelHearsOfWhatNobodyHasTold(t *testing.T) {
 	t.Parallel()
 	enginetest.Bubble(t, func(c *config.Config) { c.Clusters[0].Channel = "C0OPS" }, func(t *testing.T, h *enginetest.Rig) {
+		// The hourly check at the start must come first. If it saw the failure, the next day's check would post a reminder.
+		h.Pass(0)
 		h.Fault("pretend", "yes:config set")
 		h.Until(h.Run("U0ANN", "maintenance on"), runs.Failed)
-		h.Pass(0)
 		h.Away(25 * time.Hour)
 		for _, kind := range []string{"backup", "change"} {
 			h.Eventually(report.Watches.Name, "the watch", func(tx store.Tx) (bool, error) {
