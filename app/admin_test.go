@@ -2,10 +2,8 @@ package app_test
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -17,6 +15,7 @@ import (
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/copies/s3test"
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/store"
@@ -48,20 +47,8 @@ func play(t *testing.T) *config.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.Admin.Listen = freeAddr(t)
+	cfg.Admin.Listen = loopback.Free(t)
 	return cfg
-}
-
-// freeAddr returns an address on which nothing listens. No other program takes
-// a port of it before the test does.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // serve runs a bot until the test ends.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/sim/loopback"
 	"alsbot/sim/sweep"
 )
 
@@ -83,7 +84,7 @@ scrape_configs: [{job_name: alsbot, static_configs: [{targets: ["%s"]}]}]
 	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	listen := freeAddr(t)
+	listen := loopback.Free(t)
 	var log strings.Builder
 	cmd := exec.Command(program, "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+listen)
 	cmd.Dir, cmd.Stderr = dir, &log

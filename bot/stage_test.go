@@ -2,10 +2,7 @@ package bot_test
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -15,6 +12,7 @@ import (
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/sim/loopback"
 	"alsbot/sim/workspace"
 	"alsbot/store"
 )
@@ -102,7 +100,7 @@ func newStageWith(t *testing.T, o stageOptions) *stage {
 	})
 	cfg := &config.Config{
 		Slack:    config.Slack{Mode: "socket", AppToken: appToken, BotToken: botToken, SigningSecret: signing, APIURL: ws.APIURL(), Command: "/als"},
-		HTTP:     config.HTTP{Listen: freeAddr(t)},
+		HTTP:     config.HTTP{Listen: loopback.Free(t)},
 		Clusters: []config.Cluster{{Name: "prod", Channel: prod, Approvals: approve}},
 	}
 	if o.config != nil {
@@ -185,18 +183,6 @@ func patience(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 5*time.Minute)
 	t.Cleanup(cancel)
 	return ctx
-}
-
-// freeAddr returns an address where nothing listens. No other program uses this
-// loopback address, so none can take the port before the test does.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
 }
 
 var asked = bottest.Asked

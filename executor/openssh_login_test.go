@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"alsbot/executor"
+	"alsbot/sim/loopback"
 )
 
 // tool runs one of OpenSSH's programs.
@@ -243,6 +244,6 @@ func TestOpenSSHTwoBastions(t *testing.T) {
 	checkRefused(t, logIn(t, node.Through(outer.identity, s.identity+"-none")), executor.Setup, at(second)+"reading identity_file")
 	write(t, s.known, own+read(t, outer.known), 0o644)
 	checkRefused(t, logIn(t, node), executor.HostKey, at(second), "its host key isn't in")
-	node.Via = first + ",u@" + freeAddr(t)
+	node.Via = first + ",u@" + loopback.Free(t)
 	checkRefused(t, logIn(t, node), executor.Unreachable, "via the bastion u@", "the bastion "+first+" can't connect to it")
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"alsbot/executor"
+	"alsbot/sim/loopback"
 )
 
 // login is a user of the server, and what commands under that user do.
@@ -199,7 +200,7 @@ func TestOpenSSHBastion(t *testing.T) {
 	}
 	t.Run("refuses", func(t *testing.T) {
 		node := node
-		node.Addr = freeAddr(t)
+		node.Addr = loopback.Free(t)
 		_, err := x.Exec(ctx, node, sh("echo"), &bytes.Buffer{})
 		checkRefused(t, err, executor.Unreachable, "the bastion "+node.Via+" can't connect to it")
 	})

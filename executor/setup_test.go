@@ -8,10 +8,7 @@ import (
 	"crypto/rsa"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"log/slog"
-	mathrand "math/rand/v2"
-	"net"
 	"os"
 	"strings"
 	"testing"
@@ -46,16 +43,6 @@ func writeKey(t testing.TB, path, kind string) ssh.PublicKey {
 	signer, err := ssh.NewSignerFromKey(key)
 	must(t, err)
 	return signer.PublicKey()
-}
-
-// freeAddr returns an address where nothing listens. No other program uses this
-// loopback address, so none can take the port before the test does.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+mathrand.IntN(254), mathrand.IntN(256), 1+mathrand.IntN(254)))
-	must(t, err)
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
 }
 
 func write(t testing.TB, path, text string, mode os.FileMode) {

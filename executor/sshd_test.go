@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"alsbot/executor"
+	"alsbot/sim/loopback"
 )
 
 // sshd is a real OpenSSH server on a loopback port. As root it runs in a mount
@@ -51,7 +52,7 @@ func startSSHD(t testing.TB, config, user string, hostKeys ...string) *sshd {
 	need(t, "sshd")
 	dir := t.TempDir()
 	s := &sshd{dir: dir, known: filepath.Join(dir, "known_hosts"), identity: filepath.Join(dir, "id_"+user)}
-	s.addr = freeAddr(t)
+	s.addr = loopback.Free(t)
 	host, port, _ := net.SplitHostPort(s.addr)
 	// sshd takes the first value of each setting, so the test's own settings come first.
 	conf := config + fmt.Sprintf("\nListenAddress %s\nPort %s\nAuthorizedKeysFile %s/authorized\n", host, port, dir) +

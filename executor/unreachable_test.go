@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/executor"
+	"alsbot/sim/loopback"
 )
 
 func TestUnreachable(t *testing.T) {
@@ -20,14 +21,14 @@ func TestUnreachable(t *testing.T) {
 		kind   executor.Kind
 		words  string
 	}{
-		{"refused", func(n *executor.Target) { n.Addr = freeAddr(t) }, executor.Unreachable, "connection refused"},
+		{"refused", func(n *executor.Target) { n.Addr = loopback.Free(t) }, executor.Unreachable, "connection refused"},
 		{"no address", func(n *executor.Target) { n.Addr = "nowhere.invalid:22" }, executor.Unreachable, "nowhere.invalid"},
 		{"no key", func(n *executor.Target) { n.IdentityFile += "-none" }, executor.Setup, "there is no such file"},
 		{"open key", func(n *executor.Target) { n.IdentityFile = copyOf(t, s.identity, 0o640) }, executor.Setup, "chmod 600"},
 		{"no key in it", func(n *executor.Target) { n.IdentityFile = empty(t) }, executor.Setup, "isn't a readable private key"},
 		{"no known_hosts", func(n *executor.Target) { n.KnownHosts += "-none" }, executor.Setup, "alsbot trust"},
 		{"bad via", func(n *executor.Target) { n.Via = "bastion" }, executor.Setup, "user@host:port"},
-		{"bastion refused", func(n *executor.Target) { n.Via = "u@" + freeAddr(t) }, executor.Unreachable, "via the bastion u@127."},
+		{"bastion refused", func(n *executor.Target) { n.Via = "u@" + loopback.Free(t) }, executor.Unreachable, "via the bastion u@127."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			node := s.target()

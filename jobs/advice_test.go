@@ -15,7 +15,7 @@ func TestATroubleAndItsAdviceAreSaidOnce(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	const says = "@prod is unreachable: 10.0.0.10 refuses connections"
-	h.Down("10.0.0.10")
+	h.Fault("down@10.0.0.10", "yes")
 	r := h.Until(h.Run("U0ANN", "version"), runs.Failed)
 	if r.Trouble != "" || r.Verdict.Summary != says+". Nothing changed." {
 		t.Errorf("%s\n%s", r.Verdict.Summary, r.Trouble)

@@ -25,7 +25,7 @@ func TestEveryAttemptRecordsContact(t *testing.T) {
 	h := enginetest.New(t, nil)
 	for command, state := range map[string]runs.State{"version": runs.Failed, "restart dea": runs.Failed, "daily": runs.Succeeded} {
 		good := h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
-		h.Down("10.0.0.10")
+		h.Fault("down@10.0.0.10", "yes")
 		h.Until(h.Run("U0ANN", command), state)
 		w := knownOfProd(t, h)
 		problems := w.Health(time.Now()).Problems
@@ -60,7 +60,7 @@ func TestReadsDoNotWriteTheContact(t *testing.T) {
 func TestAnotherNodeIsNotTheCore(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
-	h.Down("10.0.0.11")
+	h.Fault("down@10.0.0.11", "yes")
 	r := h.Until(h.Run("U0ANN", "export cluster"), runs.Failed)
 	if c := knownOfProd(t, h).Contact; c.Lost() || strings.Contains(r.Why(), "@prod is unreachable") {
 		t.Errorf("%+v; %s", c, r.Why())

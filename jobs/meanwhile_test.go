@@ -133,7 +133,7 @@ func TestAStepIsForTheUserWhoWasShown(t *testing.T) {
 			{Name: "wipe", On: "10.0.0.12", Run: []string{"sh", "-c", "echo $USER > " + out}}}}}
 	})
 	id := approved(h, "db wipe")
-	h.Down("10.0.0.12")
+	h.Fault("down@10.0.0.12", "yes")
 	open()
 	for r := h.Until(id, runs.Running); len(r.Steps) < 2 || !r.Steps[1].Sent || r.Remark == ""; r = h.Until(id, runs.Running) {
 		time.Sleep(20 * time.Millisecond)

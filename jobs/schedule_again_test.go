@@ -179,7 +179,7 @@ func TestTheLastRunOfAScheduleIsListedAsItEnded(t *testing.T) {
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "patch status"}}
 	})
-	h.Down("10.0.0.10")
+	h.Fault("down@10.0.0.10", "yes")
 	h.Eventually("runs", "a run that failed", func(tx store.Tx) (failed bool, err error) {
 		err = runs.Latest(tx, "prod", func(r runs.Run) bool { failed = r.State == runs.Failed; return !failed })
 		return failed, err

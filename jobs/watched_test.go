@@ -62,7 +62,7 @@ func TestALookThatFailedOutdatesTheOneBefore(t *testing.T) {
 	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
-	h.Down("10.0.0.10")
+	h.Fault("down@10.0.0.10", "yes")
 	failed := h.Until(h.Run("U0ANN", "status"), runs.Failed)
 	if w, err := h.Engine.Watched(t.Context(), "prod"); err != nil || w.Roles == nil || w.Roles.Failed != failed.ID {
 		t.Errorf("run %s has failed, and Nagios has %+v, %v", failed.ID, w.Roles, err)

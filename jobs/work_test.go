@@ -177,7 +177,7 @@ func TestTheStepsOfARunningReadMayRun(t *testing.T) {
 func TestNothingReadIsNoPartialResult(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
-	h.Down(h.Cluster.Core)
+	h.Fault("down@"+h.Cluster.Core, "yes")
 	for _, command := range []string{"status", "nodes", "processes", "history"} {
 		if r := h.Until(h.Run("U0DAN", command), runs.Failed); strings.Contains(r.Verdict.Summary, "Partial result") {
 			t.Errorf("%s: %s", command, r.Verdict.Summary)

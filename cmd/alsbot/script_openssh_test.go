@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"alsbot/sim/loopback"
 )
 
 // This file has the words that start real OpenSSH.
@@ -31,7 +33,7 @@ func cmdSSHD(ts *testscript.TestScript, _ bool, args []string) {
 	if _, err := os.Stat("/usr/sbin/sshd"); err != nil || os.Getuid() != 0 {
 		st.t.Fatal("a real sshd with a user of its own needs root, and what scripts/setup installs")
 	}
-	c, name, addr := st.cluster(), args[0], freeAddr(ts)
+	c, name, addr := st.cluster(), args[0], loopback.Free(ts)
 	dir := ts.MkAbs("sshd-" + name)
 	ts.Check(os.Mkdir(dir, 0o755))
 	ts.Check(ts.Exec("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", dir+"/key"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"alsbot/sim/loopback"
 	"alsbot/store/etcdtest"
 )
 
@@ -54,9 +55,9 @@ func cmdStandBy(ts *testscript.TestScript, _ bool, _ []string) {
 	ts.Check(os.MkdirAll(dir, 0o700))
 	socket := filepath.Join(dir, "alsbot.sock")
 	next := &stage{dir: dir, scene: st.scene, botEnv: append(append([]string{}, st.botEnv...),
-		"ALSBOT_STORE__PATH="+filepath.Join(dir, "alsbot.db"), "ALSBOT_ADMIN__SOCKET="+socket, "ALSBOT_ADMIN__LISTEN="+freeAddr(ts))}
+		"ALSBOT_STORE__PATH="+filepath.Join(dir, "alsbot.db"), "ALSBOT_ADMIN__SOCKET="+socket, "ALSBOT_ADMIN__LISTEN="+loopback.Free(ts))}
 	if st.http != "" {
-		next.http = freeAddr(ts)
+		next.http = loopback.Free(ts)
 		next.botEnv = append(next.botEnv, "ALSBOT_HTTP__LISTEN="+next.http)
 		st.scene.Workspace.SetRequestURL("http://" + next.http)
 	}

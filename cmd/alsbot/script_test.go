@@ -2,10 +2,7 @@ package main
 
 import (
 	"flag"
-	"fmt"
 	"maps"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,6 +20,7 @@ import (
 	"alsbot/app"
 	"alsbot/copies/s3test"
 	"alsbot/sim/faraway"
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -314,7 +312,7 @@ func (st *stage) startScene(ts *testscript.TestScript, args []string) {
 	o := scene.Options{Dir: st.dir, Profile: node.ALS13, Patience: slackWaits}
 	for _, a := range args {
 		if a == "http" {
-			o.Mode, st.http = a, freeAddr(ts)
+			o.Mode, st.http = a, loopback.Free(ts)
 			o.HTTP = st.http
 			continue
 		}
@@ -329,15 +327,6 @@ func (st *stage) startScene(ts *testscript.TestScript, args []string) {
 	if o.OnlyWeb {
 		ts.Setenv("CHANNEL", scene.Web)
 	}
-}
-
-// freeAddr returns an address where nothing listens. No other program uses this
-// loopback address, so none can take the port before the bot starts.
-func freeAddr(ts *testscript.TestScript) string {
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-	ts.Check(err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // Testscript's own words win over ours, so a word of ours with the same name

@@ -15,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"alsbot/sim/faraway"
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -40,7 +41,7 @@ func shoot(t *testing.T) film {
 // arrive starts the demo, and opens it when its first conversations have ended.
 func arrive(t *testing.T) film {
 	t.Helper()
-	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	l, err := loopback.Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,11 +1,7 @@
 package enginetest
 
 import (
-	"errors"
-	"net"
-	"syscall"
 	"testing"
-	"time"
 
 	"alsbot/runs"
 )
@@ -48,23 +44,4 @@ func (h *Rig) Lose() string {
 	h.Config.Clusters[0].Name = name
 	h.Open()
 	return id
-}
-
-// Down takes a node's sshd down and waits until connections are refused: one
-// that is made at that moment may be reset instead.
-func (h *Rig) Down(ip string) {
-	h.T.Helper()
-	h.Fault("down@"+ip, "yes")
-	for limit := time.Now().Add(Safety); h.Direct == nil; time.Sleep(10 * time.Millisecond) {
-		conn, err := new(net.Dialer).DialContext(h.T.Context(), "tcp", h.Cluster.Addr(ip))
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			return
-		}
-		if err == nil {
-			_ = conn.Close()
-		}
-		if time.Now().After(limit) {
-			h.T.Fatalf("%s does not go down: %v", ip, err)
-		}
-	}
 }

@@ -33,6 +33,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"alsbot/sim/loopback"
 )
 
 // Options describes the cluster to start. With only Dir set, it is the default
@@ -157,7 +159,7 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 		return err
 	}
 	c.Core = s.Core
-	host := ownHost()
+	host := loopback.Host()
 	for _, spec := range o.Nodes {
 		if err := furnish(c.disk.path(spec.IP), s.User, o.Hosts); err != nil {
 			return err

@@ -5,15 +5,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"slices"
 	"sync"
 
 	"golang.org/x/crypto/ssh"
+
+	"alsbot/sim/loopback"
 )
 
 // server is the SSH server of one node. It offers what OpenSSH 5.9p1 offers,
@@ -53,18 +53,11 @@ func closedChan() chan struct{} {
 	return c
 }
 
-// ownHost returns a loopback address that no other program uses: while a node
-// is down, no one else answers in its place or takes its port.
-func ownHost() string {
-	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-}
-
 // listen opens the node's earlier port, or else any.
 func (s *server) listen(addr string) error {
-	var listener net.ListenConfig
-	ln, err := listener.Listen(s.ctx, "tcp", cmp.Or(addr, s.host+":0"))
+	ln, err := loopback.Listen(cmp.Or(addr, s.host+":0"))
 	if err != nil && s.addr == "" { // another program took the port, or the host has no such address
-		ln, err = listener.Listen(s.ctx, "tcp", "127.0.0.1:0")
+		ln, err = loopback.Listen("127.0.0.1:0")
 	}
 	if err != nil {
 		return err

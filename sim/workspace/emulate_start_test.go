@@ -22,6 +22,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"alsbot/bot"
+	"alsbot/sim/loopback"
 )
 
 // seed describes the workspace to emulate. With strict scopes, it refuses every
@@ -46,7 +47,7 @@ func emulate(t *testing.T) string {
 	if err != nil || len(programs) == 0 {
 		t.Fatalf("no Node.js 22 for this machine in %s, %v", dir, err)
 	}
-	address := freeAddress(t)
+	address := loopback.Free(t)
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug), // refused until emulate listens
 		Rewrite: func(r *httputil.ProxyRequest) {

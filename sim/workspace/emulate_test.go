@@ -8,11 +8,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -26,6 +23,7 @@ import (
 
 	alsbot "alsbot/app"
 	"alsbot/config"
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -85,7 +83,7 @@ func newForeign(t *testing.T) *foreign {
 	}
 	f.cluster = s.Cluster
 	f.cfg.Slack = config.Slack{Mode: "http", BotToken: foreignToken, SigningSecret: foreignSecret, APIURL: api, Command: "/als"}
-	f.cfg.HTTP.Listen, f.cfg.Admin.Listen = freeAddress(t), freeAddress(t)
+	f.cfg.HTTP.Listen, f.cfg.Admin.Listen = loopback.Free(t), loopback.Free(t)
 	f.cfg.Access = config.Access{Operator: []string{f.ids["ann"]}, Approver: []string{f.ids["ben"]}}
 	f.cfg.Clusters[0].Channel, f.cfg.Clusters[0].Approvals = f.ids["prod"], f.ids["prod"]
 	f.serve()
@@ -112,18 +110,6 @@ func (f *foreign) serve() {
 		status, _ := f.send(http.MethodGet, "http://"+f.cfg.Admin.Listen+"/readyz", nil)
 		return status == http.StatusOK
 	})
-}
-
-// freeAddress returns an address where nothing listens. No other program uses
-// this loopback address, so none can take the port before the test does.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
 }
 
 func (f *foreign) until(what string, done func() bool) {

@@ -4,7 +4,6 @@ package etcdtest
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/exec"
@@ -14,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"alsbot/sim/loopback"
 )
 
 // safety is how long a slow machine may take to start the servers.
@@ -51,7 +52,7 @@ func Start(t testing.TB, members int, more ...string) *Cluster {
 	hosts := make([]string, members)
 	for i := range members {
 		// An address of its own needs no search for free ports.
-		hosts[i] = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)) //nolint:gosec // an address is no secret
+		hosts[i] = loopback.Host()
 		peers[i] = fmt.Sprintf("m%d=http://%s:2380", i, hosts[i])
 	}
 	for i, host := range hosts {

@@ -4,8 +4,6 @@ package releases
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +11,7 @@ import (
 	"testing"
 
 	"alsbot/sim/faraway"
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 )
@@ -48,7 +47,7 @@ schedules: [{name: later, cluster: both, cron: "0 %d * * *", timezone: UTC, comm
 func behaviourOf(t *testing.T, program, example string) facts {
 	t.Helper()
 	takePlace(t)
-	s, f := &stage{t: t, program: program, http: freeAddress(t)}, facts{}
+	s, f := &stage{t: t, program: program, http: loopback.Free(t)}, facts{}
 	options := scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true, Mode: "http", HTTP: s.http}
 	if strings.Contains(example, "\nprocedures:") {
 		options.Extra = unverified
@@ -61,7 +60,7 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	s.Scene, err = scene.Start(options)
 	s.check(err)
 	t.Cleanup(s.close)
-	admin := freeAddress(t)
+	admin := loopback.Free(t)
 	s.editConfig(`"127.0.0.1:0"`, admin)
 	for range 2 { // a key that the first release doesn't have
 		s.editConfig("    reads: channel\n", "")
@@ -159,18 +158,4 @@ func (s *stage) reports(f facts, export string) {
 	}
 	s.check(os.CopyFS(filepath.Join(commands, "zzzzzzzzzz-1"), os.DirFS(known[0]))) // a command that the store doesn't know
 	s.observe(f, "reconcile")
-}
-
-// freeAddress returns a loopback address on which nothing listens. Its IP is random, so no other test takes the port meanwhile.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	address := fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)
-	if err == nil {
-		err = l.Close()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l.Addr().String()
 }

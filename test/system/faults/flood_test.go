@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/sim/loopback"
 	"alsbot/sim/workspace"
 )
 
@@ -32,7 +33,7 @@ const (
 // requests a change. Of the fifty people ten are operators, and exactly their
 // requests are accepted. A trial is a command.
 func flood(t *testing.T, r *report) {
-	health := freeAddr(t)
+	health := loopback.Free(t)
 	var people []workspace.User
 	for i := range floodUsers {
 		people = append(people, workspace.User{ID: floodUser(i), Name: fmt.Sprintf("flood%02d", i)})

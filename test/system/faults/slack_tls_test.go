@@ -24,6 +24,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"alsbot/sim/loopback"
 )
 
 // front serves a workspace over HTTPS, as Slack does.
@@ -39,7 +41,7 @@ type front struct {
 
 func newFront(t *testing.T) *front {
 	t.Helper()
-	f := &front{t: t, addr: freeAddr(t), root: filepath.Join(tempDir(t), "root.pem")}
+	f := &front{t: t, addr: loopback.Free(t), root: filepath.Join(tempDir(t), "root.pem")}
 	f.good = f.certificate(time.Hour)
 	block := &pem.Block{Type: "CERTIFICATE", Bytes: f.good.Certificate[0]}
 	must(t, os.WriteFile(f.root, pem.EncodeToMemory(block), 0o600))
@@ -98,11 +100,7 @@ func (f *front) open(to string) {
 // serve listens with a certificate; without one it speaks no TLS.
 func (f *front) serve(cert *tls.Certificate) {
 	f.t.Helper()
-	l, err := net.Listen("tcp", f.addr)
-	// a process that is just starting holds all our files for a moment
-	for until := time.Now().Add(patience); err != nil && time.Now().Before(until); l, err = net.Listen("tcp", f.addr) {
-		time.Sleep(10 * time.Millisecond)
-	}
+	l, err := loopback.Listen(f.addr)
 	must(f.t, err)
 	if cert != nil {
 		l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{*cert}, MinVersion: tls.VersionTLS12})

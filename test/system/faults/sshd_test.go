@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 )
 
@@ -45,7 +46,7 @@ func newSSHD(t testing.TB, c *node.Cluster, shell string) *sshd {
 	need(t, "/usr/sbin/sshd")
 	need(t, "unshare")
 	s := &sshd{t: t, dir: t.TempDir()}
-	s.addr = freeAddr(t)
+	s.addr = loopback.Free(t)
 	host, port, _ := net.SplitHostPort(s.addr)
 
 	passwd, err := os.ReadFile("/etc/passwd")

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -20,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/workspace"
 )
@@ -194,20 +194,10 @@ func (h *testbed) cast() workspace.Options {
 		w.Channels = append(w.Channels, workspace.Channel{ID: channelOf(i), Name: fmt.Sprintf("c%d", i)})
 	}
 	if h.opts.http {
-		h.listen = freeAddr(h.t)
+		h.listen = loopback.Free(h.t)
 		w.AppToken, w.RequestURL = "", "http://"+h.listen
 	}
 	return w
-}
-
-// freeAddr returns an address where nothing listens. No other program uses this
-// loopback address, so none can take the port before the test does.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-	must(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (h *testbed) yaml() string {

@@ -9,6 +9,8 @@ import (
 	"runtime"
 
 	"golang.org/x/sys/unix"
+
+	"alsbot/sim/loopback"
 )
 
 // connect carries connections into the node's own network to its sshd, and out of it to the repository.
@@ -17,7 +19,7 @@ func (n *Node) connect() {
 	t := n.bed.t
 	t.Helper()
 	network := n.disk.handles["net"]
-	outside, err := listen()
+	outside, err := loopback.Listen(loopback.Host() + ":0")
 	must(t, err)
 	t.Cleanup(func() { _ = outside.Close() })
 	n.Address = outside.Addr().String()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"alsbot/sim/loopback"
 )
 
 // downtime is how long a reboot takes. It is long enough for a second reboot to overlap, if somebody orders one too early.
@@ -37,12 +38,9 @@ type Node struct {
 
 func newNode(b *Bed, name string, login ssh.PublicKey) *Node {
 	b.t.Helper()
-	n := &Node{Name: name, bed: b, wantsKey: true, mayBoot: make(chan struct{})}
+	n := &Node{Name: name, Address: loopback.Free(b.t), bed: b, wantsKey: true, mayBoot: make(chan struct{})}
 	close(n.mayBoot)
-	listener, err := listen()
-	must(b.t, err)
-	n.Address = listener.Addr().String()
-	must(b.t, listener.Close())
+	var err error
 	n.disk, err = hold(exec.CommandContext(context.Background(), "unshare", "-m", "sh", "-c", diskScript, "disk", b.root))
 	must(b.t, err)
 	b.t.Cleanup(n.disk.end)
@@ -60,13 +58,6 @@ func (n *Node) switchOn() {
 		stop()
 		power.Wait()
 	})
-}
-
-// listen takes a port on a random loopback address, where nobody else is going to take it while its owner is down.
-func listen() (net.Listener, error) {
-	var r [3]byte
-	_, _ = rand.Read(r[:]) // It never fails.
-	return new(net.ListenConfig).Listen(context.Background(), "tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+r[0]%254, r[1], 1+r[2]%254))
 }
 
 // boot starts the node with a new boot ID. At the first boot it gets the arguments of furnish.sh.

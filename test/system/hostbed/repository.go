@@ -1,7 +1,6 @@
 package hostbed
 
 import (
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"net"
@@ -12,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"alsbot/sim/loopback"
 )
 
 // Suite is a part of the repository.
@@ -44,7 +45,7 @@ type Repository struct {
 
 func newRepository(t testing.TB) *Repository {
 	t.Helper()
-	listener, err := listen()
+	listener, err := loopback.Listen(loopback.Host() + ":0")
 	must(t, err)
 	r := &Repository{t: t, address: listener.Addr().String(), archives: map[string][]byte{}, published: map[Suite][]Package{}}
 	r.serve(listener)
@@ -69,7 +70,7 @@ func (r *Repository) StopRepository() { _ = r.server.Close() }
 // StartRepository undoes StopRepository.
 func (r *Repository) StartRepository() {
 	r.t.Helper()
-	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", r.address)
+	listener, err := loopback.Listen(r.address)
 	must(r.t, err)
 	r.serve(listener)
 }
