@@ -101,19 +101,19 @@ func (w *Workspace) serveAPI(rw http.ResponseWriter, r *http.Request) {
 	}
 	trouble := w.trouble(name)
 	if trouble != nil && !trouble.afterwards {
-		w.record(name, nil, trouble.name)
+		w.perform(name, nil, func() (object, error) { return nil, refuse(trouble.name) })
 		trouble.answer(rw, r, w)
 		return
 	}
 	p, err := readParams(r, body)
 	token := bearer(r, p)
 	delete(p, "token")
-	var answer object
-	if err == nil {
-		answer, err = w.call(name, token, p)
-	}
-	answer = finish(answer, err)
-	w.record(name, p, answer.str("error"))
+	answer := w.perform(name, p, func() (object, error) {
+		if err != nil {
+			return nil, err
+		}
+		return w.call(name, token, p)
+	})
 	if trouble != nil {
 		trouble.answer(rw, r, w)
 		return
@@ -130,8 +130,6 @@ func (w *Workspace) call(name, token string, p params) (object, error) {
 	if err := w.authorize(m, token); err != nil {
 		return nil, err
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	return m.do(w, p)
 }
 
@@ -151,11 +149,15 @@ func (w *Workspace) authorize(m method, token string) error {
 	return nil
 }
 
-func (w *Workspace) record(name string, p params, problem string) {
+// perform carries out a call and returns Slack's envelope. It records the call under the same lock, so whoever sees the effect
+// of a call also finds it on record.
+func (w *Workspace) perform(name string, p params, do func() (object, error)) object {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.calls = append(w.calls, Call{Method: name, Params: p, At: w.opts.Now(), Error: problem})
+	answer := finish(do())
+	w.calls = append(w.calls, Call{Method: name, Params: p, At: w.opts.Now(), Error: answer.str("error")})
 	w.touch()
+	return answer
 }
 
 // finish builds Slack's envelope from an answer or a refusal.

@@ -35,29 +35,26 @@ func (w *Workspace) serveResponseURL(rw http.ResponseWriter, r *http.Request) {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(rw, r.Body, maxBody))
 	p, badJSON := readFields(body)
-	switch {
-	case err != nil:
-		err = refuse("request_too_large")
-	case badJSON != nil:
-		err = refuse("invalid_payload")
-	default:
-		err = w.respond(r.PathValue("secret"), p)
-	}
-	problem := finish(object{}, err)
-	w.record("response_url", p, problem.str("error"))
+	answer := w.perform("response_url", p, func() (object, error) {
+		switch {
+		case err != nil:
+			return nil, refuse("request_too_large")
+		case badJSON != nil:
+			return nil, refuse("invalid_payload")
+		}
+		return object{}, w.respond(r.PathValue("secret"), p)
+	})
 	switch {
 	case trouble != nil:
 		trouble.answer(rw, r, w)
-	case err != nil:
-		reply(rw, http.StatusNotFound, problem)
+	case answer.str("error") != "":
+		reply(rw, http.StatusNotFound, answer)
 	default:
 		_, _ = io.WriteString(rw, "ok")
 	}
 }
 
 func (w *Workspace) respond(key string, p params) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	u := w.responses[key]
 	switch {
 	case u == nil:
