@@ -104,14 +104,17 @@ func TestStopClosesSocketsProperly(t *testing.T) {
 	}
 }
 
-// A second bot on the same Slack app is noticed at a greeting of Slack, and so is its end.
+// A second bot on the same Slack app is noticed at a greeting of Slack, and so is its end. A count proves nothing while another
+// of the bot's own sockets opens or closes, so this bot opens one at a time and closes none.
 func TestASecondBotIsNoticed(t *testing.T) {
 	t.Parallel()
-	s := withSockets(t, func(b *bot.Bot) {
+	s := newStageWith(t, stageOptions{tune: func(b *bot.Bot) {
 		quickRetries(b)
 		b.SetStaleSockets(time.Millisecond)
-		b.SetRenewalOverlap(10 * time.Millisecond)
-	})
+		b.SetStagger(time.Hour)
+		b.SetRenewalOverlap(time.Hour)
+	}})
+	s.until("the bot has a socket", func() bool { return s.ws.Opened() == 1 })
 	_, socket, err := slack.New(botToken, slack.OptionAppLevelToken(appToken), slack.OptionAPIURL(s.ws.APIURL())).StartSocketModeContext(s.ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -120,14 +123,14 @@ func TestASecondBotIsNoticed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.until("the second bot has a socket", func() bool { return s.ws.Opened() == 2 })
 	s.ws.Disconnect("refresh_requested")
 	s.until("the second bot is noticed", func() bool { return s.client.Company() != "" && s.bot.Posts() != nil })
+	both := s.ws.Sockets()
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s.until("its end is noticed", func() bool {
-		s.ws.Disconnect("refresh_requested")
-		<-time.After(50 * time.Millisecond) // for the sockets to be renewed
-		return s.client.Company() == ""
-	})
+	s.until("its socket is gone", func() bool { return s.ws.Sockets() == both-1 })
+	s.ws.Disconnect("refresh_requested")
+	s.until("its end is noticed", func() bool { return s.client.Company() == "" })
 }
