@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/loopback"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/store"
@@ -66,7 +67,7 @@ func furnishWith(b *testing.B, bin string, o scene.Options, change func(yaml str
 
 func freeAddr(b *testing.B) string {
 	b.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := loopback.Listen("127.0.0.1:0")
 	must(b, err)
 	must(b, l.Close())
 	return l.Addr().String()

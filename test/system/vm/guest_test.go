@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"alsbot/sim/loopback"
 )
 
 // patience is how long the test waits for anything. It is a safety limit, not a measurement.
@@ -94,7 +96,7 @@ func peerAddress(index int) string { return fmt.Sprintf("10.0.2.%d:22", 101+inde
 
 // start switches a guest on, and doesn't wait for its boot.
 func (l *lab) start(t *testing.T, name string, peers ...*guest) *guest {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := loopback.Listen("127.0.0.1:0")
 	must(t, err)
 	free.Close()
 	g := &guest{name: name, address: free.Addr().String(), console: filepath.Join(t.TempDir(), name), lab: l, ended: make(chan struct{})}
