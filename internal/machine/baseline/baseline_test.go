@@ -94,6 +94,27 @@ func TestAWatchEndsWithTheRightResult(t *testing.T) {
 	}
 }
 
+func TestAWatchStartsOnlyWhatItMay(t *testing.T) {
+	const down = "ActiveState=inactive SubState=dead "
+	for name, row := range map[string]struct {
+		shop   string
+		never  Patterns
+		starts bool
+	}{
+		"a service that a boot would start":  {shop: enabled, starts: true},
+		"os.never_restart lists another one": {shop: enabled, never: Patterns{"ledger"}, starts: true},
+		"os.never_restart lists it":          {shop: enabled, never: Patterns{"shop"}},
+		"os.never_restart has its pattern":   {shop: enabled, never: Patterns{"sh*.service"}},
+		"a service that no boot would start": {shop: running + "UnitFileState=disabled "},
+	} {
+		w := Watch{Rules: usual, Baseline: Take(Read(answer(row.shop, "")), usual), Patience: time.Minute, NeverStart: row.never}
+		next := w.See(Read(answer(row.shop+down, "")), time.Unix(0, 0))
+		if slices.Contains(next.Start, "shop.service") != row.starts || len(w.Check.Lost) != 1 {
+			t.Errorf("%s: it starts %q, and the losses are %v", name, next.Start, w.Check.Lost)
+		}
+	}
+}
+
 // Whatever a host prints, the names that become arguments are those of units and packages.
 func FuzzRead(f *testing.F) {
 	f.Add(answer(enabled, "host:programs\nruns shop.service nginx\nstatus 1\nsaid nginx: [emerg] no\nowner nginx: /usr/sbin/nginx"))

@@ -45,6 +45,17 @@ func TestAHostThatAnUpdateHasKilledStopsTheNextNight(t *testing.T) {
 	})
 }
 
+func TestAHostThatFailsAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
+	onSite(t, hourly("edge"), func(s site) {
+		id := s.start("os patch")
+		s.untilDrained("web4")
+		s.Change("web1", func(h *crowd.Host) { h.Sick = true })
+		s.ends(id, runs.Failed, "web1 had passed its turn")
+		s.ends(s.nextScheduled(), runs.Failed, "library0", "web1 of @web failed")
+		s.only("updated", "web1 web2 web3 web4", gotTheUpdate)
+	})
+}
+
 func TestASuspicionEndsOnlyWithTheVersionOnAHealthyVictim(t *testing.T) {
 	with := hourly("edge")
 	onSite(t, with, func(s site) {

@@ -29,6 +29,17 @@ func (f fleet) patched(want ...string) {
 	}
 }
 
+// untilTurnOf lets time pass until a host is in its turn.
+func (f fleet) untilTurnOf(id, host string) {
+	f.T.Helper()
+	for r := f.load(id); !slices.Contains(roll.NodesIn(turn.Begun, r.RollProgress()), host); r = f.load(id) {
+		if r.State.Final() {
+			f.T.Fatalf("the run has ended, and %s wasn't seen in its turn: %s", host, r.Why())
+		}
+		f.Pass(time.Second)
+	}
+}
+
 func TestOnlyTheFirstHostOfAVersionIsObserved(t *testing.T) {
 	sweep.Slow(t)
 	onHosts(t, asInitWrites, func(t *testing.T, f fleet) {
@@ -88,9 +99,7 @@ func TestAServiceThatDiesAfterItsTurnFailsTheRoll(t *testing.T) {
 		t.Run("during the turn of "+during, func(t *testing.T) {
 			onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
 				id := f.start("os patch")
-				for !slices.Contains(roll.NodesIn(turn.Begun, f.load(id).RollProgress()), during) {
-					f.Pass(time.Second)
-				}
+				f.untilTurnOf(id, during)
 				f.Fault("unhealthy@web1", "yes")
 				f.ends(id, runs.Failed, "nginx went down on web1 after its turn", "restart nginx.service --node web1")
 				f.ends(f.Run("U0ANN", "retry "+id), runs.Failed, "nginx didn't come back")
@@ -101,6 +110,16 @@ func TestAServiceThatDiesAfterItsTurnFailsTheRoll(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAServiceThatDiesAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
+	onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
+		id := f.start("os patch --node web1,web2")
+		f.untilTurnOf(id, "web2")
+		f.Fault("unhealthy@web1", "yes")
+		f.ends(id, runs.Failed, "nginx went down on web1 after its turn")
+		f.ends(f.Run("U0ANN", "status"), runs.Succeeded, "are suspect")
+	})
 }
 
 func TestARefusedRebootLeavesNoServiceStopped(t *testing.T) {
