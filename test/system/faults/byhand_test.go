@@ -25,7 +25,7 @@ import (
 func byHand(t *testing.T, r *report) {
 	for _, text := range []string{"restart router @c0", "patch install @c0", "import cluster %s @c0"} {
 		d := newEngineBed(t, func(c *config.Config) { c.Approval.Effects = append(c.Approval.Effects, "destroy") })
-		s := &stranger{d: d, dir: filepath.Dir(d.ledger), text: text}
+		s := &stranger{d: d, dir: filepath.Dir(d.ledger), text: text, random: rand.New(rand.NewPCG(43, uint64(r.n)))}
 		must(t, s.learn())
 		for range r.n {
 			err := s.trial()
@@ -45,7 +45,8 @@ type stranger struct {
 	text    string // what is requested
 	step    string // how kato's arguments of the step begin: a private copy has another path each time
 	hand    string // what the stranger types
-	moments int    // the stranger acts before one of these calls of kato
+	random  *rand.Rand
+	moments int // the stranger acts before one of these calls of kato
 }
 
 // The kato that alsbot finds. It writes down its calls, but for those that alsbot also makes on
@@ -171,7 +172,7 @@ func (s *stranger) dropRenewed(void runs.Run) error {
 // call says nothing about it, so another is tried.
 func (s *stranger) trial() error {
 	for range 3 {
-		acted, err := s.try(1 + rand.IntN(s.moments))
+		acted, err := s.try(1 + s.random.IntN(s.moments))
 		if acted || err != nil {
 			return err
 		}

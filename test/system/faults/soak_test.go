@@ -41,13 +41,14 @@ func mixed(t *testing.T, r *report) {
 	end := began.Add(time.Duration(r.n) * time.Second)
 	every := max(200*time.Millisecond, time.Duration(r.n)*time.Second/60)
 	next := began
+	random := rand.New(rand.NewPCG(37, uint64(r.n)))
 	for i := 0; time.Now().Before(end) || len(looks) < 9; i++ {
 		if id, err := h.tryAsk(i % side); err == nil { // Slack may not reach the bot just now
 			ids = append(ids, id)
 		}
 		_ = h.say(i%side, "/als runs") // here neither
 		if i%5 == 4 {
-			h.mishap(p, rand.IntN(5))
+			h.mishap(p, random.IntN(5))
 		}
 		if time.Now().After(next) {
 			l, err := h.look()

@@ -28,11 +28,12 @@ func truth(t *testing.T, r *report) {
 	for i := range r.n {
 		lanes.Go(func() error {
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
-				d, one, two := deeds[i%len(deeds)], lies[rand.IntN(len(lies))], lies[rand.IntN(len(lies))]
+				random := rand.New(rand.NewPCG(50, uint64(i)))
+				d, one, two := deeds[i%len(deeds)], lies[random.IntN(len(lies))], lies[random.IntN(len(lies))]
 				if i < len(deeds) {
-					one, two = harmless[i%len(harmless)], harmless[rand.IntN(len(harmless))]
+					one, two = harmless[i%len(harmless)], harmless[random.IntN(len(harmless))]
 				}
-				end, holds, err := d.under(t, one, two)
+				end, holds, err := d.under(t, random, one, two)
 				well := end.State == runs.Succeeded
 				told := fmt.Sprintf("%s under %s and %s is %s: %+v %s", d.text, one, two, end.State, end.Verdict, end.Trouble)
 				switch {
@@ -113,13 +114,13 @@ func inState(s *node.State, role, state string) bool {
 
 // under gives the command on a cluster of its own. Each lie begins before the request, or
 // when it is approved. alsbot may start again in the middle.
-func (c deed) under(t *testing.T, one, two lie) (end runs.Run, holds bool, err error) {
+func (c deed) under(t *testing.T, random *rand.Rand, one, two lie) (end runs.Run, holds bool, err error) {
 	h := enginetest.New(t, nil)
 	if c.before != nil {
 		must(t, h.Cluster.Update(c.before))
 	}
 	late := []lie{one, two}
-	if n := rand.IntN(3); n < 2 {
+	if n := random.IntN(3); n < 2 {
 		late[n].tell(t, h, c.step)
 	}
 	id := h.Run(ann, c.text)
@@ -131,8 +132,8 @@ func (c deed) under(t *testing.T, one, two lie) (end runs.Run, holds bool, err e
 	if end.State == runs.Awaiting {
 		h.Press(bob, id, true)
 	}
-	for range rand.IntN(3) {
-		time.Sleep(time.Duration(rand.IntN(500)) * time.Millisecond)
+	for range random.IntN(3) {
+		time.Sleep(time.Duration(random.IntN(500)) * time.Millisecond)
 		h.Restart()
 	}
 	end = h.Until(id, final...)
