@@ -279,7 +279,7 @@ func TestWhatNeverBeganUndoesNothing(t *testing.T) {
 	}
 	h.Called(0, "config", "set")
 	h.Called(0, "data", "export")
-	if strings.Contains(r.Why(), "maintenance mode is still on") {
-		t.Errorf("the mode is another's: %s", r.Why())
+	if !strings.Contains(r.Why(), "is now on already; it stays on") {
+		t.Errorf("the result doesn't say that somebody else has turned the mode on: %s", r.Why())
 	}
 }

@@ -56,6 +56,7 @@ import (
 //	                                   in the config; else it is a bastion at $NAME. KEY signs its host certificate
 //	ssh-agent                          start a real ssh-agent for the script and the bot, before start
 //	alsbot ARG…                        run the command line, in the directory of the scene's config.yaml
+//	exits STATUS PROGRAM ARG…          run a program, such as alsbot, which has to end with this status
 //
 // What people do:
 //
@@ -207,6 +208,7 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 	return map[string]func(*testscript.TestScript, bool, []string){
 		"scene": cmdScene, "cluster": cmdCluster, "bot-env": cmdBotEnv, "start": cmdStart, "crash": cmdCrash, "halt": cmdHalt,
 		"use-etcd": cmdUseEtcd, "stand-by": cmdStandBy, "take-over": cmdTakeOver, "sshd": cmdSSHD, "ssh-agent": cmdSSHAgent,
+		"exits": cmdExits,
 
 		"say": cmdSay, "press": cmdPress, "give-reason": cmdGiveReason, "use": cmdUse, "submit": cmdSubmit, "shortcut": cmdShortcut, "see-form": cmdSeeForm, "see-home": cmdSeeHome, "close-form": cmdCloseForm, "open-home": cmdOpenHome, "deliver-twice": cmdDeliverTwice, "set-group": cmdSetGroup,
 
