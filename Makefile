@@ -11,7 +11,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS 2>/dev/null)
 
 .PHONY: help go build alsdemo install simnode demo demo-replicas quick test race check lint bench faults soak fuzz
-.PHONY: race-rolls test-vm generate pictures package release-check tools clean
+.PHONY: test-all test-vm generate pictures package release-check tools clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -39,7 +39,7 @@ install: build alsdemo ## install programs, manual, completions and unit below P
 package: ## build deb, rpm and tar.gz into dist/; ARCH='amd64 arm64' for other machines, SBOM=yes for a list of parts
 	scripts/package $(ARCH)
 
-release-check: ## check a commit before it is released: changelog, fixture, packages, lintian, rpmlint, test-vm
+release-check: ## check a commit before it is released: changelog, fixture, packages, lintian, rpmlint, test-all, test-vm
 	scripts/release-check
 
 demo: alsdemo ## start a simulated cluster and workspace on http://127.0.0.1:8080
@@ -49,7 +49,7 @@ demo-replicas: ## the same with three bots on an etcd; the page can kill, pause 
 	@$(MAKE) -s demo DEMO=--replicas
 
 # Half of the processes that tests start are commands of simulated nodes.
-quick test race check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
+quick test race check test-all faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
 	@go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
@@ -64,40 +64,26 @@ LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(addprefix $(MODULE)/test/system/,faults systemd databases),$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
-quick test race check: export GOGC = 400
+quick test race check test-all: export GOGC = 400
 test: simnode ## the quick tests of every package; they need only Go, and install nothing
-	go test -count=1 -vet=off -p 4 ./...
-	@echo "Left out: the slow tests, most conversations, and all that needs root or other programs. 'make check' runs everything."
+	go test -count=1 -vet=off -p 4 $(JSON) ./...
+	@[ -n '$(JSON)' ] || echo "Left out: the slow tests, most conversations, and all that needs root or other programs. See 'make help'."
 
 QUICK = $(call only,als als/% backups bot bot/% config config/% internal/% jobs jobs/% report runs)
 quick: simnode ## while you work: the quick tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
 	go test -vet=off $(or $(ONLY),$(QUICK))
 
-race: tools simnode ## the tests with the race detector, without the slowest
+race: tools simnode ## the race detector on every package with goroutines, without the slowest tests
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 	$(RACE) scripts/test ./test/simulated/week -race -args -weeks 2
-	@$(MAKE) --no-print-directory race-rolls ROLLS='Forty|Failure|NoNewTurn|Pause|Crashes|Power|UnknownOutcome|DrainsOne|Unfit|Cancel'
+	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -args -hosts 40
 
-# `race` takes the tests in which turns disturb each other. `release-check` takes all.
-race-rolls:
-	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -run '$(ROLLS)' -args -hosts 40
+check: simnode ## as root, what CI runs: the quick tests, a fixed part of the others, and the linters; installs what they need
+	@scripts/check
 
-# The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-# What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
-FIRST = $(call only,jobs test/system/hosts als test/releases test/simulated/truth test/simulated/week jobs/%)
-check: export SWEEP = all
-check: ## as root, what CI runs: all tests with whole sweeps, the race detector and the linters; installs what they need
-	@[ "$$(id -u)" = 0 ] || { echo "'make check' needs root, because it boots test hosts. 'make test' needs none." >&2; exit 1; }
-	@echo "After the quick tests, this installs the Debian packages that scripts/setup lists. It starts and enables no service."
-	@SWEEP= $(MAKE) --no-print-directory test
-	@scripts/setup
-	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(PLAIN))" -p 4 -parallel 4 & others=$$!; \
-	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
-	@$(MAKE) --no-print-directory race
-	scripts/test "./deploy ./test/system/databases" -p 1 -parallel 2 & packages=$$!; \
-	scripts/test ./test/system/systemd -parallel 5; hosts=$$?; wait $$packages && exit $$hosts
-	@nice scripts/lint & lint=$$!; scripts/test ./test/system/faults; faults=$$?; wait $$lint && exit $$faults
+test-all: simnode ## as root: what check runs and what it leaves out, with whole sweeps (about two hours on two cores)
+	@scripts/check all
 
 lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
 	@scripts/lint

@@ -31,7 +31,7 @@ func shells(t *testing.T) map[string][]string {
 	t.Helper()
 	all := allShells(t)
 	sample := map[string][]string{}
-	for _, name := range sweep.Sample(t, 1, slices.Sorted(maps.Keys(all))) {
+	for _, name := range sweep.Sample(t, sweep.Size{Quick: 1, Full: 2}, slices.Sorted(maps.Keys(all))) {
 		sample[name] = all[name]
 	}
 	return sample
@@ -42,7 +42,7 @@ func shells(t *testing.T) map[string][]string {
 func allShells(t *testing.T) map[string][]string {
 	t.Helper()
 	found := map[string][]string{"sh": {"/bin/sh"}}
-	if !sweep.Full() {
+	if !sweep.Full(t) {
 		return found
 	}
 	own, err := os.Stat("/bin/sh")

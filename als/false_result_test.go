@@ -322,10 +322,10 @@ func falseResult(v model.Verdict, works bool, source string) string {
 func TestNoFalseResult(t *testing.T) {
 	sweep.Slow(t)
 	styles := []string{node.ALS13 + foreign, node.ALS10 + foreign, node.ALS11}
-	if !sweep.Full() {
+	if !sweep.Whole() { // The first style has every operation.
 		styles = styles[:1]
 	}
-	for _, style := range sweep.Sample(t, 1, styles) {
+	for _, style := range styles {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, style)

@@ -47,7 +47,7 @@ func poisoned(good model.Result) (all []model.Result) {
 // one poisoned answer: another one in each case, and the same ones each time.
 func onlyQuoted(t *testing.T, tt telling) {
 	t.Helper()
-	if !sweep.Full() {
+	if !sweep.Full(t) {
 		return
 	}
 	for key, good := range tt.s {

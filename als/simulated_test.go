@@ -157,11 +157,11 @@ func (b *bench) good(t *testing.T, text, summary string) model.Verdict {
 
 // profiles returns the newest generation of kato, and a sample of the other generations and styles. Quick tests get only the newest.
 func profiles(t *testing.T) []string {
-	if !sweep.Full() {
+	if !sweep.Full(t) {
 		return []string{node.ALS13, node.ALS13 + foreign}
 	}
 	others := []string{node.ALS10, node.ALS11, node.ALS10 + foreign, node.ALS11 + foreign, node.ALS13 + foreign}
-	return append([]string{node.ALS13}, sweep.Sample(t, 1, others)...)
+	return append([]string{node.ALS13}, sweep.Sample(t, sweep.Size{Full: 1}, others)...)
 }
 
 func TestLifeOfACluster(t *testing.T) {

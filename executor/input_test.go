@@ -25,7 +25,7 @@ func (s script) startWithInput(t testing.TB, stdin, id string, argv ...string) s
 // once, and is in no file, no argv and no environment while the command runs.
 func TestScriptInput(t *testing.T) {
 	t.Parallel()
-	for _, shell := range shells() {
+	for _, shell := range shells(t) {
 		t.Run(shell[0], func(t *testing.T) {
 			t.Parallel()
 			testInput(t, shell)

@@ -26,7 +26,7 @@ func TestQuote(t *testing.T) {
 	if got := executor.Quote([]string{"kato", "it's", ""}); got != `'kato' 'it'\''s' ''` {
 		t.Error(got)
 	}
-	for _, shell := range shells() {
+	for _, shell := range shells(t) {
 		t.Run(shell[0], func(t *testing.T) {
 			roundTrip(t, shell, []string{"", "'", "''", `\`, `\'`, "$(touch x)", "`id`", "a\nb\n", "-n", "!!", "\x01\x7f\x80\x81\x88\xff", "ä€😀", "*", "~", "a b", "#", "\\0", "%s"})
 		})
@@ -54,11 +54,12 @@ func FuzzQuote(f *testing.F) {
 	for _, seed := range []string{"", "'", "a'b", "\\", "$x", "\xff\x81", "a\n"} {
 		f.Add(seed, "second")
 	}
+	all := shells(f)
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if strings.ContainsRune(a+b, 0) {
 			return
 		}
-		for _, shell := range shells()[:min(3, len(shells()))] {
+		for _, shell := range all[:min(3, len(all))] {
 			roundTrip(t, shell, []string{a, b})
 		}
 	})

@@ -20,8 +20,8 @@ import (
 )
 
 // shells returns the shells that a node's /bin/sh may be. A base system has only two.
-func shells() [][]string {
-	if !sweep.Full() {
+func shells(t testing.TB) [][]string {
+	if !sweep.Full(t) {
 		return [][]string{{"sh"}, {"bash", "--posix"}}
 	}
 	return [][]string{{"dash"}, {"bash", "--posix"}, {"busybox", "sh"}, {"mksh"}}
@@ -114,7 +114,7 @@ func (s script) finish(t testing.TB, id string) (state, out string) {
 
 func TestScriptShells(t *testing.T) {
 	t.Parallel()
-	for _, shell := range shells() {
+	for _, shell := range shells(t) {
 		t.Run(shell[0], func(t *testing.T) {
 			t.Parallel()
 			s := newScript(t, shell...)

@@ -176,8 +176,9 @@ func TestScripts(t *testing.T) {
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
 	params := testscript.Params{Files: scriptsIn(t, "../../test/testdata"), Setup: setUp, Cmds: scriptWords()}
 	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		sweep.LeaveOut(t)
 		params.Files = busiest()
-	} else if sweep.Full() {
+	} else if sweep.Full(t) {
 		t.Run("on_etcd", scriptsOnEtcd)
 	} else if !sweep.Chosen() {
 		params.Files = mainJob()

@@ -9,7 +9,7 @@ func TestTheSeedDecidesTheSample(t *testing.T) {
 	cases := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}
 	sampleWith := func(seed string) []int {
 		t.Setenv(variable, seed)
-		return Sample(t, 4, cases)
+		return Sample(t, Size{Quick: 4, Full: 4}, cases)
 	}
 	usual := sampleWith("")
 	if len(usual) != 4 || !slices.IsSorted(usual) {

@@ -17,6 +17,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"alsbot"
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -24,13 +25,22 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// releases lists the fixtures to play, which is a sweep. The quick tests get only the oldest, which has the longest way.
+// oldest is the release whose store has the longest way.
+const oldest = "2026-11-24"
+
+// releases lists the fixtures to play, which is a sweep. Its sample is the oldest release and the newest one.
 func releases(t *testing.T) []string {
-	if !sweep.Full() {
-		return []string{"2026-11-24"}
+	switch {
+	case sweep.Whole():
+		return allReleases(t)
+	case sweep.Full(t):
+		return []string{oldest, alsbot.Release()}
 	}
-	return sweep.Sample(t, 1, allReleases(t))
+	return []string{oldest}
 }
+
+// oneRelease is the sample of a sweep over the releases before some migration.
+var oneRelease = sweep.Size{Quick: 1, Full: 1}
 
 // typical is the fixture for tests that need only one.
 const typical = "1.0.0"

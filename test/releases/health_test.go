@@ -27,7 +27,7 @@ var beforeReadings = append(slices.Clone(beforeMachines), "1.2.0")
 // health.txt has what alsbot said of each fixture's health while it still rebuilt that from the runs.
 func TestHealthAndOpenItemsSurviveTheMigration(t *testing.T) {
 	sweep.Slow(t)
-	for _, release := range sweep.Sample(t, 1, beforeReadings) {
+	for _, release := range sweep.Sample(t, oneRelease, beforeReadings) {
 		t.Run(release, func(t *testing.T) {
 			s := play(t, release)
 			s.hasRecordedHealth(release, s.path("alsbot.db"))

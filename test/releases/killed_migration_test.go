@@ -34,7 +34,7 @@ func TestAKilledMigrationLosesNothing(t *testing.T) {
 		}
 		s.program = program
 	}
-	for _, release := range sweep.Sample(t, 1, beforeReadings) {
+	for _, release := range sweep.Sample(t, oneRelease, beforeReadings) {
 		t.Run(release+"/file", func(t *testing.T) {
 			s := play(t, release)
 			before := stored(t, s.path("alsbot.db"))

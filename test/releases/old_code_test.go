@@ -27,7 +27,7 @@ var beforeMachines = []string{"2026-11-24", "2026-12-23", "2026-12-24", "1.0.0",
 
 // The roles with old code move into the records of their machines, and are reported as before.
 func TestOldCodeMovesToItsMachines(t *testing.T) {
-	for _, release := range sweep.Sample(t, 1, beforeMachines) {
+	for _, release := range sweep.Sample(t, oneRelease, beforeMachines) {
 		t.Run(release, func(t *testing.T) {
 			takePlace(t)
 			unpack(t, filepath.Join(release, "store.tgz"))

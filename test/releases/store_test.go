@@ -14,6 +14,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -57,7 +58,11 @@ func stored(t *testing.T, file string) records {
 
 // The newest program opens the store of every release, and loses no value of it.
 func TestStoreOpensWhole(t *testing.T) {
-	for _, release := range releases(t) {
+	all := []string{oldest}
+	if sweep.Full(t) { // A lost record is too grave for a sample.
+		all = allReleases(t)
+	}
+	for _, release := range all {
 		t.Run(release, func(t *testing.T) {
 			takePlace(t)
 			age := unpack(t, filepath.Join(release, "store.tgz"))

@@ -47,7 +47,7 @@ func TestCrashesNeitherExceedTheBudgetNorRepeatAnything(t *testing.T) {
 	for i := range seeds {
 		seeds[i] = uint64(i)
 	}
-	for _, seed := range sweep.Sample(t, 2, seeds) {
+	for _, seed := range sweep.Sample(t, sweep.Size{Quick: 2, Full: 2}, seeds) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -17,7 +17,7 @@ import (
 
 var manyHosts = flag.Int("hosts", usualHosts(), "how many hosts TestARollOfManyHosts and TestEveryMessageAboutManyHostsFitsAPhone have")
 
-// usualHosts returns the most hosts that a roll takes in `make check`, and fewer for somebody who waits for `make test`.
+// usualHosts returns the most hosts that a roll takes in a whole sweep, and otherwise fewer.
 func usualHosts() int {
 	if sweep.Whole() {
 		return 1000

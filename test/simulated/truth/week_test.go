@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	day          = 24 * time.Hour
-	usualWeeks   = 60
-	sampledWeeks = 1
+	day        = 24 * time.Hour
+	usualWeeks = 60
+	// weeksForASample says that the tag full plays one in so many of the usual weeks.
+	weeksForASample = 8
 )
 
 var (
@@ -121,7 +122,7 @@ func seeds(t *testing.T, usual int) []uint64 {
 	if *weeks > 0 {
 		return all
 	}
-	return sweep.Sample(t, sampledWeeks, all)
+	return sweep.Sample(t, sweep.Size{Quick: 1, Full: max(1, usual/weeksForASample)}, all)
 }
 
 // week is one week that is being played.

@@ -19,9 +19,8 @@ import (
 )
 
 const (
-	day          = 24 * time.Hour
-	usualWeeks   = 20
-	sampledWeeks = 1
+	day        = 24 * time.Hour
+	usualWeeks = 20
 )
 
 var (
@@ -73,7 +72,7 @@ func seeds(t *testing.T) []uint64 {
 	if *weeks > 0 {
 		return all
 	}
-	return sweep.Sample(t, sampledWeeks, all)
+	return sweep.Sample(t, sweep.Size{Quick: 1, Full: 2}, all)
 }
 
 // sight is a situation that the weeks have to get into, or a check would pass for lack of cases.
