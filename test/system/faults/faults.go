@@ -2,7 +2,7 @@
 // or doubles a run, keeps its output whole and its exit status true. The
 // package has no code of the product, only tests.
 //
-//	go test -tags full ./test/system/faults                            the short profile, also part of CI
+//	go test -tags full ./test/system/faults                            the short profile, of which CI runs some rows
 //	go test -tags full ./test/system/faults -run 'TestFaults/F0[12]'   some rows
 //	make faults                                                        the whole list
 //	make soak                                                          the same with the counts for a release
