@@ -22,7 +22,7 @@ const (
 	day        = 24 * time.Hour
 	usualWeeks = 60
 	// weeksForASample says that the tag full plays one in so many of the usual weeks.
-	weeksForASample = 8
+	weeksForASample = 10
 )
 
 var (

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"alsbot/sim/sweep"
 )
 
 // System says whose apt, dpkg, sudo and coreutils a node has. Its release and its packages are the same on all systems.
@@ -23,10 +25,15 @@ const (
 	Rust System = "rust"
 )
 
-// OnEachSystem runs a test once for each system, on a bed with the one node web1.
+// OnEachSystem runs a test once for each system, on a bed with the one node web1. Only a whole sweep has Debian13,
+// because Rust has the same apt and dpkg.
 func OnEachSystem(t *testing.T, test func(t *testing.T, b *Bed, n *Node)) {
 	t.Helper()
-	for _, system := range []System{Machine, Debian13, Rust} {
+	systems := []System{Machine, Rust}
+	if sweep.Whole() {
+		systems = append(systems, Debian13)
+	}
+	for _, system := range systems {
 		t.Run(string(system), func(t *testing.T) {
 			t.Parallel()
 			b := NewOn(t, system, "web1")
