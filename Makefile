@@ -82,7 +82,7 @@ race: tools simnode ## the race detector on every package with goroutines, witho
 check: simnode ## as root, what CI runs: the quick tests, a fixed part of the others, and the linters; installs what they need
 	@scripts/check
 
-test-all: simnode ## as root: what check runs and what it leaves out, with whole sweeps (about two hours on two cores)
+test-all: simnode ## as root: what check runs and what it leaves out, with whole sweeps (allow two hours on two cores)
 	@scripts/check all
 
 lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
