@@ -31,7 +31,7 @@ func main() {
 		log.Fatal("once: ", err)
 	}
 	argv := slices.Insert(flag.Args(), 1, "-test.skip="+skipPattern(skipped))
-	log.Fatal("once: ", syscall.Exec(argv[0], argv, os.Environ())) //nolint:gosec // go test names the binary.
+	log.Fatal("once: ", syscall.Exec(argv[0], argv, os.Environ()))
 }
 
 // leftOut returns the tests to leave out of the package in the working directory.
