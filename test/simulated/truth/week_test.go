@@ -21,8 +21,8 @@ import (
 const (
 	day        = 24 * time.Hour
 	usualWeeks = 60
-	// weeksForASample says that the tag full plays one in so many of the usual weeks.
-	weeksForASample = 10
+	// With the tag full, the sample has one of every sampleEvery usual weeks.
+	sampleEvery = 10
 )
 
 var (
@@ -122,7 +122,7 @@ func seeds(t *testing.T, usual int) []uint64 {
 	if *weeks > 0 {
 		return all
 	}
-	return sweep.Sample(t, sweep.Size{Quick: 1, Full: max(1, usual/weeksForASample)}, all)
+	return sweep.Sample(t, sweep.Size{Quick: 1, Full: max(1, usual/sampleEvery)}, all)
 }
 
 // week is one week that is being played.
