@@ -19,7 +19,7 @@ var (
 
 	kernelScript = script(beginning, comparingKernels, purging)
 	// The second definition of check_room replaces the first.
-	earlyDownloadScript = script(beginning, refreshing, "check_room() { :; }\n", installing)
+	earlyDownloadScript = script(beginning, refreshing, "check_room() { :; }\n", pinning, changing, installing)
 )
 
 // OldKernel is a kernel that can be purged.

@@ -13,7 +13,7 @@ var (
 	//go:embed node/like.sh
 	planningLike string
 
-	likeScript = script(beginning, refreshing, rebootNeed, planningLike, reading)
+	likeScript = script(beginning, refreshing, pinning, rebootNeed, planningLike, reading)
 )
 
 // These are the values of Reading.Proved, besides those for which HeldWords has a reason.

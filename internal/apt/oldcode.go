@@ -145,8 +145,7 @@ func WithNeverRestart(read, never []string) []string {
 	if len(never) == 0 {
 		return read
 	}
-	afterExclusions := len(ReadCommand(State, nil))
-	return slices.Insert(slices.Clone(read), afterExclusions, "--never-restart="+strings.Join(never, " "))
+	return withOption(read, "--never-restart="+strings.Join(never, " "))
 }
 
 // RestartCommand returns the command that restarts the services with old code, and reports what remains.

@@ -113,6 +113,11 @@ func (p Problem) byKind(node string) (clause string, fix model.Advice) {
 		return names + " is now on hold on " + node, again
 	case "removed":
 		return names + " has been removed from " + node + " since the plan was made", again
+	case "replaced":
+		return node + " has got " + names + " since the plan was made", again
+	case "deb-damaged", "deb-missing":
+		return "the kept file of " + names + " is " + strings.TrimPrefix(p.Kind, "deb-") + " on " + node,
+			model.Advise("Request the command again, to see what can still go back.")
 	case "kernel-needed":
 		return names + " can no longer be removed from " + node + ": it runs, is needed, or has changed",
 			model.Advise("Request the command again, to see which kernels are old now.")

@@ -32,14 +32,29 @@ type Update struct {
 	Held string
 	// Untested is true if OnlyTested holds the update back, for its own version or for one that it needs.
 	Untested bool
+	// Suspect is true if HoldingBack or the pin of an undo holds the update back, for its own version or for one that it needs.
+	Suspect bool
 	// Unsorted names the update's archive if that has no security source. Nobody can then tell whether it is a security update.
 	Unsorted string
+}
+
+// holdBack gives the update a reason of heldWords, or none.
+func (u *Update) holdBack(why string) {
+	u.Held = heldWords[why]
+	u.Untested = strings.TrimPrefix(why, "needs-") == "untested"
+	u.Suspect = IsSuspect(why)
+}
+
+// IsSuspect reports whether a script's reason for holding a version back is a suspicion.
+func IsSuspect(why string) bool {
+	return slices.Contains([]string{"suspect", "undone"}, strings.TrimPrefix(why, "needs-"))
 }
 
 // Installed is a line of dpkg's list.
 type Installed struct {
 	Version string
 	State   string // "installed", unless dpkg hasn't finished with the package
+	OnHold  bool
 	Source  string // Source is set only on a node that has old code or needs a reboot, or if the reading was asked for that source.
 }
 
@@ -86,6 +101,8 @@ type Reading struct {
 	Kept      []string          // the new .dpkg-dist and .ucf-dist files
 	MarksLost bool              // apt's auto marks couldn't be restored
 
+	Undo UndoFacts
+
 	stale []string // stale has the sources of the replaced files that still run, and of the packages that ask for a reboot.
 }
 
@@ -99,7 +116,7 @@ var (
 	planLine   = regexp.MustCompile(`^Inst (` + namePattern + `) (?:\[(` + versionPattern + `)\] )?\((` + versionPattern + `) .*\)`)
 	updateLine = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (` + versionPattern + `) (security|other) ?(.*)$`)
 	sourceLine = regexp.MustCompile(`^(` + namePattern + `) (` + namePattern + `) (` + versionPattern + `)$`)
-	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) [a-z]+ ([a-z-]{1,20})(?: (\S+))?$`)
+	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) ([a-z]+) ([a-z-]{1,20})(?: (\S+))?$`)
 )
 
 // badConfig is the one reason in heldWords that no script gives: see Reading.BlameConfig.
@@ -118,6 +135,10 @@ var heldWords = map[string]string{
 	"needs-excluded": "it needs a package that os.exclude names",
 	"untested":       "it is untested",
 	"needs-untested": "it needs a package that is untested",
+	"suspect":        "it is suspect",
+	"needs-suspect":  "it needs a package that is suspect",
+	"undone":         "it was undone there",
+	"needs-undone":   "it needs a package that was undone there",
 	badConfig:        "it would restart a service whose config fails its test",
 	"dependencies":   "apt can't meet its dependencies",
 }
@@ -148,6 +169,7 @@ func read(res model.Result, skipped string) Reading {
 			understood = false
 		default:
 			r.takeState(word, rest)
+			r.Undo.take(word, rest)
 		}
 	}
 	// An installation prints much, and its last lines are all that matters. A list has to be whole.
@@ -178,20 +200,19 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m == nil {
 			return false
 		}
-		held := heldWords[m[5]]
-		if m[5] != "" && held == "" {
+		if m[5] != "" && heldWords[m[5]] == "" {
 			return false
 		}
-		r.Updates = append(r.Updates, Update{Package: Package{Name: m[1], Old: m[2], Version: m[3]}, Security: m[4] == "security", Held: held,
-			Untested: m[5] == "untested"})
+		u := Update{Package: Package{Name: m[1], Old: m[2], Version: m[3]}, Security: m[4] == "security"}
+		u.holdBack(m[5])
+		r.Updates = append(r.Updates, u)
 	case "aside":
 		name, why, _ := strings.Cut(rest, " ")
 		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
 		if i < 0 || heldWords[why] == "" {
 			return false
 		}
-		r.Updates[i].Held = heldWords[why]
-		r.Updates[i].Untested = why == "needs-untested"
+		r.Updates[i].holdBack(why)
 	case "unsorted":
 		name, archive, _ := strings.Cut(rest, " ")
 		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
@@ -201,7 +222,7 @@ func (r *Reading) takePackage(word, rest string) bool {
 		r.Updates[i].Unsorted = printed.QuotedName(archive, 60)
 	case "have": // A package with an odd name is left out: no plan can have it.
 		if m := haveLine.FindStringSubmatch(rest); m != nil {
-			r.Installed[m[1]] = Installed{Version: m[2], State: m[3], Source: m[4]}
+			r.Installed[m[1]] = Installed{Version: m[2], OnHold: m[3] == "hold", State: m[4], Source: m[5]}
 		}
 	case "source":
 		if m := sourceLine.FindStringSubmatch(rest); m != nil {

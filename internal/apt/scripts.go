@@ -20,9 +20,13 @@ var (
 	reading string
 	//go:embed node/install.sh
 	installing string
+	//go:embed node/change.sh
+	changing string
+	//go:embed node/pins.sh
+	pinning string
 
-	readScript    = script(beginning, refreshing, rebootNeed, reading)
-	installScript = script(beginning, refreshing, installing)
+	readScript    = script(beginning, refreshing, pinning, rebootNeed, reading)
+	installScript = script(beginning, refreshing, pinning, changing, installing)
 )
 
 // script joins the parts of a script without comments and indentation, because a plan stores the text once for each step.
@@ -56,13 +60,34 @@ func ReadCommand(scope Scope, exclude []string, names ...string) []string {
 	return model.Script(readScript, "apt-read", slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
 }
 
-// OnlyTested returns a command of ReadCommand whose plan has no other versions than these. Apply it before WithNeverRestart.
+// OnlyTested returns a command of ReadCommand whose plan has no other versions than these.
 func OnlyTested(read []string, tested []Package) []string {
 	var versions []string
 	for _, p := range tested {
 		versions = append(versions, p.Name+"="+p.Version)
 	}
-	return slices.Insert(slices.Clone(read), len(ReadCommand(State, nil)), "--tested="+strings.Join(versions, " "))
+	return withOption(read, "--tested="+strings.Join(versions, " "))
+}
+
+// HoldingBack returns a command of ReadCommand or LikeCommand that holds suspect versions back, with the updates that need them.
+// It also reports the installed versions of their packages.
+func HoldingBack(read []string, suspect []model.Software) []string {
+	if len(suspect) == 0 {
+		return read
+	}
+	var versions []string
+	for _, one := range suspect {
+		versions = append(versions, one.Name+"="+one.Version)
+	}
+	return withOption(read, "--suspect="+strings.Join(versions, " "))
+}
+
+// Unpinned returns a command of ReadCommand whose plan may have the versions that an undo has pinned out on the node.
+func Unpinned(read []string) []string { return withOption(read, "--unpin") }
+
+func withOption(read []string, option string) []string {
+	afterExclusions := len(ReadCommand(State, nil))
+	return slices.Insert(slices.Clone(read), afterExclusions, option)
 }
 
 // Stage says how far InstallCommand goes.

@@ -40,7 +40,7 @@ var (
 	// valueForPeople matches the values that say why a script has stopped, and how far it had come.
 	valueForPeople = regexp.MustCompile(`^(why|done)=`)
 
-	aptScripts = []string{"apt-read", "apt-install", "apt-kernels", "apt-restart", "apt-search"}
+	aptScripts = []string{"apt-read", "apt-install", "apt-kernels", "apt-restart", "apt-search", "apt-undo"}
 	// valueScripts are the scripts that are steps of plans and print key=value lines. A script that prints a log must not be here.
 	valueScripts = []string{"reboot-needed", "alsbot-boot-id", "alsbot-look", "alsbot-prepare", "alsbot-settle", "alsbot-keep",
 		"alsbot-put", "alsbot-same", "alsbot-read", "alsbot-file", "alsbot-backups", "alsbot-prune", "alsbot-report", "alsbot-agents",

@@ -51,6 +51,8 @@ func (c *Crowd) workOf(h *Host, argv []string) work {
 		return prints("apt:entry " + argv[1] + " 3.0.2-1~deb12u2 stable-security\napt:cve CVE-2026-1234\napt:reached\napt:end\n")
 	case "apt-install":
 		return c.install(h, argv[1], len(argv) > 2)
+	case "apt-expire":
+		return prints("")
 	case "alsbot-services", "alsbot-foresee", "alsbot-glance":
 		return prints(h.services())
 	case "apt-restart":
@@ -153,7 +155,11 @@ func (c *Crowd) install(h *Host, stage string, hasPackages bool) work {
 		return work{takes: DownloadTime, begin: begin, end: func() (string, int) {
 			c.downloads--
 			h.Downloads++
-			return "Fetched 12 MB in 5s\napt:end\n", 0
+			var output strings.Builder
+			for i := range updates {
+				fmt.Fprintf(&output, "apt:keep library%d kept\n", i)
+			}
+			return "Fetched 12 MB in 5s\n" + output.String() + "apt:end\n", 0
 		}}
 	}
 	takes := cmp.Or(h.InstallTakes, InstallTime+time.Duration(h.number*7%11)*time.Second)

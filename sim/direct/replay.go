@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"alsbot/internal/apt"
+
 	"alsbot/sim/node"
 )
 
@@ -27,7 +29,7 @@ var lookScripts = []string{"alsbot-services", "alsbot-foresee"}
 
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
 var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs",
-	"/etc/os-release", "/var/run/alsbot-restarted"}, node.ProcessFiles()...)
+	"/etc/os-release", "/var/run/alsbot-restarted", "/etc/apt/preferences.d/00-alsbot-undone.pref"}, node.ProcessFiles()...)
 
 // harmlessToApt are the faults that no command of those scripts reads.
 var harmlessToApt = []string{"down", "boot", "unhealthy", "fatal"}
@@ -39,6 +41,7 @@ var recordings sync.Map
 type recording struct {
 	output []byte
 	files  [][]byte
+	kept   map[string][]byte // kept has the files that a download has put into its set, by their paths on the node.
 }
 
 // ReplayApt makes each script of the os commands run only once for each state of a node's packages. Later calls get the
@@ -90,16 +93,41 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 	stored, _ := recordings.Load(key)
 	if known, found := stored.(recording); found {
 		_, _ = cmd.Out.Write(known.output) // A reader that fails has stopped the command.
-		return 0, c.writeAptFiles(cmd.Node, before, known.files)
+		for name, content := range known.kept {
+			err = errors.Join(err, replaceFile(c.Path(cmd.Node, name), content))
+		}
+		return 0, errors.Join(err, c.writeAptFiles(cmd.Node, before, known.files))
 	}
 	var output bytes.Buffer
 	cmd.Out = io.MultiWriter(cmd.Out, &output)
 	status = c.Do(ctx, cmd)
 	after, err := c.readAptFiles(cmd.Node)
-	if err == nil && status == 0 && ctx.Err() == nil {
-		recordings.Store(key, recording{output.Bytes(), after})
+	kept, unread := c.readKeptFiles(cmd)
+	if err = errors.Join(err, unread); err == nil && status == 0 && ctx.Err() == nil {
+		recordings.Store(key, recording{output.Bytes(), after, kept})
 	}
 	return status, err
+}
+
+// readKeptFiles returns the files in the set of a download that keeps the old packages.
+func (c *Cluster) readKeptFiles(cmd node.Command) (files map[string][]byte, err error) {
+	set, _ := apt.KeptBy(cmd.Argv)
+	if set == "" {
+		return nil, nil
+	}
+	dir := "/var/cache/alsbot/kept/" + set + "/"
+	entries, _ := os.ReadDir(c.Path(cmd.Node, dir)) // Without room, there is no such directory.
+	files = map[string][]byte{}
+	for _, entry := range entries {
+		content, unread := os.ReadFile(c.Path(cmd.Node, dir+entry.Name()))
+		files[dir+entry.Name()] = content
+		err = errors.Join(err, unread)
+	}
+	return files, err
+}
+
+func replaceFile(path string, content []byte) error {
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path+".new", content, 0o644), os.Rename(path+".new", path))
 }
 
 // asksSystemd reports whether a script would ask systemd about a service, whose answer the fault unhealthy changes.
@@ -128,7 +156,7 @@ func (c *Cluster) writeAptFiles(ip string, before, after [][]byte) error {
 			continue
 		}
 		path := c.Path(ip, name)
-		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path+".new", after[i], 0o644), os.Rename(path+".new", path))
+		err := replaceFile(path, after[i])
 		if err == nil && after[i] == nil {
 			err = os.Remove(path)
 		}

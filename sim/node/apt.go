@@ -62,6 +62,8 @@ func (t *tool) aptUpdates(all []Package) int {
 		return t.simulate(slices.DeleteFunc(all, func(p Package) bool { return !p.outdated() }))
 	case command != "install" && command != "download":
 		return t.unsimulated()
+	case len(versions) > 0 && strings.HasSuffix(versions[0], ".deb"):
+		return t.installDebs(all, versions)
 	}
 	var chosen []Package
 	for _, wanted := range versions {
@@ -120,7 +122,7 @@ func (t *tool) install(all, chosen []Package) int {
 			continue
 		}
 		all[packageNamed(all, p.Name)].Installed = p.Candidate
-		err := errors.Join(savePackages(t.root, all), replaceLibrary(t.root, p.Name), t.harmService())
+		err := errors.Join(savePackages(t.root, all), replaceLibrary(t.root, p.Name), t.harmService(p))
 		if p.Reboot {
 			err = errors.Join(err, os.WriteFile(t.own(rebootRequired), []byte("*** System restart required ***\n"), 0o644),
 				os.WriteFile(t.own(rebootRequired+".pkgs"), []byte(p.Name+"\n"), 0o644))
@@ -132,7 +134,7 @@ func (t *tool) install(all, chosen []Package) int {
 	return 0
 }
 
-// aptCache answers `policy`, `policy NAME…` and `show NAME=VERSION…`.
+// aptCache answers `policy`, `policy NAME…` and `show NAME=VERSION…`. In place of a version, show takes a deb.
 func (t *tool) aptCache(all []Package) int {
 	command, names := t.aptWords()
 	if command != "policy" && command != "show" {
@@ -147,6 +149,9 @@ func (t *tool) aptCache(all []Package) int {
 	}
 	for _, name := range names {
 		name, _, _ = strings.Cut(name, "=")
+		if deb, err := readDeb(name); err == nil {
+			name = deb.Name
+		}
 		switch i := packageNamed(all, name); {
 		case i < 0:
 		case command == "show":

@@ -29,11 +29,12 @@ var (
 )
 
 // confine rewrites a command before it runs on the node whose directory is place. Absolute paths of guarded commands, a PATH
-// that begins with a directory of the real machine, the boot ID, the processes, the files of apt, the backups and /srv/shop
-// then lead to the node's own.
+// that begins with a directory of the real machine, the boot ID, the processes, the files of apt, the backups, /srv/shop
+// and `cd -P /` then lead to the node's own.
 func confine(place, command string) string {
 	command = replaceAtWordStart(command, guardedPath, place+"/sbin/${1}")
 	command = replaceAtWordStart(command, fixedSearch, "${1}"+place+"/sbin:/")
+	command = strings.ReplaceAll(command, "cd -P / ", "cd -P "+place+"/ ")
 	return replaceAtWordStart(command, systemPath, place+"${0}")
 }
 

@@ -20,6 +20,7 @@ import (
 //	unhealthy  yes                  the node's services have failed, as systemctl and journalctl show
 //	restart    SERVICE              the service fails when systemctl restarts it, and stays down until its next restart or a boot
 //	update     stops|breaks|loops=SERVICE  an installation stops the service; or from then on it fails at each start; or it keeps crashing
+//	                                until the packages of those installations go back. Package.Bad does the same for one version
 //	apt        offline|fails|pretends  apt can't refresh its lists; an installation fails; one reports success and does nothing
 //	missing    yes                  bin/kato is gone: not found, status 127
 //	slow       DURATION             kato waits before every line

@@ -25,6 +25,9 @@ type Package struct {
 	// CVEs has the IDs that the candidate's entry in the changelog names. That entry is Waited days old.
 	CVEs   []string `json:"cves,omitempty"`
 	Waited int      `json:"waited,omitempty"`
+	// Bad has versions, separated by blanks, that do Harm for as long as they are installed. Harm is a value of the fault update.
+	Bad  string `json:"bad,omitempty"`
+	Harm string `json:"harm,omitempty"`
 }
 
 func (p Package) source() string { return cmp.Or(p.Source, p.Name) }
@@ -127,8 +130,11 @@ func isKernelOf(p Package, version string) bool {
 	return p.Name == "linux-image" && strings.HasPrefix(p.Candidate, version)
 }
 
-// dpkgQuery answers `dpkg-query -W -f FORMAT`, and -L and -S for the files that services use.
+// dpkgQuery answers `dpkg-query -W -f FORMAT`, -s, --control-path, and -L and -S for the files that services use.
 func (t *tool) dpkgQuery(all []Package) int {
+	if len(t.args) == 2 && (t.args[0] == "-s" || t.args[0] == "--control-path") {
+		return t.describePackage(all)
+	}
 	if len(t.args) > 0 && (t.args[0] == "-L" || t.args[0] == "-S") {
 		return t.queryFiles()
 	}

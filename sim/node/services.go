@@ -54,7 +54,7 @@ func daemonNamed(unit string) (daemon, bool) {
 func ProcessFiles() []string {
 	files := []string{"/proc/1/comm"}
 	for _, d := range daemons() {
-		files = append(files, d.file("maps"), d.file(startsFile), d.file(defectFile))
+		files = append(files, d.file("maps"), d.file(startsFile), d.file(defectFile), d.file(culpritsFile))
 	}
 	return files
 }
@@ -235,6 +235,9 @@ func (t *tool) queryFiles() int {
 		switch {
 		case t.args[0] == "-L":
 			t.say("/.\n%s\n", libraries()[word])
+			if isUnit {
+				t.say("/usr/lib/systemd/system/%s.service\n", d.name)
+			}
 		case isUnit:
 			t.say("%s: %s\n", d.name, word)
 		case owner != "":

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +16,8 @@ import (
 const (
 	startsFile = "starts" // It has one byte for each start of the service.
 	defectFile = "defect" // It exists once an installation has met the fault update.
+	// culpritsFile has a line for each package of those installations. The defect ends when all of them have gone back.
+	culpritsFile = "culprits"
 )
 
 // The values of the fault update.
@@ -32,8 +36,11 @@ func (d daemon) countStart(root string) error {
 	return errors.Join(err, file.Close())
 }
 
-// defect returns what an update has done to a service, for as long as the node has that fault; "" if nothing.
+// defect returns what an update has done to a service, for as long as the node has a bad version or that fault; "" if nothing.
 func (d daemon) defect(root string, f faults) string {
+	if harm := harmsOfVersions(root)[d.name]; harm != "" {
+		return harm
+	}
 	harm, name, _ := strings.Cut(f.value("update"), "=")
 	if _, missing := os.Stat(root + d.file(defectFile)); missing != nil || name != d.name {
 		return ""
@@ -41,11 +48,31 @@ func (d daemon) defect(root string, f faults) string {
 	return harm
 }
 
+// harmsOfVersions returns what the installed bad versions do, by service.
+func harmsOfVersions(root string) map[string]string {
+	text, _ := os.ReadFile(filepath.Join(root, packagesFile)) // The packages of a new node have no bad version.
+	if !bytes.Contains(text, []byte(`"harm"`)) {
+		return nil
+	}
+	all, _ := packagesOf(root) // Every command about packages reports a file that can't be read.
+	harms := map[string]string{}
+	for _, p := range all {
+		if harm, name, _ := strings.Cut(p.Harm, "="); slices.Contains(strings.Fields(p.Bad), p.Installed) {
+			harms[name] = harm
+		}
+	}
+	return harms
+}
+
 // LostServices returns the services of a node that have ended, or keep crashing.
 func (c *Cluster) LostServices(ip string) []string {
 	root := c.disk.path(ip)
+	harms := harmsOfVersions(root)
 	return slices.DeleteFunc(units(), func(unit string) bool {
 		d, _ := daemonNamed(unit)
+		if harms[unit] == loops {
+			return false
+		}
 		if harm, _ := os.ReadFile(root + d.file(defectFile)); string(harm) == loops { // Most services have no such file.
 			state, err := c.State()
 			return err == nil && d.defect(root, faults{all: state.Faults, node: ip}) != loops
@@ -62,23 +89,49 @@ func (d daemon) startUnder(root string, f faults) error {
 	case loops:
 		return d.start(root)
 	}
-	return errors.Join(os.RemoveAll(root+d.file(defectFile)), d.start(root))
+	return errors.Join(os.RemoveAll(root+d.file(defectFile)), os.RemoveAll(root+d.file(culpritsFile)), d.start(root))
 }
 
-// harmService does to a service what the fault update says. The package's scripts do that, and still report success.
-func (t *tool) harmService() error {
+// harmService does to a service what a bad version or the fault update says. The package's scripts do that, and still report
+// success. A bad library harms a service only when that restarts.
+func (t *tool) harmService(p Package) error {
 	harm, name, _ := strings.Cut(t.value("update"), "=")
 	d, exists := daemonNamed(name)
-	if !exists {
+	if exists {
+		culprits, _ := os.ReadFile(t.root + d.file(culpritsFile)) // The first culprit finds no file.
+		err := errors.Join(os.WriteFile(t.root+d.file(defectFile), []byte(harm), 0o644),
+			os.WriteFile(t.root+d.file(culpritsFile), append(culprits, p.Name+"\n"...), 0o644))
+		if err != nil {
+			return err
+		}
+	} else if slices.Contains(strings.Fields(p.Bad), p.Candidate) {
+		harm, name, _ = strings.Cut(p.Harm, "=")
+		d, exists = daemonNamed(name)
+		exists = exists && !slices.Contains(d.uses, p.Name)
+	}
+	switch {
+	case !exists:
 		return nil
-	}
-	if err := os.WriteFile(t.root+d.file(defectFile), []byte(harm), 0o644); err != nil {
-		return err
-	}
-	if harm == stops {
+	case harm == stops:
 		return d.setMaps(t.root, nil)
 	}
 	return d.startUnder(t.root, t.faults)
+}
+
+// acquit ends the defects whose last culprit is a package that has gone back. It starts no service.
+func acquit(root, name string) (err error) {
+	for _, d := range daemons() {
+		text, missing := os.ReadFile(root + d.file(culpritsFile))
+		if missing != nil {
+			continue
+		}
+		others := slices.DeleteFunc(strings.Fields(string(text)), func(culprit string) bool { return culprit == name })
+		err = errors.Join(err, os.WriteFile(root+d.file(culpritsFile), []byte(strings.Join(others, "\n")+"\n"), 0o644))
+		if len(others) == 0 {
+			err = errors.Join(err, os.RemoveAll(root+d.file(defectFile)))
+		}
+	}
+	return err
 }
 
 // showAllUnits answers `systemctl show` for patterns. A service in a crash loop is up at each look, each time after a new start.

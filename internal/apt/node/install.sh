@@ -1,23 +1,11 @@
 # Installs exactly the approved versions, or nothing. Each argument after $1 is NAME=VERSION, with a + in front if the package is
 # new. $1 is "check", which changes nothing, "download", which is safe to end, or "install".
-mode=$1
+# With --keep="SET NAME…", a download also keeps the installed versions of those packages.
+mode=$1 keep=''
 shift
-approved=$* waited=''
-
-# Waits for as long as the node's DPkg::Lock::Timeout says, or else for five minutes.
-wait_for_lock() {
-  holder=$(lock_holder)
-  [ -n "$holder" ] || return 0
-  waited=yes
-  echo "Waiting for dpkg's lock, which process $holder holds."
-  patience=$(apt-config shell seconds DPkg::Lock::Timeout | sed -n "s/^seconds='\([0-9][0-9]*\)'$/\1/p")
-  deadline=$(($(date +%s) + ${patience:-300}))
-  while [ -n "$holder" ]; do
-    [ "$(date +%s)" -lt $deadline ] || stop lock "$holder"
-    sleep 1
-    holder=$(lock_holder)
-  done
-}
+case $1 in --keep=*) keep=${1#*=}; shift ;; esac
+approved=$*
+hide_pins
 
 # Sets $missing to the approved versions that aren't there yet, and $added to the names of the new packages among them.
 find_missing() {
@@ -63,44 +51,30 @@ download() {
   stop download "$(complaint "$out")"
 }
 
-# apt gives this hook what it is about to do, while it holds its locks, and doesn't start dpkg if the hook fails. After an empty
-# line, each line is "NAME OLD COMPARISON NEW ACTION". apt finds a hook's settings by its first word.
-hook='alsbot_hook () { awk "$ALSBOT_HOOK"; }; alsbot_hook'
-hook_program='
-  BEGIN { n = split(ENVIRON["ALSBOT_APPROVED"], list, " "); for (i = 1; i <= n; i++) { sub(/:[^=:]*=/, "=", list[i]); ok[list[i]] = 1 } }
-  NR == 1 { understood = $0 == "VERSION 2" }
-  actions && ($3 == ">" || $5 == "**REMOVE**" || !(($1 "=" $4) in ok)) { print "apt:problem differs " $1 "=" $4; refused = 1 }
-  $0 == "" { actions = 1 }
-  END { exit refused || !understood }'
-
 install_missing() {
-  automatic=$(root apt-mark showauto) || stop dpkg
-  automatic=$(echo $automatic) before=$packages
-  root touch "$own/installing"
-  root_env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
-    UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1 "ALSBOT_APPROVED=$missing" "ALSBOT_HOOK=$hook_program" \
-    apt-get -q $dirs $flags -o DPkg::Lock::Timeout=60 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
-    -o "DPkg::Pre-Install-Pkgs::=$hook" -o DPkg::Tools::Options::alsbot_hook::Version=2 install $missing 2>&1
-  status=$?
-  echo
-  list_packages
-  restore_marks
-  printf '%s\n' "$before" "$packages" | cut -d ' ' -f 1,2,4 | sort | uniq -u | cut -d ' ' -f 1 | uniq | each changed
-  root find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) -cnewer "$own/installing" 2>/dev/null | sort | each kept
+  change_packages "$missing" '($3 == ">" || $5 == "**REMOVE**" || !(($1 "=" $4) in ok))' $flags install $missing
+  restore_marks "$missing" $added
   if left=$(unfinished); then stop $left; fi
   [ $status = 0 ] || stop install
   find_missing
   [ -z "$missing" ] || stop missing $missing
+  lift_pins $approved
   root find "$own/cache/archives" -name '*.deb' -delete || :
 }
 
-# apt marks a package that is named as installed by hand. It would then never remove an old kernel.
-restore_marks() {
-  set -- $added
+# Keeps the packages that are about to be replaced. The installation goes on whatever comes of that, and has the first claim on the room.
+keep_old() {
+  set -- "$kept_sets/${keep%% *}"
   for version in $missing; do
-    if among "${version%%=*}" "$automatic"; then set -- "$@" "${version%%=*}"; fi
+    if among "${version%%=*}" "$keep"; then set -- "$@" "${version%%=*}"; fi
   done
-  [ $# = 0 ] || root apt-mark auto "$@" >/dev/null || say marks-lost
+  [ $# != 1 ] || return 0
+  report=$(keep_debs "$native" "$@" 2>&1)
+  if ! check_room 0 $missing >/dev/null; then
+    root rm -rf "$1"
+    report=$(printf '%s\n' "$report" | sed 's/^\(apt:keep .*\) kept$/\1 full/')
+  fi
+  printf '%s\n' "$report"
 }
 
 if [ "$mode" = check ]; then
@@ -122,7 +96,7 @@ find_missing
 if [ -n "$missing" ]; then
   case $mode in
     check) require_same_plan; check_room 1 $missing || exit ;;
-    download) download || exit ;;
+    download) download || exit; [ -z "$keep" ] || keep_old ;;
     install) require_same_plan; check_room 0 $missing && install_missing || exit ;;
   esac
 fi

@@ -28,11 +28,12 @@ sort_proved() {
     name=${version%%=*}
     if [ "$have" = - ]; then
       state=absent
-      excluded "$name" || absent="$absent $version"
+      excluded "$name" || held_back "$version" || absent="$absent $version"
     elif [ "$have" = "${version#*=}" ]; then state=same
     elif dpkg --compare-versions "$have" gt "${version#*=}"; then state=newer
     elif excluded "$name"; then state=excluded
     elif [ "$selection" = hold ]; then state=hold
+    elif held_back "$version"; then state=$why
     fi
     [ "$state" != due ] || wanted="$wanted $version"
     say like "$name" "$state"

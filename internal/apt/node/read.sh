@@ -6,11 +6,21 @@
 #   security   as list, and what apt would install for the security updates, and for the NAME=VERSION that follow
 #   all, named as list, and what apt would install for all updates, or for those of the packages that follow
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
-# With --tested=LIST, a plan has only those NAME=VERSION.
-mode=$1 exclude=$2 tested=''
+# Options may follow. With --tested=LIST, a plan has only those NAME=VERSION, and with --suspect=LIST none of those.
+# With --unpin, it may have versions that an undo has pinned out.
+mode=$1 exclude=$2 tested='' suspect=''
 shift 2
-case $1 in --never-restart=*) never=${1#*=}; shift ;; esac
-case $1 in --tested=*) tested=" ${1#*=}"; shift ;; esac
+hide_pins
+while :; do
+  case $1 in
+    --never-restart=*) never=${1#*=} ;;
+    --tested=*) tested=" ${1#*=}" ;;
+    --suspect=*) suspect=${1#*=} ;;
+    --unpin) undone='' ;;
+    *) break ;;
+  esac
+  shift
+done
 named=$* tried=''
 
 # apt leaves the node's own architecture out of a package's name, and so does $named.
@@ -35,9 +45,10 @@ describe_node() {
   list_packages
   if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem $left; fi
   # The source of an installed package matters only if some code doesn't run yet, or if that source is named.
-  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " -v waits="${replaced:+yes}${reboot%% *}" '
+  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " -v suspect=" $suspect " -v waits="${replaced:+yes}${reboot%% *}" '
     { matters = waits ~ /yes/ || index(named, " " ($5 ~ /^linux-(signed|meta)/ ? "linux" : $5) " ") }
-    mode == "proof" || mode == "inventory" || index(named, " " $1 " ") { print "apt:have", $1, $2, $3, $4 (matters ? " " $5 : "") }'
+    { asked = mode == "proof" || mode == "inventory" || index(named, " " $1 " ") || index(suspect, " " $1 "=") }
+    asked { print "apt:have", $1, $2, $3, $4 (matters ? " " $5 : "") }'
   report_stale_sources
   report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
@@ -131,7 +142,13 @@ excluded() {
   return 1
 }
 
-untested() { [ -n "$tested" ] && ! among "$1" "$tested"; }
+# Succeeds if the version $1 must stay out of a plan, and then sets $why.
+held_back() {
+  if among "$1" "$suspect"; then why=suspect
+  elif among "$1" "$undone"; then why=undone
+  elif [ -n "$tested" ] && ! among "$1" "$tested"; then why=untested
+  else return 1; fi
+}
 
 # Reports each pattern of os.exclude that matches no installed package.
 report_unmatched() {
@@ -161,7 +178,7 @@ sort_updates() {
     elif [ "$mark" = phased ] && [ $kind = security ]; then new=$fix
     elif [ "$mark" != - ]; then why=$mark
     else why=$(obstacle "$name=$new"); fi
-    if [ -z "$why" ] && untested "$name=$new"; then why=untested; fi
+    [ -n "$why" ] || held_back "$name=$new"
     say update "$name" "$old" "$new" $kind $why
     [ -z "$archive" ] || say unsorted "$name" "$archive"
     if [ -n "$why" ]; then :
@@ -184,7 +201,7 @@ obstacle() {
   echo dependencies
 }
 
-# Succeeds if apt can install these versions, without a removal and without a package that is held, excluded or untested.
+# Succeeds if apt can install these versions, without a removal and without a package that is on hold, excluded or held back.
 # If one of the last two is the reason, it sets $why.
 possible() {
   why=''
@@ -196,7 +213,7 @@ possible() {
   fi
   for version in $(versions "$trial"); do
     if excluded "${version%%=*}"; then why=needs-excluded; return 1; fi
-    if untested "$version"; then why=needs-untested; return 1; fi
+    if held_back "$version"; then why=needs-$why; return 1; fi
   done
 }
 

@@ -1,0 +1,65 @@
+# These functions serve the scripts that change a node's packages.
+# Lists are split on purpose, other parts set and read further variables, and the quoted hook runs in another shell.
+# shellcheck disable=SC2016,SC2034,SC2046,SC2086,SC2116,SC2154
+waited=''
+
+# Waits for as long as the node's DPkg::Lock::Timeout says, or else for five minutes.
+wait_for_lock() {
+  holder=$(lock_holder)
+  [ -n "$holder" ] || return 0
+  waited=yes
+  echo "Waiting for dpkg's lock, which process $holder holds."
+  patience=$(apt-config shell seconds DPkg::Lock::Timeout | sed -n "s/^seconds='\([0-9][0-9]*\)'$/\1/p")
+  deadline=$(($(date +%s) + ${patience:-300}))
+  while [ -n "$holder" ]; do
+    [ "$(date +%s)" -lt $deadline ] || stop lock "$holder"
+    sleep 1
+    holder=$(lock_holder)
+  done
+}
+
+# apt gives this hook what it is about to do, while it holds its locks, and doesn't start dpkg if the hook fails. After an empty
+# line, each line is "NAME OLD COMPARISON NEW ACTION". apt finds a hook's settings by its first word.
+hook='alsbot_hook () { awk "$ALSBOT_HOOK"; }; alsbot_hook'
+hook_beginning='
+  BEGIN { n = split(ENVIRON["ALSBOT_APPROVED"], list, " "); for (i = 1; i <= n; i++) { sub(/:[^=:]*=/, "=", list[i]); ok[list[i]] = 1 } }
+  NR == 1 { understood = $0 == "VERSION 2" }
+  actions && '
+hook_ending=' { print "apt:problem differs " $1 "=" $4; refused = 1 }
+  $0 == "" { actions = 1 }
+  END { exit refused || !understood }'
+
+# Runs env as root, with the settings that keep packages from asking questions.
+unasked() {
+  root_env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
+    UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1 "$@" 2>&1
+}
+
+# Runs apt-get with the arguments after $2, sets $status, and reports what has changed. Local config files stay.
+# $1 has the approved NAME=VERSION, and $2 is the hook's condition for an action that must not happen.
+change_packages() {
+  approved_versions=$1 forbidden=$2 before=$packages
+  shift 2
+  automatic=$(root apt-mark showauto) || stop dpkg
+  automatic=$(echo $automatic)
+  root touch "$own/installing"
+  unasked "ALSBOT_APPROVED=$approved_versions" "ALSBOT_HOOK=$hook_beginning$forbidden$hook_ending" \
+    apt-get -q $dirs -o DPkg::Lock::Timeout=60 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
+    -o "DPkg::Pre-Install-Pkgs::=$hook" -o DPkg::Tools::Options::alsbot_hook::Version=2 "$@"
+  status=$?
+  echo
+  list_packages
+  printf '%s\n' "$before" "$packages" | cut -d ' ' -f 1,2,4 | sort | uniq -u | cut -d ' ' -f 1 | uniq | each changed
+  root find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) -cnewer "$own/installing" 2>/dev/null | sort | each kept
+}
+
+# apt marks a package that is named as installed by hand. It would then never remove an old kernel.
+# $1 has the NAME=VERSION that apt was given. The other arguments are the names of new packages.
+restore_marks() {
+  given=$1
+  shift
+  for version in $given; do
+    if among "${version%%=*}" "$automatic"; then set -- "$@" "${version%%=*}"; fi
+  done
+  [ $# = 0 ] || root apt-mark auto "$@" >/dev/null || say marks-lost
+}

@@ -1,0 +1,138 @@
+# Rebuilds the installed version of each package as a deb, from the node's own files. It runs as root, and needs no archive.
+# $1 is the node's architecture, and $2 the directory for the debs. The other arguments are packages.
+# Each gets a line "apt:keep NAME RESULT". The result is "kept", "full" or "failed".
+# The list of dpkg's control files is split on purpose, and package.sh sets and reads further variables.
+# shellcheck disable=SC2016,SC2034,SC2086,SC2154
+native=$1 dir=$2
+shift 2
+work=$dir/work tab=$(printf '\t')
+umask 022
+# This many KiB stay free for the node's own work.
+reserve=65536
+
+# Reads a package's entry in dpkg's status, a line "-", and its list of files. It writes the control file and a list of the ordinary
+# files. It prints the version, the size, and "KIND CHECKSUM PATH PLACE" for each conffile and each diverted file.
+# A path with others below it is a directory, even if the node has a link there, as it may for /lib.
+sort_files() {
+  awk -v work="$work" -v OFS="$tab" '
+    $0 == "-" { listing = 1; next }
+    !listing && /^[^ ]/ { field = $1 }
+    !listing && field == "Conffiles:" && /^ / {
+      obsolete = sub(/( obsolete| remove-on-upgrade)+$/, "")
+      sum = obsolete ? "obsolete" : $NF
+      sub(/^ /, ""); sub(/ [^ ]*$/, ""); conffile[$0] = sum
+    }
+    !listing && field ~ /^(Conffiles|Status|Config-Version|Triggers-[A-Za-z]*):$/ { next }
+    !listing && NF { print >(work "/control"); if (/^(Version|Installed-Size): /) print $1, $2 }
+    listing && /^(locally diverted|diverted by [^ ]*) to: / { sub(/^[^\/]*/, ""); place[paths[count]] = $0; next }
+    listing && /^\// && $0 != "/." { paths[++count] = $0; sub(/\/[^\/]*$/, ""); parent[$0] = 1 }
+    END {
+      print "." >(work "/files")
+      for (i = 1; i <= count; i++) {
+        path = paths[i]
+        if (path in parent) print "." path "/." >(work "/files")
+        else if (path in conffile) print "conffile", conffile[path], path, (path in place) ? place[path] : path
+        else if (path in place) print "diverted", "-", path, place[path]
+        else print "." path >(work "/files")
+      }
+    }'
+}
+
+# Packs the path $1 from the place $2. A conffile that was deleted is packed empty, so that it stays deleted.
+stage() {
+  mkdir -p "$work/staged${1%/*}" || return
+  if [ -e ".$2" ] || [ -L ".$2" ]; then cp -pP ".$2" "$work/staged$1"; else : >"$work/staged$1"; fi &&
+    printf '.%s\n' "$1" >>"$work/stages"
+}
+
+# Leaves an edited conffile out. dpkg would take the edit for the package's own text, and the next update would overwrite it.
+add_conffile() {
+  [ "$1" != obsolete ] || return 0
+  if [ -e ".$3" ] && [ "$(md5sum <".$3")" != "$1  -" ]; then return 0; fi
+  printf '%s\n' "$2" >>"$work/conffiles"
+  if [ -e ".$3" ] && [ "$2" = "$3" ]; then printf '.%s\n' "$2" >>"$work/files"; else stage "$2" "$3"; fi
+}
+
+# Reads the lines of sort_files, and sets $version and $size.
+take_files() {
+  version='' size=0
+  while IFS=$tab read -r kind value path place; do
+    case $kind in
+      Version:) version=$value ;;
+      Installed-Size:) size=$value ;;
+      conffile) add_conffile "$value" "$path" "$place" || return ;;
+      diverted) { [ ! -e ".$place" ] && [ ! -L ".$place" ]; } || stage "$path" "$place" || return ;;
+    esac
+  done
+  [ -n "$version" ]
+}
+
+# A file may be missing, as dpkg's path-exclude leaves some out. Any other complaint means that the archive is incomplete.
+pack_data() {
+  said=$(tar -c -f "$work/data.tar.gz" -I 'gzip -1' --format=gnu --no-recursion --no-unquote --ignore-failed-read \
+    -v --quoting-style=literal --index-file="$work/packed" \
+    --warning=no-file-changed --transform='s,/\./*$,,S' -T "$work/files" -C "$work/staged" -T "$work/stages" 2>&1) || [ $? = 1 ] || return
+  [ -z "$said" ] || ! printf '%s\n' "$said" | grep -v 'No such file or directory$'
+}
+
+# Prints a file as a member of an ar archive, which deb(5) describes.
+member() {
+  bytes=$(wc -c <"$work/$1")
+  printf '%-16s%-12s%-6s%-6s%-8s%-10s`\n' "$1" 0 0 0 100644 $bytes
+  cat "$work/$1" || return
+  [ $((bytes % 2)) = 0 ] || echo
+}
+
+# Writes NAME_VERSION.deb. Beside it, the file .list has its paths, and .sums the checksums of the deb and of the package's scripts.
+keep() {
+  result=failed
+  rm -rf "$work" && mkdir -p "$work/staged" && : >"$work/stages" && : >"$work/conffiles" || return
+  find_package "$1" && files=$(dpkg-query -L "$package") || return
+  printf '%s\n' "package $1" "$files" >>"$dir/paths"
+  sorted=$(printf '%s\n' "$entry" - "$files" | sort_files) || return
+  take_files <<END || return
+$sorted
+END
+  # While the deb is written, its data is on the disk twice.
+  [ $((free - 2 * size)) -ge $reserve ] || { result=full; return; }
+  pack_data || return
+  tar -c -z -P -f "$work/control.tar.gz" --format=gnu --transform='s,.*/[^/]*\.,./,' -C "$work" ./control ./conffiles $controls || return
+  { printf '!<arch>\n%-16s%-12s%-6s%-6s%-8s%-10s`\n2.0\n' debian-binary 0 0 0 100644 4 && member control.tar.gz && member data.tar.gz; } \
+    >"$work/deb" || return
+  free=$((free - bytes / 1024))
+  name_files "$1" "$version"
+  sha256sum - $scripts <"$work/deb" >"$dir/$stem.sums" && mv "$work/packed" "$dir/$stem.list" &&
+    mv "$work/deb" "$dir/$stem.deb" && result=kept
+}
+
+# Prints "apt:owns UNIT PACKAGE" for the package that has a running service's unit, and "apt:loads UNIT PACKAGE…" for those whose
+# programs or libraries it runs. Afterwards, a service that the update has broken has no process that could tell.
+report_users() {
+  (cd /proc/ && grep -sH '' [0-9]*/cgroup; grep -sHE '^[^ ]+ ..x. [^/]*/' [0-9]*/maps) | awk '
+    function plain(path) { sub(/ [(]deleted[)]$/, "", path); sub(/^\/usr/, "", path); return path }
+    /^package / { package = $2; next }
+    /^\// { owner[plain($0)] = package; next }
+    { pid = $0; sub(/\/.*/, "", pid) }
+    /^[0-9]+\/cgroup:/ && match($0, /\/[^\/]*[.]service/) { unit[pid] = substr($0, RSTART + 1, RLENGTH - 1); runs[unit[pid]] = 1 }
+    /^[0-9]+\/maps:/ && (pid in unit) && sub(/^[0-9]+\/[^\/]*/, "") && (plain($0) in owner) && !said[unit[pid], owner[plain($0)]]++ {
+      loads[unit[pid]] = loads[unit[pid]] " " owner[plain($0)]
+    }
+    END {
+      for (name in runs) {
+        file = script = name; sub(/@.*[.]/, "@.", file); sub(/[.]service$/, "", script)
+        split("/lib/systemd/system/" file " /" "etc/systemd/system/" file " /" "etc/init.d/" script, places, " ")
+        for (i = 1; i <= 3; i++) if (places[i] in owner) { print "apt:owns", name, owner[places[i]]; break }
+        if (name in loads) print "apt:loads", name loads[name]
+      }
+    }' "$dir/paths" -
+}
+
+# A deb may have files that only root can read.
+cd -P / && mkdir -p "$dir" && chmod 700 "$dir" && : >"$dir/paths"
+free=$(df -Pk "$dir" | awk 'NR == 2 { print $4 }')
+for name; do
+  if [ "${free:-0}" -ge $reserve ]; then keep "$name"; else result=full; fi
+  echo "apt:keep $name $result"
+done
+report_users
+rm -rf "$work" "$dir/paths"

@@ -1,0 +1,146 @@
+package apt
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/hex"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+)
+
+// This file keeps the installed versions of packages before an update, and puts them back. The debs of one installation are a set,
+// which is one directory on the node.
+
+const keptSets = "/var/cache/alsbot/kept"
+
+var (
+	//go:embed node/package.sh
+	findingPackage string
+	//go:embed node/keep.sh
+	rebuilding string
+	//go:embed node/inspect.sh
+	inspecting string
+	//go:embed node/undo.sh
+	undoing string
+
+	keepFunction = script(asRoot("keep_debs", rebuilding))
+	undoScript   = script(beginning, pinning, changing, asRoot("inspect_debs", inspecting), undoing)
+	expireScript = script(turnBeginning, `for set; do root rm -rf "`+keptSets+`/$set" || exit; done`+"\n")
+)
+
+// asRoot returns a shell function that runs a script about the kept debs as root. The script travels on the input, because sudo writes
+// its arguments into the log.
+func asRoot(function, body string) string {
+	return "kept_sets=" + keptSets + "\n" +
+		function + "() {\nroot sh -s -- \"$@\" <<'SCRIPT'\n{\n" + findingPackage + body + "} </dev/null\nSCRIPT\n}\n"
+}
+
+// keepOption begins the argument of a download that has the name of the set, and the packages to keep.
+const keepOption = "--keep="
+
+// Keeping returns a command of the stage Download that also keeps the installed versions of some of its packages. The same packages
+// give the same set, so a retry needs no further room.
+func Keeping(download, names []string) []string {
+	if len(names) == 0 {
+		return download
+	}
+	afterStage := len(InstallCommand(Download, nil))
+	sum := sha256.Sum256([]byte(strings.Join(download[afterStage:], " ")))
+	argv := slices.Insert(slices.Clone(download), afterStage, keepOption+hex.EncodeToString(sum[:6])+" "+strings.Join(names, " "))
+	argv[2] = keepFunction + argv[2]
+	return argv
+}
+
+// KeptBy returns the set and the packages of a command that Keeping has made. The set is "" for any other command.
+func KeptBy(argv []string) (set string, names []string) {
+	afterStage := len(InstallCommand(Download, nil))
+	if len(argv) <= afterStage || !strings.HasPrefix(argv[afterStage], keepOption) {
+		return "", nil
+	}
+	words := strings.Fields(strings.TrimPrefix(argv[afterStage], keepOption))
+	return words[0], words[1:]
+}
+
+// ExpireCommand returns the command that removes some sets from a node.
+func ExpireCommand(sets []string) []string { return model.Script(expireScript, "apt-expire", sets...) }
+
+// UndoStage says how far UndoCommand goes.
+type UndoStage string
+
+// The first two stages change nothing.
+const (
+	Look    UndoStage = "look" // reads the installed versions, and checks the kept debs
+	Try     UndoStage = "try"  // asks apt what it would do. It may remove any of the packages that are New
+	PutBack UndoStage = "undo" // removes all packages that are New. It must not be ended
+)
+
+// UndoCommand returns the command that takes some packages from their Version back to Old, and pins their Version out. failed has
+// the units that the old packages must be able to start, however often those have failed.
+func UndoCommand(stage UndoStage, failed []string, packages []Package) []string {
+	args := []string{string(stage), strings.Join(failed, " ")}
+	for _, p := range packages {
+		args = append(args, p.Name+"="+p.Old+"="+p.Version)
+	}
+	return model.Script(undoScript, "apt-undo", args...)
+}
+
+// UndoneBy returns the packages of a command that UndoCommand has made.
+func UndoneBy(argv []string) (packages []Package) {
+	for _, arg := range argv[min(len(argv), len(UndoCommand(PutBack, nil, nil))):] {
+		name, versions, _ := strings.Cut(arg, "=")
+		old, version, _ := strings.Cut(versions, "=")
+		packages = append(packages, Package{Name: name, Old: old, Version: version, New: old == ""})
+	}
+	return packages
+}
+
+// DebState says what has become of the old version of a package.
+type DebState string
+
+// Keeping reports the first three states, and Look the others.
+const (
+	DebKept         DebState = "kept"
+	DebNoRoom       DebState = "full"
+	DebFailed       DebState = "failed"
+	DebSound        DebState = "sound"
+	DebOtherScripts DebState = "other-scripts" // The deb is sound, and its maintainer scripts differ from the installed ones.
+	DebDamaged      DebState = "damaged"
+	DebMissing      DebState = "missing"
+)
+
+// UndoFacts is what the scripts of Keeping and UndoCommand have printed.
+type UndoFacts struct {
+	Debs map[string]DebState // Debs has the state of each package's old version.
+	// Owners has the kept package with the unit of each running service, and Loaded those whose programs or libraries it runs.
+	Owners, Loaded map[string][]string
+	Removes        []string // Removes has the packages that apt would remove.
+	Unpinned       bool     // The pins couldn't be written.
+}
+
+// factLine matches a package or a unit, followed by a state or by packages.
+var factLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:+_.@\\-]{0,250}( ` + namePattern + `)*$`)
+
+// take reads a line of those scripts, and ignores all others.
+func (f *UndoFacts) take(word, rest string) {
+	f.Unpinned = f.Unpinned || word == "unpinned"
+	if !slices.Contains([]string{"keep", "deb", "owns", "loads", "removes"}, word) || !factLine.MatchString(rest) {
+		return
+	}
+	if f.Debs == nil {
+		f.Debs, f.Owners, f.Loaded = map[string]DebState{}, map[string][]string{}, map[string][]string{}
+	}
+	subject, fact, _ := strings.Cut(rest, " ")
+	switch word {
+	case "keep", "deb":
+		f.Debs[subject] = DebState(fact)
+	case "owns":
+		f.Owners[subject] = strings.Fields(fact)
+	case "loads":
+		f.Loaded[subject] = strings.Fields(fact)
+	case "removes":
+		f.Removes = append(f.Removes, subject)
+	}
+}
