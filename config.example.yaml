@@ -278,6 +278,9 @@ clusters:
       # How long a security fix, or an urgent ALS patch, may wait before it is reported as late.
       # Default: 14d.
       max_age: 14d
+      # How long plain hosts keep the packages that `os patch` has replaced, for `os undo`. They
+      # stay longer while their update is suspect. 0 keeps none. Default: 7d.
+      undo_within: 7d
     # Where backups go, and how long they stay. See docs/backups.md.
     backup:
       # What `backup` saves on a cluster with `kind: hosts`. Default: none. docs/host-backups.md

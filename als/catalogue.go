@@ -38,6 +38,7 @@ var Operations = model.Catalogue{
 	katopatch.Reset,
 	ospatch.Status,
 	ospatch.Patch,
+	ospatch.Undo,
 	ospatch.Reboot,
 	undrain.Undrain,
 	backup.ExportCluster,

@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"net/http"
 
-	"alsbot/bot/internal/mask"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/config"
+	"alsbot/internal/text/mask"
 	"alsbot/jobs"
 )
 

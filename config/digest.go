@@ -38,6 +38,12 @@ func (c *Config) Digest() (string, error) {
 		if limits.MaxAge == usualFixAge {
 			limits.MaxAge = 0
 		}
+		switch limits.UndoWithin {
+		case usualUndoWithin:
+			limits.UndoWithin = 0
+		case 0:
+			limits.UndoWithin = -1
+		}
 		if limits.Changelogs != nil && *limits.Changelogs {
 			limits.Changelogs = nil
 		}

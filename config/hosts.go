@@ -66,10 +66,15 @@ type OS struct {
 	Changelogs *bool `koanf:"changelogs" json:",omitempty"`
 	// MaxAge is how long a security fix may wait before it counts as late.
 	MaxAge time.Duration `koanf:"max_age" json:",omitempty"`
+	// UndoWithin is how long plain hosts keep the packages that `os patch` has replaced. 0 keeps none.
+	UndoWithin time.Duration `koanf:"undo_within" json:",omitempty"`
 }
 
-// usualFixAge is the default of os.max_age.
-const usualFixAge = 14 * 24 * time.Hour
+// These are the defaults of os.max_age and os.undo_within.
+const (
+	usualFixAge     = 14 * 24 * time.Hour
+	usualUndoWithin = 7 * 24 * time.Hour
+)
 
 // IsHosts reports whether the cluster consists of plain hosts. A cluster that only lists hosts counts too, so that a mistake in
 // its kind leads to no further problems.

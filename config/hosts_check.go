@@ -170,6 +170,9 @@ func (c Cluster) checkOS(r *report, p string) {
 	if c.OS.MaxAge <= 0 {
 		r.add(p+".max_age", "must be more than zero, such as 14d")
 	}
+	if c.OS.UndoWithin < 0 {
+		r.add(p+".undo_within", "can't be negative: write a time such as 7d, or 0 to keep no old packages")
+	}
 	for i, pattern := range c.OS.Exclude {
 		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {
 			r.add(at(p+".exclude", i), `%s isn't a package's name or a pattern: write it like nginx or "postgresql*"`, shown(pattern))

@@ -31,6 +31,7 @@ const shownFor = 10 * time.Minute
 // in the command is reported in the answer.
 func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, err error) {
 	ask.By = e.rights.WithName(ctx, ask.By)
+	ask.Text = e.withClusterOfRun(ctx, ask)
 	commands := e.commandsFor(ctx, ask, ask.Text)
 	req, op, err := planner.Parse(commands, ask.Text)
 	chosen := req.Cluster
@@ -166,7 +167,7 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all model.Catal
 			why = unclear
 		}
 	}
-	ans, err := reply.Refused(why)
+	ans, err := reply.Refused(e.withLastUpdate(ctx, a, *req, why))
 	if req.Operation != "" {
 		ans.Form = req
 	}

@@ -160,7 +160,7 @@ func (e *Engine) assemble(o Options) {
 	}
 	e.builtins = &builtin.Handler{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,
-		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick,
+		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick, ReviewSuspects: e.planner.ReviewSuspects,
 	}
 	e.sequences = &sequence.Conductor{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues, Kick: e.Kick,

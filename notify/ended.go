@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/text/mask"
+	"alsbot/internal/text/prose"
+
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
@@ -18,7 +21,7 @@ import (
 // Ended returns the hook that reports the end of a run to the notification targets, and to the monitor of the run's schedule.
 func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r)}
+		n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r), Detail: detailOf(cfg, r)}
 		var bad error
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) {
 			bad = pings.End(tx, cfg, r, n)
@@ -117,4 +120,22 @@ func textOf(r *runs.Run) string {
 		text += ". " + why
 	}
 	return text
+}
+
+// maxDetail limits the report in a mail, in bytes. That of a large roll is in `run ID`.
+const maxDetail = 4000
+
+// detailOf returns the report and the next steps of a change that didn't succeed, with secrets masked.
+func detailOf(cfg *config.Config, r *runs.Run) string {
+	if r.State == runs.Succeeded || r.Effect == model.Read {
+		return ""
+	}
+	var parts []string
+	if r.Verdict != nil && r.Verdict.Report != "" && len(r.Verdict.Report) <= maxDetail {
+		parts = append(parts, strings.TrimSpace(r.Verdict.Report))
+	}
+	if next := runview.Of(*r).Next; !next.Empty() {
+		parts = append(parts, prose.Sentence(next.Text))
+	}
+	return mask.NewCleaner(cfg.Secrets()...).Text(strings.Join(parts, "\n\n"))
 }

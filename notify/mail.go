@@ -155,6 +155,9 @@ func (m mailer) message(n runs.Notification) *mail.Msg {
 	}
 	subject, _, _ := strings.Cut(n.Text, ". ")
 	body := n.Text + "\r\n"
+	if n.Detail != "" {
+		body += "\r\n" + n.Detail + "\r\n"
+	}
 	if n.Report != "" {
 		subject = n.Text
 		body = n.Report

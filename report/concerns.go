@@ -31,6 +31,8 @@ type Concern struct {
 	brief string // brief takes the place of Text, if that has addresses, IDs or limits.
 	topic topic  // topic is the line that states the concern anyway.
 	doubt bool   // doubt is true if something is only unknown.
+	// isAlwaysShown is true if the concern names an update that has cost a host its service.
+	isAlwaysShown bool
 }
 
 // These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.

@@ -67,7 +67,7 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 		switch {
 		case about.topic != noTopic:
 		// A drained machine is easy to forget, and a freeze explains why a button is missing. No layout leaves them out.
-		case about.Kind == Drained, about.Kind == Frozen:
+		case about.Kind == Drained, about.Kind == Frozen, about.isAlwaysShown:
 			lines = append(lines, model.Line{Text: "Also: " + about.briefly(), Wrong: true})
 		case shown < w.problems:
 			shown++

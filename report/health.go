@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/machine/openitem"
+
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
@@ -295,6 +297,9 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		down := list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, "."))
 		down.Critical = true
 		down.brief = n.Brief
+		if w, found := c.items().Way(); found {
+			down.Do = openitem.FirstStep(w)
+		}
 	}
 	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
 	review := "An approver should read it"

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/text/prose"
+
 	"alsbot/config"
 	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/machine"
@@ -25,12 +27,12 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	list := openitem.List{Cluster: in.Name, Hosts: in.IsHosts()}
 	heads := map[string]runs.Run{"": {}}
 	items := machines.Items(in.HostNames(), in.Roll.Ignore)
-	ofCluster, _, unread := machinestore.ClusterItems.Get(tx, in.Name)
+	suspects, unread := machinestore.SuspectsOf(tx, in.Name)
 	err = errors.Join(err, unread)
-	for _, item := range ofCluster {
-		if item.Kind == machine.Suspect {
-			items = append(items, machine.Shown{Node: item.Victim, Item: item.Item})
-		}
+	suspects, unread = machinestore.Current(tx, in.Name, suspects)
+	err = errors.Join(err, unread)
+	for _, item := range suspects {
+		items = append(items, machine.Shown{Node: item.Victim, Item: item.Item, Undone: item.Blame.Passed})
 	}
 	for _, item := range items {
 		run, known := heads[item.Run]
@@ -66,7 +68,39 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		}
 		list.Items = append(list.Items, item)
 	}
-	return list.WithNext(), err
+	unread = addWays(tx, cfg, in, list.Items)
+	return list.WithNext(), errors.Join(err, unread)
+}
+
+// addWays gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
+// may read. While a run is at work on a victim, or is lost there and blocks the queue, that run comes first.
+func addWays(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.Shown) (err error) {
+	if !slices.ContainsFunc(items, machine.Shown.OutOfService) {
+		return nil
+	}
+	lost, err := runs.LostRuns(tx, in.Name)
+	for _, cluster := range prose.Unique(append([]string{in.Name}, cfg.Machines().Sharing(in.Name)...)) {
+		ways, unread := machinestore.Ways(tx, cluster)
+		err = errors.Join(err, unread)
+		if len(lost) > 0 || cluster != in.Name && !audience.OfCluster(cfg, in.Name).MaySee(cluster) {
+			continue
+		}
+		for victim, w := range ways {
+			names := namesOf(cfg, machine.Name{Cluster: cluster, Node: victim})
+			isOfVictim := func(item machine.Shown) bool {
+				return slices.Contains(names, machine.Name{Cluster: in.Name, Node: item.Node})
+			}
+			if slices.ContainsFunc(items, func(item machine.Shown) bool { return item.AtWork && isOfVictim(item) }) {
+				continue
+			}
+			for i, item := range items {
+				if isOfVictim(item) && item.Way == nil && (item.IsUnwell() && item.Kind != machine.LeftOut || item.IsAboutPackages()) {
+					items[i].Way = &w
+				}
+			}
+		}
+	}
+	return err
 }
 
 // mayQuote reports whether the viewers of a cluster may read a run's command. A run that retention has removed may have belonged to
@@ -158,7 +192,12 @@ func (c Cluster) unfinishedConcerns() concerns {
 	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		list = append(list, itemConcerns(c.items(), kind, Change)...)
 	}
-	return asOne(list)
+	list = asOne(list)
+	if w, found := c.items().Way(); found && len(list) > 0 {
+		list[0].Do = openitem.FirstStep(w)
+		list[0].isAlwaysShown = true
+	}
+	return list
 }
 
 // oldCodeConcerns returns the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.

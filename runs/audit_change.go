@@ -3,6 +3,8 @@ package runs
 import (
 	"context"
 
+	"alsbot/internal/ops/ospatch"
+
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/runs/internal/auditlog"
@@ -64,6 +66,11 @@ func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
 	if r.Plan != nil {
 		for _, s := range als.SoftwareOf(*r.Plan) {
 			c.Software = append(c.Software, s.String())
+		}
+	}
+	if ospatch.IsUndo(r.Request) && r.Plan != nil && r.Plan.Updates != nil {
+		for _, p := range r.Plan.Updates.Packages {
+			c.Software = append(c.Software, model.Software{Name: p.Name, Version: p.New}.String())
 		}
 	}
 	if r.Plan != nil && r.Plan.Roll != nil {

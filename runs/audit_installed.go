@@ -13,15 +13,15 @@ import (
 	"alsbot/store"
 )
 
-// This file records in the audit log which packages a run of `os patch` has installed on which hosts, however the run has ended.
-// The entries come just before that of the run's end.
+// This file records in the audit log which packages a run of `os patch` or `os undo` has installed on which hosts, however the run
+// has ended. The entries come just before that of the run's end.
 
 // hostsInEntry keeps an entry from growing with the cluster.
 const hostsInEntry = 100
 
-// patchesOS reports whether a run is one of alsbot's own `os patch` that has started.
+// patchesOS reports whether a run is one of alsbot's own `os patch` or `os undo` that has started.
 func (r *Run) patchesOS() bool {
-	return r.Request.Operation == ospatch.Patch.Name && r.Request.Definition == "" && r.Plan != nil && !r.Started.IsZero()
+	return (ospatch.IsPatch(r.Request) || ospatch.IsUndo(r.Request)) && r.Plan != nil && !r.Started.IsZero()
 }
 
 // noteInstalled appends the entries of a run that ends. Hosts that got the same packages share one.
@@ -71,7 +71,7 @@ func (r *Run) installations(planned *changelog.Planned) (all []changelog.Install
 		}
 	}
 	for _, s := range r.Steps {
-		if !ospatch.IsInstallation(s.Step) || !s.Sent {
+		if !ospatch.IsInstallation(s.Step) && !ospatch.IsUndoing(s.Step) || !s.Sent {
 			continue
 		}
 		node := s.Step.Turn.Node

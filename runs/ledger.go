@@ -153,6 +153,11 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 		if err := r.doubtRestored(tx); err != nil {
 			return err
 		}
+		if r.State != before {
+			if err := recordSuspects(tx, r); err != nil {
+				return err
+			}
+		}
 		r.completeCause()
 		r.completeAdvice()
 	}

@@ -16,13 +16,13 @@ import (
 // unfinishedFor is how long an unfinished change is reported if nobody acknowledges it.
 const unfinishedFor = 7 * 24 * time.Hour
 
-// recordLeftovers records what a finished run leaves on its cluster: a partial change, hosts that it left out, roles with old
-// code, and suspect updates. A run that found nothing to do counts as a success.
+// recordLeftovers records what a finished run leaves on its cluster: a partial change, hosts that it left out, and roles with
+// old code. A run that found nothing to do counts as a success.
 func recordLeftovers(tx store.Tx, r *Run) error {
 	if r.Effect == model.Read || r.Request.Dry || r.Request.Cluster == "" {
 		return nil
 	}
-	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r), recordSuspects(tx, r))
+	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r))
 }
 
 // clusterItem returns the item that the run leaves on its cluster if it doesn't finish.

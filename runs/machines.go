@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/ops/ospatch"
+
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/machinestore"
@@ -212,6 +214,7 @@ func (r *Run) completes(item machine.Item, hasWorked bool) bool {
 	if item.Kind == machine.LeftOut {
 		return redone
 	}
+	redone = redone || ospatch.IsUndo(r.Request) && hasWorked && undoes(item)
 	return isUnfinishedTurn(item) && (redone || item.Command == itemCommand(r.Request))
 }
 

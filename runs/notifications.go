@@ -17,6 +17,7 @@ type Notification struct {
 	Cluster string    `json:"cluster,omitempty"`
 	Text    string    `json:"text"`
 	Report  string    `json:"report,omitempty"` // Report is a text of many lines, such as the daily report. Text is its title then.
+	Detail  string    `json:"detail,omitempty"` // Detail follows Text in a mail: what a node has said, and the next steps.
 	At      time.Time `json:"at"`
 }
 

@@ -148,6 +148,7 @@ func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 	}
 	u.logUnlessDone(ctx, "removing old records", err)
 	u.logUnlessDone(ctx, "looking at backups and nodes", u.watch(ctx, time.Now()))
+	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))
 	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
 }
 

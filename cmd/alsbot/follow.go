@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"time"
 
+	"alsbot/internal/present/runview"
+
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -40,6 +42,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		story = &board{out: out, progress: p, accepted: accepted}
 	}
 	var archive meter
+	hasWarned := false
 	answered := time.Now() // This is when the bot last answered.
 	for ; ; <-tick.C {
 		var r runs.Run
@@ -65,6 +68,10 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		answered = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
 		story.tell(ctx, l, r, answered)
+		if warning := runview.Warning(r); warning != "" && !hasWarned {
+			hasWarned = true
+			show(out, "Warning: "+warning)
+		}
 		if r.State.Final() {
 			p.end()
 			return ended(ctx, l, r, out)

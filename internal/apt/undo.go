@@ -130,7 +130,9 @@ func (f *UndoFacts) take(word, rest string) {
 		return
 	}
 	if f.Debs == nil {
-		f.Debs, f.Owners, f.Loaded = map[string]DebState{}, map[string][]string{}, map[string][]string{}
+		f.Debs = map[string]DebState{}
+		f.Owners = map[string][]string{}
+		f.Loaded = map[string][]string{}
 	}
 	subject, fact, _ := strings.Cut(rest, " ")
 	switch word {

@@ -61,3 +61,6 @@ func weight(s string) int {
 	}
 	return int(s[0]) + 256
 }
+
+// Upstream returns a version without its epoch and its revision.
+func Upstream(version string) string { return versionParts(version)[1] }

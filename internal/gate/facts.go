@@ -87,7 +87,8 @@ type Reading struct {
 
 // Windowed reports whether a run may start only in its cluster's maintenance windows.
 func (p Policy) Windowed(r runs.Run) bool {
-	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass
+	rescues := r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Rescues
+	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass && !rescues
 }
 
 // disrupts reports whether a run restarts roles or destroys data.

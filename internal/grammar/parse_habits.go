@@ -19,12 +19,11 @@ type habit struct {
 
 const toInstall = "To install the security updates, type %s. For all updates, add --all."
 
-const noRollback = "alsbot never downgrades or removes a package. Do that on the host, and list the package in os.exclude: " +
-	"see docs/os-updates.md. To see the installed versions, type %s."
+const noRemoval = "alsbot removes no package. Do that on the host. To see the installed versions, type %s."
 
 var habits = []habit{
-	{"os revert, os rollback, os undo, os downgrade, os remove, os restore, os reset, apt remove, apt purge, apt-get remove, apt-get purge",
-		"os status", noRollback},
+	{"os remove, apt remove, apt purge, apt-get remove, apt-get purge", "os status", noRemoval},
+	{"os revert, os rollback, os downgrade, os restore, os reset", "os undo", "To take an update back, type %s."},
 	{"apt upgrade, apt-get upgrade, apt full-upgrade, apt dist-upgrade, apt-get dist-upgrade, os upgrade, os install, apt install, " +
 		"apt-get install", "os patch", toInstall},
 	{"updates, os update, os updates, apt update, apt-get update, apt list, cve, cves, os cve", "os status",

@@ -142,6 +142,9 @@ type ClusterItem struct {
 	Item
 	// Victim is the node that has failed with a suspect update. The item stays if that node leaves the cluster.
 	Victim string `json:"victim,omitempty"`
+	// Machine is set while the victim has no name in the config. The item follows that machine if it returns.
+	Machine ID    `json:"machine,omitempty"`
+	Blame   Blame `json:"blame,omitzero"`
 	// Operation, Target and Source say which later success ends the item. Target is "" for the whole cluster, and Source
 	// identifies the data of a run that replaces data.
 	Operation string `json:"operation"`

@@ -24,6 +24,10 @@ type Shown struct {
 	Foreign   bool `json:"foreign,omitempty"`
 	Abandoned bool `json:"abandoned,omitempty"`
 	DrainedAs Name `json:"drained_as,omitzero"`
+	// Undone is true if a suspect update is so only because somebody has undone it.
+	Undone bool `json:"undone,omitempty"`
+	// Way is set if the node is out of service after a suspect update. Its first step is then the next step of the item.
+	Way *Way `json:"way_back,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
 }

@@ -20,6 +20,8 @@ type State struct {
 	// FailedCheck is when a plain host last failed a health check or didn't answer. That is no open item, because a cluster's own
 	// reading of its hosts says how they are. It outdates the older readings, under each of the host's names.
 	FailedCheck time.Time `json:"failed_check,omitzero"`
+	// Kept has the sets of old packages that wait on the machine for an undo.
+	Kept []KeptSet `json:"kept,omitempty"`
 	// Nodes is set only for the core of an ALS cluster.
 	Nodes NodeReading `json:"nodes,omitzero"`
 }
@@ -70,6 +72,9 @@ func (s *State) Rebooted() {
 func (s *State) Merge(former State) {
 	for _, item := range former.Left.Items {
 		s.Left.Open(item)
+	}
+	for _, set := range former.Kept {
+		s.Keep(set)
 	}
 	s.Left.Baseline = cmp.Or(s.Left.Baseline, former.Left.Baseline)
 	if !s.Updates.At.After(former.Updates.At) {

@@ -38,6 +38,8 @@ type UpdateList struct {
 	Unrefreshed  []string `json:"unrefreshed,omitempty"`
 	// Packages has all security updates, also those that are held back.
 	Packages []string `json:"packages,omitempty"`
+	// Suspects has the suspect versions that the machine has or is offered.
+	Suspects []string `json:"suspects,omitempty"`
 	// Pending has the updates about which a changelog may still say more. The other fields count them as apt has sorted them.
 	Pending []Pending `json:"pending,omitempty"`
 }

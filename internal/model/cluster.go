@@ -103,6 +103,10 @@ type Cluster struct {
 	Like *Proof `json:"like,omitempty"`
 	// Tested is what the cluster that --tested-on names has run; nil without that flag.
 	Tested *Tested `json:"tested,omitempty"`
+	// Suspects has the suspect versions, for an operation on the packages of the operating system.
+	Suspects Suspects `json:"suspects,omitzero"`
+	// Undoable is what the run that `os undo` names has installed. It is read for each plan, and is no part of a record.
+	Undoable Undoable `json:"-"`
 	// InList is true if the summary of a read stands behind the cluster's name in a list, without its report.
 	InList bool `json:"-"`
 	// Covered has the nodes on which the run's sequence has already done the same work, through another cluster.

@@ -69,6 +69,11 @@ type OSNode struct {
 	Changed []string `json:"-"`
 	// Untouched has the planned packages that an installation is known to have left as they were.
 	Untouched []string `json:"-"`
+	// Suspects has the suspect versions that the node has or is offered, and SuspectsInstalled those that it has.
+	Suspects          []string `json:"-"`
+	SuspectsInstalled []string `json:"-"`
+	// Blame is set if the node has failed after it got packages.
+	Blame *machine.Blame `json:"-"`
 }
 
 // CVEReading says how far the fix of one CVE has come on each node.

@@ -80,6 +80,8 @@ type OS struct {
 	// RemoveOldKernels is os.remove_old_kernels. KeepKernelsOn has the nodes, as steps name them, that a cluster without it lists too.
 	RemoveOldKernels bool     `json:"remove_old_kernels,omitempty"`
 	KeepKernelsOn    []string `json:"keep_kernels_on,omitempty"`
+	// UndoWithin is os.undo_within. It is 0 if no old packages are kept.
+	UndoWithin time.Duration `json:"undo_within,omitempty"`
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

@@ -70,6 +70,7 @@ const (
 	NamesBackup   Named = "backup"
 	NamesRun      Named = "run"
 	NamesOpenRun  Named = "open run" // a run that hasn't ended
+	NamesUpdate   Named = "update"   // a run of `os patch` that has installed packages
 	NamesSchedule Named = "schedule"
 	NamesCluster  Named = "cluster"
 )

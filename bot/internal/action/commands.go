@@ -45,8 +45,14 @@ var labels = []struct{ command, label string }{
 	{"retry ", "Retry run "}, {"backups take @", "Back up @"}, {"backups rehearse ", "Rehearse "},
 }
 
+// undoOnHosts matches an undo for certain hosts. Its group is their list.
+var undoOnHosts = regexp.MustCompile(`^os undo .* --node (\S+)`)
+
 // Label returns a short button label for a command, or the command itself if it has none.
 func Label(command string) string {
+	if m := undoOnHosts.FindStringSubmatch(command); m != nil {
+		return "Undo on " + strings.ReplaceAll(m[1], ",", ", ")
+	}
 	for _, short := range labels {
 		if about, ok := strings.CutPrefix(command, short.command); ok {
 			return short.label + about

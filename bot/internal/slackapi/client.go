@@ -14,8 +14,8 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/bot/internal/mask"
 	"alsbot/config"
+	"alsbot/internal/text/mask"
 	"alsbot/jobs"
 )
 

@@ -69,7 +69,12 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	command := card.Cleaner.Line(r.Offers()[position])
 	label := command
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
-	if strings.HasPrefix(label, "run ") || inShortReport {
+	switch isWayBack := strings.HasPrefix(r.Offers()[0], "os undo "); {
+	case strings.HasPrefix(label, "logs ") && isWayBack:
+		label = "Log"
+	case label == "output "+r.ID:
+		label = buttonOutput
+	case strings.HasPrefix(label, "run ") || inShortReport || isWayBack:
 		label = action.Label(label)
 	}
 	if r.Next.Undo {

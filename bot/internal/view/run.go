@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/planning/suspect"
+
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
@@ -160,7 +162,7 @@ func addFindings(card *card, r runs.Run, approved bool) {
 		return
 	}
 	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f model.Finding) bool {
-		warned := f.Level != model.Stop && (approved || !r.State.Final())
+		warned := f.Level != model.Stop && (approved || !r.State.Final() && f.Key != suspect.FindingKey)
 		said := r.Verdict != nil && slices.Contains(r.Verdict.Said, f.Text)
 		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
 	})

@@ -199,6 +199,7 @@ const (
 // listLabels has the label of each kind of list in the form.
 var listLabels = map[model.Named]string{
 	model.NamesPatch: "Patch", model.NamesBackup: "Backup", model.NamesSchedule: "Schedule", model.NamesRun: wordRun, model.NamesOpenRun: wordRun,
+	model.NamesUpdate: wordRun,
 }
 
 // The texts of requests with a start time.

@@ -8,7 +8,7 @@ package view
 
 import (
 	"alsbot/bot/internal/action"
-	"alsbot/bot/internal/mask"
+	"alsbot/internal/text/mask"
 	"alsbot/jobs/reply"
 )
 

@@ -42,6 +42,51 @@ type Source struct {
 	Dated bool `json:"dated,omitempty"`
 }
 
+// On returns the packages of one node.
+func (p *Planned) On(node string) (packages []Package) {
+	for _, group := range p.Groups {
+		if slices.Contains(group.Nodes, node) {
+			for _, i := range group.Packages {
+				packages = append(packages, p.Packages[i])
+			}
+		}
+	}
+	return packages
+}
+
+// Add adds a node with its packages.
+func (p *Planned) Add(node string, packages []Package) {
+	var indexes []int
+	for _, one := range packages {
+		if !slices.Contains(p.Packages, one) {
+			p.Packages = append(p.Packages, one)
+		}
+		indexes = append(indexes, slices.Index(p.Packages, one))
+	}
+	at := slices.IndexFunc(p.Groups, func(g Group) bool { return slices.Equal(g.Packages, indexes) })
+	if at < 0 {
+		at = len(p.Groups)
+		p.Groups = append(p.Groups, Group{Packages: indexes})
+	}
+	p.Groups[at].Nodes = append(p.Groups[at].Nodes, node)
+}
+
+// Only returns the plan with only the packages for which stays is true.
+func (p *Planned) Only(stays func(node, name string) bool) *Planned {
+	rest := &Planned{}
+	for _, group := range p.Groups {
+		for _, node := range group.Nodes {
+			rest.Add(node, slices.DeleteFunc(p.On(node), func(one Package) bool { return !stays(node, one.Name) }))
+		}
+	}
+	for _, source := range p.Sources {
+		if slices.ContainsFunc(rest.Packages, func(one Package) bool { return slices.Contains(source.Packages, one.Name) }) {
+			rest.Sources = append(rest.Sources, source)
+		}
+	}
+	return rest
+}
+
 // NamesCVEs reports whether the changelog of any package names a CVE. p may be nil.
 func (p *Planned) NamesCVEs() bool {
 	return p != nil && slices.ContainsFunc(p.Sources, func(s Source) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })

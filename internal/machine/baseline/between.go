@@ -58,3 +58,15 @@ func fullDisks(lines []string) (full []Disk) {
 	}
 	return full
 }
+
+// Starts returns a text that changes with each new start of some services. allRun is false if one of them is down.
+func (l Look) Starts(services []string) (starts string, allRun bool) {
+	for _, name := range services {
+		u := l.Unit(name)
+		if !l.HasUnits() || u.Exists() && !u.IsActive() && !l.isIdle(u) {
+			return "", false
+		}
+		starts += u.invocation() + " "
+	}
+	return starts, true
+}

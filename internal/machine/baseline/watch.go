@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -27,6 +28,16 @@ type Check struct {
 	Observed bool `json:"observed,omitempty"`
 	// Relapsed is true if the host had passed, and a later look has found the losses.
 	Relapsed bool `json:"relapsed,omitempty"`
+}
+
+// LostServices returns the services among the losses.
+func (c Check) LostServices() (names []string) {
+	for _, loss := range c.Lost {
+		if strings.HasSuffix(loss.Name, serviceSuffix) && !slices.Contains(names, loss.Name) {
+			names = append(names, loss.Name)
+		}
+	}
+	return names
 }
 
 // StartLimit is how long a Watch waits while systemd is still starting something.

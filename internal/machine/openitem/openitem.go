@@ -203,9 +203,14 @@ func (l List) word(items []machine.Shown) Statement {
 	case first.Kind == machine.Suspect:
 		s.Label = "suspect update"
 		first.Subjects = subjects
-		s.Text = SuspectClause(first.Item, nodes)
+		s.Text = SuspectClause(first.Item, first.Undone, nodes)
 		s.Brief = suspects(subjects) + " suspect"
-		show("If the update is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
+		if first.IsAboutPackages() {
+			show("To see why", model.Typed("run "+first.Run))
+			s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, subjects))
+		} else {
+			show("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
+		}
 
 	case first.Node == "":
 		s.Text = runWords(first) + " " + statewords.Of(first.RunState).Halfway
@@ -314,29 +319,12 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Problem = l.Hosts
 		next("To install the updates", onCluster("os", "patch"))
 	}
+	if w, found := (List{Items: items}).Way(); found {
+		s.Do = FirstStep(w)
+		s.Advice = WayBack(w)
+		s.OnlyShows = false
+	}
 	return s
-}
-
-// suspects names suspect versions or patches, with their verb. Several versions are named only by their packages.
-func suspects(subjects []string) string {
-	if len(subjects) == 1 {
-		return "the update " + subjects[0] + " is"
-	}
-	var names []string
-	for _, version := range subjects {
-		name, _, _ := strings.Cut(version, " ")
-		names = append(names, name)
-	}
-	return "the updates " + prose.Series(names) + " are"
-}
-
-// SuspectClause says that the versions or patches of an item are suspect, and why.
-func SuspectClause(item machine.Item, victims string) string {
-	what := suspects(item.Subjects)
-	if item.Unchecked {
-		return fmt.Sprintf("%s suspect: run %s ended before it had checked %s", what, item.Run, victims)
-	}
-	return fmt.Sprintf("%s suspect: %s failed with %s in run %s", what, victims, itOrThem(len(item.Subjects)), item.Run)
 }
 
 // undrain returns the command that puts a drained node back in service. For a hidden cluster, only its run can be named.

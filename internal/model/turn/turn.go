@@ -81,6 +81,8 @@ type Roll struct {
 	Compares bool `json:"compares,omitempty"`
 	// Lacking has the hosts that weren't back at the baseline of an earlier run when the plan was made.
 	Lacking []string `json:"lacking,omitempty"`
+	// Rescues is true if all turns are those of victims that an undo brings back. They take nothing out of service.
+	Rescues bool `json:"rescues,omitempty"`
 	// Unit is the service that the roll exists to restart, or "".
 	Unit string `json:"unit,omitempty"`
 	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
@@ -184,4 +186,6 @@ type Left struct {
 	// Continued has the IDs of all runs that a retry continues, and AtWork those of the open runs that have items on the cluster.
 	Continued []string `json:"-"`
 	AtWork    []string `json:"-"`
+	// Victims has the hosts that the roll exists to bring back. They count as out of service, whatever their checks say.
+	Victims []string `json:"-"`
 }

@@ -41,6 +41,12 @@ func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 	return facts
 }
 
+// isPackageFact reports whether packageFacts has made a fact.
+func isPackageFact(f model.Fact) bool {
+	_, err := strconv.Atoi(strings.TrimPrefix(f.Key, keptPrefix))
+	return err == nil
+}
+
 // packageNames returns the packages of all nodes, each once.
 func (w work) packageNames(c model.Cluster) (names []string) {
 	for _, name := range w.nodes(c) {

@@ -31,6 +31,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		out.OldCodeUnknown = n.OldCode.Unknown
 		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != ""}
 	}
+	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {
 		return out

@@ -20,8 +20,8 @@ func exclusionsOf(c model.Cluster, name string) []string {
 // readsOf returns a read of some nodes, each with its own limits.
 func readsOf(c model.Cluster, id model.StepID, names []string, scope apt.Scope, packages ...string) (steps []model.Step) {
 	for _, name := range names {
-		read := apt.WithNeverRestart(apt.ReadCommand(scope, exclusionsOf(c, name), packages...), roll.NeverRestarted(c, name))
-		steps = append(steps, probes(c, id, []string{name}, read)...)
+		read := holdingBack(c, apt.ReadCommand(scope, exclusionsOf(c, name), packages...))
+		steps = append(steps, probes(c, id, []string{name}, apt.WithNeverRestart(read, roll.NeverRestarted(c, name)))...)
 	}
 	return steps
 }

@@ -115,7 +115,7 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 		}
 		canUpdate := func(n node) bool {
 			u, waits := n.Update(n.NameOf(name))
-			return waits && (u.Held == "" || u.Untested) && !isUnknown(n)
+			return waits && (u.Held == "" || u.Untested || u.Suspect) && !isUnknown(n)
 		}
 		if slices.ContainsFunc(nodes, canUpdate) {
 			continue
@@ -141,7 +141,7 @@ func leftOut(r model.Request, nodes []node) string {
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			planned := slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == u.Name })
-			if n.asksFor(r, u) && u.Held != "" && !u.Untested && !planned {
+			if n.asksFor(r, u) && u.Held != "" && !u.Untested && !u.Suspect && !planned {
 				names = append(names, u.Name)
 				reasons = append(reasons, u.Held)
 			}

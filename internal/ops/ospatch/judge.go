@@ -44,6 +44,8 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
 	remarkOnUntested(&v, r, c, p, after)
+	remarkOnHeldBack(&v, p)
+	remarkOnUnkept(&v, rs, installed)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)
@@ -69,7 +71,9 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	}
 	remarkOnRepeatedNeed(&v, c, rs, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
-	return conclude(v, r, c, p, rs)
+	v = conclude(v, r, c, p, rs)
+	noteVictims(&v, c, p, rs, after)
+	return v
 }
 
 // judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
@@ -83,6 +87,11 @@ func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 // afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
 func afterwards(r model.Request, c model.Cluster, p model.Plan, rs model.Results) (model.Verdict, []node) {
 	names, _ := chosen(r, c) // The plan has refused an unknown node.
+	return afterwardsOn(c, p, rs, names)
+}
+
+// afterwardsOn is afterwards for a verification of some nodes.
+func afterwardsOn(c model.Cluster, p model.Plan, rs model.Results, names []string) (model.Verdict, []node) {
 	leftOut := roll.LeftOut(p, rs)
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
 	v := model.Verdict{Outcome: model.Succeeded}
@@ -137,7 +146,7 @@ func isFailedScript(r model.Result) bool {
 	switch r.Key {
 	case stepDownload.Key:
 		return !r.OK() && !r.LeftOut
-	case stepInstall.Key, stepIdle.Key, stepPurge.Key, stepRestart.Key:
+	case stepInstall.Key, stepIdle.Key, stepPurge.Key, stepRestart.Key, stepUndo.Key:
 		return r.Trouble == "" && r.Exit != 0
 	}
 	return false
@@ -145,14 +154,7 @@ func isFailedScript(r model.Result) bool {
 
 // prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
 func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, after node) {
-	// The node's installed packages weren't read, so nothing is proved. An earlier node's problem keeps its place.
-	if !after.Described {
-		if v.Outcome == model.Succeeded {
-			clause, _ := after.unknown()
-			v.Outcome = model.Unconfirmed
-			v.Account.Wrong = []string{clause}
-			v.Next = model.Offer("Check this: %s.", c.Command("os", "status"))
-		}
+	if doubtIfUnread(v, c, after) {
 		return
 	}
 	var missing []string
@@ -163,16 +165,30 @@ func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, aft
 			missing = append(missing, p.Name+" "+p.Version)
 		}
 	}
-	if len(missing) == 0 {
-		return
+	if len(missing) > 0 {
+		disprove(v, c, prose.UpToThree(missing)+" "+prose.IsOrAre(len(missing))+" not installed on "+after.name())
 	}
-	// A proven failure takes the place of the doubt about an earlier node.
+}
+
+// doubtIfUnread makes a success unconfirmed if a node's installed packages weren't read, and reports whether they weren't.
+func doubtIfUnread(v *model.Verdict, c model.Cluster, after node) bool {
+	if !after.Described && v.Outcome == model.Succeeded { // An earlier node's problem keeps its place.
+		clause, _ := after.unknown()
+		v.Outcome = model.Unconfirmed
+		v.Account.Wrong = []string{clause}
+		v.Next = model.Offer("Check this: %s.", c.Command("os", "status"))
+	}
+	return !after.Described
+}
+
+// disprove fails a verdict because of what dpkg lists. That takes the place of the doubt about an earlier node.
+func disprove(v *model.Verdict, c model.Cluster, clause string) {
 	if v.Outcome == model.Unconfirmed {
 		v.Account.Wrong = nil
 	}
 	v.Outcome = model.Failed
 	v.Next = model.Offer("To see what is installed, type %s.", c.Command("os", "status"))
-	v.Account.Wrong = append(v.Account.Wrong, prose.UpToThree(missing)+" "+prose.IsOrAre(len(missing))+" not installed on "+after.name())
+	v.Account.Wrong = append(v.Account.Wrong, clause)
 }
 
 // remarkOnInstalls reports what the installations have met besides the plan. The report has each item, with its nodes.

@@ -147,6 +147,9 @@ func (all purges) downloadCommand(name string, packages []apt.Package) []string 
 	return apt.InstallCommand(apt.Download, packages)
 }
 
+// purgePrefix begins the keys of the facts about kernels to purge.
+const purgePrefix = keptPrefix + "kernels-"
+
 // facts lists the packages to purge, in one fact for each set of nodes that lose the same.
 func (all purges) facts(c model.Cluster, w work) (facts []model.Fact) {
 	var same groups
@@ -160,7 +163,7 @@ func (all purges) facts(c model.Cluster, w work) (facts []model.Fact) {
 		}
 	}
 	for i, text := range same.texts {
-		facts = append(facts, model.Fact{Key: keptPrefix + "kernels-" + strconv.Itoa(i),
+		facts = append(facts, model.Fact{Key: purgePrefix + strconv.Itoa(i),
 			Name: "purged first on " + prose.List(same.nodes[text]), Value: text})
 	}
 	return facts

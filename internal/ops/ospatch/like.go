@@ -68,10 +68,11 @@ func unplanned(nodes []node, is func(state string) bool) (names, on []string) {
 func heldOfProved(nodes []node) string {
 	var reasons []string
 	names, on := unplanned(nodes, func(state string) bool {
-		if why := apt.HeldWords(state); why != "" {
-			reasons = append(reasons, why)
+		isHeld := apt.HeldWords(state) != "" && state != "suspect" // A finding of its own names the victim.
+		if isHeld {
+			reasons = append(reasons, apt.HeldWords(state))
 		}
-		return apt.HeldWords(state) != ""
+		return isHeld
 	})
 	if len(names) == 0 {
 		return ""

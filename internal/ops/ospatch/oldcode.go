@@ -109,7 +109,7 @@ func stopIfDown(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
 		if len(n.OldCode.Down) > 0 && len(n.Plan) == 0 && awaitsRepair(c, n.listedName) {
 			clause, fix := notBack(c, n.OldCode.Down, n.name())
-			p.Findings.Stop(clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
+			p.Findings.StopAt(n.listedName, clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
 		}
 	}
 }

@@ -42,6 +42,8 @@ var Patch = model.Operation{
 		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
 		"If a service can't be restarted safely, the host reboots. " +
 		"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
+		"A version with which a machine has failed is held back, unless you name its package. " +
+		"Plain hosts keep the old packages, and `os undo` puts those back.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
 		"and each node is healthy. A plain host has its services, ports and mounts back.",
@@ -59,6 +61,7 @@ var Patch = model.Operation{
 	Checks:              patchChecks,
 	Changelogs:          changelogNeeds,
 	Rechecks:            replan,
+	AlignPlan:           alignNarrowed,
 	Plan:                planPatch,
 	Judge:               judgePatch,
 }
@@ -111,7 +114,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, names), kernelProbes(c, names))
 	if w, bound := boundWork(c); bound {
 		for _, name := range w.nodes(c) {
-			checks = append(checks, probes(c, stepCheck, []string{name}, apt.InstallCommand(apt.Check, w[name]))...)
+			checks = append(checks, probes(c, stepCheck, []string{name}, boundCheck(c, name, w[name]))...)
 		}
 		if lacksOldVersions(*c.Planned) {
 			checks = append(checks, readsOf(c, stepRead, w.nodes(c), apt.List)...)
@@ -148,7 +151,7 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 	if c.Tested != nil && first != nil {
 		read = apt.OnlyTested(read, first.testedVersions(c.Tested))
 	}
-	return probes(c, stepRead, []string{name}, apt.WithNeverRestart(read, roll.NeverRestarted(c, name)))
+	return probes(c, stepRead, []string{name}, apt.WithNeverRestart(holdingBack(c, read), roll.NeverRestarted(c, name)))
 }
 
 // planPatch plans the downloads, and then the installation and reboot of one node after the other.
@@ -171,6 +174,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		delete(w, name)
 	}
 	var restarts []string
+	var dropped []model.Software
 	foreseen := roll.Foresee(c, rs)
 	if bound {
 		checkNodes(&p, r, c, nodes)
@@ -179,6 +183,10 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		p.Updates = c.Planned.Updates
 		if lacksOldVersions(*c.Planned) {
 			p.Updates = completeUpdates(c, w, rs)
+		}
+		if dropped = w.narrow(c, nodes); len(dropped) > 0 {
+			restate(&p, c, w, old)
+			noteHeldBack(&p, c, dropped)
 		}
 	} else {
 		nodes = withHazards(c, nodes, foreseen)
@@ -189,6 +197,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		w = freshWork(r, c, nodes, restarts)
 		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes))
 		noteUntested(&p, r, c, nodes)
+		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
 		p.Updates = plannedUpdates(c, w, nodes)
 	}
 	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
@@ -206,8 +215,8 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
-		if slices.ContainsFunc(nodes, node.holdsBack) {
-			p.Nothing = withSpared("no update can be installed safely", c, p)
+		if slices.ContainsFunc(nodes, node.holdsBack) || p.FactByKey(model.FactHeldBack).Value != "" {
+			p.Nothing = withSpared(nothingSafe, c, p)
 		}
 		explainNothingTested(&p, c)
 		warnOfOldCode(&p, r, c, nodes)
@@ -216,7 +225,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
 	p.Brief = withChecks(withPurges(patchBrief(r, c, p, w), c, p), foreseen.CheckLine(c, p))
-	keepsBrief := bound && !lacksOldVersions(*c.Planned)
+	keepsBrief := bound && len(dropped) == 0 && !lacksOldVersions(*c.Planned)
 	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
@@ -240,6 +249,7 @@ func freshWork(r model.Request, c model.Cluster, nodes []node, restarts []string
 func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, old purges, restarts []string) {
 	var turns []roll.Turn
 	byNode := rs.ByNode()
+	kept := keepable(c, p.Updates)
 	for _, name := range w.nodes(c) {
 		limits := limitsOf(r, c, name, w[name])
 		if len(w[name]) == 0 && !slices.Contains(restarts, name) {
@@ -249,7 +259,7 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 		steps := []model.Step{idleStep(c, name)}
 		if len(w[name]) > 0 {
 			on := c.StepNode(name)
-			download := stepDownload.Step(on, old.downloadCommand(name, w[name])).WithLimit(downloadLimit)
+			download := stepDownload.Step(on, apt.Keeping(old.downloadCommand(name, w[name]), kept[name])).WithLimit(downloadLimit)
 			download.Parallel = c.IsHosts()
 			p.Steps = append(p.Steps, download)
 			install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))

@@ -49,8 +49,10 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	v.Summary = strings.Join(slices.Concat(before, slices.DeleteFunc([]string{v.Summary}, isEmpty), after), " ")
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		v.Concern = v.Concern || statements[i].Kind.IsUnwell()
-		// What is down has to be repaired first, so the verdict's own advice stays. Only a node that is out of service adds to it.
-		switch {
+		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
+		switch w, hasWay := items.Way(); {
+		case hasWay && !w.Silent:
+			v.Next = openitem.WayBack(w)
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
 		case len(before) > 0 && !statements[i].OnlyShows:

@@ -24,11 +24,16 @@ func undrains(c model.Cluster, node string) bool {
 	return slices.ContainsFunc(c.Roll.Undrain, func(t model.Task) bool { return isFor(c, t, node) })
 }
 
+// isVictim reports whether the roll exists to bring a host back.
+func isVictim(c model.Cluster, node string) bool {
+	return slices.Contains(c.History.Rolls.Victims, node)
+}
+
 // mayReturn reports whether a run may give a turn to a node that is drained or unhealthy. Somebody may be repairing that node, so
 // a person must have seen it in the request, unless the same command has drained it while it was healthy.
 func mayReturn(c model.Cluster, node string) bool {
 	item, drained := drainedItem(c, node)
-	if c.Renewed {
+	if c.Renewed || isVictim(c, node) {
 		return true
 	}
 	if !drained {
@@ -100,7 +105,7 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[string]Health) {
 	for _, t := range turns {
 		_, drained := drainedItem(c, t.Node)
-		if (drained || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
+		if (drained || isVictim(c, t.Node) || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
 			p.Roll.Ailing = append(p.Roll.Ailing, t.Node)
 		}
 		if stoppedAt(c, t.Node) != "" {

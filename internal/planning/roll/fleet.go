@@ -132,7 +132,7 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 			return
 		}
 	}
-	warnings := slices.Concat(roleWarnings(f), unwellWarnings(f))
+	warnings := slices.Concat(roleWarnings(f), unwellWarnings(c, f))
 	for d := f.Next(); d.Reason != Complete; d = f.Next() {
 		switch d.Reason {
 		case MayGo:
@@ -194,10 +194,10 @@ func roleWarnings(f Fleet) (found []model.Finding) {
 }
 
 // unwellWarnings warns of the nodes that answer and fail their checks, and that don't stop the roll.
-func unwellWarnings(f Fleet) (found []model.Finding) {
+func unwellWarnings(c model.Cluster, f Fleet) (found []model.Finding) {
 	var names []string
 	for _, h := range f.Hosts {
-		if h.Unwell && !h.Silent && !h.Skipped {
+		if h.Unwell && !h.Silent && !h.Skipped && !isVictim(c, h.Name) {
 			names = append(names, h.Name)
 		}
 	}

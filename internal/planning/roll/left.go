@@ -88,7 +88,7 @@ func stoppedAt(c model.Cluster, node string) (run string) {
 // withLeftNodes gives a turn to each node that is drained, that isn't back at its baseline, or at which the same command has
 // stopped, unless the request must do without it. The turns without steps come first, and then those of the other such nodes, so
 // that no node leaves service before they are back.
-func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) []Turn {
+func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn {
 	var idle, busy []Turn
 	for _, node := range Order(c) {
 		item, drained := drainedItem(c, node)
@@ -98,10 +98,13 @@ func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) 
 		if slices.ContainsFunc(leftItems(c, node), func(left machine.Item) bool { return isForeign(c, left) }) {
 			p.Roll.Elsewhere = append(p.Roll.Elsewhere, node)
 		}
-		if !isLeft || choice.Excludes(node) {
+		if !isLeft || w.Choice.Excludes(node) {
 			continue
 		}
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
+		if i < 0 && w.OnlyTurns {
+			continue
+		}
 		switch {
 		case drained && !mayReturn(c, node):
 			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
@@ -119,7 +122,7 @@ func withLeftNodes(p *model.Plan, c model.Cluster, choice Choice, turns []Turn) 
 		}
 		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
 			p.Findings.Add(f)
-		} else if drained {
+		} else if drained && !isVictim(c, node) {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingDrained, Subjects: []string{node}, Volatile: true,
 				Text: stillDrained(c, node, item) + ". This run first puts it back in service"})
 		}

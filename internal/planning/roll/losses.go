@@ -114,6 +114,15 @@ func OfferRestart(c model.Cluster, unit string, hosts ...string) model.Advice {
 	return model.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+model.FlagNode, list))
 }
 
+// inPlaceOfRestart offers a service's log, if an advice offers the restart that has just failed.
+func inPlaceOfRestart(c model.Cluster, advice model.Advice, unit, host string) model.Advice {
+	if !slices.ContainsFunc(advice.Offers, func(command string) bool { return strings.HasPrefix(command, "restart "+unit+" ") }) {
+		return advice
+	}
+	name := baseline.Short(unit)
+	return model.Offer("To read the log, type %s. Then repair "+name+".", c.Command("logs", name, "--"+model.FlagNode, host))
+}
+
 // explainByServices gives a failed verdict its cause and its cure, if a comparison or a guard has stopped the roll.
 func explainByServices(v *model.Verdict, c model.Cluster, all []stop) {
 	first := all[0]

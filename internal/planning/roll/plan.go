@@ -42,6 +42,8 @@ type Work struct {
 	Repeats bool
 	// Compares makes each plain host's turn end well only if its services, ports and mounts are back.
 	Compares bool
+	// OnlyTurns gives no turn to the other nodes that earlier runs have left.
+	OnlyTurns bool
 	// Unit and Accepted are those of turn.Roll.
 	Unit     string
 	Accepted map[string][]baseline.Hazard
@@ -95,7 +97,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
 	}
 	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
-	turns = withLeftNodes(p, c, w.Choice, withDelegatesLast(p, c, turns))
+	turns = withLeftNodes(p, c, w, withDelegatesLast(p, c, turns))
 	var order []string
 	for i, t := range turns {
 		order = append(order, model.NodeName(t.Node))
@@ -106,12 +108,13 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		return
 	}
 	p.Health = healthProbes(c)
+	p.Roll.Rescues = !slices.ContainsFunc(turns, func(t Turn) bool { return !isVictim(c, t.Node) })
 	noteOrder(p, c, order)
 	noteIgnored(p, c)
 	noteLacking(p, c, rs)
 	stopIfForNobody(p, c)
 	stopIfDelegateIsDown(p, c, rs)
-	if w.Compares && w.Unit == "" { // A procedure or a restart may be the repair.
+	if w.Compares && w.Unit == "" && !p.Roll.Rescues { // A procedure, a restart or an undo may be the repair.
 		stopIfDelegateIsUnwell(p, c, rs, turns[0].Node)
 	}
 	stopIfStillLacking(p, c, rs, turns)

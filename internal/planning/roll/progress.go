@@ -193,6 +193,16 @@ func stops(p model.Plan, rs model.Results) []stop {
 	return slices.Concat(failed, refused, notRun)
 }
 
+// Failed returns the nodes whose turns have failed.
+func Failed(p model.Plan, rs model.Results) (nodes []string) {
+	for _, at := range stops(p, rs) {
+		if at.ran && !slices.Contains([]turn.Phase{turn.Others, turn.Undrain, turn.Pause}, at.step.Turn.Phase) {
+			nodes = append(nodes, at.step.Turn.Node)
+		}
+	}
+	return nodes
+}
+
 // NodesIn returns the nodes whose turn is in a state.
 func NodesIn(state turn.State, all []turn.Progress) (nodes []string) {
 	for _, at := range all {
@@ -237,6 +247,9 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 			v.Account.Cause = ""
 			v.Next = r.Fix.AsSentence()
 			explainByServices(&v, c, all)
+		}
+		if p.Roll != nil && p.Roll.Unit != "" {
+			v.Next = inPlaceOfRestart(c, v.Next, p.Roll.Unit, s.Turn.Node)
 		}
 		if s.Key == stepReboot.Key && r.Exit == inhibited {
 			v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")

@@ -147,10 +147,11 @@ func victimsAmong(c model.Cluster, rs model.Results, hosts []string) (victims []
 
 // noteLacking lets a roll count the hosts that aren't back at their baselines as out of service.
 func noteLacking(p *model.Plan, c model.Cluster, rs model.Results) {
+	p.Roll.Lacking = slices.Clone(c.History.Rolls.Victims)
 	if !p.Roll.Compares {
 		return
 	}
-	for _, v := range victimsAmong(c, rs, c.NodeNames()) {
+	for _, v := range victimsAmong(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
 		p.Roll.Lacking = append(p.Roll.Lacking, v.host)
 	}
 }
@@ -170,9 +171,15 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	}
 	host := victims[0].host
 	_, run := heldBaseline(c, host)
+	accept := "To accept " + host + " as it is"
+	for _, item := range c.History.Open {
+		if item.Kind == machine.Suspect && item.Node == host {
+			accept = "To accept " + host + " as it is, and to let other hosts get " + prose.UpToThree(item.Subjects)
+		}
+	}
 	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{host},
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", victims[0].lost),
-		Fix:  cureOfLoss(c, victims).And(model.Advise("To accept %s as it is, type %s.", host, model.Typed("acknowledge "+run)))}, true
+		Fix:  cureOfLoss(c, victims).And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run)))}, true
 }
 
 // stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. Work may be the host's repair.

@@ -1,46 +1,103 @@
 // Package suspect keeps a bad update from spreading. The versions or ALS patches that a machine got are suspect if that machine,
-// the victim, has failed in the same run. A run that nobody has seen since installs none of them. The package is pure.
+// the victim, has failed in the same run. Runs leave suspect versions out. A run that nobody has seen stops at a suspect patch.
+// The package is pure.
 package suspect
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
-	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 
-// FindingKey is the key of the finding that a plan installs a suspect update.
-const FindingKey = "suspect"
+const (
+	// FindingKey is the key of the finding that a plan installs a suspect update.
+	FindingKey = "suspect"
+	// keyHeldBack is the key of the finding that a plan leaves one out.
+	keyHeldBack = "suspect-held"
+)
 
 // Update is an open item about suspect versions or patches, as it concerns the plans of one cluster.
 type Update struct {
 	machine.ClusterItem
 	// Where names the victim for that cluster's readers, such as "web1" or "web1 of @staging".
 	Where string
-	// AwaitsTurn is true if the victim is healthy, and has yet to be rebooted or restarted for the update.
-	AwaitsTurn bool
+}
+
+// Hold says which suspect versions a request leaves out. Two requests may install one, if a person sees the warning:
+// one that names the package, and a retry that begins with a victim which still has the version.
+func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s model.Suspects) {
+	isTyped := installs && !c.Scheduled && !c.Unattended
+	s.Unpins = isTyped && len(r.Args) > 0 && !c.History.Rolls.Retry
+	names := func(version string) bool {
+		return slices.ContainsFunc(r.Args, func(arg string) bool { return bare(arg) == bare(machine.PackageOf(version)) })
+	}
+	allowed := map[string]bool{}
+	for _, u := range all {
+		switch {
+		case !u.IsAboutPackages() || !isTyped || !model.IsSeen(c, FindingKey, u.Run):
+		case s.Unpins && slices.ContainsFunc(u.Subjects, names): // The package may need others that the same run has installed.
+			for _, version := range u.Subjects {
+				allowed[version] = true
+			}
+		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.Victim):
+			for _, version := range u.OnVictim() {
+				allowed[version] = true
+			}
+			s.Unpins = len(r.Args) > 0
+		}
+	}
+	for _, u := range all {
+		for _, version := range u.Subjects {
+			name, number, isPackage := strings.Cut(version, " ")
+			isNews := !model.IsSeen(c, FindingKey, u.Run)
+			switch one := (model.Software{Name: name, Version: number}); {
+			case isPackage && allowed[version] && !isNews:
+				s.Allowed = append(s.Allowed, one)
+			case isPackage:
+				s.Held = append(s.Held, one)
+			}
+		}
+	}
+	s.Held = model.SortedSoftware(s.Held)
+	s.Allowed = slices.DeleteFunc(model.SortedSoftware(s.Allowed), func(one model.Software) bool { return slices.Contains(s.Held, one) })
+	return s
+}
+
+// bare returns the name of a package without its architecture.
+func bare(name string) string {
+	name, _, _ = strings.Cut(name, ":")
+	return name
+}
+
+// beginsWith reports whether a roll has to bring a victim back before it works on any other node.
+func beginsWith(r model.Request, c model.Cluster, victim string) bool {
+	choice, err := roll.Choose(r, c)
+	return err == nil && !choice.Excludes(victim) && roll.Owed(c, victim).IsOut()
 }
 
 // Among returns the updates that a plan installs, each with only those of its versions. It also works for a plan that is stopped.
-func Among(p model.Plan, all []machine.ClusterItem) (found []Update) {
+func Among(p model.Plan, all []Update) []Update {
 	if len(all) == 0 || p.Nothing != "" {
 		return nil
 	}
-	planned := map[string]bool{}
-	for _, name := range p.PatchNames() {
-		planned[name] = true
-	}
+	planned := p.PatchNames()
 	if p.Updates != nil {
 		for _, one := range p.Updates.Packages {
-			planned[model.Software{Name: one.Name, Version: one.New}.String()] = true
+			planned = append(planned, model.Software{Name: one.Name, Version: one.New}.String())
 		}
 	}
-	for _, item := range all {
-		u := Update{ClusterItem: item}
-		u.Subjects = slices.DeleteFunc(slices.Clone(u.Subjects), func(version string) bool { return !planned[version] })
+	return about(planned, all)
+}
+
+// about returns the updates that have some of these versions or patches, each with only those.
+func about(subjects []string, all []Update) (found []Update) {
+	for _, u := range all {
+		u.Release(func(version string) bool { return !slices.Contains(subjects, version) })
 		if len(u.Subjects) > 0 {
 			found = append(found, u)
 		}
@@ -48,44 +105,85 @@ func Among(p model.Plan, all []machine.ClusterItem) (found []Update) {
 	return found
 }
 
-// Note gives a plan that installs suspect updates its first finding. That stops the plan unless a person sees the warning.
-func Note(p *model.Plan, c model.Cluster, found []Update) {
+// Note gives a plan its first findings: the suspect updates that it installs, and those that it leaves out.
+func Note(p *model.Plan, c model.Cluster, all []Update) {
+	_, isStopped := p.Stopped()
+	if held := about(p.FactByKey(model.FactHeldBack).Items(), all); len(held) > 0 && !isStopped {
+		f := warning(keyHeldBack, held)
+		f.Fix = f.Fix.And(openitem.HowToRelease(c.Name, held[0].Subjects))
+		p.Findings = slices.Insert(p.Findings, 0, f)
+	}
+	found := Among(*p, all)
 	if len(found) == 0 {
 		return
 	}
-	f := model.Finding{Level: model.Warn, Key: FindingKey, Volatile: true, Text: prose.Capitalized(found[0].Clause()),
-		Fix: model.Advise("To see what happened, type %s.", model.Typed("run "+found[0].Run))}
-	for _, u := range found {
-		f.Subjects = append(f.Subjects, u.Run)
-		isTriedFirst := u.AwaitsTurn && u.Command == c.History.Rolls.Command && beginsWith(*p, u.Victim)
-		if !model.IsSeen(c, FindingKey, u.Run) && !isTriedFirst && f.Level != model.Stop {
-			f.Level = model.Stop
-			f.Text = u.Clause() + ". Nothing was installed"
-			f.Fix = u.WayOn()
-		}
+	f := warning(FindingKey, found)
+	if found[0].IsAboutPackages() {
+		f.Text += ". This run installs " + prose.UpToThree(found[0].Subjects) + " anyway"
 	}
-	if f.Level == model.Stop { // The other findings may offer a way around the victim, such as --skip.
-		p.Findings = nil
+	isUnseenPatch := func(u Update) bool { return !u.IsAboutPackages() && !model.IsSeen(c, FindingKey, u.Run) }
+	if i := slices.IndexFunc(found, isUnseenPatch); i >= 0 {
+		f.Level = model.Stop
+		f.Text = found[i].Clause() + ". Nothing was installed"
+		f.Fix = found[i].WayOn()
+		p.Findings = nil // The other findings may offer a way around the victim.
 	}
 	p.Findings = slices.Insert(p.Findings, 0, f)
 }
 
-// beginsWith reports whether a node is the first on which a roll works.
-func beginsWith(p model.Plan, node string) bool {
-	first := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Turn.Phase == turn.Work })
-	return first >= 0 && p.Steps[first].Turn.Node == node
+func warning(key string, found []Update) model.Finding {
+	f := model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: prose.Capitalized(found[0].Clause()),
+		Fix: model.Advise("To see what happened, type %s.", model.Typed("run "+found[0].Run))}
+	for _, u := range found {
+		f.Subjects = append(f.Subjects, u.Run)
+	}
+	return f
+}
+
+// OfferWayBack gives each finding that stops a plan at a victim the victim's way back as its first advice.
+func OfferWayBack(p *model.Plan, c model.Cluster) {
+	for i, f := range p.Findings {
+		isAbout := func(item machine.Shown) bool {
+			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
+		}
+		w, found := openitem.List{Items: c.History.Open}.Where(isAbout).Way()
+		if found && f.Level == model.Stop && !w.Silent {
+			p.Findings[i].Fix = Before(w, f.Fix)
+			if len(w.Versions) > 0 {
+				p.Findings[i].Text += ". It has failed with " + prose.UpToThree(w.Versions)
+			}
+		}
+	}
+}
+
+// Before returns the way back, followed by a run's own advice unless an undo does what that advises.
+func Before(w machine.Way, own model.Advice) model.Advice {
+	if w.CanUndo && w.Service != "" {
+		return openitem.WayBack(w)
+	}
+	if w.CanUndo {
+		own.Offers = nil
+		return model.Offer("To put the old versions back, type %s.", openitem.FirstStep(w)).And(own.Specific())
+	}
+	if slices.Contains(own.Offers, string(openitem.FirstStep(w))) {
+		return own
+	}
+	return openitem.WayBack(w).And(own.Specific())
 }
 
 // Clause names the update and its victim.
-func (u Update) Clause() string { return openitem.SuspectClause(u.Item, u.Where) }
+func (u Update) Clause() string { return openitem.SuspectClause(u.Item, u.Blame.Passed, u.Where) }
 
-// WayOn says how the suspicion ends.
+// WayOn says how to go on with a run that the update has stopped.
 func (u Update) WayOn() model.Advice {
-	return model.Advise("Repair %s, then type %s. If the update isn't to blame, type %s.", u.Where, model.Typed("retry "+u.Run),
+	if u.IsAboutPackages() {
+		return model.Advise("To see what happened, type %s. A new request installs the other updates.", model.Typed("run "+u.Run))
+	}
+	return model.Advise("Repair %s, then type %s. If the patch isn't to blame, %s releases it.", u.Where, model.Typed("retry "+u.Run),
 		model.Typed("acknowledge "+u.Run))
 }
 
-// Stops reports whether a plan is stopped because of a suspect update.
+// Stops reports whether a plan is stopped because of a suspect patch.
 func Stops(p model.Plan) bool {
 	f, _ := p.Stopped()
 	return f.Key == FindingKey

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/planning/suspect"
+
 	"alsbot/als"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
@@ -123,7 +125,7 @@ func (v *View) addCommands(r runs.Run) {
 	v.Acknowledge = r.State == runs.Lost && r.Settled == nil
 	wouldSpread := r.Cause.Code == cause.Suspect // A retry is a new request, and would install the suspect update.
 	v.Retry = mayRepeat && !v.Acknowledge && !isFollowUp && !wouldSpread
-	v.Output = r.Printed() > 0 && (v.Acknowledge || !isFollowUp)
+	v.Output = r.Printed() > 0 && (v.Acknowledge || !isFollowUp) && !slices.Contains(r.Offers(), "output "+r.ID)
 	v.OffersFirst = hasBetterWay && r.State != runs.Lost
 }
 
@@ -146,6 +148,19 @@ func comparesServices(r runs.Run) bool {
 // wasReplaced reports whether alsbot has replaced a void run by a new request with a new plan.
 func wasReplaced(r runs.Run) bool {
 	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
+}
+
+// Warning returns the sentence that a run installs a suspect update, or "". People get it even if nobody has to approve the run.
+func Warning(r runs.Run) string {
+	if r.Plan == nil || r.Request.Dry {
+		return ""
+	}
+	for _, f := range r.Plan.Findings {
+		if f.Key == suspect.FindingKey && f.Level == model.Warn {
+			return prose.Sentence(f.Text)
+		}
+	}
+	return ""
 }
 
 // Line begins a text for programs: "State: COMMAND, run ID". It has the state's name, and not its label.

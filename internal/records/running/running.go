@@ -95,14 +95,13 @@ func (n *Node) see(w model.Witness, now time.Time, mayCount func(model.Software)
 
 // isSettled reports whether runs have left nothing undone that keeps new software from its work.
 func isSettled(tx store.Tx, name machine.Name, kind Kind) (bool, error) {
-	isOut := func(r machine.Record) bool { return r.Has(machine.Drained) || r.Has(machine.Unfinished) }
 	if kind == Packages {
 		s, err := machinestore.Get(tx, name)
-		return !isOut(s.Left), err
+		return !s.Left.IsOut(), err
 	}
 	all, err := machinestore.States(tx, name.Cluster)
 	for _, s := range all {
-		if isOut(s.Left) || s.Left.Has(machine.OldCode) {
+		if s.Left.IsOut() || s.Left.Has(machine.OldCode) {
 			return false, err
 		}
 	}

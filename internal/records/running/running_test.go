@@ -39,7 +39,9 @@ func (r reading) record(tx store.Tx) error {
 		item := machine.ClusterItem{Item: machine.Item{Kind: machine.Suspect, Subjects: []string{openssl.String()}}, Victim: "web2"}
 		err = errors.Join(err, machinestore.UpdateCluster(tx, web1.Cluster, func(machine.ClusterItem) bool { return false }, item))
 	}
-	_, unreleased := machinestore.Release(tx, web1.Cluster, func(machine.ClusterItem, string) bool { return !r.suspect })
+	unreleased := machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
+		item.Release(func(string) bool { return !r.suspect })
+	})
 	w := model.Witness{Node: web1.Node, Runs: map[model.Software]bool{openssl: !r.oldCode}}
 	if r.gone {
 		clear(w.Runs)

@@ -12,7 +12,6 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
-	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -46,7 +45,11 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	var ans reply.Answer
+	var suspects []machine.ClusterItem
 	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
+		if suspects, err = suspectsOf(tx, *r); err != nil {
+			return err
+		}
 		ans, err = acknowledgeRun(tx, r, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
 		if err != nil || c.Config.HasSlack() {
 			return err
@@ -57,6 +60,11 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 		}
 		return c.recordReview(tx, *r)
 	})
+	if err == nil && !ans.Bad && slices.ContainsFunc(suspects, machine.ClusterItem.IsAboutPackages) {
+		var sentences string
+		sentences, err = c.settleSuspects(ctx, r, suspects)
+		ans.Text += sentences
+	}
 	if err == nil {
 		for _, id := range append(c.Queues.List(ctx, runs.QueueOf(r.Request)), r.ID) {
 			c.Kick(id)
@@ -73,13 +81,13 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)
 	accepted, unaccepted := acceptServices(tx, r)
 	excused, unexcused := machinestore.CloseAll(tx, func(item machine.Item) bool { return item.Kind == machine.LeftOut && item.Run == r.ID })
-	released, unreleased := releaseSuspects(tx, r)
+	hadSuspects, released, unreleased := acceptSuspects(tx, r)
 	switch err = errors.Join(err, unread, unaccepted, unexcused, unreleased); {
 	case err != nil:
 		return ans, err
 	case accepted != "" && (r.Settled != nil || !leftUnfinished):
 		text = fmt.Sprintf("Run %s is acknowledged. %sTo go on, type `retry %[1]s`.", r.ID, accepted)
-	case released != "" && r.Settled != nil:
+	case hadSuspects && r.Settled != nil:
 		text = fmt.Sprintf("Run %s is acknowledged.", r.ID)
 	case r.State == runs.Lost && r.Settled != nil:
 		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
@@ -89,7 +97,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	case leftUnfinished && r.State.Final() && r.State != runs.Lost && r.Settled == nil:
 		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. %sTo check now, type `status @%s`.",
 			r.ID, accepted, r.Request.Cluster)
-	case r.Unfinished(), (excused || released != "") && r.State != runs.Lost:
+	case r.Unfinished(), (excused || hadSuspects) && r.State != runs.Lost:
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:
 		if why := whyNotGiveUp(r, d.At); why != "" {
@@ -110,22 +118,6 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	}
 	return reply.Answer{Text: text + released, Public: true}, errors.Join(runs.Dequeue(tx, r),
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
-}
-
-// releaseSuspects ends the suspicion of the updates of a run, and of the runs that it continues. It returns a sentence that names
-// them, with a blank in front, or "" if there are none.
-func releaseSuspects(tx store.Tx, r *runs.Run) (sentence string, err error) {
-	if !r.State.Final() || r.Request.Cluster == "" {
-		return "", nil
-	}
-	continued, unread := runs.Continued(tx, *r)
-	released, err := machinestore.Release(tx, r.Request.Cluster, func(item machine.ClusterItem, _ string) bool {
-		return item.Run == r.ID || slices.ContainsFunc(continued, func(earlier runs.Run) bool { return earlier.ID == item.Run })
-	})
-	if len(released) > 0 {
-		sentence = " It no longer keeps schedules from installing " + prose.Series(released) + "."
-	}
-	return sentence, errors.Join(err, unread)
 }
 
 // queueWithout says whether a cluster's queue stays blocked once a run is acknowledged.
@@ -222,7 +214,8 @@ func acknowledgeDetail(shows string) string {
 		"- It started a change and didn't succeed. " +
 		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
 		"you acknowledge it.\n" +
-		"- A machine has failed with its updates. Schedules then install those updates again.\n" +
+		"- A machine has failed with its updates. That releases them for all other machines, " +
+		"unless they were undone, downgraded by hand or put into os.exclude.\n" +
 		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it. " +
 		"Without Slack, the requester can."
 }

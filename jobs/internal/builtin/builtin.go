@@ -55,6 +55,8 @@ type Handler struct {
 	Queues   *queue.Manager
 	Outputs  *output.Reader
 	Kick     func(run string) // wakes the driver of a run
+	// ReviewSuspects reads the victims of suspect updates, as Planner.ReviewSuspects does.
+	ReviewSuspects func(context.Context, runs.Run) error
 
 	listings sharedRead[[]listedCluster] // The health of a cluster is computed from its recent runs, which takes milliseconds.
 	notables sharedRead[notable]         // After a bad night, the first line of `runs` counts hundreds of runs.

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/text/prose"
+
 	"github.com/dustin/go-humanize"
 
 	"alsbot/backups"
@@ -141,6 +144,9 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		if seen.Has(r.Request.Cluster) {
 			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
 			addChoice(f, model.NamesRun, r.ID, label)
+			if ospatch.IsPatch(r.Request) && r.State.Final() && !r.Started.IsZero() {
+				addChoice(f, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(updatedBy(r), r.Text)))
+			}
 			if !r.State.Final() {
 				addChoice(f, model.NamesOpenRun, r.ID, label)
 			}
@@ -159,6 +165,18 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		return read < reply.MaxChoices
 	})
 	return errors.Join(err, bad)
+}
+
+// updatedBy names the packages of a run's plan, with the day of its start. It returns "" if the plan has none.
+func updatedBy(r runs.Run) string {
+	var names []string
+	for _, one := range ospatch.PlannedPackages(*r.Plan) {
+		names = append(names, one.Name)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return prose.UpToThree(prose.Unique(names)) + ", " + r.Cluster.TitleTime(r.Started)
 }
 
 // addBackups offers the good backups of a cluster, the newest first.

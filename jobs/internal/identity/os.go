@@ -3,6 +3,7 @@ package identity
 import (
 	"net"
 	"slices"
+	"strings"
 
 	"alsbot/config"
 	"alsbot/internal/machine"
@@ -13,6 +14,10 @@ import (
 func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
 		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs, RemoveOldKernels: c.OS.RemoveOldKernels}
+	// A procedure that replaces `os undo` couldn't use the old packages, and no button may lead to it.
+	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", "os undo ") }) {
+		limits.UndoWithin = c.OS.UndoWithin
+	}
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {
 		for _, name := range machines.Names(own.ID) {

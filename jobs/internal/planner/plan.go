@@ -11,6 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/suspect"
+
 	"golang.org/x/sync/singleflight"
 
 	"alsbot/als"
@@ -19,7 +22,6 @@ import (
 	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
-	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/ops/status"
@@ -128,9 +130,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 			&model.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
 				Next: model.Advise("To see what it does now, type %s.", model.Typed("help "+op.Name))}
 	}
-	var awaitTurn []machine.ClusterItem
-	if als.InstallsSoftware(r.Request) || op.Name == status.Status.Name {
-		if awaitTurn, err = p.ReviewSuspects(ctx, r); err != nil {
+	installs := als.InstallsSoftware(r.Request)
+	if installs || ospatch.IsUndo(r.Request) || op.Name == status.Status.Name {
+		if err := p.ReviewSuspects(ctx, r); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}
@@ -139,16 +141,26 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 		return model.Cluster{}, model.Plan{}, err
 	}
 	r.Cluster.Tested = other.tested
-	cluster, plan, err := p.readAndPlan(ctx, op, r)
-	if err == nil && als.InstallsSoftware(r.Request) {
+	var suspects []suspect.Update
+	if installs || op.Family == ospatch.Patch.Family {
+		if suspects, err = p.SuspectsFor(ctx, r.Request.Cluster); err != nil {
+			return model.Cluster{}, model.Plan{}, err
+		}
+	}
+	cluster, plan, err := p.readAndPlan(ctx, op, r, suspects)
+	if err == nil && installs {
 		p.noteTrials(ctx, other, &plan)
-		err = p.noteSuspects(ctx, cluster, &plan, awaitTurn)
+		suspect.Note(&plan, cluster, suspects)
+	}
+	if !ospatch.IsUndo(r.Request) {
+		suspect.OfferWayBack(&plan, cluster)
 	}
 	return cluster, plan, err
 }
 
 // readAndPlan makes the plan of an operation from the present state of its cluster.
-func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Run) (model.Cluster, model.Plan, error) {
+func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Run, suspects []suspect.Update) (
+	model.Cluster, model.Plan, error) {
 	cluster, err := p.clusterOf(ctx, op, r)
 	if err != nil {
 		return cluster, model.Plan{}, err
@@ -156,6 +168,12 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	cluster.Planned = r.Plan
 	cluster.Tested = r.Cluster.Tested
 	cluster.Renewed = r.Plan != nil && r.Plan.Version != p.Version && p.Rules.NeedsApproval(r)
+	if ospatch.IsUndo(r.Request) {
+		if cluster.Undoable, err = p.undoable(ctx, r, cluster); err != nil {
+			return cluster, model.Plan{}, err
+		}
+	}
+	cluster.Suspects = suspect.Hold(r.Request, cluster, suspects, ospatch.IsPatch(r.Request))
 	var found model.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)
@@ -239,7 +257,9 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 		bound.Kato = cluster.Kato
 		plan.Targets = append(plan.Targets, bound)
 	}
-	if rules := p.Rules.GatePolicy(r); rules.Windowed(r) {
+	planned := r
+	planned.Plan = plan
+	if rules := p.Rules.GatePolicy(r); rules.Windowed(planned) {
 		var windows []string
 		for _, w := range rules.Cluster.Windows {
 			windows = append(windows, w.String())
@@ -253,7 +273,11 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
 		return err
 	}
-	return p.addWarnings(ctx, r, cluster.History.Rolls.Run, plan)
+	continued := cluster.History.Rolls.Run
+	if ospatch.IsUndo(r.Request) {
+		continued = r.Request.Arg(0)
+	}
+	return p.addWarnings(ctx, r, continued, plan)
 }
 
 // warnOfLaterBackup warns if a disruptive run has the time of a scheduled backup. People expect that backup to protect the run.

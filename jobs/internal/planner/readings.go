@@ -24,7 +24,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 	r := runs.Run{Asked: began, Request: model.Request{Operation: "status", Cluster: cluster}, Effect: model.Read}
 	op, err := OperationOf(p.Commands, r)
 	if err == nil {
-		_, err = p.ReviewSuspects(ctx, r)
+		err = p.ReviewSuspects(ctx, r)
 	}
 	if err != nil {
 		return model.Verdict{}, err

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/suspect"
 	"alsbot/jobs/internal/access"
@@ -26,45 +28,83 @@ func (p *Planner) storedSuspects(ctx context.Context) (all map[string][]machine.
 	return all, err
 }
 
-// ReviewSuspects checks the victims in a run's cluster, and releases the versions with which they are healthy again. It returns
-// the items that only wait for a reboot or a restart. A cluster that can't be read, or on which another run works, keeps its items.
-func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) (awaitTurn []machine.ClusterItem, err error) {
+// ReviewSuspects reads the victims that a run's cluster has under any name, and releases the versions with which they are healthy
+// again. It also reads the victims whose acknowledgement waits for that. A cluster on which another run works keeps its items.
+func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	all, err := p.storedSuspects(ctx)
-	items := all[r.Request.Cluster]
-	if err != nil || len(items) == 0 {
-		return nil, err
-	}
-	c, seen, isRead := p.readVictims(ctx, r, items)
-	if !isRead {
-		return nil, nil
-	}
-	type proof struct{ run, victim, version string }
-	proved := map[proof]bool{}
-	for _, item := range items {
-		has, run := suspect.Review(c, item, seen)
-		for _, version := range has {
-			proved[proof{item.Run, item.Victim, version}] = run
+	own := r.Request.Cluster
+	for _, cluster := range slices.Sorted(maps.Keys(all)) {
+		isDue := func(item machine.ClusterItem) bool {
+			return cluster == own || item.Blame.Accepted || item.IsAboutPackages() && p.nameIn(own, cluster, item.Victim) != ""
 		}
-		if !run && len(has) == len(item.Subjects) {
-			awaitTurn = append(awaitTurn, item)
+		if items := slices.DeleteFunc(all[cluster], func(item machine.ClusterItem) bool { return !isDue(item) }); len(items) > 0 {
+			err = errors.Join(err, p.review(ctx, r, cluster, items))
 		}
 	}
-	return awaitTurn, p.Store.Update(ctx, func(tx store.Tx) error {
-		holder, err := runs.Holder(tx, c.Name, r.ID)
-		last, unread := runs.LastChange(tx, c.Name)
-		if err = errors.Join(err, unread); err != nil || holder != "" || last != c.Changed { // A run has overtaken the reading.
+	return err
+}
+
+// nameIn returns the name that a node of the cluster other has in a cluster, or "".
+func (p *Planner) nameIn(cluster, other, node string) string {
+	if cluster == other {
+		return node
+	}
+	machines := p.Config.Machines()
+	for _, own := range machines.Of(other) {
+		if own.Node != node {
+			continue
+		}
+		for _, name := range machines.Names(own.ID) {
+			if name.Cluster == cluster {
+				return name.Node
+			}
+		}
+	}
+	return ""
+}
+
+// review reads the victims of some items of one cluster, and stores what follows.
+func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) error {
+	c, seen, isRead := p.readVictims(ctx, r, cluster, items)
+	if ctx.Err() != nil || c.Busy != "" {
+		return nil
+	}
+	reviewed := make([]machine.ClusterItem, len(items))
+	for i, item := range items {
+		reviewed[i] = suspect.Settle(c, item)
+		if isRead {
+			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, p.nameIn(r.Request.Cluster, cluster, item.Victim)))
+		}
+	}
+	if reflect.DeepEqual(reviewed, items) {
+		return nil
+	}
+	return p.Store.Update(ctx, func(tx store.Tx) error {
+		holder, err := runs.Holder(tx, cluster, r.ID)
+		last, unread := runs.LastChange(tx, cluster)
+		if err = errors.Join(err, unread); err != nil || isRead && (holder != "" || last != c.Changed) { // A run has overtaken the reading.
 			return err
 		}
-		_, err = machinestore.Release(tx, c.Name, func(item machine.ClusterItem, version string) bool {
-			return proved[proof{item.Run, item.Victim, version}]
+		return machinestore.ReviseSuspects(tx, func(of string, stored *machine.ClusterItem) {
+			i := slices.IndexFunc(items, func(item machine.ClusterItem) bool { return reflect.DeepEqual(item, *stored) })
+			if of == cluster && i >= 0 {
+				*stored = reviewed[i]
+			}
 		})
-		return err
+	})
+}
+
+// hasObserved reports whether a run has watched the services of a host for a crash loop, and has found none.
+func hasObserved(r runs.Run, host string) bool {
+	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
+		return s.Step.Turn == turn.Part{Node: host, Phase: turn.Compare} && s.Services.Observed && !s.Bad()
 	})
 }
 
 // readVictims runs the probes of a review. The run itself reports why a cluster can't be read.
-func (p *Planner) readVictims(ctx context.Context, r runs.Run, items []machine.ClusterItem) (c model.Cluster, seen model.Results, ok bool) {
-	read := runs.Run{ID: r.ID, Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: r.Request.Cluster}}
+func (p *Planner) readVictims(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) (
+	c model.Cluster, seen model.Results, ok bool) {
+	read := runs.Run{ID: r.ID, Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: cluster}}
 	c, err := p.clusterOf(ctx, status.Status, read)
 	if err == nil && c.Busy == "" && !c.IsHosts() {
 		_, err = p.readSurvey(ctx, &c)
@@ -80,14 +120,15 @@ func (p *Planner) readVictims(ctx context.Context, r runs.Run, items []machine.C
 	return c, seen, err == nil
 }
 
-// SuspectsIn returns the suspect updates that a plan installs on a cluster. An update counts if the cluster's viewers may see its
-// victim. If that is unknown, the update counts too, and its victim has no name.
-func (p *Planner) SuspectsIn(ctx context.Context, cluster string, plan model.Plan) (found []suspect.Update, err error) {
+// SuspectsFor returns the suspect updates that count for a cluster: those whose victims its viewers may see. If that is unknown,
+// an update counts too, and its victim has no name.
+func (p *Planner) SuspectsFor(ctx context.Context, cluster string) (found []suspect.Update, err error) {
 	all, err := p.storedSuspects(ctx)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		for _, u := range suspect.Among(plan, all[name]) {
-			of, isConfigured := p.Config.Cluster(name)
-			visible, unknown := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{of})
+		of, isConfigured := p.Config.Cluster(name)
+		visible, unknown := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{of})
+		for _, item := range all[name] {
+			u := suspect.Update{ClusterItem: item}
 			switch {
 			case name == cluster:
 				u.Where = model.NodeName(u.Victim)
@@ -102,16 +143,4 @@ func (p *Planner) SuspectsIn(ctx context.Context, cluster string, plan model.Pla
 		}
 	}
 	return found, err
-}
-
-// noteSuspects warns of the suspect updates in a plan, or stops the plan. awaitTurn comes from ReviewSuspects.
-func (p *Planner) noteSuspects(ctx context.Context, c model.Cluster, plan *model.Plan, awaitTurn []machine.ClusterItem) error {
-	found, err := p.SuspectsIn(ctx, c.Name, *plan)
-	for i, u := range found {
-		found[i].AwaitsTurn = slices.ContainsFunc(awaitTurn, func(item machine.ClusterItem) bool {
-			return item.Run == u.Run && item.Victim == u.Victim
-		})
-	}
-	suspect.Note(plan, c, found)
-	return err
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/ops/ospatch"
+
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
@@ -109,6 +111,8 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 	case als.InstallsSoftware(req) && req.Has(model.FlagLike):
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"use --tested-on, or request it once with --at", s.Command)
+	case op.Name == ospatch.Undo.Name && op.Definition == "":
+		return runs.Run{}, fmt.Errorf("%q is never automatic, so it can't be scheduled: remove the schedule", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", model.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:

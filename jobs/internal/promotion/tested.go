@@ -115,8 +115,10 @@ func (f Finder) RequireStillTested(ctx context.Context, r runs.Run) error {
 	other, _ := f.Config.Cluster(r.Cluster.Tested.On)
 	return f.Store.View(ctx, func(tx store.Tx) error {
 		nodes, err := running.Get(tx, other.Name, KindOf(r.Request))
-		gone := reverted(als.SoftwareOf(*r.Plan), nodes)
-		if err != nil || len(gone) == 0 {
+		suspects, unread := running.Suspects(tx, other.Name)
+		isHeldBack := func(one model.Software) bool { return one.Version != "" && suspects[one.String()] } // The plan drops those.
+		gone := reverted(slices.DeleteFunc(als.SoftwareOf(*r.Plan), isHeldBack), nodes)
+		if err = errors.Join(err, unread); err != nil || len(gone) == 0 {
 			return err
 		}
 		return refuse(model.Advise("Find out why, then request it again"), "%s has been reverted on @%s", prose.UpToThree(gone), other.Name)

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/internal/planning/suspect"
+
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
@@ -262,8 +264,8 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 
 // stopIfSuspect stops the roll at the turn of a host if one of its updates has become suspect in another cluster since the plan.
 func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
-	found, err := ro.w.Recheck.Planner.SuspectsIn(ctx, ro.run.Request.Cluster, *ro.run.Plan)
-	for _, u := range found {
+	all, err := ro.w.Recheck.Planner.SuspectsFor(ctx, ro.run.Request.Cluster)
+	for _, u := range suspect.Among(*ro.run.Plan, all) {
 		if u.Since.After(ro.run.Cluster.Now) {
 			ro.run.Steps[ro.turns[next].first].Cause = cause.Suspect
 			return ro.stop(ctx, next, &model.Refusal{Text: u.Clause(), Next: u.WayOn()})

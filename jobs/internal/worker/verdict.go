@@ -31,7 +31,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	defer stop()
 	verdict, err := w.verify(ctx, probing, op, r, results)
 	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
-		_, err = w.Recheck.Planner.ReviewSuspects(ctx, r)
+		err = w.Recheck.Planner.ReviewSuspects(ctx, r)
 	}
 	if err != nil || ctx.Err() != nil {
 		return err

@@ -15,6 +15,12 @@
 // Weeks with the routine of docs/patch-week.md hold that production never gets a version that staging hasn't run for two days, or
 // that nobody has approved (routine_test.go).
 //
+// In weeks with bad updates, an operator does whatever alsbot offers first (obedient_test.go). They hold that
+//
+//  1. no bad version takes a service from more than one machine;
+//  2. within three steps a victim works again, unless it has a bad kernel, and that version doesn't come back to it;
+//  3. two nights later, production has the innocent fixes.
+//
 // To run it:
 //
 //	go test ./test/simulated/truth                           # a sample of the usual weeks

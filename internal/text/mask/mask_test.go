@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/bot/internal/mask"
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/mask"
 	"alsbot/jobs"
 )
 

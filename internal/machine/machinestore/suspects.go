@@ -1,0 +1,162 @@
+package machinestore
+
+import (
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+
+	"alsbot/als/kato"
+	"alsbot/internal/machine"
+	"alsbot/store"
+)
+
+// This file keeps the items about suspect updates. They belong to the cluster of their victim.
+
+// Suspects returns the items about suspect updates, by cluster.
+func Suspects(tx store.Tx) (map[string][]machine.ClusterItem, error) {
+	all := map[string][]machine.ClusterItem{}
+	return all, ClusterItems.Scan(tx, store.Range{}, func(cluster string, items []machine.ClusterItem) bool {
+		for _, item := range items {
+			if item.Kind == machine.Suspect {
+				all[cluster] = append(all[cluster], item)
+			}
+		}
+		return true
+	})
+}
+
+// SuspectsOf returns one cluster's items about suspect updates, the oldest first.
+func SuspectsOf(tx store.Tx, cluster string) ([]machine.ClusterItem, error) {
+	items, _, err := ClusterItems.Get(tx, cluster)
+	return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }), err
+}
+
+// ReviseSuspects changes the items about suspect updates, and closes those that have no version left. revise must replace a slice
+// and not edit it.
+func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.ClusterItem)) error {
+	all, err := Suspects(tx)
+	for cluster := range all {
+		before, _, unread := ClusterItems.Get(tx, cluster)
+		var after []machine.ClusterItem
+		for _, item := range before {
+			if item.Kind == machine.Suspect {
+				revise(cluster, &item)
+			}
+			if item.Kind != machine.Suspect || len(item.Subjects) > 0 {
+				after = append(after, item)
+			}
+		}
+		if err = errors.Join(err, unread); err == nil && !reflect.DeepEqual(after, before) {
+			err = ClusterItems.Put(tx, cluster, after)
+		}
+	}
+	return err
+}
+
+// Current returns some items of a cluster with only the versions that a host has or is offered. The others stay held back, because
+// a mirror may offer them again, but nobody is warned of them.
+func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current []machine.ClusterItem, err error) {
+	var seen map[string]bool
+	for _, item := range items {
+		onVictim := item.OnVictim()
+		if len(onVictim) < len(item.Subjects) {
+			if seen == nil {
+				seen = map[string]bool{}
+				err = errors.Join(err, addSeen(tx, seen))
+			}
+			victim, unread := Get(tx, machine.Name{Cluster: cluster, Node: item.Victim})
+			err = errors.Join(err, unread)
+			mayBeOffered := !victim.Updates.At.IsZero() && victim.Updates.At.Before(item.Blame.WithdrawnAt)
+			item.Release(func(version string) bool {
+				return !seen[version] && !slices.Contains(onVictim, version) && (!mayBeOffered || !slices.Contains(item.Blame.Withdrawn, version))
+			})
+		}
+		if len(item.Subjects) > 0 {
+			current = append(current, item)
+		}
+	}
+	return current, err
+}
+
+// addSeen adds the suspect versions in the last reading of each machine.
+func addSeen(tx store.Tx, seen map[string]bool) error {
+	return states.Scan(tx, store.Range{}, func(_ string, s machine.State) bool {
+		for _, version := range s.Updates.Suspects {
+			seen[version] = true
+		}
+		return true
+	})
+}
+
+// Ways returns the way back of each victim of a cluster that is out of service, by the victim's name as steps have it.
+func Ways(tx store.Tx, cluster string) (map[string]machine.Way, error) {
+	items, err := SuspectsOf(tx, cluster)
+	byVictim := map[string][]machine.ClusterItem{}
+	for _, item := range items {
+		if item.IsAboutPackages() {
+			byVictim[item.Victim] = append(byVictim[item.Victim], item)
+		}
+	}
+	var all []machine.Way
+	for _, victim := range slices.Sorted(maps.Keys(byVictim)) {
+		s, unread := Get(tx, machine.Name{Cluster: cluster, Node: victim})
+		err = errors.Join(err, unread)
+		w, found := machine.WayOf(cluster, byVictim[victim])
+		if i := slices.IndexFunc(all, w.Joins); found && s.Left.IsOut() && i >= 0 {
+			all[i].Nodes = append(all[i].Nodes, victim)
+		} else if found && s.Left.IsOut() {
+			all = append(all, w)
+		}
+	}
+	ways := map[string]machine.Way{}
+	for _, w := range all {
+		for _, node := range w.Nodes {
+			ways[node] = w
+		}
+	}
+	return ways, err
+}
+
+// followVictims gives each item about packages the present name of its machine, also in another cluster. before has the IDs of the
+// earlier config by their keys. If the machine has left, the item keeps the name, because the address may have changed.
+func followVictims(tx store.Tx, before map[string]machine.ID, config map[machine.Name]machine.ID) error {
+	moved := map[string][]machine.ClusterItem{}
+	err := ReviseSuspects(tx, func(cluster string, item *machine.ClusterItem) {
+		name := machine.Name{Cluster: cluster, Node: item.Victim}
+		if id, wasListed := before[keyOf(name)]; wasListed && item.IsAboutPackages() {
+			item.Machine = id
+		}
+		if item.Machine == "" || config[name] == item.Machine {
+			item.Machine = ""
+			return
+		}
+		now, isListed := nameFor(item.Machine, cluster, config)
+		if !isListed {
+			return
+		}
+		item.Victim, item.Machine = now.Node, ""
+		if now.Cluster != cluster {
+			moved[now.Cluster] = append(moved[now.Cluster], *item)
+			item.Subjects = nil
+		}
+	})
+	for cluster, items := range moved {
+		err = errors.Join(err, UpdateCluster(tx, cluster, func(machine.ClusterItem) bool { return false }, items...))
+	}
+	return err
+}
+
+// nameFor returns a name of a plain host, in a certain cluster if it has one there.
+func nameFor(id machine.ID, cluster string, config map[machine.Name]machine.ID) (best machine.Name, found bool) {
+	for name, other := range config {
+		switch {
+		case other != id || name.Node == kato.Core:
+		case name.Cluster == cluster:
+			return name, true
+		case !found || keyOf(name) < keyOf(best):
+			best, found = name, true
+		}
+	}
+	return best, found
+}

@@ -1,0 +1,34 @@
+package model
+
+import (
+	"time"
+
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine"
+)
+
+// Suspects has the package versions with which a machine has failed, as they concern one request.
+type Suspects struct {
+	// Held has the versions that the request leaves out, and Allowed those that it may install after a warning.
+	Held    []Software `json:"held,omitempty"`
+	Allowed []Software `json:"allowed,omitempty"`
+	// Unpins is true if the request may install the versions that an undo has pinned out on a host.
+	Unpins bool `json:"unpins,omitempty"`
+}
+
+// FactHeldBack is the key of the fact that lists the suspect versions which a plan leaves out.
+const FactHeldBack = "os-first:suspect"
+
+// Undoable is what an earlier run has installed, for a request to undo it.
+type Undoable struct {
+	Ended time.Time
+	// Hosts has what the run was to install on each host that it has reached, by the host's present name. If a version has replaced
+	// a suspect one, Old is the version before that.
+	Hosts map[string][]changelog.Package
+	// Sources has what the changelogs of those packages name.
+	Sources []changelog.Source
+	// Victims has the hosts that have failed in the run, and are still out of service.
+	Victims map[string]machine.Blame
+	// Last is the cluster's last run that has installed packages, if that is another one.
+	Last string
+}

@@ -1,0 +1,128 @@
+package ospatch
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
+)
+
+// IsUndoing reports whether a step of `os undo` puts packages back.
+func IsUndoing(s model.Step) bool { return s.Key == stepUndo.Key }
+
+// UndoneBy returns the versions that such a step takes off its host.
+func UndoneBy(s model.Step) (all []model.Software) {
+	for _, p := range apt.UndoneBy(s.Argv) {
+		all = append(all, softwareOf(p))
+	}
+	return all
+}
+
+// judgeUndo compares dpkg's list of each host whose undo has run with the old versions.
+func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	planned := map[string][]apt.Package{}
+	var hosts []string
+	for _, s := range p.Steps {
+		if IsUndoing(s) {
+			hosts = append(hosts, s.Node)
+			planned[s.Node] = apt.UndoneBy(s.Argv)
+			c.Suspects.Held = slices.Concat(c.Suspects.Held, UndoneBy(s))
+		}
+	}
+	c.Suspects.Held = model.SortedSoftware(c.Suspects.Held)
+	v, after := afterwardsOn(c, p, rs, hosts)
+	var undone []node
+	var gone, returned []string
+	results := resultsOf(rs, stepUndo)
+	for i, n := range after {
+		result, ran := results[n.listedName]
+		if !ran || result.NotBegun {
+			continue
+		}
+		undone = append(undone, node{Reading: apt.Read(result), listedName: n.listedName})
+		var missing, stayed []string
+		changed := []string{}
+		for _, one := range planned[n.listedName] {
+			if has := n.Installed[one.Name]; has.Version == one.Old && (one.New || has.State == "installed") && n.Described {
+				changed = append(changed, one.Name)
+				gone = append(gone, softwareOf(one).String())
+			} else {
+				missing = append(missing, softwareOf(one).String())
+			}
+			if n.Installed[one.Name].Version == one.Version {
+				stayed = append(stayed, one.Name)
+			}
+			if !one.New {
+				returned = append(returned, one.Name+" "+one.Old)
+			}
+		}
+		if n.Described && v.Data.OS != nil {
+			v.Data.OS.Nodes[i].Changed, v.Data.OS.Nodes[i].Untouched = changed, stayed
+		}
+		if result.OK() && len(missing) > 0 && !doubtIfUnread(&v, c, n) {
+			disprove(&v, c, prose.UpToThree(missing)+" didn't go back on "+n.name())
+		}
+	}
+	v.Account.Result = "Put " + prose.NameOrCount(prose.Unique(returned), "package") + " back on " +
+		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + ". " + restartResult(c, p, rs)
+	remarkOnUndo(&v, r, c, p, rs, undone, after)
+	v = conclude(v, r, c, p, rs)
+	return withUndone(v, c, p, rs, prose.Unique(gone))
+}
+
+// withUndone says what became of the versions that are gone. After a failure, the first step is no repetition of the undo.
+func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results, gone []string) model.Verdict {
+	at, stopped := roll.StoppedAt(p, rs)
+	switch {
+	case stopped && IsUndoing(at):
+		v.Next = model.Offer("To see what apt has printed, type %s.", model.Typed("output "+c.Run)).And(v.Next)
+	case stopped && len(gone) > 0:
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+prose.UpToThree(gone)+" didn't help")
+	case len(gone) > 0:
+		v.Account.Touched = append(v.Account.Touched, "Other runs hold "+prose.UpToThree(gone)+" back")
+	}
+	return v.WithSummary()
+}
+
+// remarkOnUndo reports what keeps an undo from being the whole way back.
+func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results, undone, after []node) {
+	if _, stopped := roll.StoppedAt(p, rs); stopped {
+		return
+	}
+	var down groups
+	for _, result := range rs {
+		if unit, isRestart := strings.CutPrefix(result.Key, stepRestore.Key+":"); isRestart && !result.OK() {
+			down.add(baseline.Short(unit), result.Node)
+		}
+	}
+	for _, service := range slices.Sorted(maps.Keys(down.nodes)) {
+		v.AddRemark("The restart of "+service+" failed on "+prose.NameOrCount(down.nodes[service], "host"),
+			model.Offer("To read the log, type %s.", c.Command("logs", service, "--"+model.FlagNode, down.nodes[service][0])))
+	}
+	if on := namesOf(undone, func(n node) bool { return n.Undo.Unpinned }); len(on) > 0 {
+		v.AddRemark("The pin couldn't be written on "+prose.NameOrCount(on, "host")+", so unattended-upgrades may bring the update back", model.Advice{})
+	}
+	remarkOnInstalls(v, nil, slices.DeleteFunc(withoutChanges(undone), func(n node) bool { return len(n.Kept) == 0 && !n.MarksLost }))
+	if names := namesOf(after, needsReboot); len(names) > 0 {
+		v.AddRemark(prose.NameOrCount(names, "host")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, after))
+	}
+	for _, f := range p.Findings {
+		if strings.HasPrefix(f.Key, FindingStays) || f.Key == keyOtherHosts {
+			v.AddRemark(f.Text, model.Advice{})
+		}
+	}
+}
+
+// withoutChanges returns nodes without the lists of changed packages, because an undo may also finish those that dpkg had left.
+func withoutChanges(nodes []node) []node {
+	nodes = slices.Clone(nodes)
+	for i := range nodes {
+		nodes[i].Changed = nil
+	}
+	return nodes
+}

@@ -1,0 +1,227 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/text/prose"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file finds in the store what `os undo` is to take back.
+
+// maxRunsSearched is how many of a cluster's runs are searched for its last update.
+const maxRunsSearched = 2000
+
+// OfferLastUndo offers the undo of a cluster's last update. The advice is empty if there is none.
+func (p *Planner) OfferLastUndo(ctx context.Context, cluster string) (offer model.Advice, err error) {
+	err = p.Store.View(ctx, func(tx store.Tx) error {
+		last, err := lastUpdate(tx, cluster)
+		offer = ospatch.OfferUndo(cluster, last)
+		return err
+	})
+	return offer, err
+}
+
+// lastUpdate returns the ID of a cluster's last run that has sent an installation of packages, or "".
+func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
+	var candidates []string
+	searched := 0
+	err = runs.LatestHeads(tx, cluster, func(r runs.Run) bool {
+		if ospatch.IsPatch(r.Request) && !r.Started.IsZero() && r.State.Final() {
+			candidates = append(candidates, r.ID)
+		}
+		searched++
+		return searched < maxRunsSearched
+	})
+	for _, id := range candidates {
+		r, _, unread := runs.Get(tx, id)
+		err = errors.Join(err, unread)
+		if len(reachedBy(r)) > 0 {
+			return id, err
+		}
+	}
+	return "", err
+}
+
+// reachedBy returns the nodes to which a run has sent an installation of packages.
+func reachedBy(r runs.Run) (nodes []string) {
+	for _, s := range r.Steps {
+		if ospatch.IsInstallation(s.Step) && s.Sent {
+			nodes = append(nodes, s.Step.Turn.Node)
+		}
+	}
+	return nodes
+}
+
+// undoable returns what the run that a request names has installed on the cluster c, together with the runs that it continues.
+func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (model.Undoable, error) {
+	seen, err := p.Rights.Visible(ctx, r.By, access.AllClusters)
+	if err != nil {
+		return model.Undoable{}, err
+	}
+	u := &model.Undoable{Hosts: map[string][]changelog.Package{}, Victims: map[string]machine.Blame{}}
+	err = p.Store.View(ctx, func(tx store.Tx) error {
+		id := r.Request.Arg(0)
+		named, kept, err := runs.Get(tx, id)
+		last, unread := lastUpdate(tx, c.Name)
+		continued, unreadBefore := runs.Continued(tx, named)
+		items, unreadItems := machinestore.SuspectsOf(tx, c.Name)
+		if err := errors.Join(err, unread, unreadBefore, unreadItems); err != nil {
+			return err
+		}
+		if last != id {
+			u.Last = last
+		}
+		other := ospatch.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
+		if err := requireUpdate(id, named, kept && p.Rights.ShowsRun(seen, named), other); err != nil {
+			return err
+		}
+		u.Ended = named.Ended
+		reached := false
+		for _, one := range slices.Insert(continued, 0, named) {
+			reached = reached || len(reachedBy(one)) > 0
+			p.addInstalled(u, c, one, "")
+		}
+		switch {
+		case !reached:
+			return model.Refuse(other, "run %s installed nothing, so there is nothing to undo", id)
+		case len(u.Hosts) == 0:
+			return model.Refuse(model.Advise("To see where it ran, type %s.", model.Typed("run "+id)), "run %s installed nothing on @%s", id, c.Name)
+		}
+		return p.addEarlierSuspects(tx, u, c, named, items)
+	})
+	return *u, err
+}
+
+// requireUpdate refuses a run that can't be undone. A run that the person may not see gets the refusal of one that doesn't exist.
+func requireUpdate(id string, r runs.Run, isVisible bool, other model.Advice) error {
+	show := model.Typed("run " + id)
+	switch {
+	case !isVisible:
+		return model.Refuse(other, "there is no run %s", model.Code(id))
+	case r.OnGroup():
+		return model.Refuse(model.Advise("Name the run of one cluster. To list them, type %s.", show), "run %s was for a group of clusters", id)
+	case !ospatch.IsPatch(r.Request):
+		return model.Refuse(other, "run %s was %s, and only `os patch` can be undone", id, model.Code(r.Request.Operation))
+	case !r.State.Final():
+		return model.Refuse(model.Advise("Wait for its end, or type %s.", model.Typed("cancel "+id)), "run %s hasn't ended yet", id)
+	}
+	return nil
+}
+
+// addInstalled adds the packages of a run that is older than those which u has so far. With only, it adds those of that host alone.
+func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, only string) {
+	reached := reachedBy(r)
+	if len(reached) == 0 {
+		return
+	}
+	planned := ospatch.UpdatesOf(r.Cluster, *r.Plan)
+	u.Sources = append(u.Sources, planned.Sources...)
+	names := p.presentNames(c, r)
+	for _, group := range planned.Groups {
+		for _, node := range group.Nodes {
+			host, isListed := names[node]
+			if !isListed || !slices.Contains(reached, node) || host != cmp.Or(only, host) {
+				continue
+			}
+			for _, i := range group.Packages {
+				u.Hosts[host] = withEarlier(u.Hosts[host], planned.Packages[i])
+			}
+			if only == "" && c.History.Machines[c.StepNode(host)].IsOut() {
+				addVictim(u, c, r, node, host)
+			}
+		}
+	}
+}
+
+// withEarlier adds an earlier change of a package. If a later one has replaced its version, the two become one.
+func withEarlier(packages []changelog.Package, earlier changelog.Package) []changelog.Package {
+	i := slices.IndexFunc(packages, func(later changelog.Package) bool { return later.Name == earlier.Name })
+	switch {
+	case i < 0:
+		return append(packages, earlier)
+	case packages[i].Old == earlier.New:
+		packages[i].Old = earlier.Old
+	}
+	return packages
+}
+
+// addVictim notes a host that is out of service as a victim, if its turn in a run has failed or an undo has left it so.
+func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
+	blame := u.Victims[host]
+	hasFailed := slices.ContainsFunc(c.History.Machines[c.StepNode(host)].Items, func(item machine.Item) bool {
+		return item.Run == r.ID || ospatch.IsUndoCommand(item.Command)
+	})
+	for _, s := range r.Steps {
+		if s.Step.Turn.Node == node {
+			hasFailed = hasFailed || s.Bad()
+			blame.Lost = prose.Unique(append(blame.Lost, s.Services.LostServices()...))
+		}
+	}
+	if hasFailed {
+		u.Victims[host] = blame
+	}
+}
+
+// addEarlierSuspects adds what the items of a cluster know of the victims. If a victim had failed before the run, the undo takes
+// back the suspect versions of that time too, or it would end at one of them.
+func (p *Planner) addEarlierSuspects(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, items []machine.ClusterItem) error {
+	for _, item := range slices.Backward(items) {
+		blame, isVictim := u.Victims[item.Victim]
+		if !isVictim || !item.IsAboutPackages() {
+			continue
+		}
+		earlier, _, err := runs.Get(tx, item.Run)
+		if err != nil {
+			return err
+		}
+		if earlier.Started.After(named.Started) && !item.Blame.Passed {
+			continue
+		}
+		if len(item.Blame.Withdrawn) < len(item.Subjects) {
+			p.addInstalled(u, c, earlier, item.Victim)
+		}
+		blame.Lost = prose.Unique(slices.Concat(blame.Lost, item.Blame.Lost))
+		blame.Owners = slices.Concat(blame.Owners, item.Blame.Owners)
+		blame.Withdrawn = slices.Concat(blame.Withdrawn, item.Blame.Withdrawn)
+		u.Victims[item.Victim] = blame
+	}
+	return nil
+}
+
+// presentNames returns the names that the nodes of a run have in the cluster c now, by their names in the run.
+func (p *Planner) presentNames(c model.Cluster, r runs.Run) map[string]string {
+	in, _ := p.Config.Cluster(c.Name)
+	of, _ := p.Config.Cluster(r.Request.Cluster)
+	byAddress := map[[2]string]string{}
+	for _, host := range in.HostNames() {
+		if t, err := reach.Target(in, nil, host); err == nil {
+			byAddress[[2]string{t.Addr, t.Via}] = host
+		}
+	}
+	names := map[string]string{}
+	if of.Name == in.Name {
+		for _, node := range reachedBy(r) {
+			if _, isListed := in.Host(node); isListed || !in.IsHosts() {
+				names[node] = node
+			}
+		}
+	}
+	for _, t := range r.Plan.Targets {
+		if host, isListed := byAddress[[2]string{t.Addr, t.Via}]; isListed {
+			names[t.Node] = host
+		}
+	}
+	return names
+}
