@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 }
 
 // acts has, for each operation that restarts or destroys, arguments and nodes that all make different acts. $10 to $12 stand for
-// the root directories of nodes, and $BACKUP and $OLDER for two backups.
+// the root directories of nodes, $BACKUP and $OLDER for two backups, and $UPDATE for a run of `os patch`.
 var acts = map[string][]string{
 	"patch install":   {"", "dea-memory-usage-reporting", "vsphere-autoscaling-fix", "--node 10.0.0.12", "--node 10.0.0.13", "--first"},
 	"patch revert":    {"one", "two", "one --node 10.0.0.12", "one --node 10.0.0.13"},
@@ -32,6 +32,7 @@ var acts = map[string][]string{
 	"patch reset":     {"", "--node 10.0.0.12", "--node 10.0.0.13"},
 	"os patch": {"@web", "curl @web", "openssl @web", "--all @web", "--no-reboot @web", "--node web1 @web", "--node web2 @web",
 		"curl --node web1 @web"},
+	"os undo":         {"$UPDATE @web", "$UPDATE cart @web", "$UPDATE shop @web", "$UPDATE --node web1 @web", "$UPDATE --node web2 @web"},
 	"os reboot":       {"--all @web", "--all --node web1 @web", "--all --node web2 @web"},
 	"upgrade cluster": {"", "--version 1.3.2"},
 	"upgrade node":    {"--node 10.0.0.12", "--node 10.0.0.13"},
@@ -123,12 +124,20 @@ func prepareCluster(t *testing.T, b *bubble.Bubble) *strings.Replacer {
 		must(b.Nodes.AddDevice(address, "/dev/sdb", node.Device{Size: 100 << 30}))
 		must(b.Nodes.AddDevice(address, "/dev/sdc", node.Device{Size: 100 << 30}))
 	}
+	for _, host := range []string{"web1", "web2"} {
+		packages, err := b.Web.Packages(host)
+		must(err)
+		must(b.Web.SetPackages(host, append(packages,
+			node.Package{Name: "cart", Installed: "1", Candidate: "2"}, node.Package{Name: "shop", Installed: "1", Candidate: "2"})))
+	}
+	update := b.Ended(b.Do("os patch cart shop @web").Run, runs.Succeeded).ID
 	b.Ended(b.Do("backup @web").Run, runs.Succeeded)
 	older := do("export cluster " + b.Nodes.Path("10.0.0.11", "/mnt/ebs/older.tgz"))
 	b.Sleep(time.Minute)
 	newer := do("export cluster")
 	root := func(address string) string { return b.Nodes.Path(address, "/") }
-	return strings.NewReplacer("$BACKUP", newer, "$OLDER", older, "$10", root("10.0.0.10"), "$11", root("10.0.0.11"), "$12", root("10.0.0.12"))
+	return strings.NewReplacer("$BACKUP", newer, "$OLDER", older, "$UPDATE", update,
+		"$10", root("10.0.0.10"), "$11", root("10.0.0.11"), "$12", root("10.0.0.12"))
 }
 
 // plan returns the dry run of a command, which must have steps.
