@@ -3,33 +3,38 @@
 package main
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 )
 
-func TestABadUpdateReachesOneHost(t *testing.T) {
+// A visitor with a phone sees an update break nginx on one host, and gets the service back with the first button.
+func TestABadUpdateIsUndone(t *testing.T) {
 	sweep.Slow(t)
 	f := shoot(t)
-	f.control("The update breaks nginx")
+	f.do(chromedp.EmulateViewport(390, 700))
+	f.control("Publish a bad update")
+	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
 	f.become(scene.Ann, inWeb)
 	f.say("/als os patch")
 	f.become(scene.Bob, inApprove)
 	f.newestWith("Checks services, ports", "bad update, request")
 	f.approve("@web")
 	f.become(scene.Ann, inWeb)
-	failure := f.newestWith("To go on from there", "bad update, failure")
-	if !strings.Contains(failure, "nginx didn't come back on web1") || !strings.Contains(failure, "web2 and web3 are untouched") {
-		t.Errorf("the failure says:\n%s", failure)
-	}
+	f.has(f.newestWith("Undo on web1", "bad update, failure"),
+		"nginx didn't come back on web1", "nginx 1.28.3-2ubuntu1 → 1.28.3-2ubuntu1.1", "web2 and web3 are untouched")
 
-	f.control("The update breaks nginx")
-	f.press("restart nginx.service --node web1 @web")
+	f.press("Undo on web1")
 	f.become(scene.Bob, inApprove)
-	f.newestWith("It is down on web1", "bad update, restart")
-	f.approve("@web")
+	f.message("Undo the update", "Reject", "Approve with a comment")
+	f.has(f.newestWith("Undo the update", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
+	f.approve("Undo the update")
 	f.become(scene.Ann, inWeb)
-	f.newestWith("web1 is back in service", "bad update, repaired")
+	f.has(f.newestWith("web1 is back in service", "bad update, undone"), "back on web1")
+
+	f.say("/als status")
+	f.has(f.newestWith("held back as suspect", "bad update, status"), "nginx")
 }

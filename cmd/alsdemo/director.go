@@ -24,6 +24,8 @@ type director struct {
 
 	addsFleet sync.Once
 	hasFleet  atomic.Bool
+
+	nginxUpdates atomic.Int32 // how many versions of nginx the page has published
 }
 
 // start starts the bot, or all replicas.
@@ -101,9 +103,10 @@ func (d *director) hostControls() []workspace.Control {
 			Do: func(context.Context) error {
 				return errors.Join(d.scene.Web.Fault("boot@"+brokenHost, ""), d.scene.Web.Fault("unhealthy@"+brokenHost, ""))
 			}},
-		toggle(d.web, "update", "The update breaks nginx",
-			"The next update of @web leaves nginx unable to start. It reaches one host. Press again to repair the cause.",
-			func() error { return d.web().Fault("update", "breaks=nginx") }),
+		{Name: "bad-update", Label: "Publish a bad update", Help: "Offers the hosts a version of nginx that can't start.",
+			State: d.nginxState, Do: func(context.Context) error { return d.publishNginx(true) }},
+		{Name: "good-update", Label: "Publish a corrected update", Help: "Offers the hosts a newer version of nginx that works.",
+			Do: func(context.Context) error { return d.publishNginx(false) }},
 		{Name: "replace-library", Label: "Replace a library",
 			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
 			Do:   func(context.Context) error { return d.replaceLibrary() }},
@@ -171,7 +174,6 @@ func (d *director) fault(name, value, label, help string) workspace.Control {
 
 // The switches are made before the scene, so they look their clusters up when they are used.
 func (d *director) prod() *node.Cluster   { return d.scene.Cluster }
-func (d *director) web() *node.Cluster    { return d.scene.Web }
 func (d *director) prodUS() *node.Cluster { return d.scene.ProdUS }
 
 // outage returns a switch that makes the core of @prod-us refuse connections.

@@ -50,7 +50,7 @@ func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
 	f.say("/als os patch")
 	f.approve("@web")
 	f.become(scene.Ann, inWeb)
-	failure := f.newestWith("To go on from there", "roll")
+	failure := f.newestWith("To put the old versions back", "roll")
 	f.say("/als acknowledge " + regexp.MustCompile(`retry (\w{10})`).FindStringSubmatch(failure)[1])
 	f.newestWith("is acknowledged", "acknowledged")
 	f.say("/als status")

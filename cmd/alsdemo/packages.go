@@ -2,9 +2,14 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
 	"alsbot/sim/node"
 )
+
+const firstNginx = "1.28.3-2ubuntu1"
 
 // hostPackages are the packages of the demo's plain hosts. The fix of openssl has waited longer than os.max_age allows.
 // The update of rsync isn't in the security suite, so only its changelog makes it a security update.
@@ -12,6 +17,7 @@ var hostPackages = []node.Package{
 	{Name: "bash", Installed: "5.3-2ubuntu1", Candidate: "5.3-2ubuntu1"},
 	{Name: "libc6", Source: "glibc", Installed: "2.43-2ubuntu2", Candidate: "2.43-2ubuntu2.1", Security: true, Reboot: true,
 		CVEs: []string{"CVE-2026-2001"}, Waited: 3},
+	{Name: "nginx", Installed: firstNginx, Candidate: firstNginx},
 	{Name: "openssl", Installed: "3.5.5-1ubuntu3", Candidate: "3.5.5-1ubuntu3.2", Security: true,
 		CVEs: []string{"CVE-2026-1234", "CVE-2026-1235"}, Waited: 16},
 	{Name: "rsync", Installed: "3.4.1-7", Candidate: "3.4.1-7ubuntu0.1", CVEs: []string{"CVE-2026-3456"}, Waited: 5},
@@ -43,4 +49,43 @@ func stock(c *node.Cluster, packages []node.Package) (err error) {
 		err = errors.Join(err, c.SetPackages(name, packages))
 	}
 	return err
+}
+
+func isNginx(p node.Package) bool { return p.Name == "nginx" }
+
+// publishNginx offers @web and @web-staging the next version of nginx, as a security update. A bad version can't start.
+func (d *director) publishNginx(bad bool) error {
+	version := fmt.Sprintf("%s.%d", firstNginx, d.nginxUpdates.Add(1))
+	for _, c := range []*node.Cluster{d.scene.Web, d.scene.WebStaging} {
+		for host := range c.Addresses() {
+			packages, err := c.Packages(host)
+			if err != nil {
+				return err
+			}
+			nginx := &packages[slices.IndexFunc(packages, isNginx)]
+			nginx.Candidate = version
+			nginx.Security = true
+			nginx.CVEs = []string{"CVE-2026-5150"}
+			if bad {
+				nginx.Bad += " " + version
+				nginx.Harm = "breaks=nginx"
+			}
+			if err := c.SetPackages(host, packages); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// nginxState names the newest version of nginx, if that is bad.
+func (d *director) nginxState() string {
+	packages, err := d.scene.Web.Packages(brokenHost)
+	if err != nil {
+		return err.Error()
+	}
+	if i := slices.IndexFunc(packages, isNginx); i >= 0 && slices.Contains(strings.Fields(packages[i].Bad), packages[i].Candidate) {
+		return "nginx " + packages[i].Candidate
+	}
+	return ""
 }

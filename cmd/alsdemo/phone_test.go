@@ -170,6 +170,9 @@ func TestRequestsFitOnAPhone(t *testing.T) {
 		if op.Name == "undrain" { // It needs a drained host. TestADrainedHostStaysVisibleUntilItIsBack has one.
 			continue
 		}
+		if op.Name == "os undo" { // ALS nodes keep no old packages. TestABadUpdateIsUndone has the request on plain hosts.
+			continue
+		}
 		if op.Kinds == model.OnHosts { // This scene has no hosts. The conversation hosts_backup counts the words of a restore's request.
 			continue
 		}

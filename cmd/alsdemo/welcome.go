@@ -29,6 +29,8 @@ var paths = []workspace.Path{
 		"As Bob, list what each host got. A CSV file arrives under “alsbot” in the sidebar: /als changes --hosts",
 		"Press “Replace a library” below. As Ann in #web, have nginx restarted, and approve as Bob: /als os patch @web",
 		"Press “Add 40 hosts” below. One of them is dead. As Ann, patch the others, ten at once, and approve as Bob: /als os patch @fleet",
+		"Press “Publish a bad update” below. As Ann in #web, install it, and approve as Bob: /als os patch @web",
+		"The roll stops at web1. As Ann in #web, press “Undo on web1”, and approve as Bob. The bad version then stays held back.",
 		"As Ann in #web, back up the shop's files on each host: /als backup @web",
 		"Test that those backups can be restored: /als backups rehearse latest @web",
 		"Get web2's files back, and approve as Bob: /als restore latest --node web2 @web",
