@@ -7,13 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/text/mask"
-	"alsbot/internal/text/prose"
-
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/records/pings"
+	"alsbot/internal/text/mask"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -122,7 +121,7 @@ func textOf(r *runs.Run) string {
 	return text
 }
 
-// maxDetail limits the report in a mail, in bytes. That of a large roll is in `run ID`.
+// maxDetail limits the report in a mail, in bytes. `run ID` has the whole of it.
 const maxDetail = 4000
 
 // detailOf returns the report and the next steps of a change that didn't succeed, with secrets masked.
@@ -131,11 +130,16 @@ func detailOf(cfg *config.Config, r *runs.Run) string {
 		return ""
 	}
 	var parts []string
-	if r.Verdict != nil && r.Verdict.Report != "" && len(r.Verdict.Report) <= maxDetail {
-		parts = append(parts, strings.TrimSpace(r.Verdict.Report))
+	clean := mask.NewCleaner(cfg.Secrets()...).Text
+	if r.Verdict != nil && r.Verdict.Report != "" {
+		report := strings.TrimSpace(clean(r.Verdict.Report))
+		if len(report) > maxDetail { // The journal stands at the beginning.
+			report = report[:strings.LastIndex(report[:maxDetail], "\n")+1] + "…"
+		}
+		parts = append(parts, report)
 	}
 	if next := runview.Of(*r).Next; !next.Empty() {
-		parts = append(parts, prose.Sentence(next.Text))
+		parts = append(parts, clean(prose.Sentence(next.Text)))
 	}
-	return mask.NewCleaner(cfg.Secrets()...).Text(strings.Join(parts, "\n\n"))
+	return strings.Join(parts, "\n\n")
 }

@@ -17,7 +17,10 @@ import (
 	"testing"
 
 	"alsbot/config"
+	"alsbot/internal/model"
 	"alsbot/notify"
+	"alsbot/runs"
+	"alsbot/store"
 )
 
 // mailServer is a mail server whose answers a test can choose.
@@ -264,5 +267,34 @@ func TestTheServerHearsAFullName(t *testing.T) {
 	h.sent("")
 	if said, _ := server.heard(); !strings.Contains(strings.TrimPrefix(said[0], "EHLO "), ".") {
 		t.Errorf("the client said %q", said)
+	}
+}
+
+func TestTheMailOfAFailureHasTheJournalAndTheNextStep(t *testing.T) {
+	t.Parallel()
+	server := takeMail(t, "127.0.0.1", nil)
+	target := server.mailTo("", "ann@example.com")
+	target.On = []string{"failed"}
+	cfg := &config.Config{Notify: []config.Notify{target}}
+	h := newRig(t, cfg)
+	h.start()
+	next := model.Offer("To put the old versions back, type %s.", model.Typed("os undo abc shop --node web1 @web"))
+	r := runs.Run{ID: "abc", Text: "os patch @web", Request: model.Request{Operation: "os patch", Cluster: "web"}, By: runs.System,
+		State: runs.Failed, Effect: model.Restart, Next: next, Verdict: &model.Verdict{Summary: "web1 got shop 1 → 2.", Next: next,
+			Report: "The journal ends with:\n  shop[7]: can't log in with password=hunter2hunter2\n\n" + strings.Repeat("web9  untouched\n", 999)}}
+	h.write(func(tx store.Tx) error { return notify.Ended(cfg)(tx, &r) })
+	h.sent("")
+	_, mails := server.heard()
+	body, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(strings.SplitN(mails[0], "\r\n\r\n", 2)[1])))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"web1 got shop 1 → 2", "shop[7]: can't log in", "os undo abc shop --node web1 @web"} {
+		if !strings.Contains(string(body), want) {
+			t.Errorf("the mail lacks %q: %s", want, body)
+		}
+	}
+	if strings.Contains(string(body), "hunter2") || len(body) > 5000 {
+		t.Errorf("the mail has a password, or the whole of a long report: %s", body)
 	}
 }

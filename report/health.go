@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/machine/openitem"
-
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/text/prose"
-
 	"alsbot/config"
 	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/machine"
@@ -15,6 +13,7 @@ import (
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/present/audience"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )

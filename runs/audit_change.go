@@ -3,10 +3,9 @@ package runs
 import (
 	"context"
 
-	"alsbot/internal/ops/ospatch"
-
 	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )

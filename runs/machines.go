@@ -7,13 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/ops/ospatch"
-
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/roll"
 	"alsbot/store"
 )

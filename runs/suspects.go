@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/katopatch"
@@ -222,7 +223,7 @@ func offerWayBack(tx store.Tx, r *Run) error {
 		}
 		r.Verdict.Next = r.Next
 		if ospatch.IsPatch(r.Request) && len(w.Versions) > 0 {
-			r.Verdict.Summary += " Other runs hold " + prose.UpToThree(w.Versions) + " back."
+			r.Verdict.Summary += " " + prose.Sentence(openitem.HeldBack(w.Versions))
 		}
 		break
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"alsbot/internal/present/runview"
-
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )

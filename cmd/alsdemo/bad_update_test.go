@@ -24,13 +24,13 @@ func TestABadUpdateIsUndone(t *testing.T) {
 	f.newestWith("Checks services, ports", "bad update, request")
 	f.approve("@web")
 	f.become(scene.Ann, inWeb)
-	f.has(f.newestWith("Undo on web1", "bad update, failure"),
+	f.has(f.fitsOneScreen("Undo on web1", "bad update, failure"),
 		"nginx didn't come back on web1", "nginx 1.28.3-2ubuntu1 → 1.28.3-2ubuntu1.1", "web2 and web3 are untouched")
 
 	f.press("Undo on web1")
 	f.become(scene.Bob, inApprove)
 	f.message("Undo the update", "Reject", "Approve with a comment")
-	f.has(f.newestWith("Undo the update", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
+	f.has(f.fitsOneScreen("Undo the update", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
 	f.approve("Undo the update")
 	f.become(scene.Ann, inWeb)
 	f.has(f.newestWith("web1 is back in service", "bad update, undone"), "back on web1")

@@ -5,6 +5,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/runs"
 )
 
@@ -87,8 +88,16 @@ type Reading struct {
 
 // Windowed reports whether a run may start only in its cluster's maintenance windows.
 func (p Policy) Windowed(r runs.Run) bool {
-	rescues := r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Rescues
-	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass && !rescues
+	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass && !rescues(r)
+}
+
+// rescues reports whether a run is an undo of victims alone. Until it has a plan, an undo without a time is taken for one, so that
+// a freeze which would stop it refuses it at once.
+func rescues(r runs.Run) bool {
+	if r.Plan == nil {
+		return ospatch.IsUndo(r.Request) && r.At.IsZero()
+	}
+	return r.Plan.Roll != nil && r.Plan.Roll.Rescues
 }
 
 // disrupts reports whether a run restarts roles or destroys data.

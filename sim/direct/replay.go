@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-
 	"alsbot/sim/node"
 )
 

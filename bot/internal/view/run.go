@@ -7,14 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/planning/suspect"
-
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/planning/suspect"
 	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"

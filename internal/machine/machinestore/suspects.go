@@ -60,6 +60,12 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 	var seen map[string]bool
 	for _, item := range items {
 		onVictim := item.OnVictim()
+		if item.Machine != "" {
+			_, isListed, unread := lookUp(tx, machine.Name{Cluster: cluster, Node: item.Victim})
+			if err = errors.Join(err, unread); !isListed { // The victim has left the config.
+				onVictim = nil
+			}
+		}
 		if len(onVictim) < len(item.Subjects) {
 			if seen == nil {
 				seen = map[string]bool{}

@@ -23,6 +23,14 @@ func suspects(subjects []string) string {
 	return "the updates " + prose.Series(prose.Unique(machine.PackagesOf(subjects))) + " are"
 }
 
+// HeldBack says that other runs leave out the versions which a result has just named.
+func HeldBack(versions []string) string {
+	if len(versions) == 1 {
+		return "Other runs hold this update back"
+	}
+	return "Other runs hold these updates back"
+}
+
 // SuspectClause says that the versions or patches of an item are suspect, and why. passed is Blame.Passed.
 func SuspectClause(item machine.Item, passed bool, victims string) string {
 	what := suspects(item.Subjects) + " suspect"
@@ -42,7 +50,10 @@ func SuspectClause(item machine.Item, passed bool, victims string) string {
 // HowToRelease says how versions that are held back get onto a cluster after all. No button may install them.
 func HowToRelease(cluster string, versions []string) model.Advice {
 	names := prose.Unique(machine.PackagesOf(versions))
-	install := model.Cluster{Name: cluster}.Command(slices.Concat([]string{"os patch"}, names[:min(len(names), maxNamed)])...)
+	install := model.Cluster{Name: cluster}.Command("os patch", names[0])
+	if len(names) > 1 { // Usually only one of them is bad, so no command names them all.
+		return model.Advise("To release one that you know to be safe, name it, as in %s.", install)
+	}
 	return model.Advise("If you know that the update is safe, type %s to release it.", install)
 }
 

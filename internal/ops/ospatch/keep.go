@@ -165,19 +165,9 @@ func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 		}
 		noted := &v.Data.OS.Nodes[i]
 		noted.Blame = new(BlameOf(c, p, rs, n.listedName))
-		var blamed, others []string
-		for _, one := range planned.On(n.listedName) {
-			text := change(apt.Package{Name: one.Name, Old: one.Old, Version: one.New, New: one.Old == ""})
-			switch {
-			case slices.Contains(noted.Untouched, one.Name):
-			case slices.Contains(slices.Concat(noted.Blame.Owners, noted.Blame.Loaded), one.Name):
-				blamed = append(blamed, text)
-			default:
-				others = append(others, text)
-			}
-		}
-		if all := slices.Concat(blamed, others); len(all) > 0 {
-			got.add(prose.UpToThree(all), n.name())
+		installed := slices.DeleteFunc(planned.On(n.listedName), func(one changelog.Package) bool { return slices.Contains(noted.Untouched, one.Name) })
+		if len(installed) > 0 {
+			got.add(inOrderOfBlame(*noted.Blame, installed), n.name())
 		}
 	}
 	if len(got.texts) > 0 {
@@ -185,4 +175,18 @@ func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, sentence)
 		*v = v.WithSummary()
 	}
+}
+
+// inOrderOfBlame names the packages that a victim has got. Only the likeliest cause has its versions, so that the text fits a phone.
+func inOrderOfBlame(b machine.Blame, packages []changelog.Package) string {
+	rank := func(p changelog.Package) int {
+		return slices.IndexFunc([][]string{b.Owners, b.Loaded, {p.Name}}, func(names []string) bool { return slices.Contains(names, p.Name) })
+	}
+	packages = slices.SortedStableFunc(slices.Values(packages), func(x, y changelog.Package) int { return rank(x) - rank(y) })
+	first := packages[0]
+	names := []string{change(apt.Package{Name: first.Name, Old: first.Old, Version: first.New, New: first.Old == ""})}
+	for _, p := range packages[1:] {
+		names = append(names, p.Name)
+	}
+	return prose.Series(names)
 }

@@ -307,7 +307,7 @@ func undoFacts(all []goingBack) (facts []model.Fact) {
 
 // undoBrief returns what approvers read first: each source with its two versions, and the CVEs that open again.
 func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
-	var sources, lines, restarted []string
+	var sources, lines []string
 	for _, back := range all {
 		for _, one := range slices.Concat(back.due, back.done) {
 			source := sourceOfChange(one)
@@ -316,20 +316,20 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 			}
 			sources = append(sources, source)
 			line := source + " " + one.New + " → " + one.Old
-			if fixes := fixesOfSource(c, source); len(fixes.CVEs) > 0 {
+			switch fixes := fixesOfSource(c, source); {
+			case len(fixes.CVEs) > idsInBrief || len(fixes.CVEs) > 0 && fixes.Partial:
 				line += " · reopens " + fixes.Listed(idsInBrief)
+			case len(fixes.CVEs) > 0:
+				line += " · reopens " + prose.JoinAll(fixes.CVEs)
 			}
 			lines = append(lines, line)
 		}
-		for _, unit := range failedServices(c, back.host) {
-			restarted = append(restarted, baseline.Short(unit))
-		}
 	}
-	risk := "Services that use these packages restart" + exceptions(c) + "."
-	if len(restarted) > 0 {
-		risk = series(restarted) + " and the other services that use these packages restart" + exceptions(c) + "."
+	what := prose.Count(len(sources), "update")
+	if len(sources) == 1 {
+		what = "the update of " + sources[0]
 	}
-	return model.Brief{What: "the update of " + prose.NameOrCount(sources, "package"), Risk: risk + " " + outageRisk(c, p),
+	return model.Brief{What: what, Risk: "Services that use the packages restart" + exceptions(c) + ". " + outageRisk(c, p),
 		Extent: roll.Extent(p) + changeLines(lines)}
 }
 

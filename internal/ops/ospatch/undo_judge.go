@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
+	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
@@ -68,11 +70,38 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			disprove(&v, c, prose.UpToThree(missing)+" didn't go back on "+n.name())
 		}
 	}
-	v.Account.Result = "Put " + prose.NameOrCount(prose.Unique(returned), "package") + " back on " +
-		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + ". " + restartResult(c, p, rs)
+	v.Account.Result = "Put " + seriesOfVersions(prose.Unique(returned)) + " back on " +
+		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + runningAgain(rs) + ". " + restartResult(c, p, rs)
 	remarkOnUndo(&v, r, c, p, rs, undone, after)
 	v = conclude(v, r, c, p, rs)
 	return withUndone(v, c, p, rs, prose.Unique(gone))
+}
+
+// seriesOfVersions names one version in full, and several only by their packages.
+func seriesOfVersions(versions []string) string {
+	if len(versions) == 1 {
+		return versions[0]
+	}
+	return prose.Series(prose.Unique(machine.PackagesOf(versions)))
+}
+
+// runningAgain returns the end of the sentence for an undo that has succeeded, with the lost services that it has started.
+// It names only those in the host's baseline, because the comparison has seen them run.
+func runningAgain(rs model.Results) string {
+	var services []string
+	for _, started := range rs {
+		unit, isRestart := strings.CutPrefix(started.Key, stepRestore.Key+":")
+		hasUnit := func(r model.Result) bool {
+			return r.Node == started.Node && r.Services.Baseline != nil && r.Services.Baseline.Has(unit)
+		}
+		if isRestart && started.OK() && slices.ContainsFunc(rs, hasUnit) {
+			services = append(services, baseline.Short(unit))
+		}
+	}
+	if services = prose.Unique(services); len(services) == 0 {
+		return ""
+	}
+	return ", and " + prose.Series(services) + agree(services, " runs", " run") + " again"
 }
 
 // withUndone says what became of the versions that are gone. After a failure, the first step is no repetition of the undo.
@@ -82,9 +111,9 @@ func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results
 	case stopped && IsUndoing(at):
 		v.Next = model.Offer("To see what apt has printed, type %s.", model.Typed("output "+c.Run)).And(v.Next)
 	case stopped && len(gone) > 0:
-		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+prose.UpToThree(gone)+" didn't help")
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+seriesOfVersions(gone)+" didn't help")
 	case len(gone) > 0:
-		v.Account.Touched = append(v.Account.Touched, "Other runs hold "+prose.UpToThree(gone)+" back")
+		v.Account.Touched = append(v.Account.Touched, openitem.HeldBack(gone))
 	}
 	return v.WithSummary()
 }

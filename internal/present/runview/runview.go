@@ -8,12 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/planning/suspect"
-
 	"alsbot/als"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/planning/suspect"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"

@@ -9,16 +9,15 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/text/prose"
-
 	"github.com/dustin/go-humanize"
 
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/restore"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"

@@ -11,9 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/suspect"
-
 	"golang.org/x/sync/singleflight"
 
 	"alsbot/als"
@@ -24,9 +21,11 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/planning/suspect"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/changelogs"
 	"alsbot/jobs/internal/driver"

@@ -6,13 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/ops/ospatch"
-
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/timetable"
 	"alsbot/runs"
 )

@@ -9,14 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/internal/planning/suspect"
-
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/planning/suspect"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )

@@ -88,6 +88,8 @@ func TestTheSecondNightStopsAtTheFirstNightsVictim(t *testing.T) {
 		f.patched("web1")
 		f.Fault("update", "")
 		f.must(f.Cluster.StartService("web1", "cron"))
+		f.Pass(24 * time.Hour) // No watch reads web1 by day, so this night is the first to see cron run.
+		f.patched("web1")
 		f.Pass(24 * time.Hour)
 		f.patched("web1", "web2", "web3")
 	})
@@ -118,7 +120,7 @@ func TestAServiceThatDiesAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
 		f.untilTurnOf(id, "web2")
 		f.Fault("unhealthy@web1", "yes")
 		f.ends(id, runs.Failed, "nginx went down on web1 after its turn")
-		f.ends(f.Run("U0ANN", "status"), runs.Succeeded, "are suspect")
+		f.ends(f.Run("U0ANN", "status"), runs.Succeeded, "are held back as suspect")
 	})
 }
 

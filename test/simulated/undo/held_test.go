@@ -154,3 +154,18 @@ func TestNamingAnUndoneVersionWarnsAndReleasesIt(t *testing.T) {
 		m.has("web2", "1 2 1")
 	})
 }
+
+func TestAVictimThatHasLeftWarnsOnlyWhileItsVersionIsOffered(t *testing.T) {
+	sweep.Slow(t)
+	play(t, twoClusters, func(m team) {
+		m.breakStaging()
+		m.Reload(configOf(strings.Replace(twoClusters, "<web1>", "<web3>", 1)))
+		m.do("os patch @staging", runs.Succeeded, "nginx 2 is held back")
+		m.says(m.concerns("staging"), "nginx 2 is held back")
+		m.publish("3", "nginx")
+		m.do("os patch @staging", runs.Succeeded)
+		if said := m.concerns("staging"); said != "" {
+			t.Errorf("no host has nginx 2 or is offered it, and health says: %s", said)
+		}
+	})
+}

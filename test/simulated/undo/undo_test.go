@@ -16,7 +16,7 @@ func TestOnePressBringsTheVictimBack(t *testing.T) {
 	const report = "\nschedules: [{name: report, cron: \"30 9 * * *\", command: daily, channel: " + scene.Prod + "}]"
 	play(t, pool+report, func(m team) {
 		m.publish("2", "nginx", "curl")
-		bad := m.do("os patch", runs.Failed, "nginx didn't come back on web1", "web1 got nginx 1 → 2, curl 1 → 2")
+		bad := m.do("os patch", runs.Failed, "nginx didn't come back on web1", "web1 got nginx 1 → 2 and curl")
 		m.has("web1", "2 2 1 without nginx drained")
 		undo := "os undo " + bad.ID + " nginx --node web1 @web"
 		for _, r := range []runs.Run{bad, m.do("status", runs.Succeeded, "curl and nginx"), m.do("os patch", runs.Failed, "nginx 2")} {
@@ -32,7 +32,7 @@ func TestOnePressBringsTheVictimBack(t *testing.T) {
 		m.Press(scene.Ann, "Undo on web1", "didn't come back")
 		m.Sleep(time.Minute)
 		m.See("nginx 2 → 1 · reopens .*CVE-2027-1001")
-		m.ended(m.finish(m.Runs()[0]), runs.Succeeded, "Put nginx 1 back on web1", "web1 is back in service")
+		m.ended(m.finish(m.Runs()[0]), runs.Succeeded, "Put nginx 1 back on web1, and nginx runs again", "web1 is back in service")
 		m.has("web1", "2 1 1")
 		m.says(m.concerns("web"), `^the update nginx 2 is held back[^;]*$`)
 		m.do(undo, runs.Succeeded, "already back on web1")
@@ -80,7 +80,7 @@ func TestAnUndoOfASuccessHoldsItsVersionsBack(t *testing.T) {
 		for _, guess := range []string{"undo", "rollback", "os undo", "os revert"} {
 			m.says(m.Do(guess+" @staging").Text, "os undo "+good.ID)
 		}
-		m.do("os undo "+good.ID+" openssl", runs.Succeeded, "Put openssl 1 back on web1 and web3")
+		m.do("os undo "+good.ID+" openssl", runs.Succeeded, `Put openssl 1 back on web1 and web3\.`)
 		m.do("os patch @production", runs.Succeeded, "Held back.*openssl 2")
 		for _, host := range hosts {
 			m.has(host, "2 1 1")
