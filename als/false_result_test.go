@@ -163,9 +163,9 @@ func changes(b *bench) []change {
 // the others are judged by the same code as an import and as the scripted changes. A reboot is proved by the worker, which waits
 // for a new boot ID, so no judge has a source for it.
 // The worker also makes the health check of `undrain`, whose steps are the config's.
-// test/system/databases lets the programs lie that back up plain hosts.
+// test/system/databases lets the programs lie that back up plain hosts, and test/simulated/undo lets apt lie in an undo.
 var notTried = []string{"backups fetch", "backups put", "backups prune", "backups verify", "backups rehearse", "monitor newrelic install",
-	"os reboot", "undrain", "backups take", "backups restore"}
+	"os reboot", "undrain", "backups take", "backups restore", "os undo"}
 
 func resurvey(t *testing.T, b *bench) {
 	_, _, b.c.Nodes, _ = probe.ReadSurvey(b.probe(t, probe.SurveySteps("kato")), "")

@@ -125,6 +125,13 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 			t.Fatal(err)
 		}
 	}
+	for i, day := range undoDays {
+		script := "scene hosts size=2\nstart\nsay ann /als os patch openssl\npress bob Approve\nended succeeded\n" +
+			fmt.Sprintf("fault %s %s\nsay ann /als os undo $RUN\nexhibit 'os undo' '%s'\n", day[1], day[2], day[0])
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("os_undo_%d.txtar", i)), []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 	for i, command := range []string{"backup", "restore latest --node web2"} {
 		script := "scene hosts sources\nstart\nsay ann /als backup\nended succeeded\n" +
 			fmt.Sprintf("fault down@web2 yes\nsay ann /als %s\nexhibit '%[1]s' 'a host is unreachable'\n", command)
@@ -132,11 +139,14 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 			t.Fatal(err)
 		}
 	}
-	return append(operations, "undrain", "backups take", "backups restore")
+	return append(operations, "undrain", "os undo", "backups take", "backups restore")
 }
 
 // undrainDays are the bad days of `undrain`, after a roll has left web2 drained.
 var undrainDays = [][3]string{{"the host is unhealthy", "unhealthy@web2", "yes"}, {"the host is unreachable", "down@web2", "yes"}}
+
+// undoDays are the bad days of `os undo`, after an update that has succeeded.
+var undoDays = [][3]string{{"a host is unreachable", "down@web2", "yes"}, {"apt fails", "apt@web2", "fails"}, {"apt lies", "apt@web2", "pretends"}}
 
 // notExhibited need a second cluster or places for copies. They fail in the words of an import, and of `backups verify` and `put`.
 var notExhibited = []string{"backups rehearse", "backups fetch", "backups prune", "backups accept"}

@@ -189,3 +189,14 @@ func TestKeptPackagesExpireUnlessTheirUpdateIsSuspect(t *testing.T) {
 		m.has("web1", "2 1 1")
 	})
 }
+
+func TestAnUndoBelievesOnlyDpkg(t *testing.T) {
+	sweep.Slow(t)
+	play(t, twoClusters, func(m team) {
+		m.publish("2", "curl")
+		good := m.do("os patch @staging", runs.Succeeded)
+		m.must(m.Web.Fault("apt@web1", "pretends"))
+		m.do("os undo "+good.ID, runs.Failed, "curl.*web1")
+		m.has("web1", "2 1 1")
+	})
+}
