@@ -60,6 +60,7 @@ func blameVictims(tx store.Tx, r *Run) error {
 	}
 	earlier, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	var items []machine.ClusterItem
+	var spared []string
 	traces, read := r.traces(), r.readNodes()
 	blamed := map[string]bool{}
 	for _, victim := range slices.Sorted(maps.Keys(got)) {
@@ -76,8 +77,8 @@ func blameVictims(tx store.Tx, r *Run) error {
 		} else if item.IsAboutPackages() {
 			item.Blame = ospatch.BlameOf(r.Cluster, *r.Plan, r.resultsOf(r.Steps), victim)
 		}
-		if r.wasFailing(victim) {
-			spareInnocents(&item, earlier)
+		if r.wasFailing(victim) && spareInnocents(&item, earlier) && len(item.Subjects) == 0 && len(item.Blame.Kept) > 0 {
+			spared = append(spared, victim)
 		}
 		for _, version := range item.Subjects {
 			blamed[version] = true
@@ -86,7 +87,12 @@ func blameVictims(tx store.Tx, r *Run) error {
 			items = append(items, item)
 		}
 	}
-	return errors.Join(err, noteReplaced(tx, r.Request.Cluster, items),
+	noteLater := func(cluster string, old *machine.ClusterItem) {
+		if cluster == r.Request.Cluster && slices.Contains(spared, old.Victim) && old.IsAboutPackages() {
+			old.Blame.Later = prose.Unique(append(slices.Clip(old.Blame.Later), r.ID))
+		}
+	}
+	return errors.Join(err, machinestore.ReviseSuspects(tx, noteLater), noteReplaced(tx, r.Request.Cluster, items),
 		machinestore.UpdateCluster(tx, r.Request.Cluster, func(machine.ClusterItem) bool { return false }, items...))
 }
 
@@ -103,8 +109,8 @@ func (r *Run) wasFailing(host string) bool {
 }
 
 // spareInnocents takes the versions out of an item that came to a victim which has lost nothing more with them. A version that
-// has replaced a suspect one stays suspect, because it hasn't repaired the victim.
-func spareInnocents(item *machine.ClusterItem, earlier []machine.ClusterItem) {
+// has replaced a suspect one stays suspect, because it hasn't repaired the victim. It reports whether the victim is such a one.
+func spareInnocents(item *machine.ClusterItem, earlier []machine.ClusterItem) bool {
 	var names, lost, owners, loaded []string
 	for _, old := range earlier {
 		if old.Victim == item.Victim && len(old.OnVictim()) > 0 {
@@ -115,11 +121,12 @@ func spareInnocents(item *machine.ClusterItem, earlier []machine.ClusterItem) {
 		}
 	}
 	if len(names) == 0 || slices.ContainsFunc(item.Blame.Lost, func(service string) bool { return !slices.Contains(lost, service) }) {
-		return
+		return false
 	}
 	item.Release(func(version string) bool { return !slices.Contains(names, machine.PackageOf(version)) })
 	item.Blame.Owners = prose.Unique(append(owners, item.Blame.Owners...))
 	item.Blame.Loaded = prose.Unique(append(loaded, item.Blame.Loaded...))
+	return true
 }
 
 // noteReplaced notes in the earlier items of victims which of their versions the new items have replaced.
@@ -222,7 +229,7 @@ func offerWayBack(tx store.Tx, r *Run) error {
 			break
 		}
 		r.Verdict.Next = r.Next
-		if ospatch.IsPatch(r.Request) && len(w.Versions) > 0 {
+		if w.Run == r.ID && len(w.Versions) > 0 {
 			r.Verdict.Summary += " " + prose.Sentence(openitem.HeldBack(w.Versions))
 		}
 		break

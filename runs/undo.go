@@ -60,7 +60,8 @@ func recordUndo(tx store.Tx, r *Run) error {
 		if slices.Contains(stuck, host) || slices.Contains(tried, host) {
 			b.FailedUndo = r.ID
 			b.Tried = prose.Unique(slices.Concat(b.Tried, r.Request.Args[1:]))
-			b.TriedAll = b.TriedAll || slices.Contains(stuck, host) || len(r.Request.Args) == 1
+			isOfAll := len(r.Request.Args) == 1 && (len(b.Later) == 0 || b.Later[len(b.Later)-1] == r.Request.Arg(0))
+			b.TriedAll = b.TriedAll || slices.Contains(stuck, host) || isOfAll
 			b.WellSince = time.Time{}
 		}
 	}))

@@ -27,6 +27,10 @@ type Blame struct {
 	// Replaced has the versions in whose place the victim has newer ones.
 	Replaced []string `json:"replaced,omitempty"`
 
+	// Later has the runs that have brought the victim other updates while it was broken, the oldest first. Those aren't suspect,
+	// but they may keep it from coming back.
+	Later []string `json:"later,omitempty"`
+
 	// FailedUndo is the last undo that hasn't brought the victim back. Tried has the packages that such undos have named.
 	// TriedAll is true if a further undo wouldn't get further.
 	FailedUndo string   `json:"failed_undo,omitempty"`
@@ -139,7 +143,10 @@ func WayOf(cluster string, items []ClusterItem) (w Way, found bool) {
 		return 1
 	}
 	slices.SortStableFunc(w.Versions, func(a, b string) int { return rank(a) - rank(b) })
-	w.CanUndo = len(canGoBack) > 0 && !w.Silent && !last.Blame.TriedAll
+	if later := last.Blame.Later; len(later) > 0 && len(blamed) == 0 && w.FailedUndo != "" {
+		w.Run = later[len(later)-1] // The undo of a victim also takes back the runs before the one that it names.
+	}
+	w.CanUndo = (len(canGoBack) > 0 || w.Run != last.Run) && !w.Silent && !last.Blame.TriedAll
 	if w.CanUndo {
 		w.Packages = slices.Compact(slices.Sorted(slices.Values(blamed)))
 		return w, true

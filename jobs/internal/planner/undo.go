@@ -175,7 +175,7 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 }
 
 // addEarlierSuspects adds what the items of a cluster know of the victims. If a victim had failed before the run, the undo takes
-// back the suspect versions of that time too, or it would end at one of them.
+// back all that it has got since, or it would end at a suspect version.
 func (p *Planner) addEarlierSuspects(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, items []machine.ClusterItem) error {
 	for _, item := range slices.Backward(items) {
 		blame, isVictim := u.Victims[item.Victim]
@@ -188,6 +188,15 @@ func (p *Planner) addEarlierSuspects(tx store.Tx, u *model.Undoable, c model.Clu
 		}
 		if earlier.Started.After(named.Started) && !item.Blame.Passed {
 			continue
+		}
+		for _, id := range slices.Backward(item.Blame.Later) {
+			between, _, err := runs.Get(tx, id)
+			if err != nil {
+				return err
+			}
+			if between.Started.Before(named.Started) {
+				p.addInstalled(u, c, between, item.Victim)
+			}
 		}
 		if len(item.Blame.Withdrawn) < len(item.Subjects) {
 			p.addInstalled(u, c, earlier, item.Victim)

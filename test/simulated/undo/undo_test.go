@@ -200,3 +200,17 @@ func TestAnUndoBelievesOnlyDpkg(t *testing.T) {
 		m.has("web1", "2 1 1")
 	})
 }
+
+func TestTheSecondUndoTakesWhatABrokenHostHasGotSince(t *testing.T) {
+	sweep.Slow(t)
+	play(t, twoClusters, func(m team) {
+		m.edit("curl", func(p *node.Package) { p.Bad, p.Harm = "2", "breaks=nginx" })
+		bad := m.breakStaging()
+		for _, name := range []string{"curl", "openssl"} {
+			m.publish("2", name)
+			m.do("os patch @staging", runs.Failed, "web1 got "+name)
+		}
+		m.do(m.first(m.do(m.first(bad), runs.Failed, "didn't help")), runs.Succeeded)
+		m.has("web1", "1 1 1")
+	})
+}
