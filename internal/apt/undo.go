@@ -107,6 +107,7 @@ const (
 	DebFailed       DebState = "failed"
 	DebSound        DebState = "sound"
 	DebOtherScripts DebState = "other-scripts" // The deb is sound, and its maintainer scripts differ from the installed ones.
+	DebLinked       DebState = "linked"        // They differ, and have made a link of one of the deb's directories.
 	DebDamaged      DebState = "damaged"
 	DebMissing      DebState = "missing"
 )

@@ -84,6 +84,10 @@ func anUndoLeavesFilesMarksAndEditsAsTheyWere(t *testing.T, b *hostbed.Bed, n *h
 		}
 	}
 
+	if empty := n.Run("find /etc/shop* -empty"); empty != "" {
+		t.Errorf("the undo has left %s in the place of a deleted conffile", empty)
+	}
+
 	// The pins keep the system's own apt from the versions, and a read says why they stay out.
 	if upgrade := n.Run("apt-get -qq update; apt-get -s dist-upgrade"); strings.Contains(upgrade, "Inst shop") {
 		t.Errorf("apt would bring the undone versions back:\n%s", upgrade)

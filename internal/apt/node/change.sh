@@ -50,7 +50,7 @@ change_packages() {
   echo
   list_packages
   printf '%s\n' "$before" "$packages" | cut -d ' ' -f 1,2,4 | sort | uniq -u | cut -d ' ' -f 1 | uniq | each changed
-  root find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) -cnewer "$own/installing" 2>/dev/null | sort | each kept
+  root find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) ! -empty -cnewer "$own/installing" 2>/dev/null | sort | each kept
 }
 
 # apt marks a package that is named as installed by hand. It would then never remove an old kernel.

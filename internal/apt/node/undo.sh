@@ -109,6 +109,8 @@ put_back() {
   installed=$(printf '%s\n' "$packages" | awk '{ printf "%s=%s ", $1, $2 }') unpacked=yes
   for version in $due; do among "$version" "$installed" || unpacked=''; done
   [ -z "$unpacked" ] || complete_files
+  # A deleted conffile was packed empty, and dpkg has put that beside its place.
+  root find /etc/ -name '*.dpkg-dist' -empty -cnewer "$own/installing" -delete 2>/dev/null
   find_due
 }
 

@@ -132,6 +132,9 @@ func obstacle(c model.Cluster, n node, p changelog.Package, ofSource []changelog
 		return "it is on hold", model.Advise("Run %s there, and request the undo again.", model.Typed("sudo apt-mark unhold "+p.Name))
 	case state == apt.DebSound, state == apt.DebOtherScripts:
 		return "", fix
+	case state == apt.DebLinked:
+		return "one of its directories has become a link, through which the old version would overwrite other files",
+			model.Advise("To go back anyway, remove that link there, and request the undo again. %s lists it.", model.Typed("dpkg -L "+p.Name))
 	case state == apt.DebDamaged:
 		return "its kept file is damaged", byApt(ofSource)
 	case c.OS.UndoWithin == 0:
