@@ -34,12 +34,12 @@ type Package struct {
 	Links map[string]string
 	// Postinst is shell code that runs when dpkg configures the package.
 	Postinst string
-	// Preinst runs before dpkg unpacks the package, and Postrm after dpkg has removed its files.
-	Preinst, Postrm string
+	// Preinst runs before dpkg unpacks the package, Prerm before dpkg replaces or removes its files, and Postrm after that.
+	Preinst, Prerm, Postrm string
 	// Reboot makes the package ask for a reboot, as Ubuntu's packages do.
 	Reboot bool
 
-	// A package from Node.Repack has its archive and its control file already.
+	// A package from Node.Repack or Node.DebianUpdates has its archive and its control file already.
 	repacked        []byte
 	repackedControl string
 }
@@ -53,7 +53,7 @@ func (n *Node) Repack(name, postinst string) Package {
 		rm -rf /var/tmp/repack; mkdir /var/tmp/repack; cd /var/tmp/repack
 		dpkg-repack --generate "$1" >/dev/null 2>&1 || [ -d dpkg-repack*/DEBIAN ]
 		mv dpkg-repack* tree
-		sed -i "s/^Version: .*/Version: $2/; s/(= /(>= /g; /^Depends:/s/(<< [^)]*)//g" tree/DEBIAN/control
+		sed -i "s/^Version: .*/Version: $2/; /Depends:/s/(= /(>= /g; /^Depends:/s/(<< [^)]*)//g" tree/DEBIAN/control
 		[ -z "$3" ] || printf '%s\n' "$3" | sed -i '1r /dev/stdin' tree/DEBIAN/postinst
 		dpkg-deb -Znone -b tree package.deb >/dev/null 2>&1
 		base64 -w 0 package.deb`, name, p.Version, postinst)
@@ -103,7 +103,7 @@ func (p Package) files() map[string]string {
 	if p.Reboot {
 		script += "\necho '*** System restart required ***' >/run/reboot-required; echo " + p.Name + " >>/run/reboot-required.pkgs"
 	}
-	for name, code := range map[string]string{"preinst": p.Preinst, "postinst": script, "postrm": p.Postrm} {
+	for name, code := range map[string]string{"preinst": p.Preinst, "postinst": script, "prerm": p.Prerm, "postrm": p.Postrm} {
 		if code != "" {
 			files["DEBIAN/"+name] = "#!/bin/sh\nset -e\n" + code + "\n"
 		}

@@ -38,6 +38,7 @@ type Repository struct {
 
 	mu        sync.Mutex
 	archives  map[string][]byte // Each package is built once, since a second build would have another checksum.
+	entries   map[string]string // These are the lines of a list about each archive, such as its checksum.
 	published map[Suite][]Package
 	refreshes int
 	vendor    *Vendor
@@ -47,7 +48,8 @@ func newRepository(t testing.TB) *Repository {
 	t.Helper()
 	listener, err := loopback.Listen(loopback.Host() + ":0")
 	must(t, err)
-	r := &Repository{t: t, address: listener.Addr().String(), archives: map[string][]byte{}, published: map[Suite][]Package{}}
+	r := &Repository{t: t, address: listener.Addr().String(), archives: map[string][]byte{}, entries: map[string]string{},
+		published: map[Suite][]Package{}}
 	r.serve(listener)
 	t.Cleanup(r.StopRepository)
 	return r
@@ -123,6 +125,7 @@ func (r *Repository) archive(p Package) []byte {
 		archive, err := p.build(r.t.TempDir())
 		must(r.t, err)
 		r.archives[poolPath(p)] = archive
+		r.entries[poolPath(p)] = fmt.Sprintf("Filename: %s\nSize: %d\nSHA256: %x\n", poolPath(p), len(archive), sha256.Sum256(archive))
 	}
 	return r.archives[poolPath(p)]
 }
@@ -149,10 +152,8 @@ func (r *Repository) files() map[string][]byte {
 	for _, suite := range []Suite{Main, Updates, Security, Vendors} {
 		var list []byte
 		for _, p := range r.published[suite] {
-			archive := r.archives[poolPath(p)]
-			files[poolPath(p)] = archive
-			list = fmt.Appendf(list, "%sFilename: %s\nSize: %d\nSHA256: %x\n\n",
-				p.control(), poolPath(p), len(archive), sha256.Sum256(archive))
+			files[poolPath(p)] = r.archives[poolPath(p)]
+			list = append(list, p.control()+r.entries[poolPath(p)]+"\n"...)
 		}
 		files["dists/"+string(suite)+"/"+listPath] = list
 		if suite == Vendors {

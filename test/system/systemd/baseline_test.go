@@ -66,16 +66,19 @@ func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
 	id := s.Approve(s.Ask("os patch"))
 	s.Await("the update", func() bool { return s.web1.Has("/etc/nginx/conf.d/new.conf") })
 	s.Restart()
-	const offer = "restart nginx.service --node web1 @web"
-	s.warns(s.ends(id, runs.Failed), "nginx didn't come back on web1", "unknown directive", offer)
+	const restart, log = "restart nginx.service --node web1 @web", "logs nginx --node web1 @web"
+	undo := "os undo " + id + " nginx nginx-common --node web1 @web"
+	s.warns(s.ends(id, runs.Failed), "nginx didn't come back on web1", "unknown directive", undo+".*"+log)
 	for _, command := range []string{"retry " + id, "os patch --all", "os reboot --all --node web2"} {
-		s.refuses(command, "nginx didn't come back", offer, "acknowledge "+id)
+		s.refuses(command, "nginx didn't come back", undo+".*"+log+".*retry "+id)
 	}
 	s.have("nginx", update.Version, old)
 
-	s.fails(offer, "nginx didn't start on web1", "unknown directive")
+	if first := s.firstOffer(s.fails(restart, "nginx didn't start on web1", "unknown directive", log)); first != undo {
+		t.Errorf("after a restart that has failed, the first offer is %q", first)
+	}
 	s.web1.Run("rm /etc/nginx/conf.d/new.conf")
-	s.says(s.patch(offer), "Restarted nginx on web1", "retry "+id)
+	s.says(s.patch(restart), "Restarted nginx on web1", "retry "+id)
 	s.green(s.patch("retry "+id), "Restarted nginx on web2")
 	s.onEach("curl -fs http://localhost/")
 	s.green(s.ask("status"))
