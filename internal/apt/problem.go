@@ -32,6 +32,9 @@ func (p Problem) IsOfTheNode() bool {
 		"refreshing", "lock", "full", "download"}, p.Kind)
 }
 
+// debDirectory matches the directory of a deb, which would push the cause out of a quotation.
+var debDirectory = regexp.MustCompile(` /\S*/`)
+
 // problemOf reads "KIND DETAIL". An installation prints its output as it comes, so its error is looked up there.
 func problemOf(line string, output []byte) Problem {
 	kind, detail, _ := strings.Cut(line, " ")
@@ -40,6 +43,9 @@ func problemOf(line string, output []byte) Problem {
 		isError := func(l string) bool { return strings.HasPrefix(l, "E: ") || strings.HasPrefix(l, "dpkg: error") }
 		if i := slices.IndexFunc(lines, isError); i >= 0 {
 			detail = lines[i]
+			if strings.HasSuffix(detail, ":") && i+1 < len(lines) { // dpkg gives the cause on a line of its own.
+				detail = debDirectory.ReplaceAllString(detail, " ") + " " + strings.TrimSpace(lines[i+1])
+			}
 		}
 	}
 	return Problem{Kind: kind, Detail: detail}

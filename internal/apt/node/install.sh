@@ -69,6 +69,8 @@ keep_old() {
     if among "${version%%=*}" "$keep"; then set -- "$@" "${version%%=*}"; fi
   done
   [ $# != 1 ] || return 0
+  # The set of an earlier try may be the only way back by now, and this try adds little to it.
+  if [ -d "$1" ]; then keep_debs "$native" "$@" 2>&1; return 0; fi
   report=$(keep_debs "$native" "$@" 2>&1)
   if ! check_room 0 $missing >/dev/null; then
     root rm -rf "$1"

@@ -175,6 +175,12 @@ func (l List) word(items []machine.Shown) Statement {
 		next(purpose, command)
 		s.OnlyShows = true
 	}
+	finish := func(purpose string) {
+		next(purpose, l.finish(first))
+		if strings.HasPrefix(first.Command, undoName+" ") && first.RunState == "failed" { // The same undo would fail again.
+			show("To see why the undo has failed", model.Typed("run "+first.Run))
+		}
+	}
 	onCluster := model.Cluster{Name: l.Cluster}.Command
 
 	switch {
@@ -195,7 +201,7 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Text = fmt.Sprintf("%s %s still drained", nodes, prose.IsOrAre(len(names)))
 		// A retry also finishes the change that has drained the node, so it comes first until somebody has acknowledged that run.
 		if first.ByHand || (l.awaitsRetry(first) && !first.Abandoned) {
-			next("When "+names[0]+" is healthy", l.finish(first))
+			finish("When " + names[0] + " is healthy")
 		} else {
 			next("To put "+names[0]+" back in service", l.undrain(first))
 		}
@@ -244,7 +250,7 @@ func (l List) word(items []machine.Shown) Statement {
 		case first.ALS != nil, first.RunState == "lost":
 			show("To see what it did", model.Typed("run "+first.Run))
 		default:
-			next("To finish it", l.finish(first))
+			finish("To finish it")
 		}
 
 	case first.Kind == machine.NeedsReboot:

@@ -15,6 +15,8 @@ import (
 // maxNamed is how many packages a command that alsbot offers names.
 const maxNamed = 20
 
+const undoName = "os undo"
+
 // suspects names suspect versions or patches, with their verb. Several versions are named only by their packages.
 func suspects(subjects []string) string {
 	if len(subjects) == 1 {
@@ -71,7 +73,7 @@ func FirstStep(w machine.Way) model.Typed {
 }
 
 func undoCommand(w machine.Way) model.Typed {
-	words := []string{"os undo", w.Run}
+	words := []string{undoName, w.Run}
 	if len(w.Packages) <= maxNamed {
 		words = append(words, w.Packages...)
 	}

@@ -217,5 +217,5 @@ func labels(statements []openitem.Statement) string {
 	for _, s := range statements {
 		all = append(all, s.Label)
 	}
-	return strings.Join(all, ", ")
+	return prose.JoinAll(prose.Unique(all))
 }

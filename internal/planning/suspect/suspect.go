@@ -163,7 +163,10 @@ func Before(w machine.Way, own model.Advice) model.Advice {
 	}
 	if w.CanUndo {
 		own.Offers = nil
-		return model.Offer("To put the old versions back, type %s.", openitem.FirstStep(w)).And(own.Specific())
+		if own = own.Specific(); !own.Empty() {
+			own.Text = "Otherwise, " + prose.Uncapitalized(own.Text)
+		}
+		return model.Offer("To put the old versions back, type %s.", openitem.FirstStep(w)).And(own)
 	}
 	if slices.Contains(own.Offers, string(openitem.FirstStep(w))) {
 		return own

@@ -197,6 +197,7 @@ func TestAnUndoBelievesOnlyDpkg(t *testing.T) {
 		good := m.do("os patch @staging", runs.Succeeded)
 		m.must(m.Web.Fault("apt@web1", "pretends"))
 		m.do("os undo "+good.ID, runs.Failed, "curl.*web1")
+		m.says(m.first(m.do("status @staging", runs.Succeeded)), "^run ")
 		m.has("web1", "2 1 1")
 	})
 }

@@ -188,7 +188,7 @@ func oldPreinstRefuses(s site) {
 
 	undo := s.undoByName(s.update(tool("proud", "2")), "proud")
 	text := s.ends(undo, runs.Failed)
-	s.warns(text, "apt failed on web1", "proud_1.deb")
+	s.warns(text, "apt failed on web1", "proud_1.deb.*pre-installation script")
 	if first := s.firstOffer(undo); strings.Contains(text, "Put proud") || first != "output "+undo {
 		s.t.Errorf("the result claims that proud is back, or doesn't offer apt's output first: %q", first)
 	}
