@@ -46,7 +46,7 @@ func (c *Crowd) workOf(h *Host, argv []string) work {
 	case "deploy":
 		return work{takes: InstallTime, end: func() (string, int) { h.Deploys++; return "", 0 }}
 	case "apt-read":
-		return prints(h.state() + packageList()[h.Patched] + "apt:end\n")
+		return prints(h.state() + holdingBack(packageList()[h.Patched], argv) + "apt:end\n")
 	case "apt-changelog":
 		return prints("apt:entry " + argv[1] + " 3.0.2-1~deb12u2 stable-security\napt:cve CVE-2026-1234\napt:reached\napt:end\n")
 	case "apt-install":
@@ -106,11 +106,34 @@ var packageList = sync.OnceValue(func() map[bool]string {
 			continue
 		}
 		fmt.Fprintf(&after, have, i, 2)
-		fmt.Fprintf(&before, "apt:update library%d 3.0.1-1~deb12u2 3.0.2-1~deb12u2 security\n", i)
-		fmt.Fprintf(&before, "apt:plan Inst library%d [3.0.1-1~deb12u2] (3.0.2-1~deb12u2 Debian-Security:12/stable-security [amd64])\n", i)
+		name := fmt.Sprint("library", i)
+		before.WriteString(updateLine(name) + "\n" + planLine(name))
 	}
 	return map[bool]string{false: before.String(), true: after.String()}
 })
+
+// holdingBack takes the versions that a read calls suspect out of the plan in a list of packages.
+func holdingBack(list string, argv []string) string {
+	for _, arg := range argv {
+		versions, isSuspect := strings.CutPrefix(arg, "--suspect=")
+		if !isSuspect {
+			continue
+		}
+		for version := range strings.FieldsSeq(versions) {
+			name, _, _ := strings.Cut(version, "=")
+			list = strings.Replace(list, updateLine(name)+"\n"+planLine(name), updateLine(name)+" suspect\n", 1)
+		}
+	}
+	return list
+}
+
+func updateLine(name string) string {
+	return "apt:update " + name + " 3.0.1-1~deb12u2 3.0.2-1~deb12u2 security"
+}
+
+func planLine(name string) string {
+	return "apt:plan Inst " + name + " [3.0.1-1~deb12u2] (3.0.2-1~deb12u2 Debian-Security:12/stable-security [amd64])\n"
+}
 
 func (c *Crowd) check(h *Host) work {
 	return work{end: func() (string, int) {

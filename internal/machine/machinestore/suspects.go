@@ -62,7 +62,8 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 		onVictim := item.OnVictim()
 		if item.Machine != "" {
 			_, isListed, unread := lookUp(tx, machine.Name{Cluster: cluster, Node: item.Victim})
-			if err = errors.Join(err, unread); !isListed { // The victim has left the config.
+			err = errors.Join(err, unread)
+			if !isListed { // The victim has left the config.
 				onVictim = nil
 			}
 		}

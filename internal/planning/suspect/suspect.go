@@ -121,14 +121,22 @@ func Note(p *model.Plan, c model.Cluster, all []Update) {
 	if found[0].IsAboutPackages() {
 		f.Text += ". This run installs " + prose.UpToThree(found[0].Subjects) + " anyway"
 	}
-	isUnseenPatch := func(u Update) bool { return !u.IsAboutPackages() && !model.IsSeen(c, FindingKey, u.Run) }
-	if i := slices.IndexFunc(found, isUnseenPatch); i >= 0 {
+	if i := slices.IndexFunc(found, func(u Update) bool { return !mayInstall(c, u) }); i >= 0 {
 		f.Level = model.Stop
 		f.Text = found[i].Clause() + ". Nothing was installed"
 		f.Fix = found[i].WayOn()
 		p.Findings = nil // The other findings may offer a way around the victim.
 	}
 	p.Findings = slices.Insert(p.Findings, 0, f)
+}
+
+// mayInstall reports whether a plan may have a suspect update. A version that is held back is in no plan, unless a node's apt has
+// ignored that.
+func mayInstall(c model.Cluster, u Update) bool {
+	if !u.IsAboutPackages() {
+		return model.IsSeen(c, FindingKey, u.Run)
+	}
+	return !slices.ContainsFunc(c.Suspects.Held, func(one model.Software) bool { return slices.Contains(u.Subjects, one.String()) })
 }
 
 func warning(key string, found []Update) model.Finding {
@@ -147,11 +155,14 @@ func OfferWayBack(p *model.Plan, c model.Cluster) {
 			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
 		}
 		w, found := openitem.List{Items: c.History.Open}.Where(isAbout).Way()
-		if found && f.Level == model.Stop && !w.Silent {
+		if !found || f.Level != model.Stop {
+			continue
+		}
+		if !w.Silent {
 			p.Findings[i].Fix = Before(w, f.Fix)
-			if len(w.Versions) > 0 {
-				p.Findings[i].Text += ". It has failed with " + prose.UpToThree(w.Versions)
-			}
+		}
+		if len(w.Versions) > 0 {
+			p.Findings[i].Text += ". It has failed with " + prose.UpToThree(w.Versions)
 		}
 	}
 }

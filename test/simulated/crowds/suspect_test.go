@@ -1,7 +1,6 @@
 package crowds
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,13 +32,20 @@ func (s site) breakWeb1() string {
 func isRepaired(h *crowd.Host)       { h.Sick = false }
 func gotTheUpdate(h crowd.Host) bool { return h.Installs > 0 }
 
-func TestAHostThatAnUpdateHasKilledStopsTheNextNight(t *testing.T) {
+// holdsBack checks that the next run of the schedule of @edge installs nothing, because web1 has failed with the updates.
+func (s site) holdsBack() {
+	s.t.Helper()
+	s.ends(s.nextScheduled(), runs.Succeeded, "library0", "are held back as suspect: web1 of @web failed")
+}
+
+func TestTheUpdateThatHasKilledAHostStaysOutUntilItIsAcknowledged(t *testing.T) {
 	onSite(t, hourly("web"), func(s site) {
 		first := s.breakWeb1()
 		s.Change("web1", isDown)
-		s.ends(s.nextScheduled(), runs.Failed, "library0", "web1 failed with them in run "+first, "acknowledge "+first)
+		s.ends(s.nextScheduled(), runs.Failed, "web1 is unreachable", "It has failed with library0", "os patch --skip web1")
+		s.ends(s.ask("os patch --skip web1"), runs.Succeeded, "web1 failed with them in run "+first)
 		s.only("updated", "web1", gotTheUpdate)
-		s.says(s.Say(scene.Ann, "acknowledge "+first).Text, "no longer keeps schedules from installing library0 3.0.2-1~deb12u2")
+		s.says(s.Say(scene.Ann, "acknowledge "+first).Text, "may now get library0 3.0.2-1~deb12u2")
 		s.Ended(s.nextScheduled(), runs.Succeeded)
 		s.only("updated", "web1 web2 web3 web4", gotTheUpdate)
 	})
@@ -51,30 +57,30 @@ func TestAHostThatFailsAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
 		s.untilDrained("web4")
 		s.Change("web1", func(h *crowd.Host) { h.Sick = true })
 		s.ends(id, runs.Failed, "web1 had passed its turn")
-		s.ends(s.nextScheduled(), runs.Failed, "library0", "web1 of @web failed")
+		s.holdsBack()
 		s.only("updated", "web1 web2 web3 web4", gotTheUpdate)
 	})
 }
 
-func TestASuspicionEndsOnlyWithTheVersionOnAHealthyVictim(t *testing.T) {
+func TestASuspicionEndsWithTheVersionOnAHealthyVictim(t *testing.T) {
 	with := hourly("edge")
 	onSite(t, with, func(s site) {
 		config := s.setup.config()
 		config.Store = "keep_runs: 1h"
 		s.Reload(config)
 		first := s.breakWeb1()
-		s.Change("web1", func(h *crowd.Host) { h.Sick, h.Patched = false, false })
 		s.Sleep(3 * time.Hour)
-		s.ends(s.ask("status"), runs.Succeeded, "are suspect")
-		s.says(s.Ended(s.nextScheduled(), runs.Failed).Trouble, "web1 of @web failed")
-		s.Ended(first, runs.Failed) // Retention has kept it, so that it can be acknowledged.
-		s.Change("web1", func(h *crowd.Host) { h.Patched = true })
+		s.ends(s.ask("status"), runs.Succeeded, "are held back as suspect")
+		s.holdsBack()
+		s.Ended(first, runs.Failed) // Retention has kept it, so that it can be undone.
+		s.Change("web1", isRepaired)
 		s.ask("status")
 		s.Ended(s.nextScheduled(), runs.Succeeded)
+		s.only("updated", "web1 lb1 lb2", gotTheUpdate)
 	})
 }
 
-func TestOnlyARequestThatHasShownTheWarningInstallsASuspect(t *testing.T) {
+func TestOnlyARequestThatNamesASuspectInstallsIt(t *testing.T) {
 	onSite(t, setup{hosts: hourly("").hosts}, func(s site) {
 		onEdge := func(command string) string {
 			id := s.Say(scene.Ann, command+" @edge").Run
@@ -84,10 +90,11 @@ func TestOnlyARequestThatHasShownTheWarningInstallsASuspect(t *testing.T) {
 		earlier := s.approve(onEdge("os patch --at 30m"))
 		first := s.breakWeb1()
 		s.Sleep(30 * time.Minute)
-		s.ends(earlier, runs.Failed, "are suspect", "acknowledge "+first)
-		knowing := onEdge("os patch")
-		s.says(s.Run(knowing).Plan.Warnings()[0].Text, "web1 of @web failed")
-		s.says(s.message(scene.Approve, knowing), "are suspect")
+		s.ends(earlier, runs.Succeeded, "are held back as suspect")
+		s.ends(onEdge("os patch"), runs.Succeeded, "are held back as suspect")
+		s.only("updated", "web1", gotTheUpdate)
+		knowing := onEdge("os patch library0")
+		s.says(s.message(scene.Approve, knowing), "web1 of @web failed", "anyway")
 		s.ends(s.approve(knowing), runs.Succeeded)
 		s.Change("web1", isRepaired)
 		s.ends(s.start("retry "+first), runs.Succeeded)
@@ -116,7 +123,7 @@ func TestARollStopsWhenItsUpdateFailsInAnotherCluster(t *testing.T) {
 		s.Change("web1", func(h *crowd.Host) { h.SickAfterBoot = true })
 		s.Change("lb1", func(h *crowd.Host) { h.InstallTakes = 5 * time.Minute })
 		s.nextScheduled()
-		s.See("The roll stopped before lb2.*are suspect.*Repair web1 of @web")
+		s.See("The roll stopped before lb2.*are held back as suspect: web1 of @web failed")
 		s.only("updated", "web1 lb1", gotTheUpdate)
 	})
 }
@@ -129,7 +136,7 @@ func TestACancelDoesNotHideTheVictim(t *testing.T) {
 		s.Sleep(5 * time.Minute)
 		s.Change("web1", isDown)
 		s.Say(scene.Ann, "cancel "+id)
-		s.ends(s.nextScheduled(), runs.Failed, "web1 of @web failed")
+		s.holdsBack()
 	})
 }
 
@@ -147,10 +154,8 @@ func TestTheSecondNightWithoutAnyRollSteps(t *testing.T) {
 		s.Stop()
 		s.Start()
 		s.Ended(s.nextScheduled(), runs.Failed)
-		held := s.See("web1 failed with them in run " + first + ".*Nothing was installed")
-		if slices.Contains(held.Buttons(), "Retry") || strings.Contains(held.Text(), "--skip") {
-			s.t.Errorf("the message offers to install the suspect update:\n%s", held.Text())
-		}
+		s.See("web1 is unreachable.*It has failed with library0")
+		s.ends(s.ask("os patch --skip web1"), runs.Succeeded, "web1 failed with them in run "+first)
 		s.only("updated", "web1", gotTheUpdate)
 		s.Change("web1", isUp)
 		s.Ended(s.nextScheduled(), runs.Succeeded)
