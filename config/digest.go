@@ -38,10 +38,10 @@ func (c *Config) Digest() (string, error) {
 		if limits.MaxAge == usualFixAge {
 			limits.MaxAge = 0
 		}
-		switch limits.UndoWithin {
-		case usualUndoWithin:
+		switch within := limits.UndoWithin; {
+		case within == usualUndoWithin:
 			limits.UndoWithin = 0
-		case 0:
+		case within == 0:
 			limits.UndoWithin = -1
 		}
 		if limits.Changelogs != nil && *limits.Changelogs {

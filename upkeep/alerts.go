@@ -175,7 +175,6 @@ func (a *alerter) noteRoles(check rolesCheck) error {
 	case news:
 		return a.alertRoles(check)
 	case a.RolesDown && check.down != nil && len(found)+len(a.Told) == 0:
-		a.RolesDown = false
 		return a.tellRecovery(check)
 	}
 	return nil
@@ -221,7 +220,12 @@ func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
 // tellRecovery ends an alert about roles. While an open item keeps a machine unwell, the message says so and isn't green.
 func (a *alerter) tellRecovery(check rolesCheck) error {
 	items := openitem.List{Cluster: a.cluster.Name, Hosts: check.hosts, Items: check.verdict.Data.OpenItems}
+	isAtWork := slices.ContainsFunc(items.Items, func(item machine.Shown) bool { return item.AtWork })
 	items = items.Where(machine.Shown.IsUnwell)
+	if isAtWork && items.HasProblem() { // That run may be the repair, so the next check tells.
+		return nil
+	}
+	a.RolesDown = false
 	if !items.HasProblem() {
 		return a.tell(config.OnRolesDown, solvedIcon, recovered(a.cluster, check))
 	}

@@ -29,9 +29,9 @@ func TestABadUpdateIsUndone(t *testing.T) {
 
 	f.press("Undo on web1")
 	f.become(scene.Bob, inApprove)
-	f.message("Undo the update", "Reject", "Approve with a comment")
-	f.has(f.fitsOneScreen("Undo the update", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
-	f.approve("Undo the update")
+	f.message("Undo 3 updates", "Reject", "Approve with a comment")
+	f.has(f.fitsOneScreen("Undo 3 updates", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
+	f.approve("Undo 3 updates")
 	f.become(scene.Ann, inWeb)
 	f.has(f.newestWith("web1 is back in service", "bad update, undone"), "back on web1")
 

@@ -325,6 +325,9 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Problem = l.Hosts
 		next("To install the updates", onCluster("os", "patch"))
 	}
+	if other := l.workingOn(first); other != "" {
+		show("To follow the run that is at work there", model.Typed("run "+other))
+	}
 	if w, found := (List{Items: items}).Way(); found {
 		s.Do = FirstStep(w)
 		s.Advice = WayBack(w)
@@ -342,6 +345,17 @@ func (l List) undrain(item machine.Shown) model.Typed {
 		return model.Cluster{Name: item.DrainedAs.Cluster}.Command("undrain", item.DrainedAs.Node)
 	}
 	return model.Typed("retry " + item.Run)
+}
+
+// workingOn returns another run that is at work on the node which an item keeps out of service, or "". It may be the repair.
+func (l List) workingOn(item machine.Shown) (run string) {
+	if item.AtWork || item.Node == "" || !item.OutOfService() {
+		return ""
+	}
+	if i := slices.IndexFunc(l.Items, func(other machine.Shown) bool { return other.AtWork && other.Node == item.Node }); i >= 0 {
+		return l.Items[i].Run
+	}
+	return ""
 }
 
 // finish returns the command that completes the turn of an item's run.

@@ -28,9 +28,9 @@ func suspects(subjects []string) string {
 // HeldBack says that other runs leave out the versions which a result has just named.
 func HeldBack(versions []string) string {
 	if len(versions) == 1 {
-		return "Other runs hold this update back"
+		return "This update is now held back"
 	}
-	return "Other runs hold these updates back"
+	return "These updates are now held back"
 }
 
 // SuspectClause says that the versions or patches of an item are suspect, and why. passed is Blame.Passed.
@@ -53,10 +53,11 @@ func SuspectClause(item machine.Item, passed bool, victims string) string {
 func HowToRelease(cluster string, versions []string) model.Advice {
 	names := prose.Unique(machine.PackagesOf(versions))
 	install := model.Cluster{Name: cluster}.Command("os patch", names[0])
+	advice := model.Advise("If you know that %s is safe, type %s to release it.", names[0], install)
 	if len(names) > 1 { // Usually only one of them is bad, so no command names them all.
-		return model.Advise("To release one that you know to be safe, name it, as in %s.", install)
+		advice = advice.And(model.Advise("The same works for the others."))
 	}
-	return model.Advise("If you know that the update is safe, type %s to release it.", install)
+	return advice
 }
 
 // FirstStep returns the command that a victim needs first.
@@ -106,7 +107,7 @@ func WayBack(w machine.Way) model.Advice {
 		advice = advice.And(model.Offer(readLog, logCommand(w)))
 	}
 	if w.FailedUndo == "" {
-		advice = advice.And(model.Advise("If you repair %s instead, type %s to release the update.", prose.UpToThree(w.Nodes),
+		advice = advice.And(model.Advise("If you repair %s instead, type %s to release the update and go on.", prose.UpToThree(w.Nodes),
 			model.Typed("retry "+w.Run)))
 	}
 	return advice

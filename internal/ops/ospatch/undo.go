@@ -50,7 +50,7 @@ var Undo = model.Operation{
 		"Kernels, boot loaders and new versions of most database servers stay as they are. " +
 		"So does a package whose maintainer scripts differ, unless you name it or it has failed. " +
 		"Debian doesn't support downgrades: data that the new version has converted stays converted.\n" +
-		"If nothing was kept, as on ALS, the answer has the apt command that would install the old versions.",
+		"If nothing was kept, the answer has the apt command that would install the old versions.",
 	Proof:   "dpkg lists the old versions as installed, and each host is healthy and has its services, ports and mounts back.",
 	Example: "os undo k3v9t2 @prod",
 	Asks:    "Undo {what} on {target}",

@@ -215,3 +215,26 @@ func TestTheSecondUndoTakesWhatABrokenHostHasGotSince(t *testing.T) {
 		m.has("web1", "1 1 1")
 	})
 }
+
+func TestNothingAdvisesARetryWhileTheUndoRuns(t *testing.T) {
+	sweep.Slow(t)
+	play(t, pool, func(m team) {
+		m.publish("2", "nginx")
+		undo := m.request(m.first(m.do("os patch", runs.Failed)))
+		m.Press(scene.Bob, "Approve", undo.ID)
+		seen := false
+		for ; !m.Run(undo.ID).State.Final(); m.Sleep(time.Second) {
+			known, err := m.Engine().Watched(m.t.Context(), "web")
+			m.must(err)
+			for _, item := range known.Items {
+				seen = seen || item.AtWork
+				if strings.HasPrefix(item.Next, "retry") {
+					t.Fatalf("the item %s advises %q", item.Kind, item.Next)
+				}
+			}
+		}
+		if !seen {
+			t.Error("the undo was never seen at work")
+		}
+	})
+}

@@ -98,7 +98,7 @@ func breakAndUndoTheShop(s site) {
 	s.Publish(hostbed.Security, shop("2", "echo no such table; exit 1"), tool("innocent", "2"))
 	s.Withdraw("shop", "1")
 
-	id := s.fails("os patch", "shop didn't come back on web1", "web1 got shop 1 → 2, innocent 1 → 2", "no such table")
+	id := s.fails("os patch", "shop didn't come back on web1", "web1 got shop 1 → 2 and innocent", "no such table")
 	s.says(s.ends(s.request(s.firstOffer(id), "shop 2 → 1"), runs.Succeeded), "Put shop 1 back on web1")
 	s.onEach("systemctl is-active shop")
 	s.have("shop", "1", "1")
