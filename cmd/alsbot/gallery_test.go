@@ -300,7 +300,7 @@ var varying = [][2]string{
 	{`took (under )?[\d.]+ ?\w+( \d+ ?s)?`, "took …"},
 	{`[\d.]+ [KM]iB( \([\d,]+ bytes\))?`, "SIZE"},
 	{`, \d+ B\b`, ", SIZE"},
-	{`backups restore \w{10}`, "backups restore ID"},
+	{`(backups restore|os undo) \w{10}`, "$1 ID"},
 	{`\b[0-9a-f]{64}\b`, "SUM"},
 	{`(under a minute|\d+ (min|s)) old`, "… old"},
 }
