@@ -38,11 +38,11 @@ func (c *Config) Digest() (string, error) {
 		if limits.MaxAge == usualFixAge {
 			limits.MaxAge = 0
 		}
-		switch within := limits.UndoWithin; {
-		case within == usualUndoWithin:
+		if limits.UndoWithin == 0 {
+			limits.UndoWithin = -1 // in the digest, zero stands for the usual value
+		}
+		if limits.UndoWithin == usualUndoWithin {
 			limits.UndoWithin = 0
-		case within == 0:
-			limits.UndoWithin = -1
 		}
 		if limits.Changelogs != nil && *limits.Changelogs {
 			limits.Changelogs = nil
