@@ -3,6 +3,7 @@ package report
 import (
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -22,5 +23,6 @@ func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, 
 	if !cfg.HasSlack() {
 		words = "It started without approval, so the daily report lists it until you type %s."
 	}
-	return next.Ended().And(model.Advise(words, model.Typed("acknowledge "+r.ID))), nil
+	releases, err := runview.WhatAcknowledgingReleases(tx, r)
+	return next.Ended().And(model.Advise(words, model.Typed("acknowledge "+r.ID))).And(releases), err
 }

@@ -242,6 +242,5 @@ func (r *Run) hasSuspects(tx store.Tx) (bool, error) {
 	if !als.InstallsSoftware(r.Request) || r.State == Succeeded {
 		return false, nil
 	}
-	all, err := machinestore.Suspects(tx)
-	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(all))...), func(item machine.ClusterItem) bool { return item.Run == r.ID }), err
+	return machinestore.HasSuspects(tx, r.ID)
 }

@@ -32,6 +32,17 @@ func SuspectsOf(tx store.Tx, cluster string) ([]machine.ClusterItem, error) {
 	return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }), err
 }
 
+// HasSuspects reports whether updates are still suspect because of a run.
+func HasSuspects(tx store.Tx, run string) (bool, error) {
+	all, err := Suspects(tx)
+	for _, items := range all {
+		if slices.ContainsFunc(items, func(item machine.ClusterItem) bool { return item.Run == run }) {
+			return true, err
+		}
+	}
+	return false, err
+}
+
 // ReviseSuspects changes the items about suspect updates, and closes those that have no version left. revise must replace a slice
 // and not edit it.
 func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.ClusterItem)) error {

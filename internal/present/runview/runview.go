@@ -10,12 +10,14 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
+	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/suspect"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
 // Concern is the icon of something that needs attention, and is no failure.
@@ -160,6 +162,16 @@ func Warning(r runs.Run) string {
 		}
 	}
 	return ""
+}
+
+// WhatAcknowledgingReleases returns the sentence that belongs beside an offer to acknowledge a run. It is empty unless that
+// releases suspect updates, which the first acknowledgement of a lost run doesn't.
+func WhatAcknowledgingReleases(tx store.Tx, r runs.Run) (model.Advice, error) {
+	hasSuspects, err := machinestore.HasSuspects(tx, r.ID)
+	if !hasSuspects || (r.State == runs.Lost && r.Settled == nil) {
+		return model.Advice{}, err
+	}
+	return model.Advise("Acknowledging it also releases its suspect updates for all other machines."), err
 }
 
 // Line begins a text for programs: "State: COMMAND, run ID". It has the state's name, and not its label.

@@ -84,8 +84,8 @@ func resultLine(r runs.Run, a *runs.Approval) string {
 }
 
 // describeRun shows a whole run: who asked, who decided, its steps and its end,
-// and then its whole plan. waits says what a queued run waits for.
-func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
+// and then its whole plan. waits says what a queued run waits for, and releases what acknowledging the run releases.
+func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string) string {
 	d := &record{}
 	d.add("run", r.ID)
 	d.add("command", r.Text)
@@ -137,6 +137,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
 	d.add("outcome", signed("acknowledged", r.Settled))
 	if r.Unfinished() {
 		d.add("named", "by the daily report and monitoring; to end that, type `acknowledge "+r.ID+"`")
+		d.add("warning", releases)
 	}
 	if r.Next.Empty() && !r.State.Final() && r.Cancel == nil && r.Remark == "" {
 		r.Next.Text = "to cancel it, type `cancel " + r.ID + "`"

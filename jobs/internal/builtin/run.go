@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/reply"
@@ -98,7 +99,14 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 			return err
 		})
 	}
-	ans.Pre = describeRun(r, a, waits, others.Elsewhere)
+	var releases model.Advice
+	if err == nil && r.Unfinished() {
+		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+			releases, err = runview.WhatAcknowledgingReleases(tx, r)
+			return err
+		})
+	}
+	ans.Pre = describeRun(r, a, waits, others.Elsewhere, releases.Text)
 	return ans, err
 }
 

@@ -53,6 +53,7 @@ func TestAcknowledgingReleasesOnlyWhatIsNotKnownToBeBad(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			play(t, twoClusters, func(m team) {
 				bad := m.breakStaging()
+				m.says(m.Say(scene.Ann, "run "+bad.ID).Text, "Acknowledging it also releases its suspect updates")
 				one.before(m)
 				m.says(m.Say(scene.Ann, "acknowledge "+bad.ID).Text, one.answer)
 				m.do("os patch @production", runs.Succeeded)
