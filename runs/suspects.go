@@ -60,7 +60,7 @@ func blameVictims(tx store.Tx, r *Run) error {
 	}
 	earlier, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	var items []machine.ClusterItem
-	var spared []string
+	var spared, others []string
 	traces, read := r.traces(), r.readNodes()
 	blamed := map[string]bool{}
 	for _, victim := range slices.Sorted(maps.Keys(got)) {
@@ -71,6 +71,9 @@ func blameVictims(tx store.Tx, r *Run) error {
 			if len(items) < model.FewHosts || !blamed[one.String()] {
 				item.Subjects = append(item.Subjects, one.String())
 			}
+		}
+		if len(item.Subjects) == 0 && len(got[victim]) > 0 {
+			others = append(others, victim)
 		}
 		if blame := read[victim].Blame; blame != nil {
 			item.Blame = *blame
@@ -86,6 +89,9 @@ func blameVictims(tx store.Tx, r *Run) error {
 		if len(item.Subjects) > 0 {
 			items = append(items, item)
 		}
+	}
+	if len(items) > 0 && items[0].IsAboutPackages() {
+		items[0].Blame.Others = others
 	}
 	noteLater := func(cluster string, old *machine.ClusterItem) {
 		if cluster == r.Request.Cluster && slices.Contains(spared, old.Victim) && old.IsAboutPackages() {

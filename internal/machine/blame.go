@@ -16,6 +16,8 @@ type Blame struct {
 	Loaded []string `json:"loaded,omitempty"`
 	// Kept has the packages whose old versions are kept on the victim.
 	Kept []string `json:"kept,omitempty"`
+	// Others has the victims of the same run and versions that have no item, because there were so many.
+	Others []string `json:"others,omitempty"`
 	// Installed is true once the victim is known to have got the versions.
 	Installed bool `json:"installed,omitempty"`
 	// Passed is true if the host hasn't failed, and the versions are suspect only because somebody has undone them.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"alsbot/internal/text/prose"
 )
 
 // homeCommands has the command of each button about a cluster or a schedule.
@@ -51,7 +53,7 @@ var undoOnHosts = regexp.MustCompile(`^os undo .* --node (\S+)`)
 // Label returns a short button label for a command, or the command itself if it has none.
 func Label(command string) string {
 	if m := undoOnHosts.FindStringSubmatch(command); m != nil {
-		return "Undo on " + strings.ReplaceAll(m[1], ",", ", ")
+		return "Undo on " + prose.NameOrCount(strings.Split(m[1], ","), "host")
 	}
 	for _, short := range labels {
 		if about, ok := strings.CutPrefix(command, short.command); ok {

@@ -127,6 +127,16 @@ func Ways(tx store.Tx, cluster string) (map[string]machine.Way, error) {
 			all = append(all, w)
 		}
 	}
+	for _, item := range items {
+		i := slices.IndexFunc(all, func(w machine.Way) bool { return w.Run == item.Run && w.CanUndo })
+		for _, other := range item.Blame.Others {
+			s, unread := Get(tx, machine.Name{Cluster: cluster, Node: other})
+			err = errors.Join(err, unread)
+			if i >= 0 && s.Left.IsOut() && byVictim[other] == nil {
+				all[i].Nodes = append(all[i].Nodes, other)
+			}
+		}
+	}
 	ways := map[string]machine.Way{}
 	for _, w := range all {
 		for _, node := range w.Nodes {

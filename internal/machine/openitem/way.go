@@ -12,8 +12,11 @@ import (
 
 // This file words suspect updates, and the way back from one.
 
-// maxNamed is how many packages a command that alsbot offers names.
-const maxNamed = 20
+// An undo that alsbot offers is for all packages or all hosts of its run, if their list would be longer than this.
+const (
+	maxPackages  = 20
+	maxHostBytes = 1000
+)
 
 const undoName = "os undo"
 
@@ -75,10 +78,13 @@ func FirstStep(w machine.Way) model.Typed {
 
 func undoCommand(w machine.Way) model.Typed {
 	words := []string{undoName, w.Run}
-	if len(w.Packages) <= maxNamed {
+	if len(w.Packages) <= maxPackages {
 		words = append(words, w.Packages...)
 	}
-	return model.Cluster{Name: w.Cluster}.Command(append(words, "--"+model.FlagNode, strings.Join(w.Nodes, ","))...)
+	if hosts := strings.Join(w.Nodes, ","); len(hosts) <= maxHostBytes {
+		words = append(words, "--"+model.FlagNode, hosts)
+	}
+	return model.Cluster{Name: w.Cluster}.Command(words...)
 }
 
 func logCommand(w machine.Way) model.Typed {

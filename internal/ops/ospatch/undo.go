@@ -206,7 +206,7 @@ func noteOtherHosts(p *model.Plan, r model.Request, c model.Cluster, choice roll
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keyOtherHosts, Volatile: true,
 			Text: "The run has also brought " + prose.UpToThree(prose.Unique(versions)) + " to " + prose.NameOrCount(hosts, "host") +
 				", which this undo leaves alone",
-			Fix: model.Advise("%s is for all hosts.", c.Command(append([]string{undoName}, r.Args...)...))})
+			Fix: model.Advise("To undo it on all hosts, type %s.", c.Command(append([]string{undoName}, r.Args...)...))})
 	}
 }
 

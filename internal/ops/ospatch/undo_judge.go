@@ -141,8 +141,11 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 		v.AddRemark(prose.NameOrCount(names, "host")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, after))
 	}
 	for _, f := range p.Findings {
-		if strings.HasPrefix(f.Key, FindingStays) || f.Key == keyOtherHosts {
+		switch {
+		case strings.HasPrefix(f.Key, FindingStays):
 			v.AddRemark(f.Text, model.Advice{})
+		case f.Key == keyOtherHosts:
+			v.AddRemark(f.Text, f.Fix)
 		}
 	}
 }
