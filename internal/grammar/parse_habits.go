@@ -19,7 +19,7 @@ type habit struct {
 
 const toInstall = "To install the security updates, type %s. For all updates, add --all."
 
-const noRemoval = "alsbot removes no package. Do that on the host. To see the installed versions, type %s."
+const noRemoval = "No command removes a package that you name. Do that on the host. To see the installed versions, type %s."
 
 var habits = []habit{
 	{"os remove, apt remove, apt purge, apt-get remove, apt-get purge", "os status", noRemoval},
