@@ -19,10 +19,10 @@ func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, 
 	if r.Verdict != nil {
 		next = next.Or(r.Verdict.Next)
 	}
-	words := "It started without approval, so another approver has to read it and type %s."
-	if !cfg.HasSlack() {
-		words = "It started without approval, so the daily report lists it until you type %s."
+	review := model.Typed("acknowledge " + r.ID)
+	if cfg.HasSlack() { // An approver's review releases nothing.
+		return next.Ended().And(model.Advise("It started without approval, so another approver has to read it and type %s.", review)), nil
 	}
 	releases, err := runview.WhatAcknowledgingReleases(tx, r)
-	return next.Ended().And(model.Advise(words, model.Typed("acknowledge "+r.ID))).And(releases), err
+	return next.Ended().And(model.Advise("It started without approval, so the daily report lists it until you type %s.", review)).And(releases), err
 }

@@ -171,7 +171,8 @@ func WhatAcknowledgingReleases(tx store.Tx, r runs.Run) (model.Advice, error) {
 	if !hasSuspects || (r.State == runs.Lost && r.Settled == nil) {
 		return model.Advice{}, err
 	}
-	return model.Advise("Acknowledging it also releases its suspect updates for all other machines."), err
+	return model.Advise("Acknowledging it also releases its suspect updates for all other machines, " +
+		"unless they were undone, downgraded or excluded."), err
 }
 
 // Line begins a text for programs: "State: COMMAND, run ID". It has the state's name, and not its label.
