@@ -7,7 +7,7 @@ import (
 
 	"alsbot/bot/internal/slackapi"
 	"alsbot/config"
-	"alsbot/internal/text/mask"
+	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 )
 

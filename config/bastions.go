@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 // Bastion is a host through which alsbot reaches a cluster's nodes, or the next bastion.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"alsbot/config/internal/window"
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 func (c Cluster) check(r *report, p string) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"alsbot/config/internal/source"
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 // This file turns hosts as people write them into hosts with a name, an address and a port. Nothing after Load knows the short forms.

@@ -7,7 +7,7 @@ import (
 	"net"
 	"strings"
 
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 // keyEnd ends each file name in Target.viaKeys. No file name contains it.

@@ -9,9 +9,9 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/mask"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/records/pings"
-	"alsbot/internal/text/mask"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"

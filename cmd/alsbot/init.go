@@ -14,7 +14,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/setup/firstconfig"
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
 )
 

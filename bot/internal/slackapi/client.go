@@ -15,7 +15,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/config"
-	"alsbot/internal/text/mask"
+	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 )
 

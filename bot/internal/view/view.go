@@ -8,7 +8,7 @@ package view
 
 import (
 	"alsbot/bot/internal/action"
-	"alsbot/internal/text/mask"
+	"alsbot/internal/present/mask"
 	"alsbot/jobs/reply"
 )
 

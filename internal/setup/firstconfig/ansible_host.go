@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/shlex"
 
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 // This file turns what Ansible knows about a host into the arguments that Ansible gives ssh.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/shlex"
 
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 // This file divides command lines of ssh into options. What an option means is left to `ssh -G`.

@@ -15,7 +15,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/fanout"
 	"alsbot/internal/machine"
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"alsbot/executor"
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 // This file follows ssh's settings for a host through its bastions.

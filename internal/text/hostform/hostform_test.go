@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/setup/hostform"
+	"alsbot/internal/text/hostform"
 )
 
 func TestHostsAreReadAsPeopleWriteThem(t *testing.T) {

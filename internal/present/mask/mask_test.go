@@ -12,7 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
-	"alsbot/internal/text/mask"
+	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 )
 
