@@ -17,7 +17,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/sim/faraway"
 	"alsbot/store"

@@ -12,7 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/readings"
 	"alsbot/runs"
 	"alsbot/store"

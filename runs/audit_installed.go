@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"alsbot/internal/apt/changelog"
-	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"

@@ -11,10 +11,10 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

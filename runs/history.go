@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/alsroles/leftroles"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

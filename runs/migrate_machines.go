@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/pieces"
 	"alsbot/internal/records/readings"
 	"alsbot/store"

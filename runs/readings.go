@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/readings"
 	"alsbot/store"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/store"
 )

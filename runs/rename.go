@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/readings"
 	"alsbot/internal/records/running"
 	"alsbot/runs/internal/auditlog"

@@ -11,8 +11,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"alsbot/config"
-	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/model"
+	"alsbot/internal/records/leftroles"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"slices"
 
-	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/alsroles/oldcode"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
+	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

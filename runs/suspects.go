@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/alsroles/leftroles"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/suspect"
+	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )

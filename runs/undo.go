@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )

@@ -10,8 +10,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/store"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/apt/changelogstore"
+	"alsbot/internal/records/changelogstore"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"

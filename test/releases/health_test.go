@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/sweep"

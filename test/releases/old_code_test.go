@@ -9,8 +9,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/sim/sweep"
 	"alsbot/store"

@@ -8,8 +8,8 @@ import (
 	"alsbot/config"
 	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

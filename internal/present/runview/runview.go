@@ -10,10 +10,10 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/grammar"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/suspect"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"

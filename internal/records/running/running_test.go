@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/running"
 	"alsbot/store"
 )

@@ -10,8 +10,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
 	"alsbot/report"

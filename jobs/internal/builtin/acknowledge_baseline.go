@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/machine/openitem"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"

@@ -11,10 +11,10 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/apt/changelog"
-	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/changelogstore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/reach"
 	"alsbot/store"
 )

@@ -13,7 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"alsbot/internal/alsroles/leftroles"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/store"
 )

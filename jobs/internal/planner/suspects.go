@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/suspect"
+	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/access"
 	"alsbot/runs"
 	"alsbot/store"

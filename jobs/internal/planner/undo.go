@@ -8,9 +8,9 @@ import (
 
 	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/reach"

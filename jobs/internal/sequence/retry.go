@@ -9,8 +9,8 @@ import (
 
 	"alsbot/internal/gate"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"

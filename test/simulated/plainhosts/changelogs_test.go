@@ -11,7 +11,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/apt/changelog"
-	"alsbot/internal/apt/changelogstore"
+	"alsbot/internal/records/changelogstore"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/sweep"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 

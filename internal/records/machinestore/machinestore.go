@@ -11,8 +11,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/apt/changelog"
-	"alsbot/internal/apt/changelogstore"
 	"alsbot/internal/machine"
+	"alsbot/internal/records/changelogstore"
 	"alsbot/store"
 )
 

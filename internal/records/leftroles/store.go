@@ -10,8 +10,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/machinestore"
 	"alsbot/internal/model"
+	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 
