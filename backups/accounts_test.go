@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/model/source"
+	"alsbot/internal/machine/source"
 )
 
 func TestTheRolesOfADroppedDatabaseStayWithItsLastDump(t *testing.T) {

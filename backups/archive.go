@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/model/source"
+	"alsbot/internal/machine/source"
 )
 
 // Archive describes the archive that an export made, and what alsbot knows of

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/records/changelogstore"

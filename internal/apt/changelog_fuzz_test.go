@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 )
 

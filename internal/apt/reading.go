@@ -9,7 +9,7 @@ import (
 	"time"
 	"unique"
 
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/text/printed"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 )
 
 // UpdateReading is what apt has said last about a machine's updates.

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/model/source"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/text/prose"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model/turn"
 )
 

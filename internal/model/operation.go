@@ -7,7 +7,7 @@ package model
 
 import (
 	"alsbot/als/state"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 )
 
 // Effect says how much an operation disturbs a cluster. Policy, approval and

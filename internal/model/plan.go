@@ -11,8 +11,8 @@ import (
 
 	"alsbot/als/state"
 	"alsbot/backups"
-	"alsbot/internal/apt/changelog"
-	"alsbot/internal/model/source"
+	"alsbot/internal/machine/changelog"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model/turn"
 )
 

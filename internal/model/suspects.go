@@ -3,8 +3,8 @@ package model
 import (
 	"time"
 
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 )
 
 // Suspects has the package versions with which a machine has failed, as they concern one request.

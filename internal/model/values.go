@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/als/kato"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/span"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"

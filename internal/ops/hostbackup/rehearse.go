@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 )

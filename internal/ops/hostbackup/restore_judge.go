@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"

@@ -7,8 +7,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 )
 
 // test/system/databases runs these plans on real servers.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 )

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/roll"
 )

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"

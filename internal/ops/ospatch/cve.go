@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/apt/evidence"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )

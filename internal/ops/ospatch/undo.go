@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )

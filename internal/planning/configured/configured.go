@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"alsbot/config"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/procedure"
 )
 

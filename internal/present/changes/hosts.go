@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )

@@ -6,8 +6,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/config"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"

@@ -8,7 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/text/statewords"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/store"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/store"
 )

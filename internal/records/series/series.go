@@ -9,8 +9,8 @@ import (
 
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/model/source"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/configured"
 	"alsbot/store"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/records/machinestore"

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"alsbot/internal/apt/changelog"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/records/machinestore"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 )
 
 // Change is what the list of changes needs to know of a run after retention has removed its record. The entry of a run's start has

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"alsbot/executor"
-	"alsbot/internal/apt/changelog"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/runs"
 	"alsbot/sim/bubble"

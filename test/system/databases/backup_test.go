@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/internal/model/source"
+	"alsbot/internal/machine/source"
 	"alsbot/runs"
 	"alsbot/test/system/hostbed"
 )
