@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/text/prose"

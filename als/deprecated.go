@@ -6,7 +6,6 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/apt"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
@@ -16,6 +15,7 @@ import (
 	"alsbot/internal/ops/restore"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"

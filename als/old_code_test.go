@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
+	"alsbot/internal/planning/oldcode"
 )
 
 // kato installed on one node and was ended before any restart. The next installation restarts only

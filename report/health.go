@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/text/prose"
 )
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"alsbot/config"
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"

@@ -8,11 +8,11 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/suspect"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"

@@ -11,8 +11,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/report"

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 )
 

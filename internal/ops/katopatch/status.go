@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"

@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/text/prose"
 )
 

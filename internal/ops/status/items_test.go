@@ -7,8 +7,8 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
 )
 

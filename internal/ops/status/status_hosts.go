@@ -8,9 +8,9 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/failure"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"

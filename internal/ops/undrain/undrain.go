@@ -3,8 +3,8 @@ package undrain
 
 import (
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/roll"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 )
 

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 )
 

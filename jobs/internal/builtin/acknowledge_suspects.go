@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/openitem"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/restore"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/alsroles/oldcode"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
