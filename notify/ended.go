@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/gate/pings"
 	"alsbot/internal/model"
 	"alsbot/internal/present/mask"
 	"alsbot/internal/present/runview"
-	"alsbot/internal/records/pings"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"

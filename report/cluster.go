@@ -10,7 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/records/series"
+	"alsbot/internal/present/series"
 	"alsbot/runs"
 	"alsbot/store"
 )

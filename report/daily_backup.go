@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/records/series"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )

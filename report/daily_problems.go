@@ -9,7 +9,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/records/series"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 )
 

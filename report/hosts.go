@@ -8,7 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
-	"alsbot/internal/records/series"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/backups"
-	"alsbot/internal/records/series"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"alsbot/config"
-	"alsbot/internal/records/followup"
+	"alsbot/internal/gate/followup"
 	"alsbot/runs"
 	"alsbot/store"
 )

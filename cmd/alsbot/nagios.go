@@ -18,7 +18,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/monitor"
-	"alsbot/internal/records/series"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/report"
 )

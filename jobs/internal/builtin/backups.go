@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"alsbot/backups"
+	"alsbot/internal/gate/followup"
 	"alsbot/internal/model"
-	"alsbot/internal/records/followup"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"

@@ -7,7 +7,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/internal/records/pings"
+	"alsbot/internal/gate/pings"
 	"alsbot/internal/text/statewords"
 	"alsbot/internal/timetable"
 	"alsbot/runs"
