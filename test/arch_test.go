@@ -5,27 +5,72 @@ import (
 	"io"
 	"os/exec"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
 const (
-	module      = "alsbot/"
-	importTable = "test/imports.txt"
+	module    = "alsbot/"
+	floorList = "test/imports.txt"
 )
 
-// allowedImports reads the import table: for each package, the packages that it may import.
-func allowedImports(t *testing.T) map[string][]string {
+// house is a folder whose subfolders stand on floors. Each floor lists its folders, and the top floor comes first.
+type house struct {
+	folder string
+	floors [][]string
+}
+
+// houses reads the list of floors. The first house is the module.
+func houses(t *testing.T) []house {
 	t.Helper()
-	table := map[string][]string{}
-	for line := range strings.Lines(read(t, importTable)) {
+	all := []house{{folder: "."}}
+	for line := range strings.Lines(read(t, floorList)) {
 		line, _, _ = strings.Cut(line, "#")
-		if pkg, imports, ok := strings.Cut(line, ":"); ok {
-			table[pkg] = append(table[pkg], strings.Fields(imports)...)
+		switch folders := strings.Fields(line); {
+		case len(folders) == 0:
+		case strings.HasPrefix(line, "["):
+			all = append(all, house{folder: strings.Trim(folders[0], "[]")})
+		default:
+			last := &all[len(all)-1]
+			last.floors = append(last.floors, folders)
 		}
 	}
-	return table
+	return all
+}
+
+func (h house) has(pkg string) bool { return h.folder == "." || matches(pkg, h.folder+"/...") }
+
+// find returns the innermost listed folder that has a package, and its floor, counted from the top. The folder is "" if there is none.
+func (h house) find(pkg string) (folder string, floor int) {
+	for i, folders := range h.floors {
+		for _, name := range folders {
+			full := path.Join(h.folder, name)
+			hasIt := pkg == full || name != "." && matches(pkg, full+"/...")
+			if hasIt && len(full) > len(folder) {
+				folder, floor = full, i
+			}
+		}
+	}
+	return folder, floor
+}
+
+// objections returns what is wrong with the place of a package in a house, and with its imports.
+func (h house) objections(pkg string, imports []string) (wrong []string) {
+	if !h.has(pkg) {
+		return nil
+	}
+	own, ownFloor := h.find(pkg)
+	if own == "" {
+		return []string{pkg + " is in a new folder: give it a floor in " + floorList}
+	}
+	for _, imported := range imports {
+		if folder, floor := h.find(imported); h.has(imported) && folder != own && floor <= ownFloor {
+			wrong = append(wrong, pkg+" imports "+imported+", which isn't on a lower floor of "+floorList)
+		}
+	}
+	return wrong
 }
 
 // matches reports whether one of the patterns covers a package. The pattern "x/..." covers x and every package below it.
@@ -76,23 +121,46 @@ func list(t *testing.T, args ...string) []listed {
 }
 
 func TestImportsRunDownwards(t *testing.T) {
-	table := allowedImports(t)
-	for _, p := range list(t, "./...") {
-		var allowed []string
-		known := false
-		for pattern, imports := range table {
-			if matches(p.name(), pattern) {
-				allowed, known = append(allowed, imports...), true
+	packages := list(t, "-tags", "full", "./...")
+	for _, h := range houses(t) {
+		for _, p := range packages {
+			for _, wrong := range h.objections(p.name(), p.ownImports()) {
+				t.Error(wrong)
 			}
 		}
-		if !known {
-			t.Errorf("%s is a new package: give it a line in %s", p.name(), importTable)
+	}
+}
+
+func TestTheFloorsRefuseWhatCouldCloseACircle(t *testing.T) {
+	for _, c := range []struct{ why, pkg, imported string }{
+		{"upwards", "internal/text/prose", "config"},
+		{"sideways", "internal/gate/pings", "internal/present/series"},
+		{"to the folder around it", "als/kato", "als"},
+		{"a higher room", "jobs/internal/queue", "jobs/internal/planner"},
+		{"another family", "internal/ops/logs", "internal/ops/status"},
+		{"a folder without a floor", "internal/util", "internal/text/prose"},
+	} {
+		objects := func(h house) bool { return len(h.objections(c.pkg, []string{c.imported})) > 0 }
+		if !slices.ContainsFunc(houses(t), objects) {
+			t.Errorf("%s: %s may import %s", c.why, c.pkg, c.imported)
 		}
-		for _, imported := range p.ownImports() {
-			if !matches(imported, allowed...) {
-				t.Errorf("%s imports %s, which %s does not allow", p.name(), imported, importTable)
-			}
-		}
+	}
+}
+
+func TestTheArchitectureDrawsTheFloors(t *testing.T) {
+	var drawn, listed []string
+	for _, row := range regexp.MustCompile(`(?m)^    │ (.*?)  +.*│$`).FindAllStringSubmatch(read(t, "ARCHITECTURE.md"), -1) {
+		drawn = append(drawn, row[1])
+	}
+	// The drawing leaves out the module's own package, and the rigs for tests that are below other folders.
+	isLeftOut := func(folder string) bool {
+		return folder == "." || folder != "test" && strings.HasSuffix(folder, "test")
+	}
+	for _, floor := range houses(t)[0].floors {
+		listed = append(listed, strings.ReplaceAll(strings.Join(slices.DeleteFunc(floor, isLeftOut), ", "), "internal/", "·"))
+	}
+	if !slices.Equal(drawn, listed) {
+		t.Errorf("ARCHITECTURE.md draws these floors:\n%s\n\n%s has:\n%s", strings.Join(drawn, "\n"), floorList, strings.Join(listed, "\n"))
 	}
 }
 
