@@ -18,8 +18,9 @@ func BacksUp(r model.Request) bool {
 	return op.Family == archives.Family && op.Effect(r) != model.Destroy
 }
 
-// OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
-func OperationOf(r model.Request) model.Operation { return model.Lookup(r.Operation) }
+// OperationOf returns the catalogue's entry for a request, which has the traits of ALS if the kinds of cluster differ.
+// For a procedure or a command of alsbot itself, it returns the zero Operation.
+func OperationOf(r model.Request) model.Operation { return model.OperationOf(r, model.ALSCluster) }
 
 // About names the roles, nodes, contents and arguments that a request is about; "" is the whole cluster. The archive of an
 // import is left out.

@@ -65,7 +65,7 @@ func placed(cfg *config.Config, p config.Procedure) model.Operation {
 	case onALS && !onHosts:
 		op.Kinds = model.OnALS
 	case onHosts && !onALS:
-		op.Kinds = model.OnHosts
+		op = model.OnKind(op, model.HostsCluster)
 	}
 	return op
 }

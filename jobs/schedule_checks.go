@@ -51,7 +51,7 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 	}
 	for _, s := range lacking {
 		lacks := "command `" + req.Operation + "`"
-		if model.Lookup(req.Operation).RoleAction == model.RestartsRoles {
+		if model.Lookup(req.Operation, model.ALSCluster).RoleAction == model.RestartsRoles {
 			lacks = "ALS roles"
 		}
 		cfg.LeaveOut(s, "which has no "+lacks+": to end this warning, name a group without it")
@@ -68,14 +68,15 @@ func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) 
 			return err
 		}
 	}
-	if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !c.IsHosts() && !policy.IsScratch(cfg, s.Cluster) {
+	rules := policy.Rules{Config: cfg, Commands: all}
+	if err == nil && rules.OperationOf(r.Request).Scratch && !policy.IsScratch(cfg, s.Cluster) {
 		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
 			s.Command, s.Cluster)
 	}
 	if err != nil {
 		return err
 	}
-	return cmp.Or(promotion.Finder{Config: cfg}.TestedProblem(r.Request), policy.Rules{Config: cfg, Commands: all}.AskProblem(s, r))
+	return cmp.Or(promotion.Finder{Config: cfg}.TestedProblem(r.Request), rules.AskProblem(s, r))
 }
 
 // unknownHosts says why the --node and --skip of a request choose no hosts of a cluster.

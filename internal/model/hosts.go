@@ -1,6 +1,8 @@
 package model
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"alsbot/als/kato"
@@ -91,4 +93,12 @@ const CheckPassed = "ok"
 // IsHostName reports whether a step's node is a plain host. The nodes of ALS have addresses, not names.
 func IsHostName(node string) bool {
 	return node != "" && node != Core && node != Here && !kato.IsIP(node) && !kato.IsLoopback(node)
+}
+
+// kindOf returns the kind of cluster that some steps are for. A roll of ALS may drain its nodes on a host of another cluster.
+func kindOf(steps ...Step) ClusterKind {
+	if slices.ContainsFunc(steps, func(s Step) bool { return IsHostName(s.Node) && !strings.Contains(s.Node, "@") }) {
+		return HostsCluster
+	}
+	return ALSCluster
 }

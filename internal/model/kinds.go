@@ -58,6 +58,54 @@ func OnHostsAs(command string, op Operation) Operation {
 	return op
 }
 
+// Both returns the catalogue's entry for a command that differs between the kinds of cluster. The entry has the fields of onALS, and
+// OnKind returns onHosts for plain hosts. Who may use the command where, and under which alias, is set in the entry for both.
+func Both(onALS, onHosts Operation) Operation {
+	onHosts.Kinds = OnHosts
+	entry := withFunctionsOfBoth(onALS, onHosts)
+	entry.Kinds = OnBoth
+	entry.NeedsSources = onHosts.NeedsSources
+	entry.AdaptToHosts = func(op *Operation) {
+		form := onHosts
+		form.Alias = op.Alias
+		form.Clusters = op.Clusters
+		form.Who = op.Who
+		if slices.ContainsFunc(op.Flags, func(f Flag) bool { return f.Common }) {
+			form = form.WithCommonFlags()
+		}
+		*op = form
+	}
+	return entry
+}
+
+// withFunctionsOfBoth returns onALS with functions that also take plain hosts. alsbot itself calls OnKind first, but other programs
+// may call the functions of a catalogue's entry with any cluster.
+func withFunctionsOfBoth(onALS, onHosts Operation) Operation {
+	of := func(c Cluster) *Operation {
+		if c.IsHosts() {
+			return &onHosts
+		}
+		return &onALS
+	}
+	entry := onALS
+	if onALS.Plan != nil {
+		entry.Plan = func(r Request, c Cluster, rs Results) (Plan, error) { return of(c).Plan(r, c, rs) }
+		entry.Judge = func(r Request, c Cluster, p Plan, rs Results) Verdict { return of(c).Judge(r, c, p, rs) }
+	}
+	if onALS.ChooseLatest != nil {
+		entry.ChooseLatest = func(r Request, c Cluster) (Request, error) { return of(c).ChooseLatest(r, c) }
+	}
+	if onALS.Checks != nil || onHosts.Checks != nil {
+		entry.Checks = func(r Request, c Cluster) ([]Step, error) {
+			if checks := of(c).Checks; checks != nil {
+				return checks(r, c)
+			}
+			return nil, nil
+		}
+	}
+	return entry
+}
+
 // OnKind returns an operation as a kind of cluster has it.
 func OnKind(op Operation, kind ClusterKind) Operation {
 	if kind == HostsCluster && op.Kinds == OnBoth {
@@ -77,7 +125,8 @@ func (op Operation) AvailableOn(kind ClusterKind) bool {
 	return op.Family == FamilyBuiltin || op.Kinds.Has(kind)
 }
 
-// forHosts returns the operation as plain hosts have it: --node takes a name.
+// forHosts returns the operation as plain hosts have it. An operation of another program may have one form for both kinds of
+// cluster. Its --node then takes a host's name.
 func (op Operation) forHosts() Operation {
 	op.Kinds = OnHosts
 	op.Flags = slices.Clone(op.Flags)
@@ -97,15 +146,12 @@ func (op Operation) forHosts() Operation {
 // Registered returns alsbot's operations for all kinds of cluster, without procedures.
 func Registered() Catalogue { return *platform.Operations }
 
-// ChoosesHosts gives an operation for plain hosts the flags --node and --skip, which take several hosts.
-func ChoosesHosts(op *Operation) {
-	at := slices.IndexFunc(op.Flags, func(f Flag) bool { return f.Name == FlagNode })
-	if at >= 0 {
-		op.Flags = slices.Delete(op.Flags, at, at+1)
+// HostsFlags returns the flags --node and --skip of an operation that works on several plain hosts.
+func HostsFlags() []Flag {
+	return []Flag{
+		{Name: FlagNode, Kind: KindHosts, Label: "Only these hosts", Help: "only these hosts, such as web1,web2 or role:web"},
+		{Name: FlagSkip, Kind: KindHosts, Label: "Leave out", Help: "leave these hosts out, such as one that is switched off"},
 	}
-	op.Flags = slices.Insert(op.Flags, max(at, 0),
-		Flag{Name: FlagNode, Kind: KindHosts, Label: "Only these hosts", Help: "only these hosts, such as web1,web2 or role:web"},
-		Flag{Name: FlagSkip, Kind: KindHosts, Label: "Leave out", Help: "leave these hosts out, such as one that is switched off"})
 }
 
 // RolePrefix makes a word of a list of hosts stand for all hosts with a role.

@@ -143,8 +143,7 @@ type Operation struct {
 
 	// Kinds says which kinds of cluster have the operation. The zero value is ALS only.
 	Kinds Kinds
-	// AdaptToHosts changes the grammar and the help of a copy of the operation for plain hosts. It may be nil. Checks, Plan and
-	// Judge are the same for all kinds of cluster.
+	// AdaptToHosts turns a copy of the operation into its form for plain hosts. It is nil if both kinds have one form. Both sets it.
 	AdaptToHosts func(*Operation)
 	// HostsCommand names the operation that this one's name stands for on plain hosts; "" if there is none.
 	HostsCommand string

@@ -20,7 +20,7 @@ func Differences(shown, now Plan) []string {
 		return []string{now.Nothing}
 	}
 	// An operation may let some details change without a new approval. They are copied into the shown plan.
-	if align := Lookup(shown.Operation).AlignPlan; align != nil {
+	if align := OperationOfPlan(shown).AlignPlan; align != nil {
 		shown = align(shown, now)
 	}
 	if hosts := NewlyLeftOut(shown, now); len(hosts) > 0 {

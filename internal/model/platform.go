@@ -26,15 +26,26 @@ var platform = Platform{Operations: new(Catalogue)}
 // Register installs the platform. Package als calls it once, while the program initializes.
 func Register(p Platform) { platform = p }
 
-// Lookup returns the registered operation with a name. For a procedure or a command of alsbot itself, it returns the zero
-// Operation, whose fields all mean "nothing special".
-func Lookup(name string) Operation {
+// Lookup returns the registered operation with a name, as a kind of cluster has it. For a procedure or a command of alsbot itself,
+// it returns the zero Operation, whose fields all mean "nothing special".
+func Lookup(name string, kind ClusterKind) Operation {
 	op, _ := platform.Operations.Find(name)
-	return op
+	return OnKind(op, kind)
 }
 
+// OperationOf is Lookup for a request. A procedure that has taken the name of an operation has none of that operation's traits.
+func OperationOf(r Request, kind ClusterKind) Operation {
+	if r.Definition != "" {
+		return Operation{}
+	}
+	return Lookup(r.Operation, kind)
+}
+
+// OperationOfPlan returns the operation that has made a plan.
+func OperationOfPlan(p Plan) Operation { return Lookup(p.Operation, kindOf(p.Steps...)) }
+
 // RoleAction returns what the plan's operation does to the roles that it names.
-func (p Plan) RoleAction() RoleAction { return Lookup(p.Operation).RoleAction }
+func (p Plan) RoleAction() RoleAction { return OperationOfPlan(p).RoleAction }
 
 // Conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also
 // counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring

@@ -132,7 +132,7 @@ func (s Step) Command() []string {
 
 // Weighed returns a step that is about to begin, with the Figures that its operation computes from the results so far.
 func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
-	if compute := Lookup(r.Operation).ComputeFigures; s.Weigh && compute != nil {
+	if compute := OperationOf(r, c.Kind).ComputeFigures; s.Weigh && compute != nil {
 		s.Figures = compute(r, c, rs)
 	}
 	return s
@@ -144,7 +144,7 @@ func (s Step) Halves(operation string, effect Effect) bool {
 	if effect == Read || s.Repeatable || s.Harmless || s.OfHook() || s.Key == StepPrepare.Key || s.Key == StepClean.Key {
 		return false
 	}
-	partial := Lookup(operation).LeavesPartialChange
+	partial := Lookup(operation, kindOf(s)).LeavesPartialChange
 	return partial == nil || partial(s)
 }
 

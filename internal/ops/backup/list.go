@@ -17,7 +17,9 @@ import (
 var probeArchivesAfter = model.StepID{Key: "archives-after", Label: "look for the archives again"}
 
 // List is `backups`, which lists the archives on record and checks which of them are still on their nodes.
-var List = model.Operation{
+var List = model.Both(listOnALS, listOnHosts)
+
+var listOnALS = model.Operation{
 	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
 	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
@@ -30,19 +32,12 @@ var List = model.Operation{
 		"A second table shows why each archive is kept. " +
 		"Either a rule in backup.keep applies, or it is the last verified backup, or a person chose its file name.",
 	Example: "backups @prod",
-	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-		return model.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
-	},
-	Judge: judgeList,
-	Kinds: model.OnBoth,
-	AdaptToHosts: func(op *model.Operation) {
-		op.Flags = []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
-			{Name: archives.FlagOf, Kind: model.KindName, Label: "Database or directory", Help: "only the backups of this database or directory"}}
-		op.Detail = "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
-			"The column PLACES shows where each backup is: on the host that made it (`node`), with `alsbot`, or in `s3`. " +
-			"A question mark means that the location didn't answer.\n" +
-			"To check a backup again, type `backups verify ID`. A second table shows why each backup is kept."
-	},
+	Plan:    planList,
+	Judge:   judgeList,
+}
+
+func planList(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+	return model.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
 }
 
 // retainable returns the archives that retention decides on: those in the backup
@@ -54,24 +49,16 @@ func retainable(all []backups.Archive, states map[string]string) []backups.Archi
 // maxListed limits the archives in a list, since a message is limited too.
 const maxListed = 30
 
-func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	all := archives.Listed(c)
 	if len(all) == 0 {
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
 		v.Next = model.Offer("To take one, type %s.", c.Command("export", "cluster"))
-		if c.IsHosts() {
-			v.Concern = false
-			v.Summary = "@" + c.Name + " has no backups yet."
-			v.Next = archives.TakeOneOnHosts(c)
-		}
 		return v
 	}
 	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
 	c, news := archives.WithStates(c, states)
 	all = archives.Listed(c)
-	if c.IsHosts() {
-		return listOfHosts(r, c, states, news)
-	}
 	shown := all[:min(len(all), maxListed)]
 	rows := [][]string{listColumns}
 	for _, a := range shown {

@@ -11,8 +11,31 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// listOfHosts is the answer of `backups` on plain hosts. It names each backup's host, and speaks of each series.
-func listOfHosts(r model.Request, c model.Cluster, states map[string]string, news []backups.Archive) model.Verdict {
+var listOnHosts = model.Operation{
+	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
+	Summary: "list the backups, their locations, and when each was last verified",
+	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
+	Detail: "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
+		"The column PLACES shows where each backup is: on the host that made it (`node`), with `alsbot`, or in `s3`. " +
+		"A question mark means that the location didn't answer.\n" +
+		"To check a backup again, type `backups verify ID`. A second table shows why each backup is kept.",
+	Example: "backups @prod",
+	Flags: []model.Flag{
+		{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
+		{Name: archives.FlagOf, Kind: model.KindName, Label: "Database or directory", Help: "only the backups of this database or directory"},
+	},
+	Plan:  planList,
+	Judge: judgeListOfHosts,
+}
+
+// judgeListOfHosts names each backup's host, and speaks of each series.
+func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+	if len(archives.Listed(c)) == 0 {
+		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "@" + c.Name + " has no backups yet.",
+			Next: archives.TakeOneOnHosts(c)}
+	}
+	states := archives.States(rs, archives.ListID, backups.OnNodes(archives.Listed(c)))
+	c, news := archives.WithStates(c, states)
 	all := archives.Listed(c)
 	chosen := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
 		return (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)) || !archives.IsOf(a, r.Flag(archives.FlagOf))

@@ -22,44 +22,52 @@ var (
 
 const flagCopy = "copy"
 
+const verifyDetail = "`latest` is the last verified backup of the whole cluster. alsbot reads the archive on its node. " +
+	"If that file is gone, alsbot reads the best copy.\n" +
+	"The SHA-256 must be the same as after the export. " +
+	"On the node, gzip and tar must also be able to read the whole archive. alsbot records the result.\n" +
+	"alsbot posts in the cluster's channel when a copy becomes damaged, missing or unreachable, and when the copy is " +
+	"usable again."
+
+const verifyDetailOnHosts = "`latest` is the last verified backup. alsbot reads the file on its host. " +
+	"If that file is gone, alsbot reads the best copy. The SHA-256 must match the record."
+
 // Verify is `backups verify`, which reads an archive or one of its copies in full and compares it with the record.
-var Verify = model.Operation{
-	Name: "backups verify", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true,
-	Summary: "read a backup again in full, and compare it with its record",
-	Listing: model.Listing{Topic: model.TopicBackup, Rank: 60, Text: "check a backup again"},
-	Detail: "`latest` is the last verified backup of the whole cluster. alsbot reads the archive on its node. " +
-		"If that file is gone, alsbot reads the best copy.\n" +
-		"The SHA-256 must be the same as after the export. " +
-		"On the node, gzip and tar must also be able to read the whole archive. alsbot records the result.\n" +
-		"alsbot posts in the cluster's channel when a copy becomes damaged, missing or unreachable, and when the copy is " +
-		"usable again.",
-	Example: "backups verify latest @prod",
-	Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
-		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags: []model.Flag{{Name: flagCopy, Kind: model.KindName, Help: "the copy to read: `node`, `host` or `s3`, as `backups` shows it"}},
-	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-		a, one, err := verifiable(r, c)
-		switch {
-		case err != nil:
-			return model.Plan{}, err
-		case one != nil:
-			return model.NewReadPlan(r, model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
-				Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}), nil
-		}
-		read := model.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
-		// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
-		if a.File != "" {
-			read = model.Script(archives.FileScript, "alsbot-file", a.Path)
-		}
-		return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
-	},
-	Judge: judgeVerify,
-	Kinds: model.OnBoth,
-	AdaptToHosts: func(op *model.Operation) {
-		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host. " +
-			"If that file is gone, alsbot reads the best copy. The SHA-256 must match the record."
-		op.Flags[0].Help = "the copy to read: `node`, `alsbot` or `s3`, as `backups` shows it"
-	},
+var Verify = model.Both(
+	verifyOperation(verifyDetail, "`node`, `host` or `s3`"),
+	verifyOperation(verifyDetailOnHosts, "`node`, `alsbot` or `s3`"),
+)
+
+func verifyOperation(detail, places string) model.Operation {
+	return model.Operation{
+		Name: "backups verify", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true,
+		Summary: "read a backup again in full, and compare it with its record",
+		Listing: model.Listing{Topic: model.TopicBackup, Rank: 60, Text: "check a backup again"},
+		Detail:  detail,
+		Example: "backups verify latest @prod",
+		Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
+			Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
+		Flags: []model.Flag{{Name: flagCopy, Kind: model.KindName, Help: "the copy to read: " + places + ", as `backups` shows it"}},
+		Plan:  planVerify,
+		Judge: judgeVerify,
+	}
+}
+
+func planVerify(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+	a, one, err := verifiable(r, c)
+	switch {
+	case err != nil:
+		return model.Plan{}, err
+	case one != nil:
+		return model.NewReadPlan(r, model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
+			Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}), nil
+	}
+	read := model.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
+	// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
+	if a.File != "" {
+		read = model.Script(archives.FileScript, "alsbot-file", a.Path)
+	}
+	return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
 }
 
 // verifiable returns the backup that a request names, and the copy to read; nil

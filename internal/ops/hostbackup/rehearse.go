@@ -12,61 +12,41 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// AlsoOnHosts gives `backups rehearse` to plain hosts. There it needs no scratch cluster, and destroys nothing.
-func AlsoOnHosts(onALS model.Operation) model.Operation {
-	op := onALS
-	op.Kinds = model.OnBoth
-	op.NeedsSources = true
-	op.AdaptToHosts = adaptRehearsal
-	op.AlignPlan = withPresentSeries
-	of := func(c model.Cluster) model.Operation {
-		if c.IsHosts() {
-			return rehearsal
-		}
-		return onALS
-	}
-	op.ChooseLatest = func(r model.Request, c model.Cluster) (model.Request, error) { return of(c).ChooseLatest(r, c) }
-	op.Checks = func(r model.Request, c model.Cluster) ([]model.Step, error) { return of(c).Checks(r, c) }
-	op.Plan = func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-		return of(c).Plan(r, c, rs)
-	}
-	op.Judge = func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-		return of(c).Judge(r, c, p, rs)
-	}
-	return op
-}
+// Rehearsal returns `backups rehearse` for plain hosts. There it needs no scratch cluster, and destroys nothing.
+func Rehearsal() model.Operation {
+	return model.Operation{
+		Name: "backups rehearse", Family: archives.Family, Effect: model.FixedEffect(model.Change),
+		NeedsSources: true, Survey: true, Archives: true,
+		Summary: "load a backup into a throw-away server or directory, and count what is there",
+		Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
+		Detail: "`latest` stands for the last verified backup of every series. A schedule can run it.\n" +
+			"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded.",
+		Proof:   "the backup loads without an error. `backups` then shows it as `restored`.",
+		Example: "backups rehearse latest @web",
+		Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
+			Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
+		Flags: []model.Flag{
+			{Name: model.FlagNode, Kind: model.KindHost, Help: "with an ID, the host that rehearses it; with `latest`, only this host's backups"},
+			serverFlag,
+		},
+		// `latest` stays in the request, and means every series.
+		ChooseLatest: func(r model.Request, _ model.Cluster) (model.Request, error) { return r, nil },
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+			if r.Arg(0) == model.Latest {
+				return lookAtSources(r, c)
+			}
+			return lookAtTarget(r, c)
+		},
+		Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+			if r.Arg(0) == model.Latest {
+				return planRehearsalOfAll(r, c, rs)
+			}
+			return planRehearsal(r, c, rs)
+		},
+		Judge: judgeRehearsal,
 
-// rehearsal has the functions of `backups rehearse` on plain hosts. `latest` stays in the request, and means every series.
-var rehearsal = model.Operation{
-	ChooseLatest: func(r model.Request, _ model.Cluster) (model.Request, error) { return r, nil },
-	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
-		if r.Arg(0) == model.Latest {
-			return lookAtSources(r, c)
-		}
-		return lookAtTarget(r, c)
-	},
-	Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-		if r.Arg(0) == model.Latest {
-			return planRehearsalOfAll(r, c, rs)
-		}
-		return planRehearsal(r, c, rs)
-	},
-	Judge: judgeRehearsal,
-}
-
-func adaptRehearsal(op *model.Operation) {
-	op.Effect = model.FixedEffect(model.Change)
-	op.Scratch = false
-	op.AnyCluster = false
-	op.Summary = "load a backup into a throw-away server or directory, and count what is there"
-	op.Detail = "`latest` stands for the last verified backup of every series. A schedule can run it.\n" +
-		"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded."
-	op.Proof = "the backup loads without an error. `backups` then shows it as `restored`."
-	op.Example = "backups rehearse latest @web"
-	common := slices.DeleteFunc(op.Flags, func(f model.Flag) bool { return !f.Common })
-	op.Flags = append([]model.Flag{
-		{Name: model.FlagNode, Kind: model.KindHost, Help: "with an ID, the host that rehearses it; with `latest`, only this host's backups"},
-		serverFlag}, common...)
+		LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries,
+	}
 }
 
 // emptyServer is the room that a throw-away database server takes with its logs.

@@ -30,18 +30,12 @@ var Take = model.Operation{
 	Proof:   "every file can be read to its end, and none is suspect.",
 	Example: "backups take @web",
 	Asks:    "Back up {target}",
-	Flags:   hostFlags(),
+	Flags:   model.HostsFlags(),
 	Checks:  lookAtSources,
 	Plan:    planTake,
 	Judge:   judgeTake,
 
 	LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries, Shows: model.FixedShows("backups"),
-}
-
-func hostFlags() []model.Flag {
-	var op model.Operation
-	model.ChoosesHosts(&op)
-	return op.Flags
 }
 
 // maxSeries is how many series one run backs up.

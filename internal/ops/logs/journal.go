@@ -19,17 +19,22 @@ var journalScript string
 
 var stepJournal = model.StepID{Key: "journal", Label: "read the journal"}
 
-// adaptLogs gives `logs` its help and arguments for plain hosts.
-func adaptLogs(op *model.Operation) {
-	op.Summary = "show the end of a service's journal, with passwords hidden"
-	op.Listing.Text = "the end of a service's journal"
-	op.Detail = "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host."
-	op.Example = "logs nginx --node web1 @prod"
-	op.Params = []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a unit of systemd, such as nginx"}}
-	op.Flags = []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only this host; default: all hosts"}}
+var logsOnHosts = model.Operation{
+	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true,
+	Summary: "show the end of a service's journal, with passwords hidden",
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the end of a service's journal"},
+	Detail:  "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host.",
+	Example: "logs nginx --node web1 @prod",
+	Params:  []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a unit of systemd, such as nginx"}},
+	Flags:   []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only this host; default: all hosts"}},
+	Plan:    planJournal,
+	Judge:   judgeJournal,
 }
 
-func planJournal(r model.Request, c model.Cluster) model.Plan {
+func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
+		return model.Plan{}, err
+	}
 	p := model.NewReadPlan(r)
 	hosts := c.NodeNames()
 	if r.Has(model.FlagNode) {
@@ -39,7 +44,7 @@ func planJournal(r model.Request, c model.Cluster) model.Plan {
 		argv := model.Script(journalScript, "alsbot-journal", r.Arg(0), "200")
 		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
-	return p
+	return p, nil
 }
 
 // journal is the entries of one host.

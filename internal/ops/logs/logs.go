@@ -16,8 +16,10 @@ import (
 
 var stepLogs = model.StepID{Key: "logs", Label: "read the end of the logs"}
 
-// Logs is the operation `logs`, which shows the end of the logs of a role or a process.
-var Logs = model.Operation{
+// Logs is the operation `logs`, which shows the end of the logs of a role or a process, or of a service's journal.
+var Logs = model.Both(logsOnALS, logsOnHosts)
+
+var logsOnALS = model.Operation{
 	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the last lines of a log"},
@@ -31,7 +33,6 @@ var Logs = model.Operation{
 	Checks: logChecks,
 	Plan:   planLogs,
 	Judge:  judgeLogs,
-	Kinds:  model.OnBoth, AdaptToHosts: adaptLogs,
 }
 
 const (
@@ -46,9 +47,6 @@ const (
 func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
-	}
-	if c.IsHosts() {
-		return planJournal(r, c), nil
 	}
 	p := model.NewReadPlan(r)
 	places := logPlaces(r, c, rs)
@@ -71,9 +69,6 @@ func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 }
 
 func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	if c.IsHosts() {
-		return judgeJournal(r, c, p, rs)
-	}
 	var read model.Results
 	var nodes []string
 	var missed []model.Verdict

@@ -42,9 +42,6 @@ func (p logPlace) rank() int {
 
 // logChecks asks which processes are down. If kato hangs or fails, the list of nodes still says where a role belongs.
 func logChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
-	if c.IsHosts() {
-		return nil, nil
-	}
 	if r.Has(model.FlagNode) || len(nodesRunning(c, r.Arg(0))) == 0 {
 		return nil, nil
 	}

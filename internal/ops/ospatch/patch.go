@@ -28,42 +28,46 @@ var (
 )
 
 // Patch is `os patch`. dpkg's list of each node proves success.
-var Patch = model.Operation{
-	Name: patchName, Family: family, Effect: model.FixedEffect(model.Restart), // Packages restart their services.
-	Kinds: model.OnBoth, Survey: true, Overridable: true, AdaptToHosts: model.ChoosesHosts,
-	Summary: "install security updates node by node, and restart or reboot as needed",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
-	Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
-		"Each node gets exactly the planned versions, or no update at all. " +
-		"Local config files are kept.\n" +
-		"With os.remove_old_kernels, a node that gets updates first loses the kernels that apt no longer needs, " +
-		"but never the running or the newest one. No other package is removed.\n" +
-		"A security update comes from a security source, or has a changelog that names a CVE.\n" +
-		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
-		"If a service can't be restarted safely, the host reboots. " +
-		"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
-		"A version with which a machine has failed is held back, unless you name its package. " +
-		"Plain hosts keep the old packages, and `os undo` puts those back.\n" +
-		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
-	Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
-		"and each node is healthy. A plain host has its services, ports and mounts back.",
-	Example: "os patch @prod",
-	Asks:    "Install {what} on {target}",
-	Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true,
-		Help: "update only these packages and their dependencies"}},
-	Flags: slices.Concat([]model.Flag{
-		{Name: flagAll, Help: "install all updates, not only the security updates"},
-		{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
-		likeFlag,
-	}, model.TestedFlags, model.NodeFlag(nodeHelp)),
-	Shows:               model.FixedShows("os status", "status"),
-	LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
-	Checks:              patchChecks,
-	Changelogs:          changelogNeeds,
-	Rechecks:            replan,
-	AlignPlan:           alignNarrowed,
-	Plan:                planPatch,
-	Judge:               judgePatch,
+var Patch = model.Both(patchOperation(model.NodeFlag(nodeHelp)), patchOperation(model.HostsFlags()))
+
+func patchOperation(nodeFlags []model.Flag) model.Operation {
+	return model.Operation{
+		Name: patchName, Family: family, Effect: model.FixedEffect(model.Restart), // Packages restart their services.
+		Survey: true, Overridable: true,
+		Summary: "install security updates node by node, and restart or reboot as needed",
+		Listing: model.Listing{Topic: model.TopicPatch, Rank: 64, Text: "install security updates"},
+		Detail: "alsbot updates one node at a time, or as many hosts as roll.max_unavailable allows, and stops at the first failure. " +
+			"Each node gets exactly the planned versions, or no update at all. " +
+			"Local config files are kept.\n" +
+			"With os.remove_old_kernels, a node that gets updates first loses the kernels that apt no longer needs, " +
+			"but never the running or the newest one. No other package is removed.\n" +
+			"A security update comes from a security source, or has a changelog that names a CVE.\n" +
+			"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
+			"If a service can't be restarted safely, the host reboots. " +
+			"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
+			"A version with which a machine has failed is held back, unless you name its package. " +
+			"Plain hosts keep the old packages, and `os undo` puts those back.\n" +
+			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+		Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
+			"and each node is healthy. A plain host has its services, ports and mounts back.",
+		Example: "os patch @prod",
+		Asks:    "Install {what} on {target}",
+		Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true,
+			Help: "update only these packages and their dependencies"}},
+		Flags: slices.Concat([]model.Flag{
+			{Name: flagAll, Help: "install all updates, not only the security updates"},
+			{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
+			likeFlag,
+		}, model.TestedFlags, nodeFlags),
+		Shows:               model.FixedShows("os status", "status"),
+		LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
+		Checks:              patchChecks,
+		Changelogs:          changelogNeeds,
+		Rechecks:            replan,
+		AlignPlan:           alignNarrowed,
+		Plan:                planPatch,
+		Judge:               judgePatch,
+	}
 }
 
 // work has the packages for each node of a roll. A node without packages is only there for its reboot or its restarts.

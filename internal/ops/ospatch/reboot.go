@@ -19,25 +19,29 @@ const idleLimit = 30 * time.Minute
 var stepIdle = model.StepID{Key: "os-idle", Label: "check that dpkg isn't at work"}
 
 // Reboot is `os reboot`. A new boot ID of each node proves success.
-var Reboot = model.Operation{
-	Name: "os reboot", Also: "reboot", Family: family, Effect: model.FixedEffect(model.Restart),
-	Kinds: model.OnBoth, Survey: true, Overridable: true, AdaptToHosts: model.ChoosesHosts,
-	Summary: "reboot the nodes that need it, one after the other",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
-	Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
-		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
-	Proof:   "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
-	Example: "os reboot @prod",
-	Asks:    "Reboot {what} of {@}",
-	Flags:   append([]model.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, model.NodeFlag(nodeHelp)...),
-	Shows:   model.FixedShows("os status", "status"),
-	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
-		choice, err := roll.ChooseForWork(r, c)
-		return slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
-	},
-	Changelogs: changelogNeeds,
-	Plan:       planReboot,
-	Judge:      judgeReboot,
+var Reboot = model.Both(rebootOperation(model.NodeFlag(nodeHelp)), rebootOperation(model.HostsFlags()))
+
+func rebootOperation(nodeFlags []model.Flag) model.Operation {
+	return model.Operation{
+		Name: "os reboot", Also: "reboot", Family: family, Effect: model.FixedEffect(model.Restart),
+		Survey: true, Overridable: true,
+		Summary: "reboot the nodes that need it, one after the other",
+		Listing: model.Listing{Topic: model.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
+		Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
+			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+		Proof:   "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
+		Example: "os reboot @prod",
+		Asks:    "Reboot {what} of {@}",
+		Flags:   append([]model.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, nodeFlags...),
+		Shows:   model.FixedShows("os status", "status"),
+		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
+			choice, err := roll.ChooseForWork(r, c)
+			return slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes), readsOf(c, stepRead, choice.Nodes, apt.State)), err
+		},
+		Changelogs: changelogNeeds,
+		Plan:       planReboot,
+		Judge:      judgeReboot,
+	}
 }
 
 func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {

@@ -14,22 +14,26 @@ import (
 )
 
 // Status is `os status`, which lists the updates of each node.
-var Status = model.Operation{
-	Name: "os status", Also: "apt packages", Family: family, Effect: model.FixedEffect(model.Read),
-	Kinds: model.OnBoth, Survey: true, Overridable: true, AdaptToHosts: model.ChoosesHosts,
-	Summary: "list each node's system updates, and whether it needs a reboot",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 62, Text: "waiting system updates"},
-	Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
-		"It never takes apt's lock.\n" +
-		"CVE IDs come from the packages' changelogs. One node downloads each new one in the background, for the next reading.\n" +
-		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
-	Example: "os status @prod",
-	Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true,
-		Help: "show the versions and CVEs of this package or source package; with an ID such as CVE-2026-1234, show where its fix runs"}},
-	Flags:      model.NodeFlag(nodeHelp),
-	Changelogs: changelogNeeds,
-	Plan:       planStatus,
-	Judge:      judgeStatus,
+var Status = model.Both(statusOperation(model.NodeFlag(nodeHelp)), statusOperation(model.HostsFlags()))
+
+func statusOperation(nodeFlags []model.Flag) model.Operation {
+	return model.Operation{
+		Name: "os status", Also: "apt packages", Family: family, Effect: model.FixedEffect(model.Read),
+		Survey: true, Overridable: true,
+		Summary: "list each node's system updates, and whether it needs a reboot",
+		Listing: model.Listing{Topic: model.TopicPatch, Rank: 62, Text: "waiting system updates"},
+		Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
+			"It never takes apt's lock.\n" +
+			"CVE IDs come from the packages' changelogs. One node downloads each new one in the background, for the next reading.\n" +
+			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+		Example: "os status @prod",
+		Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true,
+			Help: "show the versions and CVEs of this package or source package; with an ID such as CVE-2026-1234, show where its fix runs"}},
+		Flags:      nodeFlags,
+		Changelogs: changelogNeeds,
+		Plan:       planStatus,
+		Judge:      judgeStatus,
+	}
 }
 
 func planStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {

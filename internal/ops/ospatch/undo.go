@@ -33,37 +33,40 @@ const (
 	FindingStays = "os-undo-stays"
 )
 
-// Undo is `os undo`. dpkg's list of each host proves success.
-var Undo = model.Operation{
-	Name: undoName, Family: family, Effect: model.FixedEffect(model.Restart),
-	Kinds: model.OnBoth, Survey: true, Overridable: true,
-	AdaptToHosts: func(op *model.Operation) {
-		model.ChoosesHosts(op)
-		op.Also = "undo rollback revert downgrade" // On ALS, people mean kato's patches.
-	},
-	Summary: "put back the package versions that a run of os patch has replaced",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 65, Text: "take an update back"},
-	Detail: "`os patch` keeps the old packages on plain hosts, for os.undo_within. A host that has failed goes first, and returns to service. " +
-		"An undo of such hosts alone needs no window.\n" +
-		"The packages of one source go back together, and local config files stay. No host reboots. " +
-		"The undone versions are suspect and pinned out, until a request names them.\n" +
-		"Kernels, boot loaders and new versions of most database servers stay as they are. " +
-		"So does a package whose maintainer scripts differ, unless you name it or it has failed. " +
-		"Debian doesn't support downgrades: data that the new version has converted stays converted.\n" +
-		"If nothing was kept, the answer has the apt command that would install the old versions.",
-	Proof:   "dpkg lists the old versions as installed, and each host is healthy and has its services, ports and mounts back.",
-	Example: "os undo k3v9t2 @prod",
-	Asks:    "Undo {what} on {target}",
-	Params: []model.Param{
-		{Name: "RUN", Kind: model.KindRun, Names: model.NamesUpdate, Help: "the run of os patch to take back"},
-		{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true, Help: "take back only these packages, with their sources"},
-	},
-	Flags:    model.NodeFlag(nodeHelp),
-	Shows:    model.FixedShows("os status", "status"),
-	Checks:   undoChecks,
-	Rechecks: tryUndo,
-	Plan:     planUndo,
-	Judge:    judgeUndo,
+// Undo is `os undo`. dpkg's list of each host proves success. People who type `undo` or `revert` on ALS mean kato's patches.
+var Undo = model.Both(
+	undoOperation(model.NodeFlag(nodeHelp), "", refuseUndo),
+	undoOperation(model.HostsFlags(), "undo rollback revert downgrade", undoChecks),
+)
+
+func undoOperation(nodeFlags []model.Flag, also string, checks func(model.Request, model.Cluster) ([]model.Step, error)) model.Operation {
+	return model.Operation{
+		Name: undoName, Family: family, Effect: model.FixedEffect(model.Restart),
+		Also: also, Survey: true, Overridable: true,
+		Summary: "put back the package versions that a run of os patch has replaced",
+		Listing: model.Listing{Topic: model.TopicPatch, Rank: 65, Text: "take an update back"},
+		Detail: "`os patch` keeps the old packages on plain hosts, for os.undo_within. A host that has failed goes first, and returns to service. " +
+			"An undo of such hosts alone needs no window.\n" +
+			"The packages of one source go back together, and local config files stay. No host reboots. " +
+			"The undone versions are suspect and pinned out, until a request names them.\n" +
+			"Kernels, boot loaders and new versions of most database servers stay as they are. " +
+			"So does a package whose maintainer scripts differ, unless you name it or it has failed. " +
+			"Debian doesn't support downgrades: data that the new version has converted stays converted.\n" +
+			"If nothing was kept, the answer has the apt command that would install the old versions.",
+		Proof:   "dpkg lists the old versions as installed, and each host is healthy and has its services, ports and mounts back.",
+		Example: "os undo k3v9t2 @prod",
+		Asks:    "Undo {what} on {target}",
+		Params: []model.Param{
+			{Name: "RUN", Kind: model.KindRun, Names: model.NamesUpdate, Help: "the run of os patch to take back"},
+			{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true, Help: "take back only these packages, with their sources"},
+		},
+		Flags:    nodeFlags,
+		Shows:    model.FixedShows("os status", "status"),
+		Checks:   checks,
+		Rechecks: tryUndo,
+		Plan:     planUndo,
+		Judge:    judgeUndo,
+	}
 }
 
 // IsPatch reports whether a request is for alsbot's own `os patch`.
@@ -127,13 +130,19 @@ func requireInstalled(r model.Request, c model.Cluster, hosts []string) error {
 	return nil
 }
 
-func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+// refuseUndo answers an undo on ALS with the apt command that would install the old versions.
+func refuseUndo(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, c, err := chooseForUndo(r, c)
 	if err != nil {
 		return nil, err
 	}
-	if !c.IsHosts() {
-		return nil, model.Refuse(byApt(c.Undoable.Hosts[choice.Nodes[0]]), "alsbot keeps no old packages on ALS nodes")
+	return nil, model.Refuse(byApt(c.Undoable.Hosts[choice.Nodes[0]]), "alsbot keeps no old packages on ALS nodes")
+}
+
+func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+	choice, c, err := chooseForUndo(r, c)
+	if err != nil {
+		return nil, err
 	}
 	checks := slices.Concat(roll.Checks(c), roll.ForesightProbes(c, choice.Nodes))
 	for _, host := range choice.Nodes {

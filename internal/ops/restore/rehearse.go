@@ -22,8 +22,10 @@ import (
 
 const flagFrom = "from"
 
-// Rehearse is `backups rehearse`, which imports a backup into a scratch cluster and records that it can be restored.
-var Rehearse = hostbackup.AlsoOnHosts(model.Operation{
+// Rehearse is `backups rehearse`, which restores a backup where that does no harm, and records that it can be restored.
+var Rehearse = model.Both(rehearseOnALS, hostbackup.Rehearsal())
+
+var rehearseOnALS = model.Operation{
 	Name: "backups rehearse", Family: archives.Family, Effect: model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
@@ -55,7 +57,7 @@ var Rehearse = hostbackup.AlsoOnHosts(model.Operation{
 	Judge: judgeRehearsal,
 
 	ChooseLatest: rehearsal, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
-})
+}
 
 // isRehearsal reports whether a request is a rehearsal.
 func isRehearsal(r model.Request) bool { return r.Operation == opRehearseName }

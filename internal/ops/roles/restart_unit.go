@@ -24,42 +24,20 @@ const unitLimit = 30 * time.Minute
 
 const keyRestartUnit = "restart-unit"
 
-// withUnits returns `restart` for both kinds of cluster, given that for ALS.
-func withUnits(onALS model.Operation) model.Operation {
-	op := onALS
-	op.Kinds = model.OnBoth
-	op.AdaptToHosts = adaptRestart
-	op.Checks = func(r model.Request, c model.Cluster) ([]model.Step, error) {
-		if c.IsHosts() {
-			return unitChecks(r, c)
-		}
-		return onALS.Checks(r, c)
-	}
-	op.Plan = func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-		if c.IsHosts() {
-			return planUnit(r, c, rs)
-		}
-		return onALS.Plan(r, c, rs)
-	}
-	op.Judge = func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-		if c.IsHosts() {
-			return judgeUnit(c, p, rs)
-		}
-		return onALS.Judge(r, c, p, rs)
-	}
-	return op
-}
-
-func adaptRestart(op *model.Operation) {
-	op.Family = "services"
-	op.Summary = "restart a service, one host after the other"
-	op.Listing.Text = "restart a service"
-	op.Detail = "Each host that has the service gets a turn, as in `os patch`. A service that has failed is started.\n" +
-		"alsbot refuses a service that is unsafe to restart, that fails the test of its config, or that os.never_restart lists."
-	op.Proof = "the service has started anew, and each host is healthy and has its services, ports and mounts back."
-	op.Example = "restart nginx --node web1 @prod"
-	op.Params = []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a service of systemd, such as nginx or postgresql@15-main"}}
-	model.ChoosesHosts(op)
+var restartOnHosts = model.Operation{
+	Name: opRestartName, Family: "services", Effect: model.FixedEffect(model.Restart), Survey: true,
+	Summary: "restart a service, one host after the other",
+	Listing: model.Listing{Topic: model.TopicStartStop, Rank: 10, Text: "restart a service"},
+	Detail: "Each host that has the service gets a turn, as in `os patch`. A service that has failed is started.\n" +
+		"alsbot refuses a service that is unsafe to restart, that fails the test of its config, or that os.never_restart lists.",
+	Proof:   "the service has started anew, and each host is healthy and has its services, ports and mounts back.",
+	Example: "restart nginx --node web1 @prod",
+	Asks:    "Restart {UNIT} on {target}",
+	Params:  []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a service of systemd, such as nginx or postgresql@15-main"}},
+	Flags:   model.HostsFlags(),
+	Checks:  unitChecks,
+	Plan:    planUnit,
+	Judge:   judgeUnit,
 }
 
 // unitOf returns the service that a request names, with its suffix.
@@ -216,7 +194,7 @@ func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Bri
 }
 
 // judgeUnit demands that the comparison has seen a new start of the service on each host.
-func judgeUnit(c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Account: model.Account{Result: "Nothing was left to restart"}}
 	restarted := roll.Restarted(rs)
 	byNode := rs.ByNode()

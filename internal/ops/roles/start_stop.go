@@ -52,7 +52,6 @@ func startStopOperation(name string, action model.RoleAction, summary, detail, p
 	switch name {
 	case opRestartName:
 		op.Holds = checkRestartedNode
-		op = withUnits(op)
 	case opStopName:
 		op.Undo = model.UndoneBy(opStartName)
 	}
@@ -75,9 +74,11 @@ const (
 	opRestartName = "restart"
 )
 
-// Restart is `restart`. New processes and a new status prove success. The status alone proves nothing, since the roles ran before
-// too.
-var Restart = startStopOperation(opRestartName, model.RestartsRoles, "stop roles and start them again",
+// Restart is `restart`, which restarts roles of ALS or a service of plain hosts.
+var Restart = model.Both(restartOnALS, restartOnHosts)
+
+// New processes and a new status prove the restart of roles. The status alone proves nothing, since the roles ran before too.
+var restartOnALS = startStopOperation(opRestartName, model.RestartsRoles, "stop roles and start them again",
 	"alsbot restarts one node at a time. It stops if kato reports an error, or if a role isn't running again within 2 minutes. "+
 		"The remaining nodes stay untouched.",
 	probe.NewProcessesWords+", and a new `kato status` shows them running.\n"+
@@ -264,7 +265,7 @@ func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, s
 	}
 	roles, _ := model.GroupByRole(pairs)
 	for _, role := range roles {
-		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.Lookup(operation).RoleAction, pairs, s)); w != "" {
+		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.Lookup(operation, model.ALSCluster).RoleAction, pairs, s)); w != "" {
 			out = append(out, model.Finding{Level: model.Warn, Text: role + " stops: " + w + until, Stops: true})
 		}
 	}

@@ -35,7 +35,7 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 		"web20 contact ok needs a reboot by hand os status @web",
 		"36 other hosts: ok, with no open item",
 	}
-	v := judgeHostStatus(c, answers)
+	v := judgeHostStatus(model.Request{}, c, model.Plan{}, answers)
 	lines := strings.Split(strings.TrimSpace(model.ReportForPeople(v)), "\n")[1:]
 	for i, line := range lines {
 		lines[i] = strings.Join(strings.Fields(line), " ")

@@ -10,15 +10,18 @@ import (
 
 const flagAllHosts = "all"
 
-// adaptNodes gives `nodes` its help and its flag for plain hosts.
-func adaptNodes(op *model.Operation) {
-	op.Summary = "list the hosts with their roles and their open items"
-	op.Listing.Text = "hosts and what they need"
-	op.Detail = "Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted."
-	op.Flags = []model.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}}
+var nodesOnHosts = model.Operation{
+	Name: "nodes", Alias: "hosts", Shell: []string{"node list"}, Family: family, Effect: model.FixedEffect(model.Read),
+	Summary: "list the hosts with their roles and their open items",
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 50, Text: "hosts and what they need"},
+	Detail:  "Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted.",
+	Example: "nodes @prod",
+	Flags:   []model.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}},
+	Plan:    planHostStatus,
+	Judge:   judgeHostList,
 }
 
-func judgeHostList(r model.Request, c model.Cluster, rs model.Results) model.Verdict {
+func judgeHostList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	rowsOf := func(h hostState) [][]string {
 		node, _ := c.Node(h.name)
 		state := model.CheckPassed

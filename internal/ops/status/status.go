@@ -29,9 +29,6 @@ func roleList(roles []string) string {
 // judgeStatus reports which roles run. It compares kato's status with the list of nodes, because kato may leave out a node, and a
 // role that is not in the status is not known to run.
 func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	if c.IsHosts() {
-		return judgeHostStatus(c, rs)
-	}
 	status, err := probe.RolesIn(rs, probe.RolesID)
 	// The operation has no survey, so the nodes come from the plan's own step.
 	if len(c.Nodes) == 0 {
@@ -103,17 +100,16 @@ func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles b
 	return nil
 }
 
-// Status is `status`, which shows whether each role of each node runs.
-var Status = model.Operation{
+// Status is `status`, which shows whether each role of each node runs, or whether each host is healthy.
+var Status = model.Both(statusOnALS, statusOnHosts)
+
+var statusOnALS = model.Operation{
 	Name: "status", Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show each node's roles, and whether they are running",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which roles are running"},
 	Example: "status @prod",
 	Flags:   []model.Flag{{Name: "all", Help: "include roles that no node has"}},
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-		if c.IsHosts() {
-			return planHostStatus(r, c), nil
-		}
 		args := []string{"status"}
 		if r.Has("all") {
 			args = append(args, "--all")
@@ -121,27 +117,21 @@ var Status = model.Operation{
 		return model.NewReadPlan(r, probe.Kato(c, probe.RolesID, args...), probe.Nodes(c)), nil
 	},
 	Judge: judgeStatus,
-	Kinds: model.OnBoth, AdaptToHosts: adaptStatus,
 }
 
 // Nodes is `nodes`, which lists the nodes and their roles.
-var Nodes = model.Operation{
+var Nodes = model.Both(nodesOnALS, nodesOnHosts)
+
+var nodesOnALS = model.Operation{
 	Name: "nodes", Shell: []string{"node list"}, Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "list the nodes and their roles",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 50, Text: "nodes and their roles"},
 	Example: "nodes @prod",
 	Alias:   "hosts",
-	Kinds:   model.OnBoth, AdaptToHosts: adaptNodes,
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
-		if c.IsHosts() {
-			return planHostStatus(r, c), nil
-		}
 		return model.NewReadPlan(r, probe.Kato(c, probe.NodesID, "node", "list")), nil
 	},
-	Judge: func(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-		if c.IsHosts() {
-			return judgeHostList(r, c, rs)
-		}
+	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		nodes, err := probe.NodeListIn(rs, probe.NodesID)
 		rows := [][]string{{"NODE", "CORE", "ROLES"}}
 		core := 0

@@ -23,18 +23,20 @@ var stepHealthy = model.StepID{Key: "healthy", Label: "check"}
 // checkContact is the name of the check that every host has.
 const checkContact = "contact"
 
-// adaptStatus gives `status` its help for plain hosts, where it has no flags.
-func adaptStatus(op *model.Operation) {
-	op.Summary = "show whether each host answers and is healthy"
-	op.Listing.Text = "which hosts are healthy"
-	op.Flags = nil
-	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
+var statusOnHosts = model.Operation{
+	Name: "status", Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
+	Summary: "show whether each host answers and is healthy",
+	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which hosts are healthy"},
+	Detail: "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
 		"A service that alsbot has seen running and that has failed since is a warning.\n" +
-		"Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted."
+		"Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted.",
+	Example: "status @prod",
+	Plan:    planHostStatus,
+	Judge:   judgeHostStatus,
 }
 
 // planHostStatus returns probes that are independent of each other, so that a dead host delays no other.
-func planHostStatus(r model.Request, c model.Cluster) model.Plan {
+func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	p := model.NewReadPlan(r)
 	for _, host := range c.NodeNames() {
 		contact := probe.Contact(host)
@@ -49,7 +51,7 @@ func planHostStatus(r model.Request, c model.Cluster) model.Plan {
 			}
 		}
 	}
-	return p
+	return p, nil
 }
 
 func healthID(t model.Task) model.StepID { return stepHealthy.For(t.Name, ": "+t.Name) }
@@ -121,7 +123,7 @@ func failedServicesSayAll(bad []hostState, items openitem.List) bool {
 // bad reports whether the host is unreachable or fails a check.
 func (h hostState) bad() bool { return h.silent || h.failed != "" }
 
-func judgeHostStatus(c model.Cluster, rs model.Results) model.Verdict {
+func judgeHostStatus(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "CHECK", "STATE"}, rowsOf: func(h hostState) [][]string { return h.rows }})
 }
 

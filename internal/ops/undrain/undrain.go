@@ -2,6 +2,8 @@
 package undrain
 
 import (
+	"strings"
+
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
@@ -9,30 +11,27 @@ import (
 )
 
 // Undrain is `undrain`. It ends the turn of a node that a roll has left drained.
-var Undrain = model.Operation{
-	Name: "undrain", Family: "operating system", Effect: model.FixedEffect(model.Change),
-	Kinds: model.OnBoth, Survey: true, Overridable: true, Resumes: true,
-	Summary: "put a drained node back in service, if it is healthy",
-	Listing: model.Listing{Topic: model.TopicPatch, Rank: 67, Text: "put a drained node back in service"},
-	Detail: "A roll that fails leaves its node drained. This command checks the node's health, and then runs the steps of roll.undrain.\n" +
-		"It doesn't finish the change that has failed. To do both, use `retry`.",
-	Proof:        "the node passes its checks, and the undrain steps have succeeded.",
-	Example:      "undrain 10.0.0.12 @prod",
-	Asks:         "Put {what} back in service on {@}",
-	Params:       []model.Param{{Name: "NODE", Kind: model.KindIP, Help: "the drained node"}},
-	AdaptToHosts: adaptToHosts,
-	// The node's record already says that it is still drained.
-	LeavesPartialChange: func(model.Step) bool { return false },
-	Checks:              checks,
-	Plan:                plan,
-	Judge:               judge,
-}
+var Undrain = model.Both(operation("node", "10.0.0.12", model.KindIP), operation("host", "web1", model.KindHost))
 
-func adaptToHosts(op *model.Operation) {
-	op.Summary = "put a drained host back in service, if it is healthy"
-	op.Listing.Text = "put a drained host back in service"
-	op.Example = "undrain web1 @prod"
-	op.Params = []model.Param{{Name: "HOST", Kind: model.KindHost, Help: "the drained host"}}
+// operation returns `undrain` for a kind of cluster. noun is what that kind calls a machine.
+func operation(noun, example string, kind model.Kind) model.Operation {
+	return model.Operation{
+		Name: "undrain", Family: "operating system", Effect: model.FixedEffect(model.Change),
+		Survey: true, Overridable: true, Resumes: true,
+		Summary: "put a drained " + noun + " back in service, if it is healthy",
+		Listing: model.Listing{Topic: model.TopicPatch, Rank: 67, Text: "put a drained " + noun + " back in service"},
+		Detail: "A roll that fails leaves its node drained. This command checks the node's health, and then runs the steps of roll.undrain.\n" +
+			"It doesn't finish the change that has failed. To do both, use `retry`.",
+		Proof:   "the node passes its checks, and the undrain steps have succeeded.",
+		Example: "undrain " + example + " @prod",
+		Asks:    "Put {what} back in service on {@}",
+		Params:  []model.Param{{Name: strings.ToUpper(noun), Kind: kind, Help: "the drained " + noun}},
+		// The node's record already says that it is still drained.
+		LeavesPartialChange: func(model.Step) bool { return false },
+		Checks:              checks,
+		Plan:                plan,
+		Judge:               judge,
+	}
 }
 
 func nodeOf(r model.Request, c model.Cluster) string { return c.CanonicalName(r.Args[0]) }

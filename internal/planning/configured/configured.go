@@ -90,3 +90,11 @@ func HaveSources(clusters ...config.Cluster) bool {
 	}
 	return false
 }
+
+// Kind returns the kind of a configured cluster.
+func Kind(c config.Cluster) model.ClusterKind {
+	if c.IsHosts() {
+		return model.HostsCluster
+	}
+	return model.ALSCluster
+}

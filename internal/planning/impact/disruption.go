@@ -21,7 +21,7 @@ type Disruption struct {
 // DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
 func DisruptionOf(p model.Plan) Disruption {
 	stops := Of(p)
-	mode := model.Lookup(p.Operation).SetsMode
+	mode := model.OperationOfPlan(p).SetsMode
 	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",
 		Ends: p.RoleAction() == model.StartsRoles || mode == "off"}
 	var clauses []string

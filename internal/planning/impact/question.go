@@ -16,11 +16,14 @@ import (
 )
 
 // Question says in one line what a request does, such as "Install dea-fix on @prod". It fills in the template Operation.Asks: {@}
-// is the cluster, {target} is the cluster or one of its nodes, {PATH} and {backup} are the argument, and {KEY} is the plan's fact
-// with that key.
+// is the cluster, {target} is the cluster or one of its nodes, {backup} and the name of the first parameter are the argument, and
+// {KEY} is the plan's fact with that key.
 func Question(r model.Request, c model.Cluster, p model.Plan) string {
-	op := model.Lookup(r.Operation)
-	values := model.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{PATH}": r.Args, "{backup}": {"from " + r.Arg(0)}}
+	op := model.OperationOf(r, c.Kind)
+	values := model.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{backup}": {"from " + r.Arg(0)}}
+	if len(op.Params) > 0 {
+		values["{"+op.Params[0].Name+"}"] = r.Args
+	}
 	for _, f := range p.Facts {
 		values["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
 	}
@@ -66,7 +69,7 @@ func Risk(p model.Plan) string {
 		return p.Brief.Risk
 	}
 	impact := Of(p)
-	switch op := model.Lookup(p.Operation); {
+	switch op := model.OperationOfPlan(p); {
 	case p.Effect == model.Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
 	// Known is false if the plan restarts something without naming roles. On plain hosts, the sentence names hosts instead.
@@ -158,7 +161,7 @@ func NothingYet(r model.Request, p model.Plan) string {
 		them = "it"
 		theyAre = "it is"
 	}
-	switch op := model.Lookup(r.Operation); {
+	switch op := model.OperationOf(r, model.ALSCluster); {
 	case op.RoleAction == model.StartsRoles:
 		now, then = rolesAre+" running now", "starts "+them+" if "+theyAre+" stopped"
 	case op.RoleAction == model.StopsRoles:

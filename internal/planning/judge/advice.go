@@ -15,7 +15,7 @@ import (
 // undoAdvice offers the command that undoes a request, if there is one.
 func undoAdvice(r model.Request, c model.Cluster, p model.Plan) model.Advice {
 	var words []string
-	if undo := model.Lookup(r.Operation).Undo; undo != nil {
+	if undo := model.OperationOf(r, c.Kind).Undo; undo != nil {
 		words = undo(r, c, p)
 	}
 	if words == nil {

@@ -313,7 +313,7 @@ func withEarlierWants(r model.Request, c model.Cluster, p model.Plan) model.Plan
 	p.Note(probe.SubjectHistory, p.Earlier.History)
 	p.Note(probe.SubjectClock, p.Earlier.Clock)
 	p.Note(SubjectWithout, p.Earlier.Without)
-	if derive := model.Lookup(r.Operation).EarlierWants; derive != nil {
+	if derive := model.OperationOf(r, c.Kind).EarlierWants; derive != nil {
 		p.Wants = derive(r, c, p)
 	}
 	switch {

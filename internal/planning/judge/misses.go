@@ -170,7 +170,7 @@ func (g missGroup) ofRoles(p model.Plan) string {
 func (g missGroup) ofPatches(p model.Plan) string {
 	patches := prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names))
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
-	case model.Lookup(p.Operation).PatchAction == model.ForgetsPatches:
+	case model.OperationOfPlan(p).PatchAction == model.ForgetsPatches:
 		return patches + " still on record as installed" + g.on()
 	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes have lost it.
 	case g.Want.Value == PatchMissing && g.Found.Value != PatchInstalled:

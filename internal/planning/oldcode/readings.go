@@ -79,5 +79,5 @@ func commandOf(o model.OldCode) (operation model.Operation, patches []string) {
 	if len(words) < 2 {
 		return operation, nil
 	}
-	return model.Lookup(words[0] + " " + words[1]), words[2:]
+	return model.Lookup(words[0]+" "+words[1], model.ALSCluster), words[2:]
 }

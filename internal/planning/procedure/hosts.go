@@ -10,28 +10,19 @@ import (
 
 // This file has what differs for procedures and hooks on plain hosts.
 
-// adaptToHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
-// A roll also gets --node and --skip.
-func (p Procedure) adaptToHosts(op *model.Operation) {
-	if p.Roll {
-		model.ChoosesHosts(op)
-	}
-	words := []string{p.Name}
-	for i, param := range op.Params {
+// paramsOnHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
+func (p Procedure) paramsOnHosts() []model.Param {
+	params := slices.Clone(p.Params)
+	for i, param := range params {
 		chooses := func(t model.Task) bool { return t.On == "{"+param.Name+"}" }
 		switch {
 		case param.Kind == model.KindRole:
-			param.Kind = model.KindHostRole
+			params[i].Kind = model.KindHostRole
 		case param.Kind == model.KindIP && slices.ContainsFunc(slices.Concat(p.Checks, p.Steps, p.Verify), chooses):
-			param.Kind = model.KindHost
+			params[i].Kind = model.KindHost
 		}
-		if param.Help == model.DescribeKind(op.Params[i].Kind).Text {
-			param.Help = helpOnHosts(param)
-		}
-		op.Params[i] = param
-		words = append(words, param.Example())
 	}
-	op.Example = strings.Join(words, " ")
+	return params
 }
 
 // helpOnHosts returns the help for a parameter that has none in the config.

@@ -49,9 +49,20 @@ type Procedure struct {
 
 // Operation returns the procedure as an operation of the catalogue.
 func (p Procedure) Operation() model.Operation {
+	var hostsFlags []model.Flag
+	if p.Roll {
+		hostsFlags = model.HostsFlags()
+	}
+	return model.Both(p.form(p.Params, nil, helpOnALS), p.form(p.paramsOnHosts(), hostsFlags, helpOnHosts))
+}
+
+func helpOnALS(param model.Param) string { return model.DescribeKind(param.Kind).Text }
+
+// form returns the procedure for one kind of cluster. usualHelp describes a parameter that has no help in the config.
+func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func(model.Param) string) model.Operation {
 	op := model.Operation{
 		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: model.FamilyProcedures, Effect: model.FixedEffect(p.Effect),
-		Kinds: model.OnBoth, AdaptToHosts: p.adaptToHosts,
+		Params: slices.Clone(params), Flags: flags,
 		Survey:  p.Roll || needsSurvey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
 		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
@@ -66,13 +77,12 @@ func (p Procedure) Operation() model.Operation {
 		Judge:    judgeConfigured, ChooseLatest: p.chooseLatest,
 	}
 	words := []string{p.Name}
-	op.Params = slices.Clone(p.Params)
-	for i, param := range p.Params {
+	for i, param := range params {
 		words = append(words, param.Example())
 		if param.Help == "" && len(param.OneOf) > 0 {
 			op.Params[i].Help = "one of " + prose.JoinAll(param.OneOf)
 		} else if param.Help == "" {
-			op.Params[i].Help = model.DescribeKind(param.Kind).Text
+			op.Params[i].Help = usualHelp(param)
 		}
 		if param.TakesBackup() {
 			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"

@@ -19,19 +19,23 @@ import (
 	"alsbot/store"
 )
 
-var acknowledgeCommand = definition{reply: call.acknowledge, effect: model.Change, op: model.Operation{
-	Name:    "acknowledge",
-	Summary: "accept a run's unknown outcome, so the next run can start",
-	Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
-	Detail:  acknowledgeDetail("history"),
-	AdaptToHosts: func(op *model.Operation) {
-		op.Detail = acknowledgeDetail("output ID") +
-			"\n- A host has lost a service in it. The host's present services then count as normal." +
-			"\n- It is a procedure that has left a host out."
-	},
-	Example: "acknowledge k3v9t2",
-	Params:  runParam,
-}}
+var acknowledgeCommand = definition{reply: call.acknowledge, effect: model.Change,
+	op: acknowledgeOperation(acknowledgeDetail("history")),
+	onHosts: acknowledgeOperation(acknowledgeDetail("output ID") +
+		"\n- A host has lost a service in it. The host's present services then count as normal." +
+		"\n- It is a procedure that has left a host out."),
+}
+
+func acknowledgeOperation(detail string) model.Operation {
+	return model.Operation{
+		Name:    "acknowledge",
+		Summary: "accept a run's unknown outcome, so the next run can start",
+		Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
+		Detail:  detail,
+		Example: "acknowledge k3v9t2",
+		Params:  runParam,
+	}
+}
 
 // acknowledge accepts the unknown outcome of a lost run and unblocks its cluster's queue. A run whose node has long been
 // unreachable becomes lost and acknowledged at once. Any operator may do this, whatever the run's effect: acknowledging starts

@@ -66,6 +66,7 @@ type Handler struct {
 // command to request in its place. A command with neither becomes a run.
 type definition struct {
 	op      model.Operation
+	onHosts model.Operation // onHosts is set if the help differs for plain hosts.
 	effect  model.Effect
 	reply   func(call, context.Context) (reply.Answer, error)
 	instead func(call, context.Context) (command string, err error)
@@ -97,16 +98,24 @@ func catalogue(own []definition) model.Catalogue {
 		all = append(all, op.WithCommonFlags())
 	}
 	for _, b := range own {
-		op := b.op
-		if _, known := all.Find(op.Name); known {
+		if _, known := all.Find(b.op.Name); known {
 			continue // The parser defines this command itself.
 		}
-		op.Family = model.FamilyBuiltin
-		op.Builtin = b.reply != nil || b.instead != nil
-		op.Effect = func(model.Request) model.Effect { return b.effect }
+		op := b.completed(b.op)
+		if b.onHosts.Name != "" {
+			op = model.Both(op, b.completed(b.onHosts))
+		}
 		all = append(all, op)
 	}
 	return all
+}
+
+// completed returns a form of the command with the fields that follow from its definition.
+func (b definition) completed(op model.Operation) model.Operation {
+	op.Family = model.FamilyBuiltin
+	op.Builtin = b.reply != nil || b.instead != nil
+	op.Effect = model.FixedEffect(b.effect)
+	return op
 }
 
 // storedAnswer is the answer to a delivery, so the same delivery gets the same

@@ -187,17 +187,20 @@ func (c call) queueState(tx store.Tx, cluster string) (says, next string, err er
 	return says, next, nil
 }
 
-var dailyCommand = definition{effect: model.Read, op: model.Operation{
-	Name:    reply.Daily,
-	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
-	Listing: model.Listing{Topic: model.TopicCheck, Rank: 30, Text: "the daily report"},
-	Detail:  dailyDetail("every run, kato's commands that others ran,"),
-	Example: "daily",
-	AdaptToHosts: func(op *model.Operation) {
-		op.Summary = "report on the last day: backups, updates, health, runs, and what comes next"
-		op.Detail = dailyDetail("every run")
-	},
-}}
+var dailyCommand = definition{effect: model.Read,
+	op:      dailyOperation("patches, roles", "every run, kato's commands that others ran,"),
+	onHosts: dailyOperation("updates, health", "every run"),
+}
+
+func dailyOperation(subjects, listed string) model.Operation {
+	return model.Operation{
+		Name:    reply.Daily,
+		Summary: "report on the last day: backups, " + subjects + ", runs, and what comes next",
+		Listing: model.Listing{Topic: model.TopicCheck, Rank: 30, Text: "the daily report"},
+		Detail:  dailyDetail(listed),
+		Example: "daily",
+	}
+}
 
 // dailyDetail returns the help of `daily`. listed says which commands the report's details list.
 func dailyDetail(listed string) string {

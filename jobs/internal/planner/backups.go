@@ -22,7 +22,7 @@ import (
 
 // WithBackupID returns a run whose request has the ID of a backup in place of `latest`.
 func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error) {
-	op, _ := p.Commands.Find(r.Request.Operation)
+	op := p.Rules.OperationOf(r.Request)
 	if !op.NamesLatest(r.Request) || op.Definition != r.Request.Definition { // Build refuses a procedure that has changed.
 		return r, nil
 	}

@@ -34,7 +34,6 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := RequireOperation(op, c); err != nil {
 		return cluster, err
 	}
-	op = model.OnKind(op, reach.KindOf(c))
 	cluster = model.Cluster{
 		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
 		Asked: r.Asked,
@@ -42,7 +41,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
-		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c),
+		Kind: configured.Kind(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c),
 		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),
 		Unattended: r.Sequence != nil && r.Sequence.Unattended,
 	}
@@ -74,7 +73,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := p.findMissing(ctx, op, r); err != nil {
 		return cluster, err
 	}
-	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier && !c.IsHosts()); err != nil {
+	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
 	// An archive of an unknown cluster may be this cluster's, under a former name.

@@ -11,7 +11,6 @@ import (
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
-	"alsbot/jobs/internal/reach"
 )
 
 // rollOf converts the roll of a cluster in the config to the type that operations use.
@@ -60,8 +59,7 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, pla
 	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
 		return
 	}
-	forHosts, _ := model.Catalogue{op}.For(model.HostsCluster).Find(op.Name)
-	takesSkip := slices.ContainsFunc(forHosts.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
+	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
 	var offer model.Advice
 	switch {
 	case takesSkip:
@@ -77,7 +75,7 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, pla
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
 func RequireOperation(op model.Operation, c config.Cluster) error {
 	lacksSources := op.NeedsSources && c.IsHosts() && !configured.HaveSources(c)
-	if op.AvailableOn(reach.KindOf(c)) && !lacksSources && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
+	if op.AvailableOn(configured.Kind(c)) && !lacksSources && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
 		return nil
 	}
 	return &model.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",

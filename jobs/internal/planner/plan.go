@@ -22,6 +22,7 @@ import (
 	"alsbot/internal/model/cause"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/status"
+	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/planning/suspect"
@@ -55,15 +56,21 @@ type Planner struct {
 	surveys sync.Map           // the result of each cluster's last survey, by the cluster's name
 }
 
-// OperationOf returns the operation of a stored run. It returns a refusal if this version of alsbot or its config no longer has the
-// operation.
-func OperationOf(all model.Catalogue, r runs.Run) (model.Operation, error) {
-	op, ok := all.Find(r.Request.Operation)
+// OperationOf returns the operation of a stored request, as a kind of cluster has it. It returns a refusal if this version of alsbot or
+// its config no longer has the operation.
+func OperationOf(all model.Catalogue, req model.Request, kind model.ClusterKind) (model.Operation, error) {
+	op, ok := all.Find(req.Operation)
 	if !ok || op.Builtin {
-		return op, &model.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
+		return op, &model.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", req.Operation),
 			Next: model.Advise("To see all commands, type %s", model.Typed("help"))}
 	}
-	return op, nil
+	return model.OnKind(op, kind), nil
+}
+
+// operationOf returns the operation of a run, as its cluster has it in the present config.
+func (p *Planner) operationOf(r runs.Run) (model.Operation, error) {
+	c, _ := p.Config.Cluster(r.Request.Cluster)
+	return OperationOf(p.Commands, r.Request, configured.Kind(c))
 }
 
 // FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable or full, or has
@@ -120,7 +127,7 @@ func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r r
 // Build surveys the cluster, runs the operation's checks and plans. It
 // changes nothing, so it may be called again at any time.
 func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.Plan, error) {
-	op, err := OperationOf(p.Commands, r)
+	op, err := p.operationOf(r)
 	if err != nil {
 		return model.Cluster{}, model.Plan{}, err
 	}
@@ -344,7 +351,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
 		}
 		// If only a backup can undo the run, or the run reports that backup (Relies), the plan says how long a restore took.
-		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == model.Destroy || op.Relies) {
+		if err == nil && (r.Effect == model.Destroy || p.Rules.OperationOf(r.Request).Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
 		}
 		if err != nil || r.Effect != model.Destroy {

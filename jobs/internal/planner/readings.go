@@ -22,7 +22,7 @@ import (
 func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict, error) {
 	began := time.Now().UTC().Round(0)
 	r := runs.Run{Asked: began, Request: model.Request{Operation: "status", Cluster: cluster}, Effect: model.Read}
-	op, err := OperationOf(p.Commands, r)
+	op, err := p.operationOf(r)
 	if err == nil {
 		err = p.ReviewSuspects(ctx, r)
 	}

@@ -18,3 +18,11 @@ func CommandsOn(cfg *config.Config, all model.Catalogue, cluster string) model.C
 	}
 	return all.For(model.ALSCluster)
 }
+
+// OperationOf returns the operation or the procedure of a request, as its cluster has it. If the config no longer has that, it
+// returns the zero Operation.
+func (p Rules) OperationOf(req model.Request) model.Operation {
+	op, _ := p.Commands.Find(req.Operation)
+	c, _ := p.Config.Cluster(req.Cluster)
+	return model.OnKind(op, configured.Kind(c))
+}

@@ -26,7 +26,7 @@ func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
 
 // GatePolicy returns what the config and the catalogue say about a run, in the form that the gate takes.
 func (p Rules) GatePolicy(r runs.Run) gate.Policy {
-	op, _ := p.Commands.Find(r.Request.Operation)
+	op := p.OperationOf(r.Request)
 	out := gate.Policy{
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
 		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,

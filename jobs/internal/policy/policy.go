@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -25,8 +25,8 @@ type Rules struct {
 // Guards reports whether a request with this effect needs approval, whoever makes it. An operation that only wipes a scratch
 // cluster needs none.
 func (p Rules) Guards(req model.Request, effect model.Effect) bool {
-	op, _ := als.Operations.Find(req.Operation) // Procedures aren't needed here: none is limited to scratch clusters.
 	c, _ := p.Config.Cluster(req.Cluster)
+	op := model.OperationOf(req, configured.Kind(c)) // No procedure is guarded, or limited to scratch clusters.
 	// Some operations need approval whatever the config says: always, or with the flag that GuardedWith names.
 	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
 		return true

@@ -8,14 +8,6 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// KindOf returns the kind of a configured cluster.
-func KindOf(c config.Cluster) model.ClusterKind {
-	if c.IsHosts() {
-		return model.HostsCluster
-	}
-	return model.ALSCluster
-}
-
 // Hosts returns the plain hosts of a cluster as nodes, in the order of the config. An ALS cluster has none.
 func Hosts(c config.Cluster) (nodes []kato.Node) {
 	for _, h := range c.Hosts {

@@ -51,12 +51,12 @@ func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Rea
 
 // read plans a read, runs its steps and judges them. It sets the run's cluster.
 func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err error) {
-	op, err := planner.OperationOf(rd.Commands, *one)
-	if err != nil {
-		return got, err
-	}
 	var plan model.Plan
 	if one.Cluster, plan, err = rd.Planner.Build(ctx, *one); err != nil {
+		return got, err
+	}
+	op, err := planner.OperationOf(rd.Commands, one.Request, one.Cluster.Kind)
+	if err != nil {
 		return got, err
 	}
 	one.Cluster.InList = true

@@ -307,7 +307,7 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 // needsCore reports whether step i is the first of a read that has nothing to report if the step can't be sent.
 // A read of archives does have something: its verdict records which archives are out of reach.
 func (w *Worker) needsCore(r runs.Run, i int) bool {
-	op, _ := w.Commands.Find(r.Request.Operation)
+	op := w.Rules.OperationOf(r.Request)
 	goesOn := func(s runs.StepRecord) bool { return s.Step.Always }
 	return r.Effect == model.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
 }

@@ -72,7 +72,7 @@ type Worker struct {
 // Work runs the remaining steps of a running run, then verifies and judges the result. After a failed step or a cancel, only
 // clean-up steps run.
 func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
-	op, err := planner.OperationOf(w.Commands, r)
+	op, err := planner.OperationOf(w.Commands, r.Request, r.Cluster.Kind)
 	if err != nil {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
