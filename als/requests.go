@@ -1,22 +1,14 @@
 package als
 
 import (
-	"slices"
-	"strings"
-
 	"alsbot/internal/model"
-	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/upgrade"
-	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/work"
 )
 
 // BacksUp reports whether a request only makes or maintains backups.
-func BacksUp(r model.Request) bool {
-	op, _ := Operations.Find(r.Operation)
-	// Imports belong to the same family of operations, but they destroy data.
-	return op.Family == archives.Family && op.Effect(r) != model.Destroy
-}
+func BacksUp(r model.Request) bool { return model.OnlyHandlesBackups(OperationOf(r).Purpose) }
 
 // OperationOf returns the catalogue's entry for a request, which has the traits of ALS if the kinds of cluster differ.
 // For a procedure or a command of alsbot itself, it returns the zero Operation.
@@ -24,29 +16,11 @@ func OperationOf(r model.Request) model.Operation { return model.OperationOf(r, 
 
 // About names the roles, nodes, contents and arguments that a request is about; "" is the whole cluster. The archive of an
 // import is left out.
-func About(r model.Request) string {
-	about := append(archives.ExportFlags(r), r.Flags[model.FlagNode]...)
-	// The argument of an operation with AnyCluster is an archive, which may belong to another cluster.
-	if op, _ := Operations.Find(r.Operation); !op.AnyCluster {
-		about = append(about, r.Args...)
-	}
-	return strings.Join(about, " ")
-}
+func About(r model.Request) string { return work.OfRequest(r).Target() }
 
 // PartOf names the roles, nodes or contents that a request chooses; "" is the whole
 // cluster. How long an operation takes depends on it.
-func PartOf(r model.Request) string {
-	part := append(archives.ExportFlags(r), r.Flags[model.FlagNode]...)
-	if r.Has(katopatch.FlagNoRestart) {
-		part = append(part, katopatch.FlagNoRestart)
-	}
-	// An operation that is not in the catalogue is a procedure.
-	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == model.KindRole {
-		part = append(part, r.Args...)
-	}
-	slices.Sort(part)
-	return strings.Join(part, " ")
-}
+func PartOf(r model.Request) string { return work.OfRequest(r).Extent() }
 
 // Preconditions returns every check on every node where it applies: those that
 // `alsbot check --connect` makes. They only warn, since no operation waits for

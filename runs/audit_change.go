@@ -61,7 +61,7 @@ func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
 	bare.Reason = ""
 	bare.Cluster = ""
 	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: model.Command(bare),
-		Reason: r.Request.Reason}
+		Reason: r.Request.Reason, OnlyBacksUp: r.work().OnlyBacksUp()}
 	if r.Plan != nil {
 		for _, s := range als.SoftwareOf(*r.Plan) {
 			c.Software = append(c.Software, s.String())

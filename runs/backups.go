@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
@@ -30,7 +30,7 @@ var (
 
 func durationKey(req model.Request) string {
 	key := req.Cluster + "/" + req.Operation
-	if part := als.PartOf(req); part != "" {
+	if part := work.OfRequest(req).Extent(); part != "" {
 		key += "/" + part
 	}
 	return key

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
@@ -25,9 +25,12 @@ func recordLeftovers(tx store.Tx, r *Run) error {
 	return errors.Join(updateClusterItems(tx, r), recordLeftOut(tx, r), redirectRetries(tx, r), recordRoles(tx, r))
 }
 
+// work returns what the run works on.
+func (r *Run) work() work.Work { return work.Of(r.Request, r.Cluster, r.Plan) }
+
 // clusterItem returns the item that the run leaves on its cluster if it doesn't finish.
 func (r *Run) clusterItem() machine.ClusterItem {
-	item := machine.ClusterItem{Item: r.owedItem(machine.Unfinished), Operation: r.Request.Operation, Target: als.About(r.Request),
+	item := machine.ClusterItem{Item: r.owedItem(machine.Unfinished), Operation: r.Request.Operation, Target: r.work().Target(),
 		Expires: r.Ended.Add(unfinishedFor)}
 	item.Since = r.Ended
 	if r.Effect == model.Destroy && len(r.Request.Args) > 0 {
@@ -36,8 +39,8 @@ func (r *Run) clusterItem() machine.ClusterItem {
 	return item
 }
 
-// updateClusterItems opens an item for a run that left a partial change. A success closes the item of the same command, or all
-// items of the operation if the run covered the whole cluster. Each source of data has its own item, because each archive may
+// updateClusterItems opens an item for a run that left a partial change. A success closes the items of the runs
+// whose work it covers. Each source of data has its own item, because each archive may
 // still be needed.
 func updateClusterItems(tx store.Tx, r *Run) error {
 	own := r.clusterItem()
@@ -57,23 +60,38 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 			return slices.ContainsFunc(continued, func(earlier Run) bool { return earlier.ID == old.Run })
 		}))
 	}
-	superseded, err := supersedes(tx, r, own.Source)
-	// The arguments of a rolling procedure say what the machines get, and only --node chooses among them.
-	wholeCluster := own.Target == "" || (r.hasRolledOut() && !r.Request.Has(model.FlagNode))
-	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
-		isCovered := old.Operation == own.Operation && (wholeCluster || old.Target == own.Target)
-		return sameCommand(old) || (isCovered && superseded(old.Source))
-	}))
+	done := r.work()
+	done.Skipped = nil    // The hosts that a run leaves out keep their own items.
+	if r.hasRolledOut() { // The arguments of a rolling procedure say what the machines get, and replace what they got before.
+		done.Data = nil
+	}
+	isCompleteFor, err := completeness(tx, r, own.Source)
+	unwritten := machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
+		if old.Operation != own.Operation {
+			return false
+		}
+		left, unread := unfinishedWork(tx, old)
+		err = errors.Join(err, unread)
+		return sameCommand(old) || (old.Target == own.Target || done.Covers(left)) && isCompleteFor(old.Source)
+	})
+	return errors.Join(err, unwritten)
 }
 
-// supersedes returns a function that reports whether the successful run r makes up for the unfinished run with a given source. A
-// restore does so if its source is an old core, or a verified and complete backup. That backup may exclude nothing, or the same
-// parts as the unfinished run's backup.
-func supersedes(tx store.Tx, r *Run, source string) (func(earlier string) bool, error) {
-	op, _ := als.Operations.Find(r.Request.Operation)
-	// The source matters only for a restore, which may take any cluster's archive, and not for a rehearsal on a scratch cluster. Any
-	// other success makes up for every unfinished run.
-	if !op.AnyCluster || op.Scratch || source == "" {
+// unfinishedWork returns the work of an item's run. Without the run's record, it stands for the whole cluster.
+func unfinishedWork(tx store.Tx, item machine.ClusterItem) (work.Work, error) {
+	r, found, err := Get(tx, item.Run)
+	if !found {
+		r.Request.Operation = item.Operation
+	}
+	return r.work(), err
+}
+
+// completeness returns a function that reports whether the successful run r has brought all the data that an unfinished run was to
+// bring from its source. Only an import can lack some. It is complete if its source is an old core, or a verified and complete
+// backup. That backup may exclude nothing, or the same parts as the unfinished run's backup.
+func completeness(tx store.Tx, r *Run, source string) (func(earlier string) bool, error) {
+	op := model.OperationOf(r.Request, r.Cluster.Kind)
+	if takesExport := len(op.Params) > 0 && op.Params[0].Kind == model.KindSource; !takesExport || source == "" {
 		return func(string) bool { return true }, nil
 	}
 	contents := map[string]string{} // Each backup is entered by its ID and by its SHA-256.

@@ -21,7 +21,7 @@ const ownQueueSuffix = "+aside"
 
 // QueueOf returns the name of the queue that a request belongs to.
 func QueueOf(req model.Request) string {
-	if op, _ := als.Operations.Find(req.Operation); op.Aside { // The operation doesn't affect the cluster's service.
+	if als.OperationOf(req).Aside { // The operation doesn't affect the cluster's service.
 		return req.Cluster + ownQueueSuffix
 	}
 	return req.Cluster
@@ -216,7 +216,7 @@ func Changes(r Run) []model.Subject {
 	if r.Effect == model.Read || r.Started.IsZero() {
 		return nil
 	}
-	op, _ := als.Operations.Find(r.Request.Operation) // A procedure isn't in the catalogue, so only its effect counts.
+	op := model.OperationOf(r.Request, r.Cluster.Kind) // A procedure isn't in the catalogue, so only its effect counts.
 	if r.Effect == model.Restart || r.Effect == model.Destroy {
 		return append([]model.Subject{model.SubjectRoles}, op.Changes...)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"
@@ -267,7 +268,7 @@ func (n Night) Unprotected(r runs.Run) (hosts []string) {
 }
 
 // missingBackups returns the backups before a run that have ended without success. A backup doesn't count if a later one of the
-// same command replaces it, or if it had ended before the run was planned.
+// same machines replaces it, or if it had ended before the run was planned.
 func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 	for i, e := range n.Earlier {
 		r := e.Run
@@ -275,11 +276,11 @@ func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || wasKnown {
 			continue
 		}
+		failed := work.Of(r.Request, r.Cluster, r.Plan)
 		replaced := slices.ContainsFunc(n.Earlier[i+1:], func(later Earlier) bool {
-			again := later.Run.Request
-			coversHosts := !r.Cluster.IsHosts() || (!again.Has(model.FlagNode) && !again.Has(model.FlagSkip)) ||
-				later.Run.BriefWithoutTime() == r.BriefWithoutTime()
-			return again.Operation == r.Request.Operation && coversHosts && !later.Run.Asked.Before(r.Ended)
+			// The later run may not have read the cluster yet. Its file and its contents may differ, to get around the failure.
+			again := work.Of(later.Run.Request, r.Cluster, later.Run.Plan)
+			return again.Reaches(failed) && !later.Run.Asked.Before(r.Ended)
 		})
 		if !replaced {
 			missing = append(missing, e)

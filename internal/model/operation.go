@@ -176,6 +176,8 @@ type Operation struct {
 	RoleAction RoleAction
 	// SetsMode is the maintenance mode, "on" or "off", that the operation exists to set; "" for all other operations.
 	SetsMode string
+	// Purpose is what the operation does with backups; "" if it isn't about any.
+	Purpose Purpose
 	// PatchAction is what the operation does to patches; "" if it is about none.
 	PatchAction PatchAction
 	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.
@@ -230,7 +232,7 @@ type Operation struct {
 	// other.
 	Aside bool
 	// Earlier is true if the operation needs the cluster's earlier archives in
-	// History, to compare a new one with. The operations that make an archive set it, and no others.
+	// History, to compare a new one with.
 	Earlier bool
 	// Agent is true if the operation needs the cluster's Agent.
 	Agent bool

@@ -58,6 +58,19 @@ const (
 	ForgetsPatches  PatchAction = "forget" // The patches stay on the nodes, and only their record is erased.
 )
 
+// Purpose is what an operation does with backups.
+type Purpose string
+
+// The purposes. A rehearsal restores a backup on ALS, where it wipes a scratch cluster. On plain hosts, it has none of these.
+const (
+	TakesBackup    Purpose = "take"
+	KeepsBackups   Purpose = "keep" // The operation lists, checks, copies or removes backups.
+	RestoresBackup Purpose = "restore"
+)
+
+// OnlyHandlesBackups reports whether the purpose is to take or to keep backups.
+func OnlyHandlesBackups(p Purpose) bool { return p == TakesBackup || p == KeepsBackups }
+
 // UndoneBy returns the Undo of an operation that another one takes back with the same arguments.
 func UndoneBy(operation string) func(Request, Cluster, Plan) []string {
 	return func(r Request, _ Cluster, _ Plan) []string { return append([]string{operation}, r.Args...) }

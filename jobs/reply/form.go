@@ -3,7 +3,6 @@ package reply
 import (
 	"slices"
 
-	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/runs"
 )
@@ -108,7 +107,7 @@ func ForAllClusters(req model.Request) bool {
 
 // NeedsName reports whether an approver must type the name of the run's cluster to confirm the approval.
 func NeedsName(r runs.Run) bool {
-	if op, ok := als.Operations.Find(r.Request.Operation); ok {
+	if op := model.OperationOf(r.Request, r.Cluster.Kind); op.Name != "" {
 		return op.NeedsName(r.Request)
 	}
 	return r.Effect == model.Destroy // The operation is a procedure from the config.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/text/prose"
 )
 
@@ -48,7 +49,7 @@ var labels = []struct{ command, label string }{
 }
 
 // undoOnHosts matches an undo for certain hosts. Its group is their list.
-var undoOnHosts = regexp.MustCompile(`^os undo .* --node (\S+)`)
+var undoOnHosts = regexp.MustCompile("^" + openitem.UndoName + ` .* --node (\S+)`)
 
 // Label returns a short button label for a command, or the command itself if it has none.
 func Label(command string) string {

@@ -10,6 +10,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -69,7 +70,7 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	command := card.Cleaner.Line(r.Offers()[position])
 	label := command
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
-	switch isWayBack := strings.HasPrefix(r.Offers()[0], "os undo "); {
+	switch isWayBack := openitem.IsUndo(r.Offers()[0]); {
 	case strings.HasPrefix(label, "logs ") && isWayBack:
 		label = "Log"
 	case label == "output "+r.ID:

@@ -81,7 +81,8 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 	flags = append(flags, model.Flag{Name: "maintenance", Help: "turn maintenance mode on for the export, then restore its previous state"})
 	return model.Operation{
 		Name: name, Also: "backup dump save", Shell: archives.KatoData(name), Family: archives.Family,
-		Effect: model.FixedEffect(model.Change), Survey: true, Earlier: true,
+		Purpose: model.TakesBackup,
+		Effect:  model.FixedEffect(model.Change), Survey: true, Earlier: true,
 		Summary: summary, Detail: exportDetail,
 		Proof:   "gzip and tar can read the whole archive, the archive isn't suspect, and FILE has the size that was read.",
 		Example: name + " /mnt/nas/helion-backup.tgz @prod",

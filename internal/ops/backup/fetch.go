@@ -31,6 +31,7 @@ var stepFetch = model.StepID{Key: "fetch", Label: "fetch the archive"}
 // Fetch is `backups fetch`, which copies an archive to the alsbot host or to S3. The copy's SHA-256 proves success.
 var Fetch = model.Operation{
 	Name: "backups fetch", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true, Aside: true,
+	Purpose:             model.KeepsBackups,
 	Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
 	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
 	LeavesPartialChange: model.NoStep,

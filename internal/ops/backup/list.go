@@ -21,6 +21,7 @@ var List = model.Both(listOnALS, listOnHosts)
 
 var listOnALS = model.Operation{
 	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
+	Purpose: model.KeepsBackups,
 	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "The column PLACES shows where each archive is: on the node that made it, on the alsbot host, or in S3. " +

@@ -13,6 +13,7 @@ import (
 
 var listOnHosts = model.Operation{
 	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
+	Purpose: model.KeepsBackups,
 	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +

@@ -27,6 +27,7 @@ var stepPrune = model.StepID{Key: "prune", Label: "remove what retention does no
 // Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
 var Prune = model.Operation{
 	Name: "backups prune", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true,
+	Purpose:             model.KeepsBackups,
 	Summary:             "remove old archives, according to the retention rules",
 	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 100, Text: "remove old backups"},
 	LeavesPartialChange: model.NoStep,

@@ -41,6 +41,7 @@ var Verify = model.Both(
 func verifyOperation(detail, places string) model.Operation {
 	return model.Operation{
 		Name: "backups verify", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true,
+		Purpose: model.KeepsBackups,
 		Summary: "read a backup again in full, and compare it with its record",
 		Listing: model.Listing{Topic: model.TopicBackup, Rank: 60, Text: "check a backup again"},
 		Detail:  detail,

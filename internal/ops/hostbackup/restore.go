@@ -22,7 +22,8 @@ const flagUndo = "undo"
 // Restore is `restore` on plain hosts.
 var Restore = model.Operation{
 	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: model.FixedEffect(model.Destroy),
-	Kinds: model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
+	Purpose: model.RestoresBackup,
+	Kinds:   model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
 	Summary: "restore one database, or unpack the paths of one source",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +

@@ -20,7 +20,8 @@ import (
 // Take is `backup` on plain hosts. It writes one file for each series.
 var Take = model.Operation{
 	Name: archives.TakeSources, Alias: "backup", Also: "dump save", Family: archives.Family, Effect: model.FixedEffect(model.Change),
-	Kinds: model.OnHosts, NeedsSources: true, Archives: true, Earlier: true,
+	Purpose: model.TakesBackup,
+	Kinds:   model.OnHosts, NeedsSources: true, Archives: true,
 	Summary: "back up the databases and paths that backup.sources lists",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 15, Text: "back up hosts"},
 	Detail: "Each database gets its own file. So do the accounts of each database server, and the paths of each source.\n" +

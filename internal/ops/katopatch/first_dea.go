@@ -74,7 +74,7 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	})
 	leaveOut := model.Advise("Leave out --first.")
 	switch {
-	case r.Has(model.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(FlagNoRestart):
+	case r.Has(model.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(probe.FlagNoRestart):
 		return p, model.Refuse(leaveOut, "--first chooses a node itself, and restarts its roles")
 	case i < 0 || len(model.NodesOf(p.Roles)) < 2:
 		return p, model.Refuse(leaveOut, "no DEA can go first: this restarts %s", prose.TextOrNone(model.RoleWords(p.Roles)))

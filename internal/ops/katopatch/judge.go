@@ -42,7 +42,7 @@ func patchWants(r model.Request, names []string, node string, pairs []model.Role
 			wants = append(wants, state.Want{Subject: state.Subject{Kind: factRecord}})
 		}
 	}
-	if r.Operation == opResetName || r.Has(FlagNoRestart) || len(pairs) == 0 {
+	if r.Operation == opResetName || r.Has(probe.FlagNoRestart) || len(pairs) == 0 {
 		return wants
 	}
 	if r.Operation != opReinstallName {
@@ -82,7 +82,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		end.Touched = partialResult(p, missing, seen)
 	}
 	haltedAtFirst(&end, c, p, rs)
-	if !r.Has(FlagNoRestart) {
+	if !r.Has(probe.FlagNoRestart) {
 		end.More = " No role had to restart."
 		if len(p.Roles) > 0 {
 			end.More = " " + prose.Capitalized(prose.RunningClause(len(p.Roles), "affected role")) + "."
@@ -268,7 +268,7 @@ func installAgain(r model.Request, c model.Cluster) model.Typed {
 			words = append(words, "--"+flag, r.Flag(flag))
 		}
 	}
-	for _, flag := range []string{probe.FlagOnlyThis, FlagNoRestart} {
+	for _, flag := range []string{probe.FlagOnlyThis, probe.FlagNoRestart} {
 		if r.Has(flag) {
 			words = append(words, "--"+flag)
 		}

@@ -24,7 +24,7 @@ func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	}
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	roles := p.Roles
-	shouldHaveRestarted := !r.Has(FlagNoRestart) && (p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
+	shouldHaveRestarted := !r.Has(probe.FlagNoRestart) && (p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
 	if shouldHaveRestarted { // Then only the roles whose processes are still the same can run old code.
 		roles = seen.Same
 		if len(roles) == 0 {

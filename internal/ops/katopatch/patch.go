@@ -19,15 +19,12 @@ const (
 	opResetName     = "patch reset"
 )
 
-// FlagNoRestart names the flag with which a patch command leaves the roles running their old code.
-const FlagNoRestart = "no-restart"
-
 const patchNameHelp = "the name of a patch, as `patch status` lists it"
 
 var stepPatch = model.StepID{Key: "patch", Label: "run kato patch"}
 
 var patchFlags = []model.Flag{
-	{Name: FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"},
+	{Name: probe.FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"},
 	{Name: probe.FlagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
 		Help: "run kato on one node only: the core, or the node in --node"},
 	{Name: model.FlagNode, Kind: model.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"},
@@ -40,7 +37,7 @@ var showsPatches = model.FixedShows("patch status", "status")
 // restarts is the Effect of an operation that restarts roles unless
 // --no-restart is given.
 func restarts(r model.Request) model.Effect {
-	if r.Has(FlagNoRestart) {
+	if r.Has(probe.FlagNoRestart) {
 		return model.Change
 	}
 	return model.Restart
@@ -96,7 +93,7 @@ var Reinstall = model.Operation{
 var Revert = model.Operation{
 	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
 	// With --no-restart, the revert takes effect at the next restart, whoever requests that.
-	GuardedWith: FlagNoRestart,
+	GuardedWith: probe.FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",
 	Listing:     model.Listing{Topic: model.TopicPatch, Rank: 30, Text: "remove patches"},
 	Detail: "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches.\n" +

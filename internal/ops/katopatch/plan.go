@@ -110,7 +110,7 @@ func patchTarget(r model.Request, c model.Cluster) string {
 // uses long options only, since -n has two meanings.
 func patchArgv(r model.Request, c model.Cluster) []string {
 	argv := c.KatoArgv(strings.Fields(r.Operation)...)
-	if r.Has(FlagNoRestart) {
+	if r.Has(probe.FlagNoRestart) {
 		argv = append(argv, "--no-restart")
 	}
 	switch {
@@ -154,7 +154,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Facts = []model.Fact{{Key: "patches", Name: "patches", Value: strings.Join(patchNames(patches), ", ")},
 		{Key: "nodes", Name: "nodes", Value: patchedNodes(c, patches, target, r.Operation != opInstallName)}}
 	key, label := "restarting-roles", "roles that restart"
-	if r.Has(FlagNoRestart) {
+	if r.Has(probe.FlagNoRestart) {
 		key, label = "old-code-roles", "roles that keep the old code"
 		if r.Operation == opRevertName {
 			label = "roles that keep the patched code"
@@ -167,13 +167,13 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Verify = patchVerify(r, c, rs)
 	p.Patience = probe.RolePatience
 	p.Roles = pairs
-	if goesOneByOne(c) && !r.Has(FlagNoRestart) {
+	if goesOneByOne(c) && !r.Has(probe.FlagNoRestart) {
 		warnOfRepeatedRestarts(&p, patches)
 	}
 	noteOldCode(&p, c, rs, target)
 	probe.NoteHistory(&p, rs, r.Operation)
 	judge.SetWants(&p, c, rs, "", patchWants(r, patchNames(patches), target, pairs)...)
-	if r.Has(FlagNoRestart) {
+	if r.Has(probe.FlagNoRestart) {
 		probe.NoteKeptProcesses(&p, c, rs)
 	} else {
 		probe.NoteProcesses(&p, c, rs)

@@ -2,7 +2,6 @@ package ospatch
 
 import (
 	"slices"
-	"strings"
 
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
@@ -10,13 +9,14 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 
 // This file plans `os undo`, a roll that puts back the versions which `os patch` has kept.
 
-const undoName = "os undo"
+const undoName = openitem.UndoName
 
 var (
 	stepLook    = model.StepID{Key: "os-undo-look", Label: "check the kept packages"}
@@ -74,9 +74,6 @@ func IsPatch(r model.Request) bool { return r.Operation == patchName && r.Defini
 
 // IsUndo reports whether a request is for alsbot's own `os undo`.
 func IsUndo(r model.Request) bool { return r.Operation == undoName && r.Definition == "" }
-
-// IsUndoCommand reports whether the command of an open item is an undo.
-func IsUndoCommand(command string) bool { return strings.HasPrefix(command, undoName+" ") }
 
 // OfferUndo offers the undo of a cluster's last update. The advice is empty without such a run.
 func OfferUndo(cluster, last string) (offer model.Advice) {

@@ -73,7 +73,8 @@ func importOp(name, summary, restores string, flags []model.Flag) model.Operatio
 	flags = append(flags, legacyFlags...)
 	return model.Operation{
 		Name: name, Also: "restore recover", Shell: archives.KatoData(name), Family: archives.Family,
-		Effect: model.FixedEffect(model.Destroy), Survey: true, Archives: true,
+		Purpose: model.RestoresBackup,
+		Effect:  model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 		Relies: true, AnyCluster: true, Restores: restores,
 		Leaves: func(r model.Request) bool {
 			return !model.FromArchive(r) && !model.FromBackup(r) && r.Arg(0) != model.Latest

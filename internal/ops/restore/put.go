@@ -23,6 +23,7 @@ const flagTo = "to"
 // Put is `backups put`, which copies a backup to a node. The SHA-256 that the node computes proves success.
 var Put = model.Operation{
 	Name: "backups put", Family: archives.Family, Effect: model.FixedEffect(model.Change), Survey: true, Archives: true, AnyCluster: true,
+	Purpose: model.KeepsBackups,
 	// A copy to a chosen node needs approval, because a backup has the cluster's passwords and keys.
 	GuardedWith:         model.FlagNode,
 	Summary:             "copy a backup back to a node",

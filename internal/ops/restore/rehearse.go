@@ -27,6 +27,7 @@ var Rehearse = model.Both(rehearseOnALS, hostbackup.Rehearsal())
 
 var rehearseOnALS = model.Operation{
 	Name: "backups rehearse", Family: archives.Family, Effect: model.FixedEffect(model.Destroy), Survey: true, Archives: true,
+	Purpose:    model.RestoresBackup,
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},

@@ -177,7 +177,7 @@ func (l List) word(items []machine.Shown) Statement {
 	}
 	finish := func(purpose string) {
 		next(purpose, l.finish(first))
-		if strings.HasPrefix(first.Command, undoName+" ") && first.RunState == "failed" { // The same undo would fail again.
+		if IsUndo(first.Command) && first.RunState == "failed" { // The same undo would fail again.
 			show("To see why the undo has failed", model.Typed("run "+first.Run))
 		}
 	}

@@ -18,7 +18,11 @@ const (
 	maxHostBytes = 1000
 )
 
-const undoName = "os undo"
+// UndoName is the name of the operation that takes an update back.
+const UndoName = "os undo"
+
+// IsUndo reports whether a whole command is an undo.
+func IsUndo(command string) bool { return strings.HasPrefix(command, UndoName+" ") }
 
 // suspects names suspect versions or patches, with their verb. Several versions are named only by their packages.
 func suspects(subjects []string) string {
@@ -77,7 +81,7 @@ func FirstStep(w machine.Way) model.Typed {
 }
 
 func undoCommand(w machine.Way) model.Typed {
-	words := []string{undoName, w.Run}
+	words := []string{UndoName, w.Run}
 	if len(w.Packages) <= maxPackages {
 		words = append(words, w.Packages...)
 	}

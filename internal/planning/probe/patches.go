@@ -22,6 +22,9 @@ func ReadPatches(c model.Cluster, rs model.Results, id model.StepID) (kato.Patch
 	return list, err
 }
 
+// FlagNoRestart is the flag with which a patch command leaves the roles running their old code.
+const FlagNoRestart = "no-restart"
+
 // FlagOnlyThis is the flag that limits a patch command to one node.
 const FlagOnlyThis = "only-this-node"
 

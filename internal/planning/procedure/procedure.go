@@ -76,6 +76,10 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func
 		Archives: slices.ContainsFunc(p.Params, model.Param.TakesBackup),
 		Judge:    judgeConfigured, ChooseLatest: p.chooseLatest,
 	}
+	// A procedure that also restarts or destroys does more than take a backup.
+	if p.Effect == model.Change && slices.ContainsFunc(p.Steps, func(t model.Task) bool { return t.Produces != "" }) {
+		op.Purpose = model.TakesBackup
+	}
 	words := []string{p.Name}
 	for i, param := range params {
 		words = append(words, param.Example())

@@ -232,19 +232,26 @@ func TestAReportThatBreaksOffIsAnError(t *testing.T) {
 	})
 }
 
-func TestAScheduledBackupOfHostsIsRoutine(t *testing.T) {
+func TestOnlyAScheduledProcedureWhoseStepsAllProduceFilesIsRoutine(t *testing.T) {
 	withInstallation(t, func(in installation) {
-		in.Config.Procedures = []config.Procedure{{Name: "dump", Steps: []config.Step{{Produces: "db.sql"}}}, {Name: "tidy"}}
-		scheduled := func(id, procedure string, end runs.State) {
-			in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Request: model.Request{Operation: procedure, Cluster: "prod"},
-				Effect: model.Change, By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, State: runs.Planned, Asked: time.Now()}))
+		dump := []model.Step{{Key: "dump"}, {Key: "read", Produces: "db.sql"}}
+		scheduled := func(id string, steps []model.Step, effect model.Effect, end runs.State) {
+			req := model.Request{Operation: "dump", Cluster: "prod", Definition: id}
+			in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Request: req, Effect: effect, Plan: &model.Plan{Effect: effect, Steps: steps},
+				By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, State: runs.Planned, Asked: time.Now()}))
 			in.enter(id, runs.Running, end)
 		}
-		scheduled("good", "dump", runs.Succeeded)
-		scheduled("bad", "dump", runs.Failed)
-		scheduled("other", "tidy", runs.Succeeded)
-		in.request("typed", model.Request{Operation: "dump", Cluster: "prod"}, model.Change, runs.Running, runs.Succeeded)
-		if h := in.lists(in.query(nil), "bad prod failed", "other prod succeeded", "typed prod succeeded"); h.Routine != 1 {
+		scheduled("good", dump, model.Change, runs.Succeeded)
+		scheduled("bad", dump, model.Change, runs.Failed)
+		scheduled("deletes", append(dump, model.Step{Key: "delete"}), model.Change, runs.Succeeded)
+		scheduled("restarts", dump, model.Restart, runs.Succeeded)
+		scheduled("other", dump[:1], model.Change, runs.Succeeded)
+		in.request("typed", model.Request{Operation: "export cluster", Cluster: "prod"}, model.Change, runs.Running, runs.Succeeded)
+		// What the config says today changes nothing about a past run.
+		in.Config.Procedures = []config.Procedure{{Name: "dump", Steps: []config.Step{{Produces: "db.sql"}}}}
+		h := in.lists(in.query(nil), "bad prod failed", "deletes prod succeeded", "restarts prod succeeded", "other prod succeeded",
+			"typed prod succeeded")
+		if h.Routine != 1 {
 			in.t.Errorf("%d runs count as routine", h.Routine)
 		}
 	})

@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/config"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/text/statewords"
 	"alsbot/runs"
 	"alsbot/store"
@@ -107,7 +106,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	if !x.query.ByHost {
 		r.Installed = nil
 	}
-	r.routine = x.isRoutine(*change, r)
+	r.routine = isRoutine(tx, *change, r)
 	return r, isChange(*change), nil
 }
 
@@ -154,18 +153,19 @@ func (r *Row) addDetail(sentence string) {
 
 // isRoutine reports whether a change is a backup by a schedule, or the copying or pruning that alsbot does after a backup, and has
 // succeeded. There are several each night, which would hide the other changes.
-func (x *index) isRoutine(change runs.Change, r Row) bool {
+func isRoutine(tx store.Tx, change runs.Change, r Row) bool {
 	if r.Result != runs.Succeeded || r.Requester.Source != runs.FromSchedule && r.Requester != runs.System {
 		return false
 	}
-	for _, p := range x.cfg.Procedures {
-		if p.Name == change.Operation { // A procedure that also restarts or destroys does more than take a backup.
-			return change.Effect == string(model.Change) && slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.Produces != "" })
-		}
+	if change.OnlyBacksUp {
+		return true
 	}
-	op, ok := als.Operations.Find(change.Operation)
-	// Only the export of a backup compares itself with earlier archives. Copying and pruning are automatic.
-	return ok && (op.Earlier || op.Automatic)
+	// The entries of earlier releases don't say it. For alsbot's own commands the name is enough, and a procedure needs its record.
+	if model.Lookup(change.Operation, model.ALSCluster).Name != "" {
+		return work.OfRequest(model.Request{Operation: change.Operation}).OnlyBacksUp()
+	}
+	recorded, _ := fromRecord(tx, r.Run)
+	return recorded.OnlyBacksUp
 }
 
 // cleaned returns the row with every text made safe to show.

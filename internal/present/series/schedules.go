@@ -49,7 +49,8 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []sche
 		}
 		req, refused := grammar.Parse(s.Command, commands)
 		times, wrong := timetable.Parse(s.Cron, s.Timezone)
-		if refused != nil || wrong != nil || req.Dry || (req.Definition == "" && !als.OperationOf(req).Earlier) {
+		mayMakeFiles := req.Definition != "" || model.OperationOf(req, c.Kind).Purpose == model.TakesBackup
+		if refused != nil || wrong != nil || req.Dry || !mayMakeFiles {
 			continue
 		}
 		record, _, unread := runs.Schedules.Get(tx, s.Key())

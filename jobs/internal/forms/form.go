@@ -126,7 +126,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		}
 	}
 	const noPrefix = ""
-	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == restore.Rehearse.Name && !op.Scratch {
+	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == restore.Rehearse.Name && op.Kinds == model.OnHosts {
 		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
 	}
 	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
@@ -198,13 +198,14 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 	return err
 }
 
-// fitsForm reports whether a form's command can take a backup. Only the restores of plain hosts take a source, and they take nothing else.
+// fitsForm reports whether a form's command can take a backup. Only the restores of plain hosts take the sources of other
+// clusters, and they take nothing but sources.
 func fitsForm(f reply.Form, b runs.Backup) bool {
 	op, _ := f.Operations.Find(f.Request.Operation)
 	if op.NeedsSources && op.Kinds == model.OnHosts {
 		return b.Source != nil
 	}
-	return b.Source == nil || !op.AnyCluster
+	return b.Source == nil || b.Cluster == f.Request.Cluster
 }
 
 func addChoice(f *reply.Form, what model.Named, value, label string) {

@@ -3,11 +3,11 @@ package identity
 import (
 	"net"
 	"slices"
-	"strings"
 
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
 )
 
 // OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
@@ -15,7 +15,7 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
 		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs, RemoveOldKernels: c.OS.RemoveOldKernels}
 	// A procedure that replaces `os undo` couldn't use the old packages, and no button may lead to it.
-	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", "os undo ") }) {
+	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return openitem.IsUndo(p.Name + " ") }) {
 		limits.UndoWithin = c.OS.UndoWithin
 	}
 	machines := cfg.Machines()

@@ -26,6 +26,7 @@ import (
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/planning/suspect"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/records/leftroles"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/changelogs"
@@ -270,7 +271,7 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 		for _, w := range rules.Cluster.Windows {
 			windows = append(windows, w.String())
 		}
-		plan.Facts = append(plan.Facts, model.Fact{Key: policy.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
+		plan.Facts = append(plan.Facts, model.Fact{Key: work.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
 	}
 	if !r.At.IsZero() {
 		plan.Facts = append(plan.Facts, model.Fact{Key: model.FlagAt, Name: "start", Value: r.Request.Flag(model.FlagAt)})

@@ -9,8 +9,8 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/planning/suspect"
+	"alsbot/internal/planning/work"
 	"alsbot/jobs/internal/driver"
-	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -48,9 +48,10 @@ type otherDecision struct {
 func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err error) {
 	since := r.Asked.Add(-rejectionMemory)
 	open := p.Rules.ApprovalFor(r).ExpiresAfter
+	own := work.Of(r.Request, r.Cluster, r.Plan)
 	var ids []string
 	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
-		if other.ID != r.ID && queue.Action(other) == queue.Action(r) {
+		if other.ID != r.ID && work.VerbOf(other.Request) == own.Verb {
 			ids = append(ids, other.ID)
 		}
 		return other.Asked.Add(open).After(since)
@@ -66,7 +67,7 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 		}
 		if d.At.After(since) {
 			d.run, _, unread = runs.Get(tx, id)
-			d.identical = queue.SameAction(d.run, r)
+			d.identical = work.Of(d.run.Request, d.run.Cluster, d.run.Plan).Same(own)
 			all = append(all, d)
 			err = errors.Join(err, unread)
 		}

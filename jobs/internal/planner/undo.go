@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/openitem"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -161,7 +162,7 @@ func withEarlier(packages []changelog.Package, earlier changelog.Package) []chan
 func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
 	blame := u.Victims[host]
 	hasFailed := slices.ContainsFunc(c.History.Machines[c.StepNode(host)].Items, func(item machine.Item) bool {
-		return item.Run == r.ID || ospatch.IsUndoCommand(item.Command)
+		return item.Run == r.ID || openitem.IsUndo(item.Command)
 	})
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {

@@ -29,7 +29,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op := p.OperationOf(r.Request)
 	out := gate.Policy{
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
-		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
+		Backup: model.OnlyHandlesBackups(op.Purpose), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
 	}
 	out.Cluster = p.WithWindows(r.Request.Cluster)
 	if i := p.ScheduleOf(r); i >= 0 {
@@ -80,17 +80,7 @@ func (p Rules) BackupAt(cluster string, at time.Time) (s config.Schedule, found 
 
 // TakesBackup reports whether a run makes a new backup.
 func (p Rules) TakesBackup(r runs.Run) bool {
-	isExport := als.OperationOf(r.Request).Earlier // Only an export compares its archive with earlier ones.
-	return isExport || p.producesBackup(r)
-}
-
-// producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys
-// does more than take a backup.
-func (p Rules) producesBackup(r runs.Run) bool {
-	produces := func(s config.Step) bool { return s.Produces != "" }
-	return r.Effect == model.Change && slices.ContainsFunc(p.Config.Procedures, func(one config.Procedure) bool {
-		return one.Name == r.Request.Operation && slices.ContainsFunc(one.Steps, produces)
-	})
+	return p.OperationOf(r.Request).Purpose == model.TakesBackup
 }
 
 // ScheduledRun returns the run that a schedule requests, without an ID or a time. It refuses a command that can't be scheduled.

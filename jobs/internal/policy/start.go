@@ -79,9 +79,6 @@ func withTime(req model.Request, flag string, t time.Time) model.Request {
 	return req
 }
 
-// FactWindow is the key of the fact in a plan that lists the maintenance windows.
-const FactWindow = "window"
-
 // StartsIn returns how long a run has to wait for its time or its window.
 func (p Rules) StartsIn(r runs.Run) time.Duration {
 	now := time.Now()

@@ -4,44 +4,27 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/policy"
+	"alsbot/internal/planning/work"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// Twins are runs of the same act: the same operation with the same arguments on the same machines.
+// Two runs are twins if they do the same work, or restore the same data. The first one to start ends the other.
 
 // isTwin reports whether another run makes a run needless. Runs for two different times are not twins.
 func (q *Manager) isTwin(other, r runs.Run) bool {
 	otherTime := cmp.Or(gate.TimeOf(other), other.Slot)
 	twoTimes := !gate.TimeOf(r).IsZero() && !otherTime.IsZero() && !otherTime.Equal(gate.TimeOf(r))
-	switch {
-	case !mayBeTwin(other, r) || twoTimes:
-		return false
-	case restoreSameData(other, r):
-		return true
-	case r.Effect != model.Destroy && q.triedEarlier(other, r):
+	if !mayBeTwin(other, r) || twoTimes || r.Effect != model.Destroy && q.triedEarlier(other, r) {
 		return false
 	}
-	return SameAction(other, r)
-}
-
-// restoreSameData reports whether two runs of one operation restore onto the same cluster or node. The archives don't matter,
-// because the first restore replaces the data that the second one was meant for.
-func restoreSameData(a, b runs.Run) bool {
-	op := als.OperationOf(b.Request)
-	restoresArchive := op.AnyCluster // Such an operation takes an archive, even one of another cluster.
-	if b.Effect != model.Destroy || !restoresArchive {
-		return false
-	}
-	one, other := a.Request.Flag("node"), b.Request.Flag("node")
-	return one == "" || other == "" || one == other
+	first := work.Of(other.Request, other.Cluster, other.Plan)
+	second := work.Of(r.Request, r.Cluster, r.Plan)
+	return first.Same(second) || first.Displaces(second)
 }
 
 // triedEarlier reports whether a run is for a later time than another one that hasn't done the work: it has failed, was
@@ -56,7 +39,7 @@ func (q *Manager) triedEarlier(other, r runs.Run) bool {
 
 // mayBeTwin is the part of isTwin for which the head of a record is enough.
 func mayBeTwin(other, r runs.Run) bool {
-	return other.ID != r.ID && other.Request.Cluster == r.Request.Cluster && Action(other) == Action(r)
+	return other.ID != r.ID && other.Request.Cluster == r.Request.Cluster && work.VerbOf(other.Request) == work.VerbOf(r.Request)
 }
 
 // begunTwin returns a twin that has begun since a run was requested; nil if there is none.
@@ -115,44 +98,4 @@ func (q *Manager) queuedTwin(tx store.Tx, r runs.Run, now time.Time) (twin *runs
 		return err
 	})
 	return twin, err
-}
-
-// Action returns the operation of a run without the word that says whether it applies to the cluster or to one node.
-func Action(r runs.Run) string {
-	return strings.TrimSuffix(strings.TrimSuffix(r.Request.Operation, " cluster"), " node")
-}
-
-// SameAction reports whether two runs of one operation do the same on the same nodes.
-func SameAction(a, b runs.Run) bool {
-	planned := func(r runs.Run) bool { return r.Plan != nil && len(r.Plan.Steps) > 0 }
-	switch {
-	case !planned(a) || !planned(b):
-		return typedAlike(a.Request, b.Request)
-	case typedAlike(a.Request, b.Request): // A retry is typed like its first run, and may cover fewer nodes.
-		return slices.Equal(nodesOf(*a.Plan), nodesOf(*b.Plan))
-	case a.Request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
-		return false
-	}
-	return slices.Equal(factsWithoutTime(*a.Plan), factsWithoutTime(*b.Plan)) && model.SameCommands(*a.Plan, *b.Plan)
-}
-
-// nodesOf returns the sorted nodes on which a plan works. In a roll, those are the nodes that have a turn.
-func nodesOf(p model.Plan) (nodes []string) {
-	for _, s := range p.Steps {
-		nodes = append(nodes, cmp.Or(s.Turn.Node, s.Node))
-	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
-}
-
-// typedAlike reports whether two requests differ at most in their reasons and in how they start.
-func typedAlike(a, b model.Request) bool {
-	a.Reason = b.Reason
-	a.Dry = b.Dry
-	return model.Command(a.Plain()) == model.Command(b.Plain())
-}
-
-// factsWithoutTime returns the facts of a plan, apart from those that say when it starts.
-func factsWithoutTime(p model.Plan) []model.Fact {
-	return slices.DeleteFunc(slices.Clone(p.Facts), func(f model.Fact) bool { return f.Key == model.FlagAt || f.Key == policy.FactWindow })
 }

@@ -10,7 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
-	"alsbot/jobs/internal/queue"
+	"alsbot/internal/planning/work"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
@@ -87,14 +87,14 @@ func TestOtherArgumentsOrOtherNodesMakeAnotherAct(t *testing.T) {
 				}
 				r := plan(t, b, command)
 				for _, other := range earlier {
-					if queue.SameAction(other, r) {
+					if same(other, r) {
 						t.Errorf("`%s` counts as the same act as `%s`", r.Text, other.Text)
 					}
 				}
 				earlier = append(earlier, r)
 			}
 			again := plan(t, b, strings.TrimPrefix(earlier[0].Text, "plan ")+` --reason "once more"`)
-			if !queue.SameAction(earlier[0], again) {
+			if !same(earlier[0], again) {
 				t.Errorf("`%s` counts as another act than `%s`", again.Text, earlier[0].Text)
 			}
 			if operation == "start" {
@@ -155,4 +155,8 @@ func plan(t *testing.T, b *bubble.Bubble, command string) runs.Run {
 		t.Errorf("`%s` has no steps: %s", command, r.Why())
 	}
 	return r
+}
+
+func same(a, b runs.Run) bool {
+	return work.Of(a.Request, a.Cluster, a.Plan).Same(work.Of(b.Request, b.Cluster, b.Plan))
 }

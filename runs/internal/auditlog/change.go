@@ -20,6 +20,8 @@ type Change struct {
 	Approvers []Principal `json:"approvers,omitempty"`
 	Software  []string    `json:"software,omitempty"` // Software has the patches, or the packages with their versions, of the plan.
 	ByHost    bool        `json:"by_host,omitempty"`  // ByHost is true if the run's end records what each host has got.
+	// OnlyBacksUp is true if the run does nothing but take, copy or prune backups. Releases up to 1.3.0 never set it.
+	OnlyBacksUp bool `json:"only_backs_up,omitempty"`
 	// Drained has the nodes that were drained at the start. A roll puts those back, also if its --node names others.
 	Drained []string `json:"drained,omitempty"`
 

@@ -22,6 +22,9 @@ func TestALostHostComesBackFromEncryptedCopies(t *testing.T) {
 	s := newSite(t, 2, copies+", sources: [{postgresql: all, on: web2}, {mariadb: all, on: web2}, {paths: /srv/site, on: web2}]")
 	old, fresh := s.Nodes[1], s.web1
 	stock(old)
+	psql(old, "postgres", `create database crm owner "Shop App"`)
+	psql(old, "crm", "create table leads as select 7 n")
+	mariadb(old, "mysql", "create database crm; create table crm.leads select 8 n; create database blog; create table blog.posts select 9 n")
 	const roles = `select rolname, rolpassword, rolcanlogin, shobj_description(oid, 'pg_authid'), pg_has_role(oid, 'clerks', 'member')
 		from pg_authid order by 1`
 	before := []string{shopOf(old), wikiOf(old), filesOf(old, "/srv/site"), psql(old, "postgres", roles)}
@@ -33,18 +36,38 @@ func TestALostHostComesBackFromEncryptedCopies(t *testing.T) {
 	const booked = "select sign(count(*)), sum(amount) + (select sum(amount) from credit) from debit"
 	s.Await("the first writes", func() bool { return psql(old, "shop", booked) == "1|0" && mariadb(old, "wiki", booked) == "1\t0" })
 
-	taken := s.do("backup", runs.Succeeded, "6 of 6 backups verified on web2")
+	taken := s.do("backup", runs.Succeeded, "9 of 9 backups verified on web2")
 	s.equal("the modes", old.Run(`stat -c '%U %a' /var/backups/alsbot /var/backups/alsbot/* | uniq`), "deploy 700\ndeploy 600")
-	s.ends(runs.NewID(taken.ID+"/backups fetch"), runs.Succeeded, "Fetched 6 backups")
+	s.ends(runs.NewID(taken.ID+"/backups fetch"), runs.Succeeded, "Fetched 9 backups")
 	old.Run("systemctl stop writer ssh; rm -r /var/backups/alsbot")
-	s.Reconfigure(options(1, copies+", "+allSources))
+	guarded := options(1, copies+", "+allSources)
+	guarded.Cluster = strings.Replace(guarded.Cluster, "effects: []", "effects: [destroy]", 1)
+	s.Reconfigure(guarded)
 
 	id := ids(taken)
 	s.do("backups", runs.Succeeded, "No longer in the config: web2", id[shop]+" +web2 +shop .* alsbot")
 	s.do("restore "+id[shop], runs.Failed, "is from web2.*--node: web1")
-	s.do("restore "+id[shop]+" --node web1", runs.Succeeded, "3 tables, from web2's backup", "Created 2 missing roles")
-	s.do("restore "+id[wiki]+" --node web1", runs.Succeeded, "4 tables", "Created 2 missing users")
-	unpacked := s.do("restore "+id["/srv/site"]+" --node web1", runs.Succeeded, "no live file has changed")
+	// All restores wait for their approvals at once. Only a second request for the same database ends with the start of the first.
+	series := []string{shop, wiki, "crm (PostgreSQL)", "crm (MariaDB)", "blog (MariaDB)", "/srv/site"}
+	restore := map[string]string{}
+	for _, name := range series {
+		restore[name] = s.Ask("restore " + id[name] + " --node web1")
+		s.Request(restore[name])
+	}
+	again := s.Ask("restore " + id[shop] + " --node web1")
+	s.Request(again)
+	for _, name := range series {
+		s.Confirm(restore[name], "web")
+	}
+	s.ends(restore[shop], runs.Succeeded, "3 tables, from web2's backup", "Created 2 missing roles")
+	s.ends(again, runs.Void, restore[shop])
+	s.ends(restore[wiki], runs.Succeeded, "4 tables", "Created 2 missing users")
+	for _, name := range series {
+		s.ends(restore[name], runs.Succeeded)
+	}
+	unpacked := s.ends(restore["/srv/site"], runs.Succeeded, "no live file has changed")
+	small := psql(fresh, "crm", "table leads") + mariadb(fresh, "crm", "select * from leads, blog.posts")
+	s.equal("the small databases", small, "78\t9")
 	s.equal("shop", shopOf(fresh), before[0])
 	s.equal("wiki", wikiOf(fresh), before[1])
 	s.equal("the files", filesOf(fresh, "/var/backups/alsbot/restored-"+unpacked.ID+"/srv/site"), before[2])

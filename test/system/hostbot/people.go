@@ -74,6 +74,18 @@ func (b *Bot) Approve(id string) string {
 	return id
 }
 
+// Confirm approves a request that destroys data, for which Bob has to type the cluster's name.
+func (b *Bot) Confirm(id, cluster string) {
+	b.t.Helper()
+	b.Approve(id)
+	b.Await("the form for the name", func() bool {
+		_, isOpen := b.Slack.Modal(scene.Bob)
+		return isOpen
+	})
+	_, err := b.Slack.Submit(b.t.Context(), scene.Bob, map[string][]string{"name": {cluster}})
+	b.must(err)
+}
+
 // Shown waits until a message about a run matches a pattern, and returns the message's text.
 func (b *Bot) Shown(id, pattern string) string {
 	b.t.Helper()

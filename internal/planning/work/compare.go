@@ -1,0 +1,87 @@
+package work
+
+import (
+	"cmp"
+	"slices"
+
+	"alsbot/internal/model"
+)
+
+// Same reports whether two runs do the same on the same machines. Two commands can be typed differently, and have the same plan.
+func (w Work) Same(other Work) bool {
+	isTypedAlike := typedAlike(w.request, other.request)
+	switch {
+	case w.Verb != other.Verb:
+		return false
+	case len(w.plan.Steps) == 0 || len(other.plan.Steps) == 0:
+		return isTypedAlike
+	case isTypedAlike: // A retry is typed like its first run, and may cover fewer nodes.
+		return slices.Equal(nodesOf(w.plan), nodesOf(other.plan))
+	case w.request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
+		return false
+	}
+	return slices.Equal(factsWithoutTime(w.plan), factsWithoutTime(other.plan)) && model.SameCommands(w.plan, other.plan)
+}
+
+// Displaces reports whether two runs restore the same data on the same machine. Their backups don't matter, because the first
+// restore replaces the data that the second one was meant for.
+func (w Work) Displaces(other Work) bool {
+	return w.Verb == other.Verb && w.hasKnownPlace() && other.hasKnownPlace() &&
+		overlap(w.Machines, other.Machines) && overlap(w.Data, other.Data)
+}
+
+// hasKnownPlace reports whether a run is a restore, and whether its machines and its data are known.
+func (w Work) hasKnownPlace() bool {
+	return w.restoresSource() || w.Restores() && w.op.Kinds != model.OnHosts
+}
+
+// Covers reports whether a run has the operation of another one, and works on all its machines and all its data.
+func (w Work) Covers(other Work) bool { return w.Reaches(other) && includes(w.Data, other.Data) }
+
+// Reaches reports whether a run has the operation of another one, and works on all its machines.
+func (w Work) Reaches(other Work) bool {
+	needed := without(other.Machines, other.Skipped)
+	skippedHereOnly := without(w.Skipped, other.Skipped)
+	skipsOne := len(skippedHereOnly) > 0 && overlap(skippedHereOnly, needed)
+	return w.request.Operation == other.request.Operation && includes(w.Machines, needed) && !skipsOne
+}
+
+// includes reports whether a list has all items of another one. An empty list stands for everything.
+func includes(list, other []string) bool {
+	return len(list) == 0 || len(other) > 0 && len(without(other, list)) == 0
+}
+
+// overlap reports whether two lists have an item in common. An empty list stands for everything.
+func overlap(a, b []string) bool { return len(a) == 0 || len(b) == 0 || len(without(a, b)) < len(a) }
+
+func without(list, others []string) []string {
+	isOther := make(map[string]bool, len(others))
+	for _, name := range others {
+		isOther[name] = true
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return isOther[name] })
+}
+
+// nodesOf returns the sorted nodes on which a plan works. In a roll, those are the nodes that have a turn.
+func nodesOf(p model.Plan) (nodes []string) {
+	for _, s := range p.Steps {
+		nodes = append(nodes, cmp.Or(s.Turn.Node, s.Node))
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// typedAlike reports whether two requests differ at most in their reasons and in how they start.
+func typedAlike(a, b model.Request) bool {
+	a.Reason = b.Reason
+	a.Dry = b.Dry
+	return model.Command(a.Plain()) == model.Command(b.Plain())
+}
+
+// FactWindow is the key of the fact that has a plan's maintenance windows.
+const FactWindow = "window"
+
+// factsWithoutTime returns the facts of a plan, apart from those that say when it starts.
+func factsWithoutTime(p model.Plan) []model.Fact {
+	return slices.DeleteFunc(slices.Clone(p.Facts), func(f model.Fact) bool { return f.Key == model.FlagAt || f.Key == FactWindow })
+}
