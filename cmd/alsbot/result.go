@@ -49,7 +49,7 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 	said := runview.Of(r)
 	if r.Verdict != nil {
 		show(out, said.Summary.Recorded)
-		showRaw(out, cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict)))
+		showRaw(out, cmp.Or(r.Verdict.Sheet, runview.ReportForPipes(*r.Verdict, r.Request.Operation)))
 	}
 	show(out, said.Trouble.Recorded)
 	if reportLacksOutput(r) {

@@ -136,11 +136,20 @@ func (v Verdict) Truncated() Verdict {
 	if len(v.Table) > maxTableRows || len(v.Report) > maxReportBytes {
 		v.Table = nil
 	}
-	if len(v.Report) > maxReportBytes {
-		keep := v.Report[:maxReportBytes]
-		keep = keep[:strings.LastIndexByte(keep, '\n')+1]
-		v.Whole = v.Whole && v.Abridged != nil
-		v.Report = fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(keep, ""), prose.Size(int64(len(v.Report)-len(keep))))
+	v.Whole = v.Whole && len(ReportForPeople(v)) <= maxReportBytes
+	v.Report = cutReport(v.Report)
+	if v.Abridged != nil {
+		v.Abridged = new(cutReport(*v.Abridged))
 	}
 	return v
+}
+
+// cutReport cuts a report that is too long at the end of a line, and says how much is missing.
+func cutReport(report string) string {
+	if len(report) <= maxReportBytes {
+		return report
+	}
+	keep := report[:maxReportBytes]
+	keep = keep[:strings.LastIndexByte(keep, '\n')+1]
+	return fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(keep, ""), prose.Size(int64(len(report)-len(keep))))
 }

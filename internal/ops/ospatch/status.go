@@ -77,8 +77,13 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
 		rows = statusRows(c, nodes)
-		v.Report = prose.Table(slices.Concat([][]string{statusHeads}, rows))
-		v.Report += updateLists(c, nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		table := prose.Table(slices.Concat([][]string{statusHeads}, rows))
+		whole, short := updateLists(c, nodes)
+		below := oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
+		v.Report = table + whole + below
+		if short != whole {
+			v.Abridged = new(table + short + below)
+		}
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
 	if ended := endedClause(c, nodes); ended != "" && !asksForCVE {
@@ -92,9 +97,13 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Outcome = model.Failed
 		v.Next = fix.Or(model.ReadOutput)
 		v.Report += unknownList(nodes)
+		if v.Abridged != nil {
+			*v.Abridged += unknownList(nodes)
+		}
 	}
 	if len(nodes) > model.FewHosts && c.IsHosts() {
 		v.Sheet = v.Report
+		v.Abridged = nil
 		counted := countAlike(rows)
 		if r.Arg(0) == "" {
 			counted = slices.Insert(counted, 0, statusHeads)

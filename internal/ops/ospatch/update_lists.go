@@ -30,8 +30,9 @@ type updateDetails struct {
 	clock    machine.Fix // clock is that of the node that has waited longest. It is zero for an update that is no security update.
 }
 
-// updateLists lists each update of a source once, with the nodes that have it unless all do.
-func updateLists(c model.Cluster, nodes []node) string {
+// updateLists lists each update of a source once, with the nodes that have it unless all do. The short form only counts the binary
+// packages of each source. The whole form also names them, because scripts search for those names.
+func updateLists(c model.Cluster, nodes []node) (whole, short string) {
 	var security, other, held updateList
 	for _, n := range nodes {
 		for _, u := range n.Updates {
@@ -49,8 +50,11 @@ func updateLists(c model.Cluster, nodes []node) string {
 			}
 		}
 	}
-	return security.show(c, "Security updates", len(nodes)) + held.show(c, "Held back", len(nodes)) +
-		other.show(c, "Other updates", len(nodes))
+	show := func(withNames bool) string {
+		return security.show(c, "Security updates", len(nodes), withNames) + held.show(c, "Held back", len(nodes), withNames) +
+			other.show(c, "Other updates", len(nodes), withNames)
+	}
+	return show(true), show(false)
 }
 
 // addUpdate adds a node's update. remark follows its versions.
@@ -76,12 +80,15 @@ func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark str
 }
 
 // show returns the section. An update whose changelog names nothing, and that is no security update, has no further lines.
-func (l *updateList) show(c model.Cluster, heading string, all int) string {
+func (l *updateList) show(c model.Cluster, heading string, all int, withNames bool) string {
 	l.below = map[string][]string{}
 	for text, d := range l.details {
 		var lines []string
 		if len(d.packages) > 1 { // The table counts each of them.
 			lines = append(lines, prose.Count(len(d.packages), "package"))
+		}
+		if withNames && !slices.Equal(d.packages, []string{d.source}) {
+			lines = append(lines, prose.JoinAll(d.packages))
 		}
 		if d.clock.Source != "" {
 			lines = append(lines, d.clock.Waited(c.PlannedAt()))

@@ -13,6 +13,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/model"
 	"alsbot/internal/present/groupresult"
+	"alsbot/internal/present/runview"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/driver"
@@ -49,7 +50,7 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 	if err != nil && got.verdict.Outcome == "" {
 		got.verdict = failure(r.ID, err)
 	}
-	details := got.details()
+	details := got.details(r.Request.Operation)
 	a.member.Verdict = got.row()
 	a.member.Installed = got.installed
 	a.step.Size = int64(len(details))
@@ -175,10 +176,10 @@ func (a answer) onlyLine() string {
 }
 
 // details returns what a read of this cluster alone would have shown.
-func (a answer) details() []byte {
+func (a answer) details(operation string) []byte {
 	v := a.verdict
 	text := bytes.NewBufferString(v.Summary + "\n")
-	for _, part := range []string{model.ReportForPeople(v), v.Next.Specific().Text} {
+	for _, part := range []string{runview.ReportForPipes(v, operation), v.Next.Specific().Text} {
 		if part != "" {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}
