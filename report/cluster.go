@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -95,10 +96,10 @@ func RunOf(r runs.Run) Run {
 }
 
 // Unreviewed holds the runs that somebody started without approval, until an approver has reviewed them. The key is cluster/ID.
-var Unreviewed = store.Bucket[Run]{Name: "unreviewed"}
+var Unreviewed = store.Bucket[Run]{Name: clusterkeys.Unreviewed}
 
 // Met holds when alsbot first saw each cluster in its config.
-var Met = store.Bucket[time.Time]{Name: "daily.met"}
+var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
 
 const (
 	exportsBack = 30 * 24 * time.Hour

@@ -10,6 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
@@ -72,7 +73,7 @@ func (c Concern) Quiet() bool {
 }
 
 // Watches holds each concern of a cluster until it is solved. The key is cluster/kind.
-var Watches = store.Bucket[Concern]{Name: "watches"}
+var Watches = store.Bucket[Concern]{Name: clusterkeys.Watches}
 
 const (
 	// firstDay is how long a new cluster may be without a backup before that is reported.

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/als/when"
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -28,7 +29,7 @@ type Contact struct {
 }
 
 // contacts holds the contact with each cluster, by its name.
-var contacts = store.Bucket[Contact]{Name: ContactsBucket}
+var contacts = store.Bucket[Contact]{Name: clusterkeys.Contacts}
 
 // contactRefresh is how often an unchanged contact is written again, to keep its time recent.
 const contactRefresh = 15 * time.Minute

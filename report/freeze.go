@@ -13,6 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/audience"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -36,7 +37,7 @@ const ByConfig = "the config"
 
 // Freezes holds what people have frozen and unfrozen. The key CLUSTER/ID has a typed freeze, or says with Lifted that the
 // config's freeze with that ID was ended. The key CLUSTER has what was lifted before freezes had IDs.
-var Freezes = store.Bucket[Freeze]{Name: "freezes"}
+var Freezes = store.Bucket[Freeze]{Name: clusterkeys.Freezes}
 
 // FreezesAt returns the typed and configured freezes of a cluster that hold at a time. The freeze that ends last comes first.
 func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) (all []Freeze, err error) {

@@ -10,6 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/running"
 	"alsbot/runs"
 	"alsbot/store"
@@ -18,7 +19,7 @@ import (
 // This file keeps which patches and package versions each cluster has, and since when. The record outlives the runs.
 
 // inventories has two records for each cluster. The key is cluster/patches or cluster/packages.
-var inventories = store.Bucket[inventory]{Name: "inventories"}
+var inventories = store.Bucket[inventory]{Name: clusterkeys.Inventories}
 
 type inventory struct {
 	Core    []string  `json:"core,omitempty"`

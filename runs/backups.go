@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/work"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
@@ -22,10 +23,10 @@ import (
 type Backup = backups.Archive
 
 var (
-	backupRecords = store.Bucket[Backup]{Name: "backups"} // The key is cluster/time.
+	backupRecords = store.Bucket[Backup]{Name: clusterkeys.Backups} // The key is cluster/time.
 	// durations holds how long the last successful run of an operation took. The key is cluster/operation#scope, or
 	// cluster/operation/part#scope for a run on a part of the cluster. Keys of earlier versions have no #scope.
-	durations = store.Bucket[time.Duration]{Name: "durations"}
+	durations = store.Bucket[time.Duration]{Name: clusterkeys.Durations}
 )
 
 func durationKey(req model.Request) string {

@@ -11,17 +11,18 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/pieces"
 	"alsbot/store"
 )
 
 // cores holds the marks of each cluster's core: its address and its host keys. They reveal when the config gives a cluster's name
 // to another machine.
-var cores = store.Bucket[[]string]{Name: "cores"}
+var cores = store.Bucket[[]string]{Name: clusterkeys.Cores}
 
 // moreHosts holds the marks of a large cluster's hosts after the first model.FewHosts. Runs and readings copy a cluster's record in
 // cores, so that record must not grow with the cluster. The keys are CLUSTER/000000, CLUSTER/000001, and so on.
-var moreHosts = store.Bucket[[]string]{Name: "cores.hosts"}
+var moreHosts = store.Bucket[[]string]{Name: clusterkeys.CoresHosts}
 
 // marksPerRecord is how many marks share a record of moreHosts.
 const marksPerRecord = 200

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
@@ -18,11 +19,11 @@ const ApprovalsBucket = "approvals"
 
 // The buckets of runs. Keys that hold times are in UTC and sort as text.
 var (
-	records   = runBucket{storedRuns.Name}                    // The key is the run's ID.
-	byTime    = store.Bucket[string]{Name: "runs.time"}       // time/ID → ID
-	byCluster = store.Bucket[string]{Name: "runs.cluster"}    // cluster/time/ID → ID
-	active    = store.Bucket[State]{Name: "runs.active"}      // The keys are the IDs of the runs that aren't final.
-	approvals = store.Bucket[Approval]{Name: ApprovalsBucket} // The key is the run's ID.
+	records   = runBucket{storedRuns.Name}                            // The key is the run's ID.
+	byTime    = store.Bucket[string]{Name: "runs.time"}               // time/ID → ID
+	byCluster = store.Bucket[string]{Name: clusterkeys.RunsByCluster} // cluster/time/ID → ID
+	active    = store.Bucket[State]{Name: "runs.active"}              // The keys are the IDs of the runs that aren't final.
+	approvals = store.Bucket[Approval]{Name: ApprovalsBucket}         // The key is the run's ID.
 )
 
 const timeKeyLayout = "20060102T150405.000000000Z"

@@ -5,13 +5,14 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
 // A night is the changes that have the same --at, or the schedules of one moment. On each cluster they run in their order.
 
 // nights lists the runs of each night. A sequence is listed under each of its clusters.
-var nights = store.Bucket[string]{Name: "runs.nights"} // cluster/time/ID → ID
+var nights = store.Bucket[string]{Name: clusterkeys.Nights} // cluster/time/ID → ID
 
 // NightOf returns the time of the night to which a run belongs, or the zero time.
 func NightOf(r Run) time.Time {

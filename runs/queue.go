@@ -8,13 +8,14 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/readings"
 	"alsbot/store"
 )
 
 // queue orders the runs that change a cluster, so that only one runs at a time. It is in the store, so the order survives a
 // restart. Operations that don't affect the cluster's service have a second queue.
-var queue = store.Bucket[string]{Name: "line"} // cluster/time/ID → ID
+var queue = store.Bucket[string]{Name: clusterkeys.Queues} // cluster/time/ID → ID
 
 // ownQueueSuffix follows the cluster's name in the name of its second queue.
 const ownQueueSuffix = "+aside"
@@ -158,7 +159,7 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 }
 
 // changed holds the ID of the last run that changed a cluster, under the cluster's name.
-var changed = store.Bucket[string]{Name: "runs.changed"}
+var changed = store.Bucket[string]{Name: clusterkeys.Changed}
 
 // replacedData is the suffix of the key in changed for the last run that destroyed data.
 const replacedData = "/data"

@@ -9,20 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/records/machinestore"
-	"alsbot/internal/records/readings"
-	"alsbot/internal/records/running"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
-
-// keyedByCluster lists the buckets whose keys begin with a cluster's name, including the buckets of other packages. The name is the
-// whole key, or is followed by a slash or by ownQueueSuffix.
-var keyedByCluster = []string{
-	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, machinestore.ClusterItems.Name,
-	"daily.met", "daily.history", "watches", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
-	"inventories", running.Bucket, readings.Bucket.Name, moreHosts.Name, nights.Name, machinestore.NamesBucket, machinestore.Stays.Name,
-}
 
 // Rename moves everything on record of a cluster from its former name to the present one, and
 // reports whether there was anything. See RenameAll.
@@ -37,7 +27,7 @@ func Rename(tx store.Tx, from, to string) (found bool, err error) {
 // each changed record. RenameAll returns the former names that had records.
 func RenameAll(tx store.Tx, present map[string]string) (found []string, err error) {
 	names := newNames{}
-	for _, bucket := range keyedByCluster {
+	for _, bucket := range clusterkeys.Buckets() {
 		moved, bad := moveKeys(tx, bucket, present)
 		for _, from := range moved {
 			names[from] = present[from]

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/report"
@@ -42,7 +43,7 @@ type alertState struct {
 	RolesDown bool `json:"roles_down,omitempty"`
 }
 
-var alerts = store.Bucket[alertState]{Name: "alerts"} // The key is the cluster's name.
+var alerts = store.Bucket[alertState]{Name: clusterkeys.Alerts} // The key is the cluster's name.
 
 // unreadable takes the place of a role in Found and Told if the core answers and the roles can't be read.
 const unreadable = "?"

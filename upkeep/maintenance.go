@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -27,7 +28,7 @@ const (
 )
 
 // seenOff holds when the watch last saw maintenance mode off. A run that turned it on before that time isn't the cause any more.
-var seenOff = store.Bucket[time.Time]{Name: "maintenance.off"} // The key is the cluster's name.
+var seenOff = store.Bucket[time.Time]{Name: clusterkeys.MaintenanceOff} // The key is the cluster's name.
 
 // watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
 // and no alert is posted.

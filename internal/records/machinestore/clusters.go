@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
 // ClusterItems has the open items that belong to a whole cluster. The key is the cluster's name.
-var ClusterItems = store.Bucket[[]machine.ClusterItem]{Name: "clusters.items"}
+var ClusterItems = store.Bucket[[]machine.ClusterItem]{Name: clusterkeys.ClusterItems}
 
 // UpdateCluster closes those of a cluster's unfinished changes for which over is true, and then opens some items.
 func UpdateCluster(tx store.Tx, cluster string, over func(machine.ClusterItem) bool, opened ...machine.ClusterItem) error {

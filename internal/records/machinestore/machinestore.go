@@ -13,15 +13,13 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/records/changelogstore"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
-// NamesBucket has clusters in its keys, so a rename has to move them.
-const NamesBucket = "machines.names"
-
 var (
-	states = store.Bucket[machine.State]{Name: "machines.states"} // The key is the machine's ID.
-	names  = store.Bucket[machine.ID]{Name: NamesBucket}          // cluster/node → ID
+	states = store.Bucket[machine.State]{Name: "machines.states"}     // The key is the machine's ID.
+	names  = store.Bucket[machine.ID]{Name: clusterkeys.MachineNames} // cluster/node → ID
 )
 
 // behindCore joins the ID of an ALS core and the name of another node of its cluster, which gives that node's ID. The config

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
 // Stays has when each name began and ceased to stand for a machine. The key is cluster/node. The records outlive the machines,
 // as the audit log does. A name that has been there since its cluster was new has no entry until it ends.
-var Stays = store.Bucket[[]Stay]{Name: "machines.stays"}
+var Stays = store.Bucket[[]Stay]{Name: clusterkeys.MachineStays}
 
 // Stay is the time in which a machine had a name. A time is zero if the stay has no such limit.
 type Stay struct {

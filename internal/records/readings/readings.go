@@ -11,11 +11,12 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
 // Bucket has the readings of clusters. The key is cluster/subject.
-var Bucket = store.Bucket[Reading]{Name: "readings"}
+var Bucket = store.Bucket[Reading]{Name: clusterkeys.Readings}
 
 // These subjects come in addition to model.SubjectRoles and model.SubjectPatches.
 const (

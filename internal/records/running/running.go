@@ -10,14 +10,12 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
 
-// Bucket has clusters in its keys, so a rename has to move them.
-const Bucket = "running"
-
-var records = store.Bucket[record]{Name: Bucket} // The key is cluster/kind.
+var records = store.Bucket[record]{Name: clusterkeys.Running} // The key is cluster/kind.
 
 // Kind chooses one of the two records of a cluster.
 type Kind string

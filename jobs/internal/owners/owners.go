@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
+	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/report"
@@ -21,7 +22,7 @@ import (
 )
 
 // ownersWait has the clusters whose app owners were told of an outage that outlasts its run, and wait to hear that it is over.
-var ownersWait = store.Bucket[time.Time]{Name: "owners.waiting"} // cluster → since when
+var ownersWait = store.Bucket[time.Time]{Name: clusterkeys.OwnersWaiting} // cluster → since when
 
 // TellOwners returns the hook that tells the owners of a cluster's apps what a run means for them. Its messages name no nodes or
 // commands. They are sent when a run is queued for later, when it starts, and when it ends.

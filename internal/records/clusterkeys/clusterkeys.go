@@ -1,0 +1,43 @@
+// Package clusterkeys names the buckets whose keys begin with a cluster's name. That name is the whole key, or is followed by a
+// slash or by the suffix of a second queue. A bucket that gets its name here moves with a renamed cluster.
+package clusterkeys
+
+import "slices"
+
+// The names of the buckets. They are stored, and never change.
+var (
+	Alerts         = declare("alerts")
+	Backups        = declare("backups")
+	Changed        = declare("runs.changed")
+	ClusterItems   = declare("clusters.items")
+	Contacts       = declare("contacts")
+	Cores          = declare("cores")
+	CoresHosts     = declare("cores.hosts")
+	DailyMet       = declare("daily.met")
+	Durations      = declare("durations")
+	Freezes        = declare("freezes")
+	Inventories    = declare("inventories")
+	MachineNames   = declare("machines.names")
+	MachineStays   = declare("machines.stays")
+	MaintenanceOff = declare("maintenance.off")
+	Nights         = declare("runs.nights")
+	OwnersWaiting  = declare("owners.waiting")
+	Queues         = declare("line")
+	Readings       = declare("readings")
+	Running        = declare("running")
+	RunsByCluster  = declare("runs.cluster")
+	Unreviewed     = declare("unreviewed")
+	Watches        = declare("watches")
+
+	_ = declare("daily.history") // Only earlier releases have written this bucket.
+)
+
+var all []string
+
+func declare(bucket string) string {
+	all = append(all, bucket)
+	return bucket
+}
+
+// Buckets returns the names of all these buckets.
+func Buckets() []string { return slices.Clone(all) }
