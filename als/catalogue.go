@@ -25,6 +25,7 @@ import (
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/procedure"
+	"alsbot/internal/planning/verdicts"
 )
 
 // Operations is everything that can be asked, in the order of help. The list
@@ -93,7 +94,7 @@ var Operations = model.Catalogue{
 func init() {
 	model.Register(model.Platform{
 		Operations:         &Operations,
-		Conclude:           conclude,
+		Conclude:           verdicts.Conclude,
 		Counts:             judge.Counts,
 		Impact:             impact.Of,
 		ImpactLine:         impact.Line,

@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"
 )
 
@@ -21,7 +22,7 @@ const KatoAnswers = " kato"
 // answers says which of a cluster's answers alsbot understands, and warns of each other one.
 func (c *checker) answers(cluster model.Cluster, results model.Results) {
 	what := "@" + cluster.Name + KatoAnswers
-	answers := cluster.Answers(results)
+	answers := probe.CheckAnswers(cluster, results)
 	var understood []string
 	for _, a := range answers {
 		if a.Problem == "" {

@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/precheck"
+	"alsbot/internal/planning/probe"
 )
 
 // maxSkew is the largest allowed error of a node's clock. Beyond it, the
@@ -37,7 +38,7 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
-	probes := append(cluster.AnswerProbes(), ospatch.ExclusionProbes(cluster)...)
+	probes := append(probe.AnswerProbes(cluster), ospatch.ExclusionProbes(cluster)...)
 	for _, need := range als.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}

@@ -1,8 +1,7 @@
 // Package model defines what is requested, planned, run and stored: Request, Operation, Cluster, Step, Plan, Result, Verdict
 // and Advice.
 //
-// It knows no operation by name. What differs between operations is a field of Operation, and what needs kato's output is
-// reached through Platform.
+// It knows no operation by name. What differs between operations is a field of Operation.
 package model
 
 import (

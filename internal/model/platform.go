@@ -1,8 +1,10 @@
 package model
 
-// Platform is what the kernel's types need from the packages above them: the catalogue, and the code that reads and judges
-// a kind of cluster. Plans and steps are stored as JSON, so they can't carry functions, yet callers know these abilities as
-// their methods. Each function implements the method of the same name in this file, and takes the receiver first.
+// Platform is what this package needs from those above it. alsbot itself needs only the catalogue: a stored plan has no functions,
+// and finds its operation by name.
+//
+// The functions implement the methods of the same names in this file, which releases have promised to other programs. Each takes
+// the receiver first. alsbot calls those functions directly, so add no such method.
 type Platform struct {
 	// Operations is the catalogue in which a stored plan finds its operation.
 	Operations *Catalogue

@@ -65,8 +65,8 @@ func (r Reader) Survey(ctx context.Context) (Result, error) {
 
 // Answers runs every kato command whose output alsbot parses. An answer that is missing or isn't understood has a Problem.
 func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Answer {
-	results, _ := r.Probe(ctx, cluster, cluster.AnswerProbes()) // Each result has its own error.
-	return cluster.Answers(results)
+	results, _ := r.Probe(ctx, cluster, probe.AnswerProbes(cluster)) // Each result has its own error.
+	return probe.CheckAnswers(cluster, results)
 }
 
 // Probe runs steps in parallel, and then the second sources of the answers that can't be parsed. The result of a step that
@@ -85,7 +85,7 @@ func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.
 		}
 		results[i] = result
 	})
-	second, _ := r.Probe(ctx, cluster, cluster.SecondSources(steps, results))
+	second, _ := r.Probe(ctx, cluster, probe.SecondSources(cluster, steps, results))
 	return append(results, second...), cmp.Or(errs...)
 }
 

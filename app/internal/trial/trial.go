@@ -18,6 +18,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/planning/verdicts"
 	"alsbot/jobs"
 )
 
@@ -127,7 +128,7 @@ func (t trial) run(cfg *config.Config, all model.Catalogue) (ended, says string,
 		}
 		results = append(results, r...)
 	}
-	v := op.Conclude(req, c, plan, append(results, t.answers(plan.Verify)...))
+	v := verdicts.Conclude(op, req, c, plan, append(results, t.answers(plan.Verify)...))
 	if v.Outcome == model.Waiting { // Waiting is pointless, because the answers never change.
 		v.Outcome = model.Failed
 	}

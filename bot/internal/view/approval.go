@@ -101,7 +101,7 @@ func impactText(r runs.Run) string {
 	if r.Plan == nil {
 		return prose.Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
 	}
-	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), r.Plan.ImpactLine())
+	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), impact.Line(*r.Plan))
 }
 
 // addApprovedPlan adds everything that an approval of the run covers, and reports whether all of it fits. Whether it fits depends

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/impact"
 )
 
 // An approval request shows a plan in three parts. First come the warnings of the checks, the worst first (addWarnings). A folded
@@ -58,7 +59,7 @@ func addPlan(c *card, p model.Plan, room int) {
 	}
 	for _, n := range p.Notes {
 		// The note on how long the last run took belongs to the plan's impact, and isn't repeated here.
-		if n != p.Impact().Last {
+		if n != impact.Of(p).Last {
 			notes = append(notes, c.oneLine(n))
 		}
 	}
@@ -82,7 +83,7 @@ func addPlan(c *card, p model.Plan, room int) {
 // the card as truncated.
 func addImpact(c *card, p model.Plan) {
 	wasTruncated := c.truncated
-	affected := p.Impact()
+	affected := impact.Of(p)
 	c.within(maxImpact, func() {
 		var lines [][]span
 		for _, stop := range affected.Stops {

@@ -33,7 +33,7 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	if err != nil {
 		return r, err
 	}
-	req, err := op.WithBackupID(r.Request, cluster)
+	req, err := archives.WithBackupID(op, r.Request, cluster)
 	if err != nil {
 		return r, err
 	}

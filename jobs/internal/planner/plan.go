@@ -23,6 +23,9 @@ import (
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/planning/suspect"
@@ -197,7 +200,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	}
 	seen, err := p.runChecks(ctx, op, r, &cluster, early)
 	if err == nil {
-		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
+		err = p.RecordReading(ctx, r.ID, cluster, judge.Counts(cluster, seen), seen)
 	}
 	if err == nil {
 		err = p.closeRoleItems(ctx, &cluster, seen)
@@ -221,14 +224,14 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 		return cluster, plan, err
 	}
 	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
-	plan.NoteElsewhere(cluster, seen)
-	plan.SayUnreachableOnce(cluster, seen)
+	impact.AddRestart(&plan, cluster, seen)
+	probe.MergeUnreachable(&plan, cluster, seen)
 	offerOtherHosts(op, r.Request, cluster, &plan)
 	plan.Unreached = seen.Unreached()
 	if err := p.recordHosts(ctx, cluster, seen); err != nil {
 		return cluster, plan, err
 	}
-	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
+	if plan, err = procedure.WithHooks(plan, cluster, hooks); err != nil {
 		return cluster, plan, err
 	}
 	if err := p.keepBackupsForVerdict(ctx, op, r.Request, &cluster, plan); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/judge"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
@@ -16,7 +17,7 @@ func (p *Planner) closeRoleItems(ctx context.Context, c *model.Cluster, seen mod
 	if len(seen) == 0 || !leftroles.Any(c.History.Machines) {
 		return nil
 	}
-	roles := c.Counts(seen).Roles
+	roles := judge.Counts(*c, seen).Roles
 	return p.Store.Update(ctx, func(tx store.Tx) error {
 		err := errors.Join(runs.RecordRestarts(tx, *c, seen), leftroles.RecordRunning(tx, *c, roles))
 		records, unread := machinestore.Of(tx, c.Name)

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/status"
+	"alsbot/internal/planning/judge"
 	"alsbot/internal/records/running"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/span"
@@ -125,7 +126,7 @@ func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind
 		return model.Data{PackageInventory: ospatch.ReadInventory(c, seen)}, seen, err == nil
 	}
 	seen, err = p.Prober.Probe(ctx, c, katopatch.InventoryProbes(c))
-	found = c.Counts(seen)
+	found = judge.Counts(c, seen)
 	return found, seen, err == nil && found.PatchInventory != nil && found.PatchInventory.Whole
 }
 

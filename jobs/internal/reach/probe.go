@@ -80,7 +80,7 @@ func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step,
 
 // SecondSources runs the alternative probes that the cluster offers for results that are unreadable.
 func (p *Prober) SecondSources(ctx context.Context, cluster model.Cluster, steps []model.Step, results model.Results) model.Results {
-	more := cluster.SecondSources(steps, results)
+	more := probe.SecondSources(cluster, steps, results)
 	if len(more) == 0 {
 		return nil
 	}

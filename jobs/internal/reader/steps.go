@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/planning/verdicts"
 	"alsbot/runs"
 )
 
@@ -75,7 +76,7 @@ func (rd *Reader) judge(ctx context.Context, op model.Operation, one runs.Run, p
 		if err := rd.Planner.Changelogs.Consult(ctx, ctx, op, one.Request, &one.Cluster, seen); err != nil {
 			return model.Verdict{}, err
 		}
-		v := op.Conclude(one.Request, one.Cluster, plan, seen)
+		v := verdicts.Conclude(op, one.Request, one.Cluster, plan, seen)
 		if v.Outcome != model.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
 			return v, nil
 		}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/judge"
+	"alsbot/internal/planning/verdicts"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
@@ -52,7 +54,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 // when ctx has ended.
 func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs.Run, results model.Results) (model.Verdict, error) {
 	if moved := w.resultsIfMoved(r); moved != nil {
-		return op.Conclude(r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
+		return verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
 	results = append(results, w.Prober.SecondSources(probing, r.Cluster, r.Plan.Steps, results)...)
 	until := time.Now().Add(r.Plan.Patience)
@@ -65,11 +67,11 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 		if err := w.Changelogs.Consult(ctx, probing, op, r.Request, &r.Cluster, seen); err != nil {
 			return model.Verdict{}, ignoreIfDone(ctx, err)
 		}
-		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, seen)
+		verdict := verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, seen)
 		if verdict.Outcome != model.Waiting || r.Cancel != nil || time.Now().After(until) {
-			if probes := verdict.LogProbes(r.Cluster); len(probes) > 0 {
+			if probes := judge.LogProbes(verdict, r.Cluster); len(probes) > 0 {
 				logs, _ := w.Prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
-				verdict = op.Conclude(r.Request, r.Cluster, *r.Plan, append(seen, logs...))
+				verdict = verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(seen, logs...))
 			}
 			return verdict, nil
 		}

@@ -1,4 +1,5 @@
-package als
+// Package verdicts turns the results of a run into its whole verdict.
+package verdicts
 
 import (
 	"slices"
@@ -12,10 +13,10 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also
+// Conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also
 // counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring
 // needs no read of its own.
-func conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	// An earlier release stored the plan's roles only in its facts or notes.
 	if p.Format < model.PlanFormat && p.Roles == nil {
 		p.Roles = model.EarlierRoles(p)
