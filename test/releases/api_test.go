@@ -6,10 +6,12 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -38,6 +40,19 @@ func TestNoGoNameIsLost(t *testing.T) {
 		if owner := strings.TrimSuffix(name, path.Ext(name)); interfaces[owner] && released[owner] != "" && released[name] == "" {
 			t.Errorf("%s is new in a released interface, which the types of other programs then no longer implement", name)
 		}
+	}
+}
+
+// A name outside an internal folder can never be taken back, so nobody may add one by accident.
+func TestEveryGoNameIsPromisedOnPurpose(t *testing.T) {
+	now, _ := exportedNames(t)
+	for _, line := range lines(t, releasedAPI) {
+		name, _, _ := strings.Cut(line, " ")
+		delete(now, name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		t.Errorf("this name is new, perhaps through an alias. Hide it, or promise it for ever with this line in %s:\n%s %s",
+			releasedAPI, name, now[name])
 	}
 }
 
@@ -135,13 +150,27 @@ func shippedPackages(t *testing.T) map[string]*types.Package {
 	return all
 }
 
-// members returns the fields and methods of a type.
-func members(t types.Type) (all []types.Object) {
-	if s, ok := t.Underlying().(*types.Struct); ok {
-		for field := range s.Fields() {
-			all = append(all, field)
-		}
+// structFields returns the fields of a struct, with those that it gets from embedded structs.
+func structFields(t types.Type) (all []types.Object) {
+	if pointer, ok := t.(*types.Pointer); ok {
+		t = pointer.Elem()
 	}
+	s, ok := t.Underlying().(*types.Struct)
+	if !ok {
+		return nil
+	}
+	for field := range s.Fields() {
+		if field.Embedded() { // These come first, so that a field of the same name in the outer struct replaces them.
+			all = append(structFields(field.Type()), all...)
+		}
+		all = append(all, field)
+	}
+	return all
+}
+
+// members returns the fields and methods of a type.
+func members(t types.Type) []types.Object {
+	all := structFields(t)
 	if !types.IsInterface(t) {
 		t = types.NewPointer(t)
 	}
