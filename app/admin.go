@@ -280,6 +280,9 @@ func withWholeReport(r runs.Run) runs.Run {
 		return r
 	}
 	whole := *r.Verdict
+	if r.Plan != nil && r.Plan.Roll != nil { // A terminal has its own rows for the hosts of a roll, and needs only the rest of the sheet.
+		whole.Abridged = new(whole.Report)
+	}
 	whole.Report = whole.Sheet
 	r.Verdict = &whole
 	return r

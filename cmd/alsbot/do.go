@@ -113,7 +113,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	out := cmd.OutOrStdout()
 	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
 	if ans.Bad && asJSON {
-		return advised{errors.New(strings.TrimSuffix(said, ". "+ans.Next)), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
+		return advised{errors.New(cmp.Or(ans.Why, said)), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
 	}
 	if asJSON {
 		out = io.Discard

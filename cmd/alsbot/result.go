@@ -119,9 +119,9 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 		return
 	}
 	report := cmp.Or(r.Verdict.Sheet, model.ReportForPeople(*r.Verdict))
-	// The sheet of a roll begins with a table of all hosts, which the rows have summed up.
-	if r.Verdict.Sheet != "" && r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero() && !verbose {
-		_, report, _ = strings.Cut(report, "\n\n")
+	// The sheet of a roll has a table of all hosts, which the rows have summed up.
+	if r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero() && !verbose {
+		report = model.ReportForPeople(*r.Verdict)
 	}
 	if r.Request.Dry { // A plan has commands for the nodes, which people may copy.
 		showRaw(out, report)

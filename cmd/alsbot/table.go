@@ -78,8 +78,8 @@ func showReport(out io.Writer, text string, rows [][]string) {
 		return
 	}
 	text = strings.TrimRight(text, "\n") + "\n"
-	if before, after, found := strings.Cut(text, prose.Table(rows)); found && len(rows) > 0 {
-		line(out, s.report(before)+s.table(rows)+s.report(after))
+	if before, shown, after := prose.CutTable(text, rows); shown != nil {
+		line(out, s.report(before)+s.table(shown)+s.report(after))
 		return
 	}
 	line(out, s.report(text))

@@ -41,7 +41,8 @@ type Answer struct {
 	Table [][]string `json:",omitempty"`
 	Run   string     // ID of the run that the command created, if any
 	Bad   bool       // the command was refused
-	// Next is the part of Text that says what to do about a refusal.
+	// Why and Next are the parts of a refusal's Text that give its cause, and say what to do. Not every refusal has them.
+	Why  string `json:",omitempty"`
 	Next string `json:",omitempty"`
 	// Forms are commands that the person may want. Slack shows each as a button that opens a filled form.
 	Forms []Filled `json:",omitempty"`
@@ -91,7 +92,7 @@ func Refused(err error) (Answer, error) {
 		for _, command := range ref.Next.Offers {
 			forms = append(forms, Filled{command, command})
 		}
-		return Answer{Text: ref.Error(), Next: ref.Next.Text, Bad: true, Forms: forms}, nil
+		return Answer{Text: ref.Error(), Why: ref.Text, Next: ref.Next.Text, Bad: true, Forms: forms}, nil
 	case errors.As(err, &unknown):
 		return Answer{Text: unknown.Error(), Bad: true}, nil
 	}

@@ -92,15 +92,7 @@ func tableText(b *slack.TableBlock) string {
 
 // report appends a run's report, with the rows in it as a table.
 func (c *card) report(text string, rows [][]string) {
-	before, after, found := strings.Cut(text, prose.Table(rows))
-	for !found && len(rows) > 2 { // A report may show only the first rows of its table, and count the others.
-		rows = rows[:len(rows)-1]
-		before, after, found = strings.Cut(text, prose.Table(rows))
-	}
-	if len(rows) < 2 || !found {
-		c.pre(text, maxReport)
-		return
-	}
+	before, rows, after := prose.CutTable(text, rows)
 	c.pre(before, maxReport)
 	if !c.table(rows) {
 		after = prose.Table(rows) + after

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"alsbot/als/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/oldcode"
@@ -143,20 +145,36 @@ func RolesElsewhere(c model.Cluster, action model.RoleAction, pairs []model.Role
 var interchangeable = []string{"controller", "router", "load_balancer", "dea"}
 
 // OutageByRole says what stops working if no node has a role any more.
-var OutageByRole = map[string]string{
+var OutageByRole = withServices(map[string]string{
 	"base":          "no logs are collected from there",
 	"primary":       "the whole cluster is down",
 	"controller":    "no one can deploy or change apps; they keep running",
 	"router":        "no app can be reached",
 	"load_balancer": "no app can be reached",
 	"dea":           "all apps are down",
-	"filesystem":    "apps can't reach their files",
 	"harbor":        "apps can't be reached at harbor's ports",
-	"mysql":         "apps can't reach MySQL",
-	"postgresql":    "apps can't reach PostgreSQL",
-	"mongodb":       "apps can't reach MongoDB",
-	"redis":         "apps can't reach Redis",
-	"memcached":     "apps can't reach memcached",
-	"rabbit":        "apps can't reach RabbitMQ",
-	"rabbit3":       "apps can't reach RabbitMQ",
+})
+
+// serviceByRole has the services that apps use, by the role that offers each.
+var serviceByRole = map[string]string{
+	"filesystem": "their files",
+	"mysql":      "MySQL",
+	"postgresql": "PostgreSQL",
+	"mongodb":    "MongoDB",
+	"redis":      "Redis",
+	"memcached":  "memcached",
+	"rabbit":     "RabbitMQ",
+	"rabbit3":    "RabbitMQ",
+}
+
+// withServices adds the outage of each role that offers a service.
+func withServices(outages map[string]string) map[string]string {
+	for role, service := range serviceByRole {
+		outages[role] = outageOfServices(service)
+	}
+	return outages
+}
+
+func outageOfServices(services ...string) string {
+	return "apps can't reach " + english.WordSeries(services, "or")
 }

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize/english"
-
 	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
@@ -80,14 +78,9 @@ func Risk(p model.Plan) string {
 	case len(impact.Stops) == 0:
 		return "Stops " + impact.Else + "."
 	}
-	const unreachable = "apps can't reach "
 	worst := cmp.Or(impact.Stops[0].For, impact.Stops[0].Role+" is down")
-	var services []string
-	for _, o := range impact.Stops {
-		if service, ok := strings.CutPrefix(o.For, unreachable); ok && strings.HasPrefix(worst, unreachable) {
-			services = append(services, service)
-			worst = unreachable + english.WordSeries(prose.Unique(slices.Clone(services)), "or")
-		}
+	if serviceByRole[impact.Stops[0].Role] != "" {
+		worst = outageOfServices(lostServices(impact.Stops)...)
 	}
 	if role := impact.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
 		worst += ": no other " + role + " runs"
@@ -96,6 +89,16 @@ func Risk(p model.Plan) string {
 		return "From then on, " + worst + "."
 	}
 	return "While this runs, " + worst + "."
+}
+
+// lostServices returns the services that apps can't use during some outages, each once.
+func lostServices(stops []model.Outage) (services []string) {
+	for _, o := range stops {
+		if service := serviceByRole[o.Role]; service != "" {
+			services = append(services, service)
+		}
+	}
+	return prose.Unique(services)
 }
 
 // Extent says which roles a plan stops, and how long that takes. Further lines may list what the plan changes.

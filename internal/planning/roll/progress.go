@@ -294,7 +294,7 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 	}
 	if c.IsLarge() && p.Roll != nil {
 		v.Sheet = sheet(p, rs) + "\n" + v.Report
-		v.Report = "" // The table stays for programs. A message shows only the rows that the report has.
+		v.Abridged = new(string) // A message has the file in the place of the report.
 	}
 	return v.WithSummary()
 }

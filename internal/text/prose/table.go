@@ -25,3 +25,14 @@ func Table(rows [][]string) string {
 	}
 	return b.String()
 }
+
+// CutTable divides a text that has a Table of some rows, or of their first ones. It returns the rows that the text has, with the
+// text around them. Without such a table, before is the whole text. A stored report has only its text and all its rows.
+func CutTable(text string, rows [][]string) (before string, shown [][]string, after string) {
+	for n := min(len(rows), strings.Count(text, "\n")); n > 1; n-- {
+		if before, after, found := strings.Cut(text, Table(rows[:n])); found {
+			return before, rows[:n], after
+		}
+	}
+	return text, nil, ""
+}
