@@ -29,35 +29,44 @@ const (
 var stepFetch = model.StepID{Key: "fetch", Label: "fetch the archive"}
 
 // Fetch is `backups fetch`, which copies an archive to the alsbot host or to S3. The copy's SHA-256 proves success.
-var Fetch = model.Operation{
-	Name: "backups fetch", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true, Aside: true,
-	Purpose:             model.KeepsBackups,
-	Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
-	Listing:             model.Listing{Topic: model.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
-	LeavesPartialChange: model.NoStep,
-	Automatic:           true,
-	Detail: "alsbot copies the archive to each location in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
-		"It also does this automatically after every verified backup.\n" +
-		"A copy gets its final name only when its SHA-256 matches the archive's. " +
-		"If an unencrypted copy to a directory is interrupted, alsbot resumes it.\n" +
-		"If backup.age_recipients is set, alsbot encrypts each copy before writing it.\n" +
-		"On plain hosts, the ID of a run stands for all verified files of that run.",
-	Proof:   "the copy has the recorded size and SHA-256.",
-	Example: "backups fetch k3v9t2 @prod",
-	Params:  archives.IDParam,
-	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
-		if files := filesToFetch(r, c); len(files) > 0 {
-			return archives.Probes(c, archives.ListID, files), nil
-		}
-		a, err := fetchable(r, c)
-		if err != nil {
-			return nil, err
-		}
-		return archives.Probes(c, archives.ListID, []backups.Archive{a}), nil
-	},
-	Plan:  planFetch,
-	Judge: judgeFetch,
-	Kinds: model.OnBoth,
+var Fetch = model.Both(
+	fetchOperation(fetchChecks, planFetch, judgeFetch),
+	fetchOperation(hostsFetchChecks, planHostsFetch, judgeHostsFetch),
+)
+
+func fetchOperation(
+	checks func(model.Request, model.Cluster) ([]model.Step, error),
+	plan func(model.Request, model.Cluster, model.Results) (model.Plan, error),
+	judge func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict,
+) model.Operation {
+	return model.Operation{
+		Name: "backups fetch", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true, Aside: true,
+		Purpose:             model.KeepsBackups,
+		Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
+		Listing:             model.Listing{Topic: model.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
+		LeavesPartialChange: model.NoStep,
+		Automatic:           true,
+		Detail: "alsbot copies the archive to each location in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
+			"It also does this automatically after every verified backup.\n" +
+			"A copy gets its final name only when its SHA-256 matches the archive's. " +
+			"If an unencrypted copy to a directory is interrupted, alsbot resumes it.\n" +
+			"If backup.age_recipients is set, alsbot encrypts each copy before writing it.\n" +
+			"On plain hosts, the ID of a run stands for all verified files of that run.",
+		Proof:   "the copy has the recorded size and SHA-256.",
+		Example: "backups fetch k3v9t2 @prod",
+		Params:  archives.IDParam,
+		Checks:  checks,
+		Plan:    plan,
+		Judge:   judge,
+	}
+}
+
+func fetchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+	a, err := fetchable(r, c)
+	if err != nil {
+		return nil, err
+	}
+	return archives.Probes(c, archives.ListID, []backups.Archive{a}), nil
 }
 
 // fetchable returns the archive that the request names. It refuses if the config has no place for copies.
@@ -73,9 +82,6 @@ func fetchable(r model.Request, c model.Cluster) (backups.Archive, error) {
 
 func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
-	if files := filesToFetch(r, c); len(files) > 0 {
-		return planFetchAll(p, c, files, rs), nil
-	}
 	a, err := fetchable(r, c)
 	if err != nil {
 		return p, err
@@ -218,9 +224,6 @@ func copyName(c model.Cluster, a backups.Archive) string {
 // judgeFetch succeeds only if every copy was made. Those that were made
 // are on record in any case.
 func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	if files := filesToFetch(r, c); len(files) > 0 {
-		return judgeFetchAll(r, c, files, p, rs)
-	}
 	a, err := archives.OnNode(c, r.Arg(0))
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))

@@ -16,9 +16,30 @@ import (
 // findingNotCopied is the key of the warnings that say why a plan lacks a copy.
 const findingNotCopied = "not-copied"
 
+func hostsFetchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
+	if files := filesToFetch(r, c); len(files) > 0 {
+		return archives.Probes(c, archives.ListID, files), nil
+	}
+	return fetchChecks(r, c)
+}
+
+func planHostsFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	if files := filesToFetch(r, c); len(files) > 0 {
+		return planFetchAll(model.NewPlan(r, model.Change), c, files, rs), nil
+	}
+	return planFetch(r, c, rs)
+}
+
+func judgeHostsFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	if files := filesToFetch(r, c); len(files) > 0 {
+		return judgeFetchAll(r, c, files, p, rs)
+	}
+	return judgeFetch(r, c, p, rs)
+}
+
 // filesToFetch returns the verified files of the run that a request names. It returns none for the ID of a backup.
 func filesToFetch(r model.Request, c model.Cluster) []backups.Archive {
-	if !c.IsHosts() || len(c.CopyTo) == 0 {
+	if len(c.CopyTo) == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(archives.FilesOf(c, r.Arg(0)), func(a backups.Archive) bool {
