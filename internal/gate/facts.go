@@ -18,9 +18,9 @@ type Facts struct {
 	Queue    Queue
 	Night    Night
 	Ask      Ask
-	// Twin is a run of the same act that has begun since this run was requested. In a forecast it may be queued before it.
-	Twin *runs.Run
-	Step int // the index of the step that is to be sent
+	// Duplicate is a run of the same work that has begun since this run was requested. In a forecast it may be queued before it.
+	Duplicate *runs.Run
+	Step      int // the index of the step that is to be sent
 	Found
 }
 

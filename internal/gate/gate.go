@@ -38,7 +38,7 @@ var rules = []rule{
 	{TakesItsPlace, Queued, question.takesItsPlace},
 	{InTime, Planning | Asking | Approved | Queued | Started, question.inTime},
 	{StepInTime, Step, question.stepInTime},
-	{NoTwinRan, Asking | Approved | Queued | Forecast, question.noTwinRan},
+	{NoDuplicateRan, Asking | Approved | Queued | Forecast, question.noDuplicateRan},
 	{NoFailureBefore, Planning | Queued | Forecast, question.noFailureBefore},
 	{WayOutIsPlanned, Queued | Forecast, question.wayOutIsPlanned},
 	{NotOvertaken, Queued, question.notOvertaken},
@@ -70,7 +70,7 @@ const (
 	TakesItsPlace    Rule = "a run that is due joins the queue"
 	InTime           Rule = "nothing starts long after its turn has come"
 	StepInTime       Rule = "no role stops long after the step before"
-	NoTwinRan        Rule = "the same act is not repeated unseen"
+	NoDuplicateRan   Rule = "the same act is not repeated unseen"
 	NoFailureBefore  Rule = "a planned restart doesn't follow a failure"
 	WayOutIsPlanned  Rule = "a night stops nothing that it won't start again"
 	NotOvertaken     Rule = "nothing stops or restarts after its night has ended"

@@ -124,7 +124,7 @@ func TestRules(t *testing.T) {
 		"other commands":                      {func(s *situation) { s.Reading.Plan.Steps = nil }, gate.SamePlan, runs.Void},
 		"a larger quorum":                     {func(s *situation) { s.Quorum = 2 }, gate.HasApprovals, waits},
 		"no approval at all":                  {func(s *situation) { s.Approval = runs.Approval{} }, gate.HasApprovals, waits},
-		"a twin":                              {func(s *situation) { s.Twin = &runs.Run{} }, gate.NoTwinRan, runs.Void},
+		"a duplicate":                         {func(s *situation) { s.Duplicate = &runs.Run{} }, gate.NoDuplicateRan, runs.Void},
 		"a backup, five hours out of contact": {func(s *situation) { s.nightly().after(5 * time.Hour) }, gate.InContact, waits},
 		"a backup, past catch_up":             {func(s *situation) { s.nightly().after(6 * time.Hour) }, "", starts},
 		"a backup whose next time comes":      {func(s *situation) { s.nightly().after(time.Hour).NextSlot = two.Add(time.Hour) }, "", starts},

@@ -50,7 +50,7 @@ func TestTwoTimesAreTwoActs(t *testing.T) {
 	})
 }
 
-func TestATwinThatWillNotStartDisplacesNoRun(t *testing.T) {
+func TestADuplicateThatWillNotStartDisplacesNoRun(t *testing.T) {
 	bubble.Test(t, bubble.Options{Config: withGlass}, func(t *testing.T, b *bubble.Bubble) {
 		overtaken := request(t, b, "restart router"+atNight)
 		b.Sleep(time.Minute)

@@ -71,20 +71,20 @@ func (q question) hasApprovals() *Answer {
 	return nil
 }
 
-// WatchesForTwins reports whether a run ends if its twin begins first. One approval, or one broken glass, must not
+// WatchesForDuplicates reports whether a run ends if its duplicate begins first. One approval, or one broken glass, must not
 // repeat a restart that its people haven't seen.
-func WatchesForTwins(r runs.Run, p Policy) bool {
+func WatchesForDuplicates(r runs.Run, p Policy) bool {
 	return disrupts(r) && !r.Request.Dry && (p.NeedsApproval || p.BreaksGlass)
 }
 
-// noTwinRan ends a run if another run that does the same has begun since the request, or will begin first.
-func (q question) noTwinRan() *Answer {
+// noDuplicateRan ends a run if another run that does the same has begun since the request, or will begin first.
+func (q question) noDuplicateRan() *Answer {
 	switch {
-	case q.Twin == nil:
+	case q.Duplicate == nil:
 		return nil
-	case q.Twin.Started.IsZero():
-		return q.end(runs.Void, "run "+q.Twin.ID+" will do the same before it")
+	case q.Duplicate.Started.IsZero():
+		return q.end(runs.Void, "run "+q.Duplicate.ID+" will do the same before it")
 	}
 	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) by %s began at %s, after this was requested",
-		q.Twin.ID, q.Twin.Brief(), q.Twin.By.Name(), clock(q.Twin.Started)))
+		q.Duplicate.ID, q.Duplicate.Brief(), q.Duplicate.By.Name(), clock(q.Duplicate.Started)))
 }

@@ -88,7 +88,9 @@ func restartWants(c model.Cluster, p model.Plan, rs model.Results) (facts state.
 		bad := failure.Occurred(r, failure.CleanExit)
 		node := targetNode(c, s)
 		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return on.Node != node })
-		facts[judge.RestartOf(node)] = probe.RestartsOf(c, p, rs, there).Fact(judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad))
+		saidByKato := judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad)
+		seenInProcesses := probe.RestartsOf(c, p, rs, there)
+		facts[judge.RestartOf(node)] = seenInProcesses.Fact(saidByKato)
 		wants = append(wants, state.Want{Subject: judge.RestartOf(node), Value: probe.CommandDone})
 	}
 	return facts, wants

@@ -23,7 +23,8 @@ type Pool struct {
 // NewPool returns a pool that starts no driver until Open is called.
 func NewPool() *Pool { return &Pool{byRun: map[string]*Driver{}} }
 
-// Open lets Kick start drivers. start must run the driver in a new goroutine.
+// Open ends the wait of a new pool: from now on, the pool starts a driver for each run that has something to do. It calls start for
+// that, which must run the driver in a new goroutine.
 func (p *Pool) Open(start func(*Driver)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

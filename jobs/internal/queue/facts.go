@@ -37,8 +37,8 @@ func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gat
 	now := time.Now()
 	f, err := q.factsOf(tx, r, moment, now)
 	f.Found = found
-	if err == nil && moment == gate.Forecast && f.Twin == nil && watchesForTwins(r, f.Policy) {
-		f.Twin, err = q.queuedTwin(tx, r, now)
+	if err == nil && moment == gate.Forecast && f.Duplicate == nil && watchesForDuplicates(r, f.Policy) {
+		f.Duplicate, err = q.queuedDuplicate(tx, r, now)
 	}
 	if err != nil {
 		return gate.Answer{}, err
@@ -46,15 +46,15 @@ func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gat
 	return gate.Decide(r, now, f), nil
 }
 
-// watchesForTwins reports whether a run still waits, and has to end if a twin, a run that does the same, begins first.
-func watchesForTwins(r runs.Run, p gate.Policy) bool {
-	return (r.State == runs.Awaiting || r.State == runs.Queued) && gate.WatchesForTwins(r, p)
+// watchesForDuplicates reports whether a run still waits, and has to end if a duplicate, a run that does the same, begins first.
+func watchesForDuplicates(r runs.Run, p gate.Policy) bool {
+	return (r.State == runs.Awaiting || r.State == runs.Queued) && gate.WatchesForDuplicates(r, p)
 }
 
 // factsOf returns the facts that are on record about a run.
 func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (gate.Facts, error) {
 	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r)}
-	var approvalErr, freezesErr, queueErr, twinErr, nightErr, askErr error
+	var approvalErr, freezesErr, queueErr, duplicateErr, nightErr, askErr error
 	f.Ask, askErr = q.askFacts(tx, r)
 	if r.State != runs.Planned {
 		f.Approval, _, approvalErr = runs.GetApproval(tx, r.ID)
@@ -76,17 +76,17 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 || (gate.IsEarly(r) && r.State == runs.Awaiting) {
 		f.Night, nightErr = q.nightOf(tx, r)
 	}
-	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
-	if watchesForTwins(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
-		f.Twin, twinErr = q.begunTwin(tx, r)
+	// The search for a duplicate reads the audit log since the request, so a run for later is spared it until it is due.
+	if watchesForDuplicates(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
+		f.Duplicate, duplicateErr = q.begunDuplicate(tx, r)
 	}
-	if f.Twin != nil {
-		f.Twin = new(q.AsSeenOn(r.Request.Cluster, *f.Twin))
+	if f.Duplicate != nil {
+		f.Duplicate = new(q.AsSeenOn(r.Request.Cluster, *f.Duplicate))
 	}
 	for i, other := range f.Queue.Ahead {
 		f.Queue.Ahead[i] = q.AsSeenOn(r.Request.Cluster, other)
 	}
-	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr, askErr)
+	return f, errors.Join(approvalErr, freezesErr, queueErr, duplicateErr, nightErr, askErr)
 }
 
 // ConsultGate is AskGate in its own read-only transaction.

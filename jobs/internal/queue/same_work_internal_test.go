@@ -86,7 +86,7 @@ func TestWhichRunEndsAnotherRequest(t *testing.T) {
 		{"restore files00001 @web", "restore files00002 @web", false},
 	} {
 		first, second := plannedRun(t, "first", c.first), plannedRun(t, "second", c.second)
-		if q.isTwin(first, second) != c.ends || q.isTwin(second, first) != c.ends {
+		if q.isDuplicate(first, second) != c.ends || q.isDuplicate(second, first) != c.ends {
 			t.Errorf("`%s` and `%s`: one ends the other, should be %v", c.first, c.second, c.ends)
 		}
 	}

@@ -138,7 +138,8 @@ func isLeft(s runs.StepRecord, skipped bool) bool {
 // carryOut runs step i, which may begin. It returns the step if its outcome is unknown.
 func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (lost *lostStep, err error) {
 	s := &r.Steps[i]
-	if s.Step.Weigh && !s.Sent { // The step's command takes figures from the results of the steps before it.
+	// Some commands end with figures that come from the results of earlier steps. A command that was sent must stay as it is.
+	if needsFigures := s.Step.Weigh && !s.Sent; needsFigures {
 		results, err := w.results(ctx, *r)
 		if err != nil {
 			return nil, err

@@ -60,7 +60,7 @@ const procedures = `procedures:
   - {name: announce, summary: s, effect: destroy, params: [{name: SERVICE, kind: one_of, values: [nginx, cron]}],
      steps: [{name: a, on: all, run: [touch, "{SERVICE}"]}]}`
 
-// Only runs that restart or destroy can make each other needless. A rehearsal needs no approval, so it has no twins.
+// Only runs that restart or destroy can make each other needless. A rehearsal needs no approval, so it has no duplicates.
 func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 	for _, op := range als.Operations {
 		effect := op.Effect(model.Request{Operation: op.Name})

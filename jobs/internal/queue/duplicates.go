@@ -13,13 +13,13 @@ import (
 	"alsbot/store"
 )
 
-// Two runs are twins if they do the same work, or restore the same data. The first one to start ends the other.
+// Two runs are duplicates if they do the same work, or restore the same data. The first one to start ends the other.
 
-// isTwin reports whether another run makes a run needless. Runs for two different times are not twins.
-func (q *Manager) isTwin(other, r runs.Run) bool {
+// isDuplicate reports whether another run makes a run needless. Runs for two different times are not duplicates.
+func (q *Manager) isDuplicate(other, r runs.Run) bool {
 	otherTime := cmp.Or(gate.TimeOf(other), other.Slot)
 	twoTimes := !gate.TimeOf(r).IsZero() && !otherTime.IsZero() && !otherTime.Equal(gate.TimeOf(r))
-	if !mayBeTwin(other, r) || twoTimes || r.Effect != model.Destroy && q.triedEarlier(other, r) {
+	if !mayBeDuplicate(other, r) || twoTimes || r.Effect != model.Destroy && q.triedEarlier(other, r) {
 		return false
 	}
 	first := work.Of(other.Request, other.Cluster, other.Plan)
@@ -37,13 +37,13 @@ func (q *Manager) triedEarlier(other, r runs.Run) bool {
 	return other.State == runs.Failed || other.State == runs.Cancelled || other.State == runs.Running
 }
 
-// mayBeTwin is the part of isTwin for which the head of a record is enough.
-func mayBeTwin(other, r runs.Run) bool {
+// mayBeDuplicate is the part of isDuplicate for which the head of a record is enough.
+func mayBeDuplicate(other, r runs.Run) bool {
 	return other.ID != r.ID && other.Request.Cluster == r.Request.Cluster && work.VerbOf(other.Request) == work.VerbOf(r.Request)
 }
 
-// begunTwin returns a twin that has begun since a run was requested; nil if there is none.
-func (q *Manager) begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
+// begunDuplicate returns a duplicate that has begun since a run was requested; nil if there is none.
+func (q *Manager) begunDuplicate(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	ids, err := runs.BegunSince(tx, r.Asked)
 	if err != nil {
 		return nil, err
@@ -53,20 +53,20 @@ func (q *Manager) begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !mayBeTwin(other, r) {
+		if !mayBeDuplicate(other, r) {
 			continue
 		}
 		if other, _, err = runs.Get(tx, id); err != nil {
 			return nil, err
 		}
-		if q.isTwin(other, r) {
+		if q.isDuplicate(other, r) {
 			return &other, nil
 		}
 	}
 	return nil, nil
 }
 
-// withoutNeedless removes from the heads of some runs those that are void because a twin has done their work. Such an end is no
+// withoutNeedless removes from the heads of some runs those that are void because a duplicate has done their work. Such an end is no
 // failure, and must not keep the runs behind it from starting.
 func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, err error) {
 	rest := slices.DeleteFunc(heads, func(head runs.Run) bool {
@@ -77,25 +77,25 @@ func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, 
 		if r.IsSequence() { // The head stands in for a member that was never requested.
 			return false
 		}
-		twin, unknown := q.begunTwin(tx, r)
+		duplicate, unknown := q.begunDuplicate(tx, r)
 		err = errors.Join(err, unread, unknown)
-		return twin != nil && !twin.Started.After(r.Ended) && gate.WatchesForTwins(r, q.Rules.GatePolicy(r))
+		return duplicate != nil && !duplicate.Started.After(r.Ended) && gate.WatchesForDuplicates(r, q.Rules.GatePolicy(r))
 	})
 	return rest, err
 }
 
-// queuedTwin returns a twin that is queued before a run and is going to start; nil if there is none.
-func (q *Manager) queuedTwin(tx store.Tx, r runs.Run, now time.Time) (twin *runs.Run, err error) {
+// queuedDuplicate returns a duplicate that is queued before a run and is going to start; nil if there is none.
+func (q *Manager) queuedDuplicate(tx store.Tx, r runs.Run, now time.Time) (duplicate *runs.Run, err error) {
 	own := q.Position(r)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
-		if twin != nil || !q.isTwin(other, r) || other.Plan.Nothing != "" || gate.Compare(q.Position(other), own) >= 0 {
+		if duplicate != nil || !q.isDuplicate(other, r) || other.Plan.Nothing != "" || gate.Compare(q.Position(other), own) >= 0 {
 			return nil
 		}
 		f, err := q.factsOf(tx, other, gate.Forecast, now)
 		if ans := gate.Decide(other, now, f); !ans.Ends() && !ans.Asks {
-			twin = &other
+			duplicate = &other
 		}
 		return err
 	})
-	return twin, err
+	return duplicate, err
 }
