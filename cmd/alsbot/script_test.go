@@ -144,7 +144,7 @@ import (
 //	drop-record BUCKET KEY             remove a record
 //
 // Scripts run on the real clock. $FAR_HOUR is an hour in UTC and $FAR_DAY is a weekday that don't come while a script runs. They
-// work in extra.yaml too, as in cron: "0 $FAR_HOUR * * *".
+// work in extra.yaml too, as in cron: "0 $FAR_HOUR * * *". So does $WORK, the directory of the script.
 //
 // $N10 to $N13 are the root directories of the nodes, $F10 to $F12 those of
 // @fresh, $W1 to $W3 those of @web. Testscript's own words, kill and stop among them, win over ours.
@@ -322,7 +322,8 @@ func (st *stage) startScene(ts *testscript.TestScript, args []string) {
 		o.Profile = applySceneArg(&o, a)
 	}
 	if extra, err := os.ReadFile(filepath.Join(st.dir, "extra.yaml")); err == nil {
-		o.Extra = strings.NewReplacer("$FAR_HOUR", ts.Getenv("FAR_HOUR"), "$FAR_DAY", ts.Getenv("FAR_DAY")).Replace(string(extra))
+		variables := strings.NewReplacer("$FAR_HOUR", ts.Getenv("FAR_HOUR"), "$FAR_DAY", ts.Getenv("FAR_DAY"), "$WORK", ts.Getenv("WORK"))
+		o.Extra = variables.Replace(string(extra))
 	}
 	var err error
 	st.scene, err = scene.Start(o)

@@ -256,3 +256,24 @@ func TestOnlyAScheduledProcedureWhoseStepsAllProduceFilesIsRoutine(t *testing.T)
 		}
 	})
 }
+
+// The entries of 1.3.0 don't say whether a run only backs up.
+func TestAnEarlierRunIsRoutineByItsRecord(t *testing.T) {
+	withInstallation(t, func(in installation) {
+		dump := []model.Step{{Key: "dump"}, {Key: "read", Produces: "db.sql"}}
+		for id, steps := range map[string][]model.Step{"dumps": dump, "deletes": append(dump, model.Step{Key: "delete"})} {
+			in.must(in.ledger.Begin(in.t.Context(), runs.Run{ID: id, Request: model.Request{Operation: "dump", Cluster: "prod", Definition: id},
+				Effect: model.Change, By: runs.Principal{Source: runs.FromSchedule, ID: "nightly"}, State: runs.Planned, Asked: time.Now()}))
+			in.enter(id, runs.Running) // Without a plan, this entry is like one of 1.3.0.
+			_, err := in.ledger.Transition(in.t.Context(), id, runs.System, func(_ store.Tx, r *runs.Run) error {
+				r.Plan = &model.Plan{Effect: model.Change, Steps: steps}
+				r.State = runs.Succeeded
+				return nil
+			})
+			in.must(err)
+		}
+		if h := in.lists(in.query(nil), "deletes prod succeeded"); h.Routine != 1 {
+			in.t.Errorf("%d runs count as routine", h.Routine)
+		}
+	})
+}
