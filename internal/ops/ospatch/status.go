@@ -63,6 +63,7 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 	}
 	var found []string
 	var rows [][]string
+	var wholeTop, shortTop string // The list of all updates has two forms. Both are followed by v.Report.
 	_, asksForCVE := changelog.ParseCVE(r.Arg(0))
 	switch {
 	case asksForCVE:
@@ -79,11 +80,8 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		rows = statusRows(c, nodes)
 		table := prose.Table(slices.Concat([][]string{statusHeads}, rows))
 		whole, short := updateLists(c, nodes)
-		below := oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
-		v.Report = table + whole + below
-		if short != whole {
-			v.Abridged = new(table + short + below)
-		}
+		wholeTop, shortTop = table+whole, table+short
+		v.Report = oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
 	if ended := endedClause(c, nodes); ended != "" && !asksForCVE {
@@ -97,10 +95,11 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Outcome = model.Failed
 		v.Next = fix.Or(model.ReadOutput)
 		v.Report += unknownList(nodes)
-		if v.Abridged != nil {
-			*v.Abridged += unknownList(nodes)
-		}
 	}
+	if shortTop != wholeTop {
+		v.Abridged = new(shortTop + v.Report)
+	}
+	v.Report = wholeTop + v.Report
 	if len(nodes) > model.FewHosts && c.IsHosts() {
 		v.Sheet = v.Report
 		v.Abridged = nil
