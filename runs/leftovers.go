@@ -60,30 +60,31 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 			return slices.ContainsFunc(continued, func(earlier Run) bool { return earlier.ID == old.Run })
 		}))
 	}
+	isCompleteFor, err := completeness(tx, r, own.Source)
+	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
+		isCovered := old.Operation == own.Operation && (old.Target == own.Target || r.covers(unfinishedWork(tx, old)))
+		return sameCommand(old) || isCovered && isCompleteFor(old.Source)
+	}))
+}
+
+// covers reports whether a successful run has done the work of an unfinished one.
+func (r *Run) covers(unfinished work.Work) bool {
 	done := r.work()
-	done.Skipped = nil    // The hosts that a run leaves out keep their own items.
+	if len(unfinished.Machines) == 0 { // A skipped host keeps its own items, and needs none about the whole cluster.
+		done.Skipped = nil
+	}
 	if r.hasRolledOut() { // The arguments of a rolling procedure say what the machines get, and replace what they got before.
 		done.Data = nil
 	}
-	isCompleteFor, err := completeness(tx, r, own.Source)
-	unwritten := machinestore.UpdateCluster(tx, r.Request.Cluster, func(old machine.ClusterItem) bool {
-		if old.Operation != own.Operation {
-			return false
-		}
-		left, unread := unfinishedWork(tx, old)
-		err = errors.Join(err, unread)
-		return sameCommand(old) || (old.Target == own.Target || done.Covers(left)) && isCompleteFor(old.Source)
-	})
-	return errors.Join(err, unwritten)
+	return done.Covers(unfinished)
 }
 
-// unfinishedWork returns the work of an item's run. Without the run's record, it stands for the whole cluster.
-func unfinishedWork(tx store.Tx, item machine.ClusterItem) (work.Work, error) {
-	r, found, err := Get(tx, item.Run)
-	if !found {
-		r.Request.Operation = item.Operation
+// unfinishedWork returns the work of an item's run. If that run's record is gone or damaged, the item stands for the whole cluster.
+func unfinishedWork(tx store.Tx, item machine.ClusterItem) work.Work {
+	if r, found, err := Get(tx, item.Run); found && err == nil {
+		return r.work()
 	}
-	return r.work(), err
+	return work.OfRequest(model.Request{Operation: item.Operation})
 }
 
 // completeness returns a function that reports whether the successful run r has brought all the data that an unfinished run was to

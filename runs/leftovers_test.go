@@ -26,6 +26,8 @@ func TestWhichSuccessMakesUpForAnUnfinishedRun(t *testing.T) {
 		{"restart dea router @prod", "restart dea @prod", false},
 		{"restart dea @prod", "start dea @prod", false},
 		{"restart nginx --node web1 @web", "restart nginx --skip web2 @web", true},
+		{"restart nginx --node web1 @web", "restart nginx --skip web1 @web", false},
+		{"patch install fix --node 10.0.0.12 @prod", "patch install fix --only-this-node @prod", false},
 		{"restart nginx @web", "restart cron @web", false},
 		// The ID of each backup begins with its database, and all are from db1.
 		{"restore shop000001 @web", "restore shop000002 --node db1 @web", true},

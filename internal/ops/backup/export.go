@@ -98,17 +98,6 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 	}
 }
 
-// exportNode returns the node on which an export runs, as kato names it.
-func exportNode(r model.Request, c model.Cluster) string {
-	if r.Has(model.FlagNode) {
-		return r.Flag(model.FlagNode)
-	}
-	if n, ok := c.NodeWith("filesystem"); ok {
-		return n.IP
-	}
-	return c.CoreIP()
-}
-
 func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := exportAllowed(r, c); err != nil {
 		return nil, err
@@ -117,7 +106,7 @@ func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	steps := []model.Step{targetProbe(archives.TargetID, c.StepNode(exportNode(r, c)), dir, base, temp)}
+	steps := []model.Step{targetProbe(archives.TargetID, c.StepNode(archives.ExportNode(r, c)), dir, base, temp)}
 	if r.Has("maintenance") {
 		steps = append(steps, probe.Maintenance(c, probe.MaintenanceID))
 	}
@@ -131,7 +120,7 @@ func exportNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	if !r.Has(model.FlagNode) {
 		needs = append(needs, precheck.Need{Check: precheck.FilesystemNode, Node: model.Core})
 	}
-	nodes := []string{c.StepNode(exportNode(r, c))}
+	nodes := []string{c.StepNode(archives.ExportNode(r, c))}
 	if nodes[0] != model.Core {
 		nodes = append(nodes, model.Core)
 	}
@@ -179,18 +168,18 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		base = archiveName(c, withRunID)
 		seen["target"] = "absent"
 	}
-	dest := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
+	dest := destinationOf(c, c.StepNode(archives.ExportNode(r, c)), base, temp, seen)
 	if of := foreignBackupAt(r, c, dest.node, dest.target, dest.mount); of != "" && seen["target"] == "file" {
 		p.Findings.Stop(dest.target+" is the backup of "+of, model.Advise("Name another FILE."))
 		return p, nil
 	}
-	p.Findings = append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...)
+	p.Findings = append(p.Findings, spaceFindings(c, seen, archives.ExportNode(r, c))...)
 	p.Findings = append(p.Findings, archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
 	if _, full := p.Stopped(); full {
 		return p, nil
 	}
 	p.Facts = []model.Fact{
-		{Key: "node", Name: "node", Value: model.NodeName(exportNode(r, c))},
+		{Key: "node", Name: "node", Value: model.NodeName(archives.ExportNode(r, c))},
 		{Key: "archive", Name: "archive", Value: dest.target + dest.replaces(seen)},
 		{Key: "mount", Name: "filesystem", Value: dest.mount.String()},
 	}

@@ -135,7 +135,7 @@ func lackingParts(c model.Cluster, a backups.Archive) []string {
 // tell. memcached keeps none.
 func servicesWithoutData(r model.Request, c model.Cluster, holds []string) []string {
 	return slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
-		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == exportNode(r, c) }
+		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == archives.ExportNode(r, c) }
 		return holds == nil || s == "memcached" || slices.Contains(holds, s) || !archives.Covers(r, s) ||
 			!slices.ContainsFunc(c.NodesWith(s), onNode)
 	})
@@ -145,7 +145,7 @@ func servicesWithoutData(r model.Request, c model.Cluster, holds []string) []str
 // node only.
 func otherFilesystemNodes(r model.Request, c model.Cluster) (nodes []string) {
 	for _, n := range c.NodesWith("filesystem") {
-		if r.Operation == "export cluster" && archives.Covers(r, "filesystem") && n.IP != exportNode(r, c) {
+		if r.Operation == "export cluster" && archives.Covers(r, "filesystem") && n.IP != archives.ExportNode(r, c) {
 			nodes = append(nodes, n.IP)
 		}
 	}

@@ -321,5 +321,5 @@ func permissionWarning(rs model.Results) (note string, fix model.Advice) {
 
 // earlierExportWants derives the wants of an old plan from its request.
 func earlierExportWants(r model.Request, c model.Cluster, p model.Plan) []state.Want {
-	return append([]state.Want{exportWant(c.StepNode(exportNode(r, c)), r.Arg(0))}, judge.ModeWants(p)...)
+	return append([]state.Want{exportWant(c.StepNode(archives.ExportNode(r, c)), r.Arg(0))}, judge.ModeWants(p)...)
 }

@@ -113,7 +113,7 @@ func comparableHistory(r model.Request, c model.Cluster) model.History {
 	if r.Operation != "export node" {
 		return h
 	}
-	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: c.StepNode(exportNode(r, c))}
+	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: c.StepNode(archives.ExportNode(r, c))}
 	h.Sizes = nil
 	for _, a := range h.Earlier {
 		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < sizeSamples {

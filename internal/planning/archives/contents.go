@@ -63,6 +63,17 @@ func ExportFlags(r model.Request) []string {
 	return out
 }
 
+// ExportNode returns the node on which an export runs, as kato names it.
+func ExportNode(r model.Request, c model.Cluster) string {
+	if r.Has(model.FlagNode) {
+		return r.Flag(model.FlagNode)
+	}
+	if n, ok := c.NodeWith("filesystem"); ok {
+		return n.IP
+	}
+	return c.CoreIP()
+}
+
 // Contents lists the flags of an export that choose its contents, in the form
 // that Archive stores.
 func Contents(r model.Request) string { return strings.Join(ExportFlags(r), " ") }

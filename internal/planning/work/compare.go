@@ -26,13 +26,18 @@ func (w Work) Same(other Work) bool {
 // Displaces reports whether two runs restore the same data on the same machine. Their backups don't matter, because the first
 // restore replaces the data that the second one was meant for.
 func (w Work) Displaces(other Work) bool {
-	return w.Verb == other.Verb && w.hasKnownPlace() && other.hasKnownPlace() &&
-		overlap(w.Machines, other.Machines) && overlap(w.Data, other.Data)
+	switch {
+	case w.Verb != other.Verb || !w.Restores():
+		return false
+	case w.op.Kinds == model.OnHosts:
+		return w.restoresSource() && other.restoresSource() && w.Overlaps(other)
+	}
+	return overlap(w.Machines, other.Machines) // An import wipes all data, whichever contents it brings.
 }
 
-// hasKnownPlace reports whether a run is a restore, and whether its machines and its data are known.
-func (w Work) hasKnownPlace() bool {
-	return w.restoresSource() || w.Restores() && w.op.Kinds != model.OnHosts
+// Overlaps reports whether two runs have a machine and some data in common, whatever they do there.
+func (w Work) Overlaps(other Work) bool {
+	return overlap(w.Machines, other.Machines) && overlap(w.Data, other.Data)
 }
 
 // Covers reports whether a run has the operation of another one, and works on all its machines and all its data.

@@ -1,9 +1,10 @@
 // Package work says what a run works on: its verb, its machines and its data. Every comparison of two runs uses that value.
 //
-// Four questions differ on purpose:
+// Five questions differ on purpose:
 //
 //	Same       Would the second run only repeat the first?
 //	Displaces  Does one restore replace the data that the other one was meant for?
+//	Overlaps   Do two runs have a machine and some data in common?
 //	Covers     Does a success make up for a run that didn't finish?
 //	Reaches    Does a run work on all machines of another one?
 package work
@@ -45,9 +46,8 @@ func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 	}
 	w.Machines = machinesOf(c, r.Flag(model.FlagNode))
 	w.Skipped = machinesOf(c, r.Flag(model.FlagSkip))
-	// A command for one node means the core without --node. A restore of the core replaces the data of the whole cluster.
-	if len(w.Machines) == 0 && strings.HasSuffix(w.op.Name, " node") && !w.Restores() {
-		w.Machines = []string{model.Core}
+	if len(w.Machines) == 0 {
+		w.Machines = w.usualMachines(c)
 	}
 	w.Data = w.named()
 	if isList := len(w.op.Params) > 0 && w.op.Params[0].Many; !isList && len(w.Data) > 0 {
@@ -78,6 +78,18 @@ func machinesOf(c model.Cluster, list string) (machines []string) {
 		}
 	}
 	return machines
+}
+
+// usualMachines returns the Machines of a request without --node.
+func (w Work) usualMachines(c model.Cluster) []string {
+	isForOneNode := strings.HasSuffix(w.op.Name, " node") || w.request.Has(probe.FlagOnlyThis)
+	switch {
+	case !isForOneNode, w.Restores(): // A restore of the core replaces the data of the whole cluster.
+		return nil
+	case w.op.Purpose == model.TakesBackup:
+		return []string{c.StepNode(archives.ExportNode(w.request, c))}
+	}
+	return []string{model.Core}
 }
 
 // restoredData names what a restore on a plain host writes. A database takes the place of the live one, whichever backup it comes

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/text/statewords"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -136,11 +137,7 @@ func resumes(later, earlier model.Request) bool {
 	if do.SetsMode != "" {
 		return !do.Resumes && undo.SetsMode != "" && undo.Resumes
 	}
-	// A request that names no role or no node is about all.
-	overlap := func(a, b []string) bool {
-		return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
-	}
-	sameRoles := overlap(later.Args, earlier.Args) && overlap(later.Flags[model.FlagNode], earlier.Flags[model.FlagNode])
+	sameRoles := work.OfRequest(later).Overlaps(work.OfRequest(earlier))
 	return do.RoleAction == model.StopsRoles && undo.RoleAction == model.StartsRoles && sameRoles
 }
 

@@ -20,7 +20,8 @@ import (
 // These tables have the answers to the questions about "the same work". They differ on purpose.
 
 var clusters = map[string]model.Cluster{
-	"prod": {Name: "prod", Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"primary"}}, {IP: "10.0.0.11"}, {IP: "10.0.0.12"}}},
+	"prod": {Name: "prod", Nodes: []kato.Node{
+		{IP: "10.0.0.10", Roles: []string{"primary"}}, {IP: "10.0.0.11"}, {IP: "10.0.0.12", Roles: []string{"filesystem"}}}},
 	"web": {Name: "web", Kind: model.HostsCluster,
 		Nodes: []kato.Node{{IP: "web1", Roles: []string{"web"}}, {IP: "web2", Roles: []string{"web"}}, {IP: "db1"}, {IP: "db2"}}},
 }
@@ -68,6 +69,7 @@ func TestWhichRunEndsAnotherRequest(t *testing.T) {
 		{"restart nginx --node web1 @web", "restart nginx --node web2 @web", false},
 		// The first restore replaces the data that the second one was meant for, so their backups don't matter.
 		{"import cluster aaaaaaaaaa @prod", "import cluster bbbbbbbbbb @prod", true},
+		{"import cluster aaaaaaaaaa --exclude-droplets @prod", "import cluster bbbbbbbbbb --exclude-redis @prod", true},
 		{"import cluster aaaaaaaaaa @prod", "import node bbbbbbbbbb --node 10.0.0.11 @prod", true},
 		{"import node aaaaaaaaaa @prod", "import node bbbbbbbbbb --node 10.0.0.11 @prod", true}, // The core has the cluster's data.
 		{"import node aaaaaaaaaa --node 10.0.0.11 @prod", "import node bbbbbbbbbb --node 10.0.0.11 @prod", true},
@@ -101,7 +103,8 @@ func TestWhichBackupReplacesOneThatHasFailedInItsNight(t *testing.T) {
 		{"export cluster @prod", "export cluster @prod", true},
 		{"export cluster @prod", "export cluster /mnt/other.tgz --exclude-droplets @prod", true}, // This may be the way around the failure.
 		{"export cluster @prod", "export node @prod", false},
-		{"export node @prod", "export node --node 10.0.0.10 @prod", true},
+		{"export node @prod", "export node --node 10.0.0.12 @prod", true},
+		{"export node @prod", "export node --node 10.0.0.10 @prod", false},
 		{"export node --node 10.0.0.11 @prod", "export node --node 10.0.0.11 @prod", true},
 		{"export node --node 10.0.0.11 @prod", "export node --node 10.0.0.12 @prod", false},
 		{"export node --node 10.0.0.11 @prod", "export node @prod", false},
