@@ -280,7 +280,8 @@ func withWholeReport(r runs.Run) runs.Run {
 		return r
 	}
 	whole := *r.Verdict
-	if r.Plan != nil && r.Plan.Roll != nil { // A terminal has its own rows for the hosts of a roll, and needs only the rest of the sheet.
+	// A terminal has its own rows for the hosts of a roll, and needs only the rest of the sheet. 1.3.0 hasn't stored that apart.
+	if r.Plan != nil && r.Plan.Roll != nil && whole.Abridged != nil {
 		whole.Abridged = new(whole.Report)
 	}
 	whole.Report = whole.Sheet
