@@ -11,6 +11,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/machine/changelog"
+	"alsbot/internal/model"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
@@ -249,8 +250,10 @@ func TestOSStatusCallsAPackageByItsSource(t *testing.T) {
 			node.Package{Name: "libssl3", Source: "openssl", Installed: "1", Candidate: "2", Security: true},
 			node.Package{Name: "openssl", Installed: "1", Candidate: "2", Security: true})
 		all := ends(t, b, "os status", runs.Succeeded, "3 security updates are waiting on web1, web2 and web3, for glibc and openssl").Verdict
-		lacks(t, all.Summary+all.Report, "libc6")
-		lacks(t, all.Summary+all.Report, "libssl3")
+		forPeople := all.Summary + model.ReportForPeople(*all)
+		lacks(t, forPeople, "libc6")
+		lacks(t, forPeople, "libssl3")
+		matches(t, all.Report, "libssl3, openssl") // Programs get the binary packages too.
 		one := ends(t, b, "os status openssl", runs.Succeeded, "openssl on web1, web2 and web3: 1, security update 2 is waiting")
 		matches(t, one.Verdict.Next.Text, "os patch libssl3 openssl @web")
 		ends(t, b, "os status glibc", runs.Succeeded, "glibc on web1, web2 and web3: 1, security update 2 is waiting")
