@@ -113,7 +113,11 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	out := cmd.OutOrStdout()
 	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
 	if ans.Bad && asJSON {
-		return advised{errors.New(cmp.Or(ans.Why, said)), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
+		why := ans.Why
+		if why == "" { // Bots up to 1.3.0 send the cause only together with the advice.
+			why = strings.TrimSuffix(said, ". "+ans.Next)
+		}
+		return advised{errors.New(why), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
 	}
 	if asJSON {
 		out = io.Discard
