@@ -155,3 +155,22 @@ func TestAnExclusionThatMatchesOnOneNodeIsNoWarning(t *testing.T) {
 		t.Errorf("without a reading: %v", found)
 	}
 }
+
+func TestBothFormsOfTheStatusNameTheFailedSources(t *testing.T) {
+	c := hosts(1)
+	req := model.Request{Operation: Status.Name}
+	p, err := Status.Plan(req, c, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := "apt:update lib000 1 2 security\napt:source lib000 zlib 2\napt:unrefreshed https://vendor.example/deb 404\n"
+	outputs := map[string]string{stepRead.Key: healthyNode + read}
+	v := Status.Judge(req, c, p, answer(p.Steps, outputs))
+	short := model.ReportForPeople(v)
+	if !strings.Contains(v.Report, "lib000") || strings.Contains(short, "lib000") {
+		t.Errorf("only the whole report should name lib000:\n%s\n%s", v.Report, short)
+	}
+	if !strings.Contains(v.Report, "vendor.example") || !strings.Contains(short, "vendor.example") {
+		t.Errorf("both reports should name the failed source:\n%s\n%s", v.Report, short)
+	}
+}
