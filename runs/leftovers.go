@@ -39,9 +39,8 @@ func (r *Run) clusterItem() machine.ClusterItem {
 	return item
 }
 
-// updateClusterItems opens an item for a run that left a partial change. A success closes the items of the runs
-// whose work it covers. Each source of data has its own item, because each archive may
-// still be needed.
+// updateClusterItems opens an item for a run that left a partial change. A success closes the items of the runs whose work it covers.
+// Each source of data has its own item, because each archive may still be needed.
 func updateClusterItems(tx store.Tx, r *Run) error {
 	own := r.clusterItem()
 	sameCommand := func(old machine.ClusterItem) bool {

@@ -142,7 +142,8 @@ type Operation struct {
 
 	// Kinds says which kinds of cluster have the operation. The zero value is ALS only.
 	Kinds Kinds
-	// AdaptToHosts turns a copy of the operation into its form for plain hosts. It is nil if both kinds have one form. Both sets it.
+	// AdaptToHosts turns a copy of the operation into its form for plain hosts. The function Both sets it.
+	// It is nil if the two kinds of cluster share one form.
 	AdaptToHosts func(*Operation)
 	// HostsCommand names the operation that this one's name stands for on plain hosts; "" if there is none.
 	HostsCommand string

@@ -27,7 +27,7 @@ func (w Work) Same(other Work) bool {
 // restore replaces the data that the second one was meant for.
 func (w Work) Displaces(other Work) bool {
 	switch {
-	case w.Verb != other.Verb || !w.Restores():
+	case w.Verb != other.Verb || !w.restores():
 		return false
 	case w.op.Kinds == model.OnHosts:
 		return w.restoresSource() && other.restoresSource() && w.Overlaps(other)

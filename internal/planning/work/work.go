@@ -1,4 +1,4 @@
-// Package work says what a run works on: its verb, its machines and its data. Every comparison of two runs uses that value.
+// Package work says what a run works on: its verb, its machines and its data. That value says whether two runs work on the same.
 //
 // Five questions differ on purpose:
 //
@@ -84,7 +84,7 @@ func machinesOf(c model.Cluster, list string) (machines []string) {
 func (w Work) usualMachines(c model.Cluster) []string {
 	isForOneNode := strings.HasSuffix(w.op.Name, " node") || w.request.Has(probe.FlagOnlyThis)
 	switch {
-	case !isForOneNode, w.Restores(): // A restore of the core replaces the data of the whole cluster.
+	case !isForOneNode, w.restores(): // A restore of the core replaces the data of the whole cluster.
 		return nil
 	case w.op.Purpose == model.TakesBackup:
 		return []string{c.StepNode(archives.ExportNode(w.request, c))}
@@ -106,17 +106,17 @@ func (w Work) named() []string { return slices.Concat(archives.ExportFlags(w.req
 
 // arguments returns the arguments of the request, unless they only say where the data of a restore comes from.
 func (w Work) arguments() []string {
-	if w.Restores() {
+	if w.restores() {
 		return nil
 	}
 	return w.request.Args
 }
 
-// Restores reports whether the run loads a backup into its cluster.
-func (w Work) Restores() bool { return w.op.Purpose == model.RestoresBackup }
+// restores reports whether the run loads a backup into its cluster.
+func (w Work) restores() bool { return w.op.Purpose == model.RestoresBackup }
 
 // restoresSource reports whether the run has a plan to restore a source of a plain host. Only that plan says where the backup goes.
-func (w Work) restoresSource() bool { return w.Restores() && len(w.plan.Series) > 0 }
+func (w Work) restoresSource() bool { return w.restores() && len(w.plan.Series) > 0 }
 
 // OnlyBacksUp reports whether the run does nothing but take a backup, or copy or prune backups as alsbot does by itself.
 // A procedure counts only if each step of its plan produces a file.
