@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -80,17 +79,7 @@ func systemdObstacle() string {
 // debianRoot returns the path of a root that scripts/root has built, or builds now.
 func debianRoot(t testing.TB, name, suite string, packages []string) string {
 	t.Helper()
-	module, err := exec.CommandContext(t.Context(), "go", "env", "GOMOD").Output()
-	must(t, err)
-	script := filepath.Join(filepath.Dir(string(module)), "scripts", "root")
-	var complaint bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), script, append([]string{name, suite}, packages...)...)
-	cmd.Stderr = &complaint
-	root, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("there is no root of %s: %v: %s", suite, err, &complaint)
-	}
-	return strings.TrimSpace(string(root))
+	return cached(t, "root", name, append([]string{suite}, packages...))
 }
 
 func newSystemdNode(b *Bed, name string, login ssh.PublicKey, root string) *Node {
