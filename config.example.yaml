@@ -287,7 +287,7 @@ clusters:
       # explains the keys. Example:
       #   sources:
       #     - {postgresql: all, on: db1}
-      #     - {mariadb: [wiki], on: "role:db"}
+      #     - {mariadb: [wiki], on: "role:db"}  # The key mysql means the same.
       #     - {paths: [/etc, /var/www], exclude: ["*.log"]}
       sources: []
       # The directory on the node for backups. Default: /var/backups/alsbot if there are sources,

@@ -57,7 +57,11 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 
 // exclusions warns of the patterns of os.exclude that protect no package.
 func (c *checker) exclusions(cluster model.Cluster, rs model.Results) {
-	for _, f := range ospatch.ExclusionFindings(cluster, rs) {
+	c.warnOf(cluster, ospatch.ExclusionFindings(cluster, rs))
+}
+
+func (c *checker) warnOf(cluster model.Cluster, found []model.Finding) {
+	for _, f := range found {
 		c.say("warn", "@"+cluster.Name, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
 	}
 }

@@ -8,7 +8,9 @@ import (
 	"alsbot/app/internal/survey"
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/configured"
 	"alsbot/internal/text/printed"
 )
 
@@ -35,14 +37,18 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 	})
 	cluster := model.Cluster{Name: r.Cluster.Name, Kind: model.HostsCluster}
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
+	cluster.Sources = configured.Sources(r.Cluster)
+	cluster.BackupDir = r.Cluster.Backup.Directory
 	for i, name := range names {
 		c.retell(found[i])
 		if reached[i] {
-			cluster.Nodes = append(cluster.Nodes, kato.Node{IP: name})
+			cluster.Nodes = append(cluster.Nodes, kato.Node{IP: name, Roles: r.Cluster.Hosts[i].Roles})
 		}
 	}
 	results, _ := r.Probe(ctx, cluster, ospatch.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
+	results, _ = r.Probe(ctx, cluster, hostbackup.SourceProbes(cluster))
+	c.warnOf(cluster, hostbackup.SourceFindings(cluster, results))
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.

@@ -63,6 +63,8 @@ type Archive struct {
 	// or files. Unpacked is how many bytes the data took on its host.
 	Source   *source.Part `json:"source,omitempty"`
 	Unpacked int64        `json:"unpacked,omitempty"`
+	// Notes says what the file of a source lacks, and what else people should know before they restore it.
+	Notes source.Notes `json:"notes,omitempty"`
 	// Leftover is the path at which a failed step may have left an unfinished file.
 	Leftover string `json:"leftover,omitempty"`
 
@@ -191,13 +193,19 @@ func (a Archive) LeftOut() string {
 }
 
 // Word returns the one word for the archive's state: the result of the last
-// reading, or else the verdict.
+// reading, "unloadable" after a failed rehearsal, or else the verdict.
 func (a Archive) Word() string {
 	if a.Spoiled() {
 		return a.Seen
 	}
+	if a.Verdict == Verified && a.FailedRehearsal() {
+		return "unloadable"
+	}
 	return a.Verdict
 }
+
+// FailedRehearsal reports whether the file didn't load in its last rehearsal.
+func (a Archive) FailedRehearsal() bool { return a.NotRestored.After(a.Restored) }
 
 // OfFormerCore says, as a clause, that a cluster has no backup but this one of another core.
 func (a Archive) OfFormerCore() string {

@@ -116,10 +116,10 @@ func (a Archive) OnNode() bool { return a.Gone == "" && !a.Spoiled() }
 // Spoiled reports whether the last reading found something wrong on the node.
 func (a Archive) Spoiled() bool { return !Copy{Seen: a.Seen}.Good() }
 
-// Good reports whether the archive was verified and, as far as alsbot knows,
+// Good reports whether the archive was verified, hasn't failed its last rehearsal, and, as far as alsbot knows,
 // is still unchanged in one place at least.
 func (a Archive) Good() bool {
-	return a.Verdict == Verified && slices.ContainsFunc(a.Places(), Copy.Good)
+	return a.Verdict == Verified && !a.FailedRehearsal() && slices.ContainsFunc(a.Places(), Copy.Good)
 }
 
 // GoodCopies returns the copies that can take the archive's place, the best first.
@@ -181,7 +181,7 @@ const (
 
 // Proof returns how far an archive is proven, and when it was last.
 func (a Archive) Proof() (Proof, time.Time) {
-	if !a.Restored.IsZero() {
+	if !a.Restored.IsZero() && !a.FailedRehearsal() {
 		return ProofRestored, a.Restored
 	}
 	proof, last := ProofListed, time.Time{}

@@ -153,7 +153,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 	}
 	for _, some := range series {
 		slices.SortFunc(some, func(a, b Archive) int { return Older(b, a) })
-		generations(keep, some, now, fates)
+		judgeSeries(keep, some, now, fates)
 	}
 	for _, a := range archives {
 		if a.Held && fates[a.Run].Go { // A held archive stays, and has still counted for the other rules.
@@ -200,6 +200,29 @@ func (a Archive) NamedByPerson() bool {
 	return a.Named || a.File == "" && !a.Scheduled && !a.Replaced && !a.namedByAlsbot()
 }
 
+// judgeSeries stores in fates whether each archive of one series stays. An archive is compared only with those that have all its
+// paths, so that a lost path keeps its generations.
+func judgeSeries(keep Keep, series []Archive, now time.Time, fates map[string]Fate) {
+	judged := map[string]bool{}
+	for _, a := range series {
+		if judged[a.Run] {
+			continue
+		}
+		absent := a.Notes.AbsentPaths()
+		rivals := slices.DeleteFunc(slices.Clone(series), func(other Archive) bool {
+			return slices.ContainsFunc(other.Notes.AbsentPaths(), func(path string) bool { return !slices.Contains(absent, path) })
+		})
+		amongRivals := map[string]Fate{}
+		generations(keep, rivals, now, amongRivals)
+		for _, rival := range rivals {
+			if len(rival.Notes.AbsentPaths()) == len(absent) {
+				fates[rival.Run] = amongRivals[rival.Run]
+				judged[rival.Run] = true
+			}
+		}
+	}
+}
+
 // generations stores in fates whether each archive of one series stays, and why. The series must be sorted, the newest first.
 func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fate) {
 	classes := map[string][]class{}
@@ -223,7 +246,8 @@ func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 			since = keep.since(a.Taken())
 		}
 		keepIfNewest("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
-		keepIfNewest("whole", "the last that lacks nothing", len(a.Lacks) == 0)
+		keepIfNewest("whole", "the last that lacks nothing", len(a.Lacks) == 0 && len(a.Notes.Gaps()) == 0)
+		keepIfNewest("loadable", "the last that hasn't failed a rehearsal", !a.FailedRehearsal())
 		keepIfNewest("restored", "the last restored", !a.Restored.IsZero())
 		reasons = reasons[:min(len(reasons), 1)] // One reason is enough for the message.
 		requester := "person " + a.By

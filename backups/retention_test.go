@@ -10,6 +10,8 @@ import (
 	"time"
 	_ "time/tzdata" // A base system has no time zones.
 
+	"alsbot/internal/machine/source"
+
 	"alsbot/backups"
 )
 
@@ -272,5 +274,22 @@ func TestEveryNameThatAlsbotGivesIsItsOwn(t *testing.T) {
 		if backups.OwnName(name) != own {
 			t.Errorf("OwnName(%s) is %t", name, !own)
 		}
+	}
+}
+
+func TestAnArchiveThatLacksAPathReplacesNoneThatHasIt(t *testing.T) {
+	all := times(t, "2026-03-01 03:00", "2026-03-02 03:00", "2026-03-03 03:00", "2026-03-04 03:00", "2026-03-05 03:00", "2026-03-06 03:00")
+	for i := 3; i < len(all); i++ {
+		all[i].Notes.Add(source.NoPath, "/srv/app")
+	}
+	fates := backups.Retain(backups.Keep{Daily: 2}, all, all[5].At.AddDate(0, 1, 0))
+	var staying []int
+	for i, a := range all {
+		if !fates[a.Run].Go {
+			staying = append(staying, i)
+		}
+	}
+	if !slices.Equal(staying, []int{1, 2, 4, 5}) {
+		t.Errorf("the archives %v stay: %v", staying, fates)
 	}
 }

@@ -2,22 +2,57 @@ package config
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
+
+	"alsbot/internal/machine/source"
 )
 
 // defaultSourceDirectory is where hosts keep the backups of their sources, unless backup.directory is set.
 const defaultSourceDirectory = "/var/backups/alsbot"
 
-// Source is one entry of backup.sources. Exactly one of its first three keys is set. Each key also takes one value without a list.
+// Source is one entry of backup.sources. Exactly one of its first four keys is set. Each key also takes one value without a list.
 type Source struct {
 	PostgreSQL []string `koanf:"postgresql"` // The one word "all" stands for all databases.
 	MariaDB    []string `koanf:"mariadb"`
+	MySQL      []string `koanf:"mysql"`
 	Paths      []string `koanf:"paths"`
 	Exclude    []string `koanf:"exclude"`
 	On         []string `koanf:"on"`
+}
+
+// byKind returns the names of the keys that are set.
+func (s Source) byKind() map[source.Kind][]string {
+	all := map[source.Kind][]string{source.PostgreSQL: s.PostgreSQL, source.MariaDB: s.MariaDB, source.MySQL: s.MySQL, source.Paths: s.Paths}
+	maps.DeleteFunc(all, func(_ source.Kind, names []string) bool { return len(names) == 0 })
+	return all
+}
+
+// Resolved returns the entry as operations take it.
+func (s Source) Resolved() source.Source {
+	unlessAll := func(words []string) []string {
+		if slices.Equal(words, []string{onAll}) {
+			return nil
+		}
+		return words
+	}
+	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On)}
+	for kind, names := range s.byKind() {
+		if kind.HasServers() {
+			one.Kind, one.Names = kind, unlessAll(names)
+			return one
+		}
+	}
+	for _, name := range s.Paths {
+		one.Names = append(one.Names, path.Clean(name))
+	}
+	slices.Sort(one.Names)
+	one.Names = slices.Compact(one.Names)
+	return one
 }
 
 // completeSources gives a cluster with sources its directory. An ALS cluster inherits no sources from `defaults`.
@@ -40,11 +75,14 @@ func (c Cluster) checkSources(r *report, list string) {
 	}
 	for i, s := range c.Backup.Sources {
 		p := at(list, i)
-		if min(len(s.PostgreSQL), 1)+min(len(s.MariaDB), 1)+min(len(s.Paths), 1) != 1 {
-			r.add(p, "needs exactly one of postgresql, mariadb and paths: write it like {postgresql: all} or {paths: [/etc]}")
+		if len(s.byKind()) != 1 {
+			r.add(p, "needs exactly one of postgresql, mariadb, mysql and paths: write it like {postgresql: all} or {paths: [/etc]}")
 		}
-		r.checkDatabases(p+".postgresql", s.PostgreSQL, s.Exclude)
-		r.checkDatabases(p+".mariadb", s.MariaDB, s.Exclude)
+		for kind, names := range s.byKind() {
+			if kind.HasServers() {
+				r.checkDatabases(p+"."+string(kind), names, s.Exclude)
+			}
+		}
 		for k, one := range s.Paths {
 			r.checkSourcePath(at(p+".paths", k), one, c.Backup.Directory)
 		}
@@ -52,10 +90,52 @@ func (c Cluster) checkSources(r *report, list string) {
 			if _, err := path.Match(pattern, ""); err != nil || !isSourceName(pattern) {
 				r.add(at(p+".exclude", k), `%s isn't a pattern: write it like "*.log"`, shown(pattern))
 			}
+			r.doubtPattern(at(p+".exclude", k), pattern)
 		}
 		if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
 			c.checkFor(r, p+".on", s.On)
 		}
+	}
+	if least := c.leastSeries(); least > source.MaxSeries {
+		r.doubt(list, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
+	}
+}
+
+// leastSeries counts the series that the config alone tells.
+func (c Cluster) leastSeries() (count int) {
+	for _, h := range c.Hosts {
+		names := map[string]bool{}
+		for _, entry := range c.Backup.Sources {
+			if s := entry.Resolved(); s.IsOn(h.Name, h.Roles) {
+				for _, part := range append(s.Named(), source.Part{Kind: s.Kind, Accounts: true}) {
+					if s.Kind.HasServers() || !part.Accounts {
+						names[part.Name()] = true
+					}
+				}
+			}
+		}
+		count += len(names)
+	}
+	return count
+}
+
+// doubtList warns of one value that has several, with commas between them. It reports whether it has warned.
+func (r *report) doubtList(p, value string) bool {
+	parts := listSeparator().Split(value, -1)
+	for i, part := range parts {
+		parts[i] = strconv.Quote(part)
+	}
+	if len(parts) > 1 {
+		r.doubt(p, "is one value with a comma in it: for several, write [%s]", strings.Join(parts, ", "))
+	}
+	return len(parts) > 1
+}
+
+var listSeparator = form(` *, *`)
+
+func (r *report) doubtPattern(p, pattern string) {
+	if rest, ok := strings.CutPrefix(pattern, "./"); !r.doubtList(p, pattern) && ok {
+		r.doubt(p, "begins with ./ and matches nothing: write %s, or the file's absolute path", strconv.Quote(rest))
 	}
 }
 
@@ -74,6 +154,13 @@ func (r *report) checkDatabases(p string, names, exclude []string) {
 		if !isSourceName(name) {
 			r.add(at(p, i), "%s isn't the name of a database: write it on one line", shown(name))
 		}
+		switch {
+		case name == onAll, r.doubtList(at(p, i), name):
+		case strings.EqualFold(name, onAll), slices.Contains([]string{"*", "%", "true", "yes", "1"}, strings.ToLower(name)):
+			r.doubt(at(p, i), "names one database called %s: for all databases, write all", shown(name))
+		case strings.Contains(name, "*"):
+			r.doubt(at(p, i), "is no pattern, and names one database called %s: write each name, or all with exclude", shown(name))
+		}
 	}
 }
 
@@ -85,5 +172,9 @@ func (r *report) checkSourcePath(p, name, directory string) {
 		r.add(p, "would include /proc and every mounted disk: list the directories, such as [/etc, /home]")
 	case directory != "" && strings.HasPrefix(clean+"/", directory+"/"):
 		r.add(p, "%s is in the directory that holds the backups: remove it, or change backup.directory", shown(name))
+	case r.doubtList(p, name):
+	case strings.ContainsAny(name, "*?"):
+		r.doubt(p, "is no pattern, and names one path with that character: write each path, or %s with exclude",
+			path.Dir(name[:strings.IndexAny(name, "*?")+1]))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,33 @@ func TestMistakesInSources(t *testing.T) {
 		}
 		if _, err := config.Load(file, nil); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", source, err, want)
+		}
+	}
+}
+
+func TestSourcesThatMeanSomethingElseGetAWarning(t *testing.T) {
+	var many []string
+	for i := range 1000 {
+		many = append(many, fmt.Sprint("db", i))
+	}
+	for source, want := range map[string]string{
+		`{mysql: all, exclude: "test*"}, {paths: [/etc, "/srv/a [1]"], exclude: ["*.log", cache/]}`: "",
+
+		`{paths: /etc, exclude: "*.log, *.tmp"}`:     `write ["*.log", "*.tmp"]`,
+		"{paths: /etc, exclude: [./k.log]}":          `write "k.log"`,
+		`{paths: "/etc, /var/www"}`:                  `write ["/etc", "/var/www"]`,
+		`{paths: ["/srv/*/data"]}`:                   "write each path, or /srv with exclude",
+		"{postgresql: ALL}":                          "for all databases, write all",
+		`{postgresql: "*"}`:                          "for all databases, write all",
+		"{postgresql: true}":                         "for all databases, write all",
+		`{mysql: "shop,wiki"}`:                       `write ["shop", "wiki"]`,
+		`{mariadb: "shop_*"}`:                        "is no pattern",
+		"{mysql: [" + strings.Join(many, ",") + "]}": "at least 1001 series",
+	} {
+		c := load(t, "clusters: [{name: web, kind: hosts, user: u, known_hosts: k, hosts: [db1], backup: {sources: ["+source+"]}}]")
+		about := slices.DeleteFunc(c.Warnings, func(text string) bool { return !strings.Contains(text, "backup.sources") })
+		if (len(about) == 0) != (want == "") || !strings.Contains(fmt.Sprint(about), want) {
+			t.Errorf("%.80s: got %q, want %q", source, about, want)
 		}
 	}
 }

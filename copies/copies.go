@@ -151,8 +151,8 @@ func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	}
 	id := identityOf(cfg, cluster)
 	if id == "" {
-		return nil, fmt.Errorf("%s is encrypted, and alsbot has no key for it. Set clusters[].backup.age_identity of %s, and restart alsbot",
-			c.Place, cluster.Name)
+		return nil, fmt.Errorf("%s is encrypted, and %w. Set clusters[].backup.age_identity of %s, and restart alsbot",
+			c.Place, ErrNoKey, cluster.Name)
 	}
 	f, err := place.Open(ctx, name, 0)
 	if err != nil {

@@ -112,13 +112,16 @@ func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 	plain, err := age.Decrypt(r, ids...)
 	var other *age.NoIdentityMatchError
 	if errors.As(err, &other) {
-		return nil, errors.New("it was encrypted for another key: set the identity that was in use when the copy was made")
+		return nil, fmt.Errorf("it was encrypted for another key, and %w: set the identity that was in use when the copy was made", ErrNoKey)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return plain, nil
 }
+
+// ErrNoKey is the error for an encrypted copy that none of the given keys opens.
+var ErrNoKey = errors.New("alsbot has no key for it")
 
 // ErrDamaged is the error for a copy that was read and can't be decrypted.
 var ErrDamaged = errors.New("it is damaged")

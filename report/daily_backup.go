@@ -20,6 +20,7 @@ type backupTrouble struct{ headline, line string }
 
 func (d Day) backupTrouble(now time.Time) backupTrouble {
 	failed := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool { return !s.HasFailed() })
+	unloadable := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool { return s.Unrestorable == "" || s.Last == backups.Verified })
 	late := d.overdue(now)
 	switch whole := d.failedBackup(); {
 	case whole != nil && whole.Verdict == backups.Failed:
@@ -31,6 +32,8 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 		return backupTrouble{"the backup of " + nameSeries(failed) + " failed", "failed for " + nameSeries(failed)}
 	case len(failed) > 0:
 		return backupTrouble{"the backup of " + nameSeries(failed) + " is suspect", "suspect for " + nameSeries(failed)}
+	case len(unloadable) > 0:
+		return backupTrouble{"the backup of " + nameSeries(unloadable) + " didn't load", "didn't load for " + nameSeries(unloadable)}
 	case d.HasBackups() && d.Backup == nil && d.Former != nil:
 		return backupTrouble{"its only backups are of another core", "only of another core"}
 	case d.HasBackups() && d.Backup == nil:
@@ -39,6 +42,8 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 		return backupTrouble{"the backup of " + nameSeries(late) + " is overdue", "overdue for " + nameSeries(late)}
 	case len(late) > 0, d.isBackupOld(now):
 		return backupTrouble{"the backup is overdue", "overdue"}
+	case len(d.lacking()) > 0:
+		return backupTrouble{"the backup of " + nameSeries(d.lacking()) + " is incomplete", "incomplete for " + nameSeries(d.lacking())}
 	}
 	return backupTrouble{}
 }

@@ -22,7 +22,7 @@ func (c Cluster) overdue(now time.Time) []series.State {
 	return late
 }
 
-// judgeSeries adds the concerns about single series: overdue, failed, without copies, or not restored in a rehearsal.
+// judgeSeries adds the concerns about single series: overdue, failed, incomplete, without copies, or not restored in a rehearsal.
 func (c Cluster) judgeSeries(list *concerns, now time.Time) {
 	c.judgeOverdue(list, now)
 	var failed, unrestorable, unrehearsed []series.State
@@ -43,6 +43,9 @@ func (c Cluster) judgeSeries(list *concerns, now time.Time) {
 		became := map[string]string{backups.Failed: "failed", backups.Suspect: "is suspect"}[failed[0].Last]
 		list.join(export, "run "+failed[0].Run, fmt.Sprintf("the last backup of %s %s%s", failed[0], became, andMore(failed)))
 	}
+	if s := c.lacking(); len(s) > 0 {
+		list.join(export, "run "+s[0].Run, fmt.Sprintf("the last backup of %s is incomplete%s: %s", s[0], andMore(s), s[0].Good.Notes.Gaps()[0]))
+	}
 	if s := unrestorable; len(s) > 0 {
 		list.join(rehearsal, "backups rehearse "+s[0].Unrestorable+" @"+c.Name,
 			fmt.Sprintf("backup %s of %s didn't load in its rehearsal%s", s[0].Unrestorable, s[0], andMore(s)))
@@ -50,6 +53,13 @@ func (c Cluster) judgeSeries(list *concerns, now time.Time) {
 		list.join(rehearsal, "backups rehearse latest @"+c.Name,
 			fmt.Sprintf("%s hasn't been rehearsed for %s%s", s[0], prose.Age(now, s[0].Rehearsed), andMore(s)))
 	}
+}
+
+// lacking returns the series whose last backup is verified, and lacks data.
+func (c Cluster) lacking() []series.State {
+	return slices.DeleteFunc(slices.Clone(c.Series), func(s series.State) bool {
+		return s.Good == nil || s.Last != backups.Verified || len(s.Good.Notes.Gaps()) == 0
+	})
 }
 
 func (c Cluster) judgeOverdue(list *concerns, now time.Time) {

@@ -23,7 +23,10 @@ import (
 )
 
 func (c *cli) backup() *cobra.Command {
-	cmd := &cobra.Command{Use: "backup", Short: "print the archive of a backup, or decrypt a copy", Example: "  alsbot backup cat k3v9t2m4qd >backup.tgz"}
+	cmd := &cobra.Command{Use: "backup", Short: "print the archive of a backup, or decrypt a copy",
+		Long: "Print the archive of a backup, or decrypt a copy.\n" +
+			"To take or restore a backup, ask the running alsbot: `alsbot do backups` lists them, and `alsbot do help restore` says how.",
+		Example: "  alsbot backup cat k3v9t2m4qd >backup.tgz"}
 	family(cmd)
 	cmd.AddCommand(c.backupCat(), c.backupDecrypt())
 	return cmd

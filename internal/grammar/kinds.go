@@ -52,7 +52,7 @@ func (p *parser) absentOnHosts(words []word) error {
 	if err != nil || isOnAllHosts(op) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
 	}
-	return p.refuseOnHosts(op)
+	return p.refuseOnHosts(op, words[0].text)
 }
 
 // absentSubcommand refuses a command that plain hosts don't have, if its name begins with that of a command that they have:
@@ -63,13 +63,17 @@ func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
 		return nil
 	}
 	if longer, ok := model.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !isOnAllHosts(longer) {
-		return p.refuseOnHosts(longer)
+		return p.refuseOnHosts(longer, op.Name)
 	}
 	return nil
 }
 
-// refuseOnHosts says that plain hosts don't have an operation, and what they have instead.
-func (p *parser) refuseOnHosts(op model.Operation) error {
+var addSources = model.Advise("To set up backups, add the three lines below to the cluster in the config, and run `alsbot reload`.\n" +
+	"    backup:\n      sources:\n        - {paths: [/etc]}\n" +
+	"For databases, add a line with {postgresql: all}, {mariadb: all} or {mysql: all}.")
+
+// refuseOnHosts says that plain hosts don't have an operation, and what they have instead. typed is the command's first word.
+func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	subject := "Plain hosts have"
 	next := "They have %s. To see all commands, type %s."
 	help := model.Cluster{Name: p.req.Cluster}.Command("help")
@@ -77,8 +81,15 @@ func (p *parser) refuseOnHosts(op model.Operation) error {
 		subject = "@" + p.req.Cluster + " has"
 		next = "It has %s. To see all commands, type %s."
 	}
-	if op.Name == "export cluster" || op.Name == "import cluster" || op.NeedsSources {
-		next = "To take a backup, run a procedure with a step that `produces` a file, or set backup.sources in the config. " + next
+	isForBackups := op.Name == "export cluster" || op.Name == "import cluster" || op.NeedsSources
+	hasSources := slices.ContainsFunc(p.catalogue, func(own model.Operation) bool { return own.NeedsSources })
+	switch {
+	case isForBackups && hasSources:
+		next = "To take a backup, type `backup`. To restore one, type `restore`. " + next
+	case isForBackups && !op.NeedsSources && strings.HasPrefix(op.Name, strings.ToLower(typed)+" "):
+		return model.Refuse(addSources, "%s no command `%s`", subject, op.Name)
+	case isForBackups:
+		return model.Refuse(addSources, "%s no backup.sources, so alsbot doesn't know what to back up", subject)
 	}
 	if op.RoleAction != "" {
 		next = strings.Replace(next, "They have", "Plain hosts have", 1)

@@ -11,6 +11,8 @@ const (
 	KindHosts    Kind = "hosts"     // names of hosts and role:NAME, with commas between them
 	KindHostRole Kind = "host-role" // a role that the config gives to hosts
 	KindUnit     Kind = "unit"      // a unit of systemd
+	// KindListed is any visible text. It chooses among names that alsbot has listed, and never reaches a node.
+	KindListed Kind = "listed"
 )
 
 // For returns the operations that a kind of cluster has, with the grammar and the help of that kind. alsbot's own commands belong

@@ -33,7 +33,7 @@ func maxLength(k Kind) int {
 	switch k {
 	case KindPath, KindArchive, KindSource, KindFile:
 		return 255
-	case KindWords, KindHosts:
+	case KindWords, KindHosts, KindListed:
 		return MaxText
 	default:
 		return 64
@@ -55,6 +55,8 @@ func DescribeKind(k Kind) Advice {
 		return Advise("a role that alsbot's config gives to hosts, such as web")
 	case KindUnit:
 		return Advise("a unit of systemd, such as nginx")
+	case KindListed:
+		return Advise("a name as %s lists it, in quotes if it has blanks", Typed("backups"))
 	case KindPath:
 		return Advise("an absolute path such as /mnt/nas/data")
 	case KindArchive:
@@ -95,7 +97,7 @@ func CheckValue(name string, k Kind, v string) error {
 
 // CheckForm is CheckValue for a value that may look like an access token.
 func CheckForm(name string, k Kind, v string) error {
-	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime {
+	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime || k == KindListed {
 		return err
 	}
 	next := Advise("Type %s.", DescribeKind(k))
@@ -168,7 +170,7 @@ func checkTypedPath(name string, k Kind, v string, next Advice) error {
 // numbersOnly matches the other spellings of an address, such as 168361994 and 10.9.10.
 var numbersOnly = regexp.MustCompile(`^(0[xX][0-9a-fA-F]*|[0-9]+)(\.(0[xX][0-9a-fA-F]*|[0-9]+))*\.?$`)
 
-// checkText refuses a value that is not short, visible ASCII.
+// checkText refuses a value that is not short, visible ASCII. Only KindListed may have other letters.
 func checkText(name string, k Kind, v string) error {
 	switch {
 	case v == "":
@@ -180,7 +182,7 @@ func checkText(name string, k Kind, v string) error {
 		return err
 	}
 	for _, r := range v {
-		if r > unicode.MaxASCII && r != 'ˋ' || prose.Untypable(r) { // 'ˋ' was a backtick, which CheckForm refuses.
+		if r > unicode.MaxASCII && r != 'ˋ' && k != KindListed || prose.Untypable(r) { // 'ˋ' was a backtick, which CheckForm refuses.
 			return Refuse(Advise("Names are plain ASCII: type it again by hand."), "%s contains %s", name, prose.DescribeRune(r))
 		}
 	}

@@ -36,11 +36,17 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		a.Text = prose.Sentence(a.Text)
 	}
 	var lines []span
+	pasted := ""
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
 	for i, p := range paragraphs {
 		if i == maxParagraphs || card.remaining <= 0 {
 			lines = append(lines, richText("\n"+phrase.OmissionNote(strings.Join(paragraphs[i:], "\n")), nil))
 			break
+		}
+		// The indented lines of a refusal are for pasting into the config, so they keep their blanks.
+		if a.Bad && strings.HasPrefix(p, "    ") {
+			pasted += p + "\n"
+			continue
 		}
 		if i == 0 {
 			p = icon + p
@@ -57,7 +63,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	if len(a.Clusters) > 0 {
 		addClusterRows(card, a.Clusters, maxRowsInAnswer)
 	} else if !card.table(a.Table) && !card.rowList(a.Table) {
-		card.pre(a.Pre, max)
+		card.pre(pasted+a.Pre, max)
 	}
 	var forms []slack.BlockElement
 	for i, f := range a.Forms {

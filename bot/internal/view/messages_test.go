@@ -173,3 +173,10 @@ func TestCut(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLinesOfConfigInARefusalKeepTheirBlanks(t *testing.T) {
+	blocks, err := json.Marshal(answer(reply.Answer{Bad: true, Text: "Add these lines.\n    backup:\n      sources: []\nThen reload."}).Blocks)
+	if err != nil || !regexp.MustCompile(`preformatted.*"    backup:\\n      sources: \[\]`).Match(blocks) {
+		t.Errorf("got %s, %v", blocks, err)
+	}
+}

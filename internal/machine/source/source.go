@@ -9,18 +9,8 @@ import (
 	"strings"
 )
 
-// Kind says which program holds the data.
-type Kind string
-
-// The kinds of sources. They are also the keys in the config.
-const (
-	PostgreSQL Kind = "postgresql"
-	MariaDB    Kind = "mariadb"
-	Paths      Kind = "paths"
-)
-
-// Title returns the name of a database server's product.
-func (k Kind) Title() string { return map[Kind]string{PostgreSQL: "PostgreSQL", MariaDB: "MariaDB"}[k] }
+// MaxSeries is how many series one run backs up.
+const MaxSeries = 1000
 
 // Source is one entry of backup.sources.
 type Source struct {
@@ -43,9 +33,9 @@ func (s Source) IsOn(host string, roles []string) bool {
 // Covers reports whether a part belongs to the source.
 func (s Source) Covers(p Part) bool {
 	switch {
-	case s.Kind != p.Kind:
+	case !s.Kind.StandsFor(p.Kind):
 		return false
-	case s.Kind == Paths:
+	case !s.Kind.HasServers():
 		return slices.Equal(s.Names, p.Paths)
 	case p.Database == "":
 		return true
@@ -59,7 +49,7 @@ func (s Source) Covers(p Part) bool {
 
 // Named returns the parts that the config alone tells. They have no server.
 func (s Source) Named() (parts []Part) {
-	if s.Kind == Paths || len(s.Names) == 0 {
+	if !s.Kind.HasServers() || len(s.Names) == 0 {
 		return []Part{{Kind: s.Kind, Paths: s.Names}}
 	}
 	for _, name := range s.Names {
@@ -81,14 +71,15 @@ type Part struct {
 // Includes reports whether another part is this one, or belongs to it. What this part leaves empty fits everything.
 func (p Part) Includes(other Part) bool {
 	fits := func(own, theirs string) bool { return own == "" || own == theirs }
-	return p.Kind == other.Kind && fits(p.Server, other.Server) && fits(p.Database, other.Database) && slices.Equal(p.Paths, other.Paths)
+	return p.Kind.StandsFor(other.Kind) && fits(p.Server, other.Server) && fits(p.Database, other.Database) &&
+		slices.Equal(p.Paths, other.Paths)
 }
 
 // Name returns the part's name for people. The backups of a series have the same name, so its form must never change.
 func (p Part) Name() string {
 	server := strings.TrimSpace(p.Kind.Title() + " " + p.Server)
 	switch {
-	case p.Kind == Paths:
+	case !p.Kind.HasServers():
 		var paths []string
 		for _, one := range p.Paths {
 			paths = append(paths, Quoted(one))
@@ -104,15 +95,18 @@ func (p Part) Name() string {
 
 // Unit returns the noun for what is counted in the part.
 func (p Part) Unit() string {
-	switch {
-	case p.Kind == Paths:
-		return "file"
-	case !p.Accounts:
-		return "table"
-	case p.Kind == PostgreSQL:
-		return "role"
+	if p.Accounts {
+		return p.Kind.Traits().Account
 	}
-	return "user"
+	return p.Kind.Traits().Unit
+}
+
+// Ending returns the end of the name of the part's file.
+func (p Part) Ending() string {
+	if p.Accounts {
+		return p.Kind.Traits().AccountsEnding
+	}
+	return p.Kind.Traits().Ending
 }
 
 var plainName = regexp.MustCompile(`^[A-Za-z0-9_/][A-Za-z0-9_/.-]*$`)

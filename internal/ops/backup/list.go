@@ -151,7 +151,7 @@ func backupRow(c model.Cluster, a backups.Archive) []string {
 	}
 	word := a.Word()
 	if len(places) > 0 {
-		word = a.Verdict
+		word = archives.Standing(a)
 	}
 	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(a.Size), word, proven, cmp.Or(strings.Join(places, ", "), "NONE"),
 		path.Base(a.Path)}

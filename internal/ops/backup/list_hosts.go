@@ -23,7 +23,7 @@ var listOnHosts = model.Operation{
 	Example: "backups @prod",
 	Flags: []model.Flag{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
-		{Name: archives.FlagOf, Kind: model.KindName, Label: "Database or directory", Help: "only the backups of this database or directory"},
+		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "only the backups of this database or directory"},
 	},
 	Plan:  planList,
 	Judge: judgeListOfHosts,
@@ -38,8 +38,8 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	states := archives.States(rs, archives.ListID, backups.OnNodes(archives.Listed(c)))
 	c, news := archives.WithStates(c, states)
 	all := archives.Listed(c)
-	chosen := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
-		return (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)) || !archives.IsOf(a, r.Flag(archives.FlagOf))
+	chosen := slices.DeleteFunc(archives.Of(all, r.Flag(archives.FlagOf)), func(a backups.Archive) bool {
+		return r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)
 	})
 	slices.SortStableFunc(chosen, func(a, b backups.Archive) int { return cmp.Or(b.Taken().Compare(a.Taken()), a.At.Compare(b.At)) })
 	shown := chosen[:min(len(chosen), maxListed)]
@@ -117,6 +117,20 @@ func noteSeries(v *model.Verdict, c model.Cluster) {
 	}
 	if len(bad) > 0 {
 		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(bad), model.Advice{})
+	}
+	var unloadable, lacking []string
+	for _, a := range archives.NewestUsable(c) {
+		if a.FailedRehearsal() {
+			unloadable = append(unloadable, a.Run+" of "+a.Series())
+		} else if gaps := a.Notes.Gaps(); len(gaps) > 0 && !archives.HasLeft(c, a) {
+			lacking = append(lacking, a.Series())
+		}
+	}
+	if len(unloadable) > 0 {
+		v.AddRemark("Didn't load in a rehearsal: "+prose.UpToThree(unloadable), model.Advice{})
+	}
+	if len(lacking) > 0 {
+		v.AddRemark("The last backup lacks data: "+prose.UpToThree(lacking), model.Advice{})
 	}
 	if len(silent) > 0 {
 		v.AddRemark("The files on "+prose.NameOrCount(prose.Unique(silent), "host")+" can't be reached", model.Advice{})

@@ -24,12 +24,14 @@ type host struct {
 
 	mount   backups.Mount
 	servers []server
+	notes   source.Notes // notes has the tables that would break a switch of the database that was asked for.
+	absent  []string     // absent has the paths that were asked for, and don't exist.
 	// unpackIn is the directory for restored files. room and homeRoom are the bytes that alsbot may write there and in the home.
 	unpackIn       string
 	room, homeRoom int64
 }
 
-// server is a PostgreSQL cluster, or the MariaDB server.
+// server is a PostgreSQL cluster, or the server of MariaDB or MySQL.
 type server struct {
 	source.Part
 	obstacle obstacle
@@ -37,6 +39,9 @@ type server struct {
 	room     int64
 	// databases has all names, and closed those that accept no connections.
 	databases, closed []string
+	// version is what the server calls itself, if its kind has an oldest version.
+	version string
+	replication
 }
 
 func readHost(c model.Cluster, name string, rs model.Results) host {
@@ -53,31 +58,44 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 			model.Advise("Give that directory to the user, or set backup.directory to one that alsbot may create.")}
 	}
 	h.dir = seen["real"]
-	h.servers = readServers(res.Output)
+	h.notes = readNotes(res)
+	for _, line := range printed.Lines(res.Output) {
+		h.read(line)
+	}
 	return h
 }
 
-var serverLine = regexp.MustCompile(`^server=(?:(postgresql) ([0-9.]+/[\w.-]+)|(mariadb) -) (\w+) (\d+)$`)
+var serverLine = regexp.MustCompile(`^server=(\w+) (?:-|([0-9.]+/[\w.-]+)) (\w+) (\d+)$`)
 
-func readServers(output []byte) (all []server) {
-	for _, line := range printed.Lines(output) {
-		if m := serverLine.FindStringSubmatch(line); m != nil {
-			s := server{Part: source.Part{Kind: source.Kind(m[1] + m[3]), Server: m[2]}, retired: m[4] == "retired", room: prose.ParseBytes(m[5])}
-			if m[4] != "online" {
-				s.obstacle = obstacle{s.Name() + " isn't running", model.Advise("Start it. If it is unused, write manual into its start.conf.")}
-			}
-			all = append(all, s)
-		} else if len(all) > 0 {
-			all[len(all)-1].read(line)
+func (h *host) read(line string) {
+	m := serverLine.FindStringSubmatch(line)
+	switch absent, isAbsent := strings.CutPrefix(line, "absent="); {
+	case isAbsent:
+		h.absent = append(h.absent, absent)
+	case m != nil && source.Kind(m[1]).HasServers():
+		s := server{Part: source.Part{Kind: source.Kind(m[1]), Server: m[2]}, retired: m[3] == "retired", room: prose.ParseBytes(m[4])}
+		if m[3] != "online" {
+			s.obstacle = obstacle{s.Name() + " isn't running", model.Advise("Start it. If it is unused, write manual into its start.conf.")}
 		}
+		h.servers = append(h.servers, s)
+	case len(h.servers) > 0:
+		h.servers[len(h.servers)-1].read(line)
 	}
-	return all
 }
 
 // read takes one of the lines that follow the server's own.
 func (s *server) read(line string) {
 	switch key, value, _ := strings.Cut(line, "="); key {
+	case "version":
+		s.version = value
+		if oldest := s.Kind.Traits().Oldest; s.isOlderThan(oldest) {
+			s.obstacle = obstacle{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
+				model.Advise("Upgrade it, or back it up with a procedure that produces a file.")}
+		}
 	case "refusal":
+		if s.obstacle.isSet() { // A server that is too old explains the refusal.
+			return
+		}
 		s.obstacle = obstacle{s.Name() + " doesn't answer: " + printed.Quotation(value, maxQuoted),
 			model.Advise("Check that it runs, and that its local superuser can log in through the socket without a password.")}
 	case "database":
@@ -91,33 +109,75 @@ func (s *server) read(line string) {
 		if isOpen != "true" {
 			s.closed = append(s.closed, string(name))
 		}
+	default:
+		s.replication.read(key, value)
 	}
 }
 
+var versionNumber = regexp.MustCompile(`^(\d+\.\d+)(\.\d+)?`)
+
+// release returns the first two numbers of the server's version, or "" if they are unknown.
+func (s server) release() string {
+	if m := versionNumber.FindStringSubmatch(s.version); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+func (s server) isOlderThan(release string) bool {
+	numbers := func(release string) []int64 {
+		major, minor, _ := strings.Cut(release, ".")
+		return []int64{prose.ParseBytes(major), prose.ParseBytes(minor)}
+	}
+	return s.release() != "" && slices.Compare(numbers(s.release()), numbers(release)) < 0
+}
+
+// isFork reports whether the server is Percona's build of MySQL.
+func (s server) isFork() bool { return strings.Contains(s.version, "Percona") }
+
+// product names the server with its version.
+func (s server) product() string {
+	title := s.Kind.Title()
+	if s.isFork() {
+		title = "Percona Server"
+	}
+	return strings.TrimSpace(title + " " + versionNumber.FindString(s.version))
+}
+
+// isUntested reports whether alsbot works with the server although no test covers it.
+func (s server) isUntested() bool {
+	tested := s.Kind.Traits().Tested
+	return len(tested) > 0 && (s.isFork() || !slices.Contains(tested, s.release()))
+}
+
 func (h host) serversOf(kind source.Kind) []server {
-	return slices.DeleteFunc(slices.Clone(h.servers), func(s server) bool { return s.Kind != kind })
+	return slices.DeleteFunc(slices.Clone(h.servers), func(s server) bool { return !kind.StandsFor(s.Kind) })
 }
 
 // serverFor returns the server into which a part is restored: the named one, the one that it came from, or the only one.
 func (h host) serverFor(part source.Part, named string) (server, obstacle) {
-	if h.obstacle.isSet() || part.Kind == source.Paths {
+	if h.obstacle.isSet() || !part.Kind.HasServers() {
 		return server{Part: part, room: h.room}, h.obstacle
 	}
 	all := slices.DeleteFunc(h.serversOf(part.Kind), func(s server) bool { return s.retired })
 	var names []string
 	for _, s := range all {
-		typed := strings.Replace(s.Server, "/", "-", 1)
-		if (named != "" && typed == named) || (named == "" && (s.Server == part.Server || len(all) == 1)) {
+		if s.Kind != part.Kind {
+			return server{}, obstacle{h.host + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
+				model.Advise("Choose a host with %s with --node.", part.Kind.Title()).NeedingOtherWords()}
+		}
+		isNamed := named == s.Server || named == strings.Replace(s.Server, "/", "-", 1)
+		if (named != "" && isNamed) || (named == "" && (s.Server == part.Server || len(all) == 1)) {
 			return s, obstacle{}
 		}
-		names = append(names, typed)
+		names = append(names, s.Server)
 	}
 	switch {
 	case len(all) == 0:
 		return server{}, obstacle{h.host + " has no " + part.Kind.Title(), model.Advise("Install it there, or choose another host with --node.")}
-	case part.Kind != source.PostgreSQL:
+	case part.Server == "":
 		return server{}, obstacle{"--server is only for PostgreSQL", model.Advise("Leave it out.").NeedingOtherWords()}
 	}
-	return server{}, obstacle{h.host + " has no PostgreSQL " + cmp.Or(named, part.Server),
+	return server{}, obstacle{h.host + " has no " + part.Kind.Title() + " " + cmp.Or(named, part.Server),
 		model.Advise("Choose with --server: %s.", prose.List(names)).NeedingOtherWords()}
 }

@@ -14,18 +14,20 @@ import (
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
 )
 
 // This file says which series a host has now. Whatever a source names, or had last time, is backed up, fails, or is remarked on.
 
 // These are the keys of the findings that a backup's result repeats.
 const (
-	findingLeftOut = "not-backed-up"
-	findingEnded   = "series-ended"
+	findingLeftOut  = "not-backed-up"
+	findingEnded    = "series-ended"
+	findingUntested = "untested-server"
 )
 
-// ofRestore matches the names of the databases that a restore loads or keeps.
-var ofRestore = regexp.MustCompile(`(^alsbot_loading_|` + keptMark + `)[a-z0-9]{10}$`)
+// ofRestore matches the names of the databases that a restore loads, keeps, or sets beside the live one.
+var ofRestore = regexp.MustCompile(`(^alsbot_loading_|` + keptMark + `|` + besideMark + `)[a-z0-9]{10}$`)
 
 // listing has the series of one host.
 type listing struct {
@@ -33,6 +35,8 @@ type listing struct {
 	series   []model.SeriesWork
 	excluded map[string][]string // excluded has the patterns for paths, by the name of their part.
 	remarks  model.Findings
+	// ofRestores has the databases that restores have left.
+	ofRestores []string
 
 	last     []source.Part                // last has the series of the host's last backup.
 	verified map[string][]backups.Archive // verified has the host's verified backups by their names, the newest first.
@@ -54,13 +58,16 @@ func listSeries(h host, sources []source.Source, recorded []backups.Archive) *li
 		switch servers := h.serversOf(s.Kind); {
 		case l.obstacle.isSet():
 			l.fail(s, s.Named(), l.obstacle)
-		case s.Kind == source.Paths:
+		case !s.Kind.HasServers():
 			l.addPaths(s)
 		case !slices.ContainsFunc(servers, func(one server) bool { return !one.retired }):
 			l.fail(s, s.Named(), obstacle{"no " + s.Kind.Title() + " runs there", model.Advise("Start it, or correct `on` in backup.sources.")})
 		default:
 			l.addDatabases(s, servers)
 		}
+	}
+	if names := prose.Unique(l.ofRestores); len(names) > 0 {
+		l.remark(findingLeftOut, "Left out: %s on %s (from restores; drop what you no longer need)", prose.UpToThree(names), h.host)
 	}
 	for _, part := range l.last {
 		isWanted := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Covers(part) })
@@ -104,20 +111,27 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 			unknown = one.obstacle
 		}
 	}
-	l.fail(s, slices.DeleteFunc(s.Named(), l.has), unknown)
+	missing := slices.DeleteFunc(s.Named(), l.has)
+	for i := range missing {
+		missing[i].Kind = servers[0].Kind // The config may have the key of the other dialect.
+	}
+	l.fail(s, missing, unknown)
 }
 
 // addServer adds the databases that a source has on a running server, and that server's accounts.
 func (l *listing) addServer(s source.Source, one server) {
 	isAll := len(s.Names) == 0
 	isUsed := isAll
+	if one.isUntested() {
+		l.remark(findingUntested, "%s runs %s, and alsbot is tested with %s %s. Rehearse its backups", l.host.host, one.product(),
+			one.Kind.Title(), prose.Series(one.Kind.Traits().Tested))
+	}
 	for _, name := range one.databases {
 		part := one.Part
 		part.Database = name
 		switch {
 		case ofRestore.MatchString(name) && !slices.Contains(s.Names, name):
-			l.remark(findingLeftOut, "Left out: %s on %s (from a restore; drop it when you no longer need it)",
-				source.Quoted(name), l.host.host)
+			l.ofRestores = append(l.ofRestores, source.Quoted(name))
 		case !s.Covers(part):
 		case isAll && l.isClosed(part):
 			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
@@ -167,5 +181,8 @@ func (l *listing) isClosed(part source.Part) bool {
 }
 
 func (l *listing) remark(key, format string, args ...any) {
-	l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: fmt.Sprintf(format, args...)})
+	text := fmt.Sprintf(format, args...)
+	if !slices.ContainsFunc(l.remarks, func(f model.Finding) bool { return f.Text == text }) {
+		l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text})
+	}
 }

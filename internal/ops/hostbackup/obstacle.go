@@ -2,8 +2,10 @@ package hostbackup
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/failure"
@@ -26,21 +28,24 @@ var makeRoom = model.Advise("Make room there. alsbot leaves a tenth of each disk
 
 // problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
 var problems = map[string]obstacle{
-	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
-	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
-	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
-	"path":      {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
-	"inside":    {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
-	"excluded":  {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
-	"switch":    {why: "it couldn't be put in its place"},
-	"room":      {"the disk has too little room", makeRoom},
-	"size":      {"the file would be larger than backup.max_size", model.Advise("If that size is right, raise the limit.")},
-	"dump":      {why: "the data couldn't be saved"},
-	"damaged":   {why: "the new file can't be read to its end"},
-	"missing":   {"a file is gone", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
-	"altered":   {"a file has changed", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
-	"scratch":   {why: "the throw-away server didn't start"},
-	problemLoad: {why: "it doesn't load"},
+	"sudo":       {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
+	"directory":  {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
+	"cleanup":    {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
+	"path":       {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
+	"inside":     {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
+	"excluded":   {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
+	"switch":     {why: "it couldn't be put in its place"},
+	"set_beside": {why: "it couldn't get its name"},
+	"replica":    {"the server has become a replica", model.Advise("Restore on its primary, with --node.")},
+	"limit":      {"the server's sql_select_limit would hide a part of the database from the dump", model.Advise("Raise it.")},
+	"room":       {"the disk has too little room", makeRoom},
+	"size":       {"the file would be larger than backup.max_size", model.Advise("If that size is right, raise the limit.")},
+	"dump":       {why: "the data couldn't be saved"},
+	"damaged":    {why: "the new file can't be read to its end"},
+	"missing":    {"a file is gone", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
+	"altered":    {"a file has changed", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
+	"scratch":    {why: "the throw-away server didn't start"},
+	problemLoad:  {why: "it doesn't load"},
 }
 
 const problemLoad = "load"
@@ -49,6 +54,11 @@ const problemLoad = "load"
 func obstacleOf(res model.Result) obstacle {
 	seen := model.KeyValues(res.Output)
 	problem, isKnown := problems[seen["problem"]]
+	notes := readNotes(res)
+	broken, isBroken := notes.Of(source.Broken)
+	if profile, ok := notes.Of(source.AppArmor); ok {
+		problem.fix = model.Advise("AppArmor may forbid its directory in /var/tmp. Check the profile %s.", profile.Names())
+	}
 	switch {
 	case res.Key == "":
 		return obstacle{why: "its step didn't run"}
@@ -62,10 +72,33 @@ func obstacleOf(res model.Result) obstacle {
 		return obstacle{why: "the command was killed"}
 	case !isKnown:
 		return obstacle{why: fmt.Sprintf("the command ended with status %d%s", res.Exit, failure.LastWords(res.Output))}
+	case isBroken:
+		return obstacle{why: problems[problemLoad].why + ": " + broken.Names()}
+	case immovable(notes).isSet():
+		return immovable(notes)
 	case seen["why"] != "":
 		problem.why += ": " + printed.Quotation(seen["why"], maxQuoted)
 	}
 	return problem
+}
+
+// immovable returns the obstacle of the live tables that a switch can't move, if some notes have any.
+func immovable(notes source.Notes) obstacle {
+	if tables, ok := notes.Of(source.Damaged); ok {
+		return obstacle{"the live table " + tables.Names() + " is damaged, and the server can't move it aside",
+			model.Advise("If you want to repair it later, copy its files from the server's data directory. " +
+				"Then drop it with DROP TABLE, and restore again.")}
+	}
+	if tables, ok := notes.Of(source.Outside); ok {
+		return obstacle{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
+			model.Advise("Restore with --beside. Or dump the table if you need its rows, drop it with DROP TABLE, and restore again.")}
+	}
+	return obstacle{}
+}
+
+// resultOf returns the result of the step of a series, and whether that has run. rs has the results of its host.
+func resultOf(work model.SeriesWork, rs model.Results) (model.Result, bool) {
+	return rs.Of(stepOf("", work.Part), work.Node)
 }
 
 // outcomeOf returns what the step of a series has printed, or why it has no result. rs has the results of its host.
@@ -73,7 +106,7 @@ func outcomeOf(work model.SeriesWork, rs model.Results) (map[string]string, obst
 	if work.Obstacle != "" {
 		return nil, obstacle{work.Obstacle, work.Fix}
 	}
-	res, ran := rs.Of(stepOf("", work.Part), work.Node)
+	res, ran := resultOf(work, rs)
 	seen := model.KeyValues(res.Output)
 	if ran && res.OK() {
 		return seen, obstacle{}
@@ -103,23 +136,43 @@ func (f *failures) add(work model.SeriesWork, o obstacle) {
 	f.of[o.why] = append(f.of[o.why], work)
 }
 
-// report fails a verdict if any series has failed. Each sentence begins with the given words.
+// sentence says which series have failed for a cause. It begins with the given words.
+func (f *failures) sentence(lead string, o obstacle) string {
+	var names, hosts []string
+	for _, work := range f.of[o.why] {
+		names = append(names, work.Part.Name())
+		hosts = append(hosts, work.Node)
+	}
+	names = prose.Unique(names)
+	if len(names) > 2 {
+		names = []string{fmt.Sprintf("%d series", len(f.of[o.why]))}
+	}
+	return fmt.Sprintf("%s %s on %s: %s", lead, strings.Join(names, " and "), prose.NameOrCount(prose.Unique(hosts), "host"), o.why)
+}
+
+// report fails a verdict if any series has failed.
 func (f *failures) report(v *model.Verdict, lead string) {
 	for _, o := range f.causes {
-		var names, hosts []string
-		for _, work := range f.of[o.why] {
-			names = append(names, work.Part.Name())
-			hosts = append(hosts, work.Node)
-		}
-		names = prose.Unique(names)
-		if len(names) > 2 {
-			names = []string{fmt.Sprintf("%d series", len(f.of[o.why]))}
-		}
 		v.Outcome = model.Failed
-		v.Account.Wrong = append(v.Account.Wrong,
-			fmt.Sprintf("%s %s on %s: %s", lead, strings.Join(names, " and "), prose.NameOrCount(prose.Unique(hosts), "host"), o.why))
+		v.Account.Wrong = append(v.Account.Wrong, f.sentence(lead, o))
 		v.Next = v.Next.Or(o.fix)
 	}
+}
+
+// details lists each series with its cause, unless the summary has all of them.
+func (f *failures) details() string {
+	isCounted := func(o obstacle) bool { return len(f.of[o.why]) > 2 }
+	if len(f.causes) < 2 || (len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isCounted)) {
+		return ""
+	}
+	var b strings.Builder
+	for _, o := range f.causes {
+		b.WriteString("\n" + prose.Sentence(o.why) + "\n")
+		for _, work := range f.of[o.why] {
+			b.WriteString("  " + work.Part.Name() + " on " + work.Node + "\n")
+		}
+	}
+	return b.String()
 }
 
 // noteSweeps remarks on the hosts that still have temporary data.
@@ -135,14 +188,14 @@ func noteSweeps(v *model.Verdict, rs model.Results) {
 	}
 }
 
-// withTable adds a table with a row for each series to a verdict. A long one goes into a file.
-func withTable(v model.Verdict, rows [][]string) model.Verdict {
+// withTable adds a table with a row for each series to a verdict, and some details below it. A long one goes into a file.
+func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
+	v.Report = prose.Table(rows) + details
 	if len(rows) > model.FewHosts+1 {
-		v.Sheet = prose.Table(rows)
+		v.Sheet = v.Report
 		v.Abridged = new(string)
 	} else {
 		v.Table = rows
 	}
-	v.Report = prose.Table(rows)
 	return v.WithSummary()
 }

@@ -55,10 +55,10 @@ const emptyServer = 200 << 20
 // rehearse returns the step that rehearses one file. accounts is the zero Archive if the file needs none.
 func (s site) rehearse(part source.Part, file, accounts backups.Archive) model.Step {
 	need := unpackedSize(file)
-	if part.Kind != source.Paths {
+	if part.Kind.HasServers() {
 		need = prose.AddSizes(need, emptyServer)
 	}
-	return s.act(stepOf("rehearse", *file.Source), "rehearse", part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
+	return s.act(stepOf("rehearse", *file.Source), rehearse, part, strconv.FormatInt(need, 10), file.Path, file.SHA256,
 		accounts.Path, accounts.SHA256)
 }
 
@@ -68,7 +68,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	if err != nil || isStopped(p) {
 		return p, err
 	}
-	t.supply(&p, c, rs)
+	t.supply(&p, r, c, rs)
 	p.Series = []model.SeriesWork{{Node: t.site.host, Part: *t.backup.Source, Backup: t.backup.Run}}
 	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}), t.after)
 	return p, nil
@@ -82,7 +82,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 	}
 	p.Facts = []model.Fact{sourcesFact(c)}
 	newest := map[string]backups.Archive{}
-	for _, a := range archives.NewestGood(c) {
+	for _, a := range archives.NewestUsable(c) {
 		newest[a.Series()] = a
 	}
 	round := archives.LastRound(c.History.Archives)
@@ -98,7 +98,10 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			}
 			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part, Backup: a.Run, Obstacle: why.why, Fix: why.fix})
 			if !why.isSet() {
-				accounts, _ := AccountsOf(c.History.Archives, a)
+				var accounts backups.Archive
+				if found := AccountsOf(c.History.Archives, a); len(found) > 0 {
+					accounts = found[0]
+				}
 				part.Server = into.Server
 				steps = append(steps, h.rehearse(part, a, accounts))
 			}
@@ -126,6 +129,7 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	rows := [][]string{{"HOST", "WHAT", "RESULT", "BACKUP"}}
 	byNode := rs.ByNode()
 	var failed failures
+	var noted noteWriter
 	restored := 0
 	for _, work := range p.Series {
 		seen, why := outcomeOf(work, byNode[work.Node])
@@ -133,11 +137,19 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 		if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
 			why = obstacle{why: "nothing was there after it was loaded"}
 		}
+		res, _ := resultOf(work, byNode[work.Node])
+		notes := readNotes(res)
+		_, isBroken := notes.Of(source.Broken)
+		if isBroken && work.Part.Database != "" {
+			why.fix = model.Advise("Repair that in the live database, and take a new backup. To get the rest of this one, type %s.",
+				c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
+		}
 		result := backups.Failed
 		if why.isSet() {
 			failed.add(work, why)
 		} else {
 			restored++
+			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", notes)
 			result = contents(work.Part, seen)
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
 		}
@@ -155,5 +167,5 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	v.Account.Touched = []string{v.Account.Result, "No live data was touched"}
 	failed.report(&v, "No test restore of")
 	noteSweeps(&v, rs)
-	return archives.WithSupply(withTable(v, rows), c, p, rs)
+	return archives.WithSupply(withTable(v, rows, failed.details()+noted.details.String()), c, p, rs)
 }

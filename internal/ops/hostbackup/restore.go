@@ -2,9 +2,7 @@ package hostbackup
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -16,12 +14,17 @@ import (
 )
 
 // A restore has two steps. The first loads the backup beside the live data, and may take hours. The second switches the two.
+// With --beside, the second step only gives the loaded database its name.
 
-const flagUndo = "undo"
+const (
+	flagUndo    = "undo"
+	flagBeside  = archives.FlagBeside
+	flagPartial = "partial"
+)
 
 // Restore is `restore` on plain hosts.
 var Restore = model.Operation{
-	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: model.FixedEffect(model.Destroy),
+	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: effectOfRestore,
 	Purpose: model.RestoresBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
 	Summary: "restore one database, or unpack the paths of one source",
@@ -30,6 +33,9 @@ var Restore = model.Operation{
 		"A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
 		"`NAME_before_alsbot_RUN`. Open connections end at that moment.\n" +
 		"Missing roles or users are created. Existing ones keep their passwords.\n" +
+		"To get single tables back, use --beside. It loads the database as `NAME_beside_alsbot_RUN`, and replaces nothing. " +
+		"On the backup's own host, it needs no approval by default.\n" +
+		"A replica is refused: restore on its primary.\n" +
 		"Paths are unpacked into a new directory, and never over live files.\n" +
 		"`latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.",
 	Proof:   "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",
@@ -38,11 +44,14 @@ var Restore = model.Operation{
 	Params:  archives.IDParam,
 	Flags: []model.Flag{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},
-		{Name: archives.FlagOf, Kind: model.KindName, Label: "Database or directory", Help: "with `latest`, the database or directory"},
+		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "with `latest`, the database or directory"},
+		{Name: flagBeside, Label: "beside the live database: replace nothing, and get single tables back",
+			Help: "load the database under another name, and replace nothing"},
+		{Name: flagPartial, Label: "partial: leave out what doesn't load", Help: "leave out the objects that don't load, and list them"},
 		serverFlag,
 		{Name: flagUndo, Kind: model.KindRun, Label: "Restore to undo", Help: "put back the database that this run has replaced with the backup"},
 	},
-	Checks: lookAtTarget,
+	Checks: checksOfRestore,
 	Plan:   planRestore,
 	Judge:  judgeRestore,
 
@@ -52,44 +61,119 @@ var Restore = model.Operation{
 var (
 	stepLoad   = model.StepID{Key: "source-load", Label: "load the backup beside the live data"}
 	stepSwitch = model.StepID{Key: "source-switch", Label: "put the data in its place"}
+	stepBeside = model.StepID{Key: stepSwitch.Key, Label: "give the loaded database its name"}
 	probeCount = model.StepID{Key: "source-count", Label: "count what is there"}
 )
 
-// These facts name the database that has the old data, and the directory with the unpacked files.
+// These facts name the database that has the old data, the one beside the live database, and the directory with the unpacked files.
 const (
-	factKept = "kept"
-	factInto = "into"
+	factKept   = "kept"
+	factBeside = "beside"
+	factInto   = "into"
 )
 
-// chooseLatest replaces `latest` by the last good backup of the only series with data. Accounts come with their databases.
+// findingRepeated is the key of the warnings that a restore's result repeats.
+const findingRepeated = "restore"
+
+// effectOfRestore returns Change for a database that is set beside the live one on its own host. On another host, the dump's SQL
+// would run with the rights of a superuser that it hasn't had before.
+func effectOfRestore(r model.Request) model.Effect {
+	if r.Has(flagBeside) && !r.Has(model.FlagNode) && !r.Has(flagUndo) {
+		return model.Change
+	}
+	return model.Destroy
+}
+
+// MayNameOwnHost reports whether the effect of a request depends on whether its --node is the backup's own host.
+func MayNameOwnHost(r model.Request) bool {
+	return r.Operation == archives.RestoreSource && r.Has(flagBeside) && r.Has(model.FlagNode)
+}
+
+// WithoutOwnHost returns such a request with the ID of its backup and without --node, and whether that flag has named the backup's
+// own host.
+func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bool) {
+	if r.Arg(0) == model.Latest {
+		r, _ = chooseLatest(r, c) // After a refusal the request still has `latest`, which is the ID of no backup.
+	}
+	a, err := archives.Recorded(c, r.Arg(0))
+	isOwn = err == nil && a.Cluster == c.Name && a.Node == r.Flag(model.FlagNode)
+	r.Flags = maps.Clone(r.Flags)
+	delete(r.Flags, model.FlagNode)
+	return r, isOwn
+}
+
+// chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
+// A backup that lacks the path which --of names doesn't count.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
-	all := slices.DeleteFunc(archives.NewestGood(c), func(a backups.Archive) bool {
-		return a.Source == nil || a.Source.Accounts || isEmpty(a) || !archives.IsOf(a, r.Flag(archives.FlagOf))
+	name := r.Flag(archives.FlagOf)
+	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
+		return slices.ContainsFunc(a.Notes.AbsentPaths(), func(dir string) bool { return strings.HasPrefix(name+"/", dir+"/") })
 	})
-	all = archives.PreferHost(c, all, r.Flag(model.FlagNode))
+	all := slices.DeleteFunc(archives.NewestUsable(c), func(a backups.Archive) bool {
+		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
+	})
+	all = archives.PreferHost(c, archives.Of(all, name), r.Flag(model.FlagNode))
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
 		return r, err
 	case len(all) == 0:
-		return r, model.Refuse(archives.SeeBackups(c), "@%s has no verified backup of %s", c.Name, cmp.Or(r.Flag(archives.FlagOf), "a source"))
+		next := archives.SeeBackups(c)
+		if name != "" {
+			next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
+		}
+		return r, model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
 	case len(all) > 1:
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
 		})
-		return r, model.Refuse(model.Advise("Write an ID in the place of latest: %s.", archives.Choices(all)).NeedingOtherWords(),
+		return r, model.Refuse(model.Advise("Choose with --of NAME and --node HOST, or write an ID in the place of latest: %s.", archives.Choices(c, all)).NeedingOtherWords(),
 			"`latest` fits %d series, and a restore takes one", len(all))
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
 }
 
-// keptMark stands between the name of a database and the ID of the run that has replaced it.
-const keptMark = "_before_alsbot_"
+// checksOfRestore refuses the flags that make no sense for the request's backup.
+func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
+	a, _, err := namedBackup(r, c)
+	if name := r.Arg(0); err != nil && slices.ContainsFunc(archives.Listed(c), func(a backups.Archive) bool { return archives.IsNamed(a, name) }) {
+		r.Args = []string{model.Latest}
+		return nil, model.Refuse(model.Advise("For its newest backup, type %s.", commandWith(r, c, archives.FlagOf, name)).NeedingOtherWords(),
+			"%s is the name of a database, and `restore` takes the ID of a backup", name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, flag := range []string{flagBeside, flagPartial} {
+		leaveOut := model.Advise("Leave --%s out.", flag).NeedingOtherWords()
+		switch {
+		case !r.Has(flag):
+		case r.Has(flagUndo):
+			return nil, model.Refuse(leaveOut, "--%s is for loading a backup, and --undo loads none", flag)
+		case a.Source.Accounts:
+			return nil, model.Refuse(leaveOut, "--%s is for a database, and backup %s has the %s", flag, a.Run, a.File)
+		case a.Source.Database == "":
+			return nil, model.Refuse(leaveOut.And(model.Advise("Files always go into a new directory.")),
+				"--%s is for a database, and backup %s has files", flag, a.Run)
+		}
+	}
+	return lookAtTarget(r, c)
+}
+
+// These marks stand between the name of a database and the ID of the run that has replaced it, or has set a backup beside it.
+const (
+	keptMark   = "_before_alsbot_"
+	besideMark = "_beside_alsbot_"
+)
 
 // keptName returns the name under which a run keeps the database that it replaces.
-func keptName(database, run string) string {
+func keptName(database, run string) string { return withSuffix(database, keptMark+run) }
+
+// besideName returns the name under which a run loads a backup beside the live database.
+func besideName(database, run string) string { return withSuffix(database, besideMark+run) }
+
+func withSuffix(database, suffix string) string {
 	const longest = 63 // PostgreSQL takes so many bytes.
-	suffix := keptMark + run
 	if room := max(longest-len(suffix), 8); len(database) > room {
 		database = strings.ToValidUTF8(database[:room-8], "") + model.DigestOf(database)[:8]
 	}
@@ -97,22 +181,30 @@ func keptName(database, run string) string {
 }
 
 func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	p := model.NewPlan(r, model.Destroy)
+	p := model.NewPlan(r, effectOfRestore(r))
 	t, err := findTarget(&p, r, c, rs)
 	if err != nil || isStopped(p) {
 		return p, err
 	}
-	if why := t.server.obstacle; why.isSet() {
-		p.Findings.Stop("On "+t.site.host+", "+why.why, why.fix)
+	from := "alsbot_loading_" + c.Run
+	other := keptName(t.part.Database, c.Run)
+	if r.Has(flagBeside) {
+		other = besideName(t.part.Database, c.Run)
+	}
+	if t.checkServer(&p, r, c, other); isStopped(p) {
 		return p, nil
 	}
 	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.part, Backup: t.backup.Run}}
 	t.brief(&p, r, c)
 	place := t.part
-	if place.Kind == source.Paths { // paths.sh takes the new directory where the others take a database.
+	if !place.Kind.HasServers() { // The script for paths takes the new directory where the others take a database.
 		place.Database = p.FactByKey(factInto).Value
 	}
-	from := "alsbot_loading_" + c.Run
+	flags := strings.Join(slices.DeleteFunc([]string{flagBeside, flagPartial}, func(flag string) bool { return !r.Has(flag) }), ",")
+	call := func(id model.StepID, args ...string) model.Step {
+		return t.act(id, restore, place, append([]string{flags}, args...)...)
+	}
+
 	var load []model.Step
 	if r.Has(flagUndo) {
 		from = keptName(t.part.Database, r.Flag(flagUndo))
@@ -121,18 +213,42 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 				"%s has no database that run %s has kept of %s", t.site.host, r.Flag(flagUndo), t.part.Name())
 		}
 	} else {
-		t.supply(&p, c, rs)
+		t.supply(&p, r, c, rs)
 		t.requireRoom(&p, "the restore", t.needed(), t.server.room)
-		load = []model.Step{t.act(stepLoad, "restore", place, "load", t.file.Path, t.accounts.Path)}
+		load = []model.Step{call(stepLoad, "load", t.file.Path, t.accounts.Path)}
 	}
-	swap := t.act(stepSwitch, "restore", place, "switch", from, keptName(t.part.Database, c.Run))
-	swap.Harmless = t.part.Kind == source.Paths
-	swap.Finishes = !swap.Harmless
-	clean := t.act(stepSweep, "restore", place, "clean").AsCleanup().Tolerated()
-	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{swap, clean}, t.after)
-	p.Verify = []model.Step{t.look(string(t.part.Kind)),
-		probeCount.Probe(t.site.host, t.act(probeCount, "restore", place, "count").Argv).WithLimit(model.ReadLimit)}
+	clean := call(stepSweep, "clean").AsCleanup().Tolerated()
+	last := call(stepSwitch, "switch", from, other, besideName(t.part.Database, c.Run))
+	last.Harmless = !t.part.Kind.HasServers()
+	if r.Has(flagBeside) {
+		last = call(stepBeside, "set_beside", other)
+		place.Database = other
+	}
+	last.Finishes = t.part.Kind.HasServers()
+	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{last, clean}, t.after)
+	p.Verify = []model.Step{t.look([]source.Kind{t.part.Kind}, ""),
+		probeCount.Probe(t.site.host, call(probeCount, "count").Argv).WithLimit(model.ReadLimit)}
 	return p, nil
+}
+
+// checkServer stops a plan if the server can't take the restore, and warns of what won't follow it.
+// other is the name that the run gives to the old database, or to the one beside it.
+func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, other string) {
+	why := t.server.obstacle
+	switch {
+	case why.isSet():
+	case t.server.isReplica():
+		t.refuseReplica(p, r, c)
+	case slices.Contains(t.server.databases, other):
+		why = obstacle{"the name " + source.Quoted(other) + " is taken", model.Advise("Request the restore again, and it gets another name.")}
+	case immovable(t.notes).isSet() && !r.Has(flagBeside):
+		why = immovable(t.notes)
+	case t.part.Database != "":
+		t.warnOfReplication(p, r)
+	}
+	if why.isSet() {
+		p.Findings.Stop("On "+t.site.host+", "+why.why, why.fix)
+	}
 }
 
 // needed returns the room that a restore needs. A database also writes a log, and a copy may be on the same disk.
@@ -143,62 +259,4 @@ func (t *target) needed() int64 {
 		size = prose.AddSizes(size, min(size, usualLog))
 	}
 	return prose.AddSizes(size, t.copied)
-}
-
-// brief tells approvers what comes from where, what it replaces, and where that stays.
-func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
-	a := t.backup
-	where := t.part.Name() + " on " + t.site.host + " of @" + c.Name
-	origin := archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
-	proof, _ := a.Proof()
-	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
-		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, a.Verdict, prose.Age(c.PlannedAt(), a.Taken()), prose.Size(a.Size))}
-	if proof == backups.ProofRestored {
-		p.Brief.Extent += " It has passed a rehearsal."
-	}
-	if a.NotRestored.After(a.Restored) && !r.Has(flagUndo) {
-		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", model.Advice{})
-	}
-	accounts := "Missing " + source.Part{Kind: t.part.Kind, Accounts: true}.Unit() + "s are created."
-	kept := source.Quoted(keptName(t.part.Database, c.Run))
-	switch {
-	case t.part.Kind == source.Paths:
-		into := path.Join(t.unpackIn, "restored-"+c.Run)
-		p.Facts = append(p.Facts, model.Fact{Key: factInto, Name: "unpacks into", Value: into})
-		p.Brief.Risk = "No live file changes: the files go to " + source.Quoted(into) + "."
-	case t.part.Accounts:
-		p.Brief.Risk = accounts + " Existing ones keep their passwords."
-	case !slices.Contains(t.server.databases, t.part.Database):
-		p.Brief.Risk = t.site.host + " has no such database now, so nothing is replaced."
-		p.Brief.Extent += " " + accounts
-	default:
-		p.Facts = append(p.Facts, model.Fact{Key: factKept, Name: "keeps the old data as", Value: kept})
-		p.Brief.Risk = "Replaces the whole live database, and ends its connections. The present data stays as " + kept + "."
-		p.Brief.Extent += " " + accounts
-		p.IfLost = model.Advise("The old data is whole. If the database %s exists, %s puts it back. Otherwise it is still live",
-			kept, undoCommand(r, c))
-	}
-	if r.Has(flagUndo) {
-		p.Brief.What = "Undo the restore of " + where
-		p.Brief.Extent = "Puts back the data that run " + r.Flag(flagUndo) + " has replaced."
-	}
-}
-
-// OfferCopy says how a restore's backup gets onto another host, if it has a copy. It names the ID, because `latest` with another
-// host means that host's own backup.
-func OfferCopy(r model.Request, c model.Cluster) model.Advice {
-	a, err := archives.Recorded(c, r.Arg(0))
-	if err != nil || len(a.Copies) == 0 || r.Has(flagUndo) {
-		return model.Advice{}
-	}
-	return model.Advise("To restore the copy elsewhere, type %s.", c.Command(r.Operation+" "+a.Run+" --node HOST"))
-}
-
-// undoCommand returns the command that puts back what a request's run has replaced.
-func undoCommand(r model.Request, c model.Cluster) model.Typed {
-	flags := map[string][]string{}
-	maps.Copy(flags, r.Plain().Flags)
-	delete(flags, archives.FlagOf)
-	flags[flagUndo] = []string{c.Run}
-	return model.Typed(model.Command(model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}))
 }

@@ -26,6 +26,10 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	why := firstFailure(rs)
 	v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
 	v.Next = why.fix
+	notes := readNotes(rs...)
+	if _, isBroken := notes.Of(source.Broken); isBroken && !r.Has(flagUndo) {
+		v.Next = model.Advise("To load the rest, type %s.", commandWith(r, c, flagPartial, "")).NeedingOtherWords()
+	}
 	switch {
 	case began && swap.OK() && counted.OK() && model.KeyValues(counted.Output)["count"] != "":
 		v = restored(r, c, p, what+": "+contents(work.Part, model.KeyValues(counted.Output)))
@@ -33,6 +37,11 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		v.Outcome = model.Unconfirmed
 		v.Account.Wrong = []string{"the restore of " + what + " has ended, but its data couldn't be read afterwards"}
 		v.Next = p.IfLost.Ended()
+	case r.Has(flagBeside):
+		v.Account.Touched = []string{"No live data was touched"}
+		if beside := besideName(work.Part.Database, c.Run); slices.Contains(now.databases, beside) {
+			v.Account.Touched = append(v.Account.Touched, "The database "+source.Quoted(beside)+" may be incomplete")
+		}
 	case isKept, began && !swap.NotBegun && (unread.isSet() || now.obstacle.isSet()):
 		v.Account.Wrong = []string{"The restore of " + what + " broke off at its last step: " + why.why}
 		v.Next = p.IfLost.Ended()
@@ -45,7 +54,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	}
 	if isKept {
 		v.Account.Touched = []string{"The old data is in " + source.Quoted(kept)}
-		if !swap.OK() && work.Part.Kind == source.MariaDB {
+		if !swap.OK() && work.Part.Kind.Traits().SwitchesInSteps {
 			v.Account.Touched = []string{"The old tables are whole, either still live or in " + source.Quoted(kept),
 				"Views, triggers, routines and grants may be missing"}
 		}
@@ -55,7 +64,17 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 			v.Next = model.Advise("To undo this too, type %s.", undoCommand(r, c))
 		}
 	}
-	noteSideEffects(&v, work.Part, rs)
+	if aside, ok := notes.Of(source.Aside); ok {
+		v.Account.Touched = append(v.Account.Touched, "The backup's tables were live for a moment. They are in "+aside.Names()+
+			" now, with any rows of that moment")
+	}
+	noteCreated(&v, work.Part, notes)
+	if v.Outcome == model.Succeeded {
+		var noted noteWriter
+		noted.write(&v, "", notes)
+		v.Report = strings.TrimPrefix(noted.details.String(), "\n")
+	}
+	repeatWarnings(&v, p)
 	noteSweeps(&v, rs)
 	return archives.WithSupply(v.WithSummary(), c, p, rs)
 }
@@ -68,7 +87,16 @@ func restored(r model.Request, c model.Cluster, p model.Plan, what string) model
 		return v
 	}
 	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
-	v.Account.Result = "Restored " + what + ", from " + archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
+	from := ", from " + archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
+	v.Account.Result = "Restored " + what + from
+	if work := p.Series[0]; r.Has(flagBeside) {
+		beside := besideName(work.Part.Database, c.Run)
+		traits := work.Part.Kind.Traits()
+		v.Account.Result = "Loaded " + what + from
+		v.Account.Touched = []string{"It is in the database " + source.Quoted(beside) + ", and no live data was touched"}
+		v.Next = model.Advise("To bring back a dropped table, run this on %s: %s. The table comes without its grants, triggers and policies. "+
+			"When you are done, run %s.", work.Node, shellCommand(traits.CopyTable, work.Part, beside), shellCommand(traits.Drop, work.Part, beside))
+	}
 	if into := p.FactByKey(factInto).Value; into != "" {
 		v.Account.Touched = []string{"The files are in " + source.Quoted(into) + ", and no live file has changed"}
 		v.Next = model.Advise("Copy what you need with %s, and then remove that directory.", model.Typed("sudo cp -a"))
@@ -90,22 +118,22 @@ func firstFailure(rs model.Results) obstacle {
 	return obstacle{why: "the run has ended before its last step"}
 }
 
-// noteSideEffects names the accounts that a restore has created, since somebody may have removed them on purpose. It also quotes
-// tar's warning.
-func noteSideEffects(v *model.Verdict, part source.Part, rs model.Results) {
-	var created []string
-	for _, res := range rs {
-		for _, line := range printed.Lines(res.Output) {
-			switch key, value, _ := strings.Cut(line, "="); key {
-			case "created":
-				created = append(created, strings.Trim(value, `"`))
-			case "warning":
-				v.AddRemark("tar has warned: "+printed.Quotation(value, maxQuoted), model.Advice{})
-			}
-		}
+// noteCreated names the accounts that a restore has created, since somebody may have removed them on purpose.
+func noteCreated(v *model.Verdict, part source.Part, notes source.Notes) {
+	if created, ok := notes.Of(source.Created); ok {
+		count := prose.Count(len(created.Subjects)+created.More, "missing "+part.Kind.Traits().Account)
+		v.AddRemark("Created "+count+": "+prose.List(printed.QuotedNames(created.Subjects)), model.Advice{})
 	}
-	part.Accounts = true
-	if len(created) > 0 {
-		v.AddRemark("Created "+prose.Count(len(created), "missing "+part.Unit())+": "+prose.List(printed.QuotedNames(created)), model.Advice{})
+}
+
+// repeatWarnings adds to the result of a restore what still matters of its request's warnings.
+func repeatWarnings(v *model.Verdict, p model.Plan) {
+	for _, f := range p.Findings {
+		if f.Key == findingRepeated && v.Outcome == model.Succeeded {
+			v.AddRemark(f.Text, f.Fix)
+		}
+		if f.Key == findingRepeated || f.Key == findingNewerRows {
+			v.Said = append(v.Said, f.Text)
+		}
 	}
 }

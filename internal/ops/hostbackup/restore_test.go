@@ -81,3 +81,24 @@ func TestOnlyTheSwitchOfADatabaseTouchesLiveData(t *testing.T) {
 		})
 	}
 }
+
+func TestARestoreOnAReplicaOffersItsPrimary(t *testing.T) {
+	part := source.Part{Kind: source.MySQL, Database: "shop"}
+	c := model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "db1"}, {IP: "db2"}}}
+	c.Roll.Addresses = map[string]string{"db1": "10.0.0.1", "db2": "10.0.0.2"}
+	replica := target{host: host{site: siteOf(c, "db2")}, part: part,
+		server: server{Part: part, replication: readReplication([]byte("source=10.0.0.1\nreadonly=yes\n"))}}
+	var p model.Plan
+	replica.checkServer(&p, model.Request{Operation: Restore.Name, Args: []string{"b1"}}, c, "other")
+	if f, _ := p.Stopped(); !slices.Contains(f.Fix.Commands, "backups restore b1 --node db1 @web") {
+		t.Errorf("the plan has %+v", p.Findings)
+	}
+}
+
+// 1.3.0 has recorded the size of a sparse file with its holes.
+func TestAnOldRecordOfASparseFileNeedsLittleRoom(t *testing.T) {
+	a := backups.Archive{Source: &source.Part{Kind: source.Paths}, Size: 8 << 10, Files: "3", Unpacked: 400 << 30}
+	if got := unpackedSize(a); got > 10<<20 {
+		t.Errorf("it needs %d bytes", got)
+	}
+}

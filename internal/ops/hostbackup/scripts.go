@@ -1,5 +1,5 @@
-// Package hostbackup backs up, rehearses and restores the sources of plain hosts: PostgreSQL, MariaDB and paths. Each database is a
-// series of its own. The package backup lists, copies and prunes the files.
+// Package hostbackup backs up, rehearses and restores the sources of plain hosts: the databases and paths of package source.
+// Each database is a series of its own. The package backup lists, copies and prunes the files.
 package hostbackup
 
 import (
@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-//go:embed node/*.sh
+//go:embed node
 var files embed.FS
 
 // joined holds each combination of files once, because a plan may have it in a thousand steps.
@@ -26,14 +26,27 @@ func text(names ...string) string {
 	if known, ok := joined.Load(key); ok {
 		return known.(string)
 	}
-	var all []byte
-	for _, name := range append([]string{"common"}, names...) {
-		content, _ := files.ReadFile("node/" + name + ".sh") // The names are constants, or kinds of sources.
-		all = append(all, content...)
+	all := file("common")
+	for _, name := range names {
+		all += file(name)
 	}
-	known, _ := joined.LoadOrStore(key, string(all))
+	known, _ := joined.LoadOrStore(key, all)
 	return known.(string)
 }
+
+func file(name string) string {
+	content, _ := files.ReadFile("node/" + name + ".sh") // The names are constants, or from the table of kinds.
+	return string(content)
+}
+
+// action is a script that works on one part of a source. It needs one of the files of that kind of source, besides server.sh.
+type action struct{ script, needs string }
+
+var (
+	take     = action{"take", "dump"}
+	rehearse = action{"rehearse", "load"}
+	restore  = action{"restore", "load"}
+)
 
 var (
 	probeLook   = model.StepID{Key: "sources", Label: "list the databases and check the disks"}
@@ -50,33 +63,43 @@ type site struct {
 func siteOf(c model.Cluster, host string) site { return site{host, c.Name, c.Run, c.BackupDir} }
 
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
-func (s site) argv(script string, args ...string) []string {
+func (s site) argv(script string, part source.Part, args ...string) []string {
 	tag := model.DigestOf([]string{s.cluster, s.host})[:8]
-	return model.Script(script, "alsbot-source", append([]string{s.dir, tag, s.run}, args...)...)
+	return model.Script(script, "alsbot-source", append([]string{s.dir, tag, s.run, string(part.Kind), part.Server, part.Database}, args...)...)
 }
 
 // step returns a step that changes no live data.
-func (s site) step(id model.StepID, script string, args ...string) model.Step {
-	step := id.Step(s.host, s.argv(script, args...))
+func (s site) step(id model.StepID, script string, part source.Part, args ...string) model.Step {
+	step := id.Step(s.host, s.argv(script, part, args...))
 	step.Harmless = true
 	return step
 }
 
-// act returns the step that runs an action, such as "take", on one part of a source.
-func (s site) act(id model.StepID, action string, part source.Part, args ...string) model.Step {
-	return s.step(id, text(string(part.Kind), action), append([]string{part.Server, part.Database}, args...)...)
+// act returns the step that runs an action on one part of a source.
+func (s site) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
+	folder := part.Kind.Traits().Script + "/"
+	return s.step(id, text(folder+"server", folder+a.needs, a.script), part, args...)
 }
 
-// look returns the probe whose result readHost reads.
-func (s site) look(kinds ...string) model.Step {
-	return probeLook.Probe(s.host, s.argv(archives.MountScript+text("look"), prose.Unique(kinds)...)).Tolerated()
+// look returns the probe whose result readHost reads. It lists the servers of some kinds, checks one of their databases unless
+// that is "", and checks that some paths exist. Each kind has a subshell, because all have functions with the same names.
+func (s site) look(kinds []source.Kind, database string, paths ...string) model.Step {
+	var folders []string
+	for _, kind := range kinds {
+		folders = append(folders, kind.Traits().Script)
+	}
+	script := archives.MountScript + text("look")
+	for _, folder := range prose.Unique(folders) {
+		script += "(\n" + file(folder+"/server") + "look \"$@\"\n)\n"
+	}
+	return probeLook.Probe(s.host, s.argv(script+"say complete yes\n", source.Part{Database: database}, paths...)).Tolerated()
 }
 
-func (s site) prepare() model.Step { return s.step(stepPrepare, text("prepare")) }
+func (s site) prepare() model.Step { return s.step(stepPrepare, text("prepare"), source.Part{}) }
 
 // lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
 func (s site) lane(work []model.Step) []model.Step {
-	steps := slices.Concat([]model.Step{s.prepare()}, work, []model.Step{s.step(stepSweep, text()+"sweep\n").AsCleanup()})
+	steps := slices.Concat([]model.Step{s.prepare()}, work, []model.Step{s.step(stepSweep, text()+"sweep\n", source.Part{}).AsCleanup()})
 	for i := range steps {
 		steps[i].Parallel = true
 		steps[i].Tolerate = true

@@ -27,7 +27,9 @@ var Take = model.Operation{
 	Detail: "Each database gets its own file. So do the accounts of each database server, and the paths of each source.\n" +
 		"A host writes each file under a temporary name, reads it back in full, and then names it. " +
 		"Hosts work at the same time. One failure doesn't stop the other files, and fails the run.\n" +
-		"A file is suspect if it is much smaller than usual, or if it has no tables or files where some are expected.",
+		"The result names what a file lacks, such as a table or the target of a link.\n" +
+		"A file is suspect if it is much smaller than usual, if it has no tables or files where some are expected, " +
+		"or if it is from a replica that receives no data.",
 	Proof:   "every file can be read to its end, and none is suspect.",
 	Example: "backups take @web",
 	Asks:    "Back up {target}",
@@ -38,9 +40,6 @@ var Take = model.Operation{
 
 	LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries, Shows: model.FixedShows("backups"),
 }
-
-// maxSeries is how many series one run backs up.
-const maxSeries = 1000
 
 // withPresentSeries lets an approval or a planned time hold for the databases and hosts that there are at the start.
 // The facts still cover the config's sources.
@@ -100,13 +99,20 @@ func hostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
 func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := hostsWithSources(r, c)
 	for _, host := range hosts {
-		var kinds []string
-		for _, s := range sourcesOn(c, host) {
-			kinds = append(kinds, string(s.Kind))
-		}
-		probes = append(probes, siteOf(c, host).look(kinds...))
+		probes = append(probes, siteOf(c, host).look(kindsOf(sourcesOn(c, host)), ""))
 	}
 	return probes, err
+}
+
+func kindsOf(sources []source.Source) (kinds []source.Kind) {
+	for _, s := range sources {
+		kinds = append(kinds, s.Kind)
+	}
+	return kinds
+}
+
+func divideCluster(c model.Cluster) model.Advice {
+	return model.Advise("Exclude databases, or divide @%s into several clusters in the config.", c.Name)
 }
 
 func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
@@ -125,9 +131,8 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		found := listSeries(readHost(c, name, byNode[name]), sourcesOn(c, name), recorded[name])
 		found.addTo(&p, c)
 	}
-	if len(p.Series) > maxSeries {
-		return p, model.Refuse(model.Advise("Exclude databases, or divide @%s into several clusters in the config.", c.Name),
-			"this is for %d series, and a cluster may have %d", len(p.Series), maxSeries)
+	if len(p.Series) > source.MaxSeries {
+		return p, model.Refuse(divideCluster(c), "this is for %d series, and a cluster may have %d", len(p.Series), source.MaxSeries)
 	}
 	warnOfObstacles(&p, "No backup of")
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
@@ -175,7 +180,8 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster) {
 		for _, pattern := range l.excluded[work.Part.Name()] {
 			args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
 		}
-		steps = append(steps, l.act(stepOf("back up", work.Part), "take", work.Part, append(args, work.Part.Paths...)...))
+		args = append(args, l.otherPaths(work.Part)...)
+		steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, append(args, work.Part.Paths...)...))
 	}
 	if len(steps) > 0 {
 		p.Steps = append(p.Steps, l.lane(steps)...)
@@ -184,14 +190,25 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster) {
 	p.Findings.Add(l.remarks...)
 }
 
+// otherPaths returns the options that name the paths of the host's other sources. A link to one of those loses nothing.
+func (l *listing) otherPaths(part source.Part) (options []string) {
+	if len(part.Paths) == 0 {
+		return nil
+	}
+	for _, other := range l.series {
+		for _, covered := range other.Part.Paths {
+			if !slices.Contains(part.Paths, covered) {
+				options = append(options, "--also="+covered)
+			}
+		}
+	}
+	return options
+}
+
 var unfitForFileName = regexp.MustCompile(`[^A-Za-z0-9_]+`)
 
 // fileName returns the name of a new backup. The digest keeps apart the names that differ only in the characters that it leaves out.
 func fileName(s site, part source.Part) string {
 	what := strings.Trim(unfitForFileName.ReplaceAllString(part.Name(), "-"), "-")
-	ending := map[source.Kind]string{source.PostgreSQL: ".dump", source.MariaDB: ".sql.gz", source.Paths: ".tgz"}[part.Kind]
-	if part.Kind == source.PostgreSQL && part.Accounts {
-		ending = ".sql"
-	}
-	return fmt.Sprintf("%s-%.80s-%.8s-%s%s", s.host, strings.ToLower(what), model.DigestOf(part), s.run, ending)
+	return fmt.Sprintf("%s-%.80s-%.8s-%s%s", s.host, strings.ToLower(what), model.DigestOf(part), s.run, part.Ending())
 }

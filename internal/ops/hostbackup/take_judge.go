@@ -16,40 +16,43 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT"}}
 	byNode := rs.ByNode()
-	var failed failures
+	var failed, incomplete failures
+	var noted noteWriter
 	var hosts []string
 	var bytes int64
 	for _, work := range p.Series {
-		seen, why := outcomeOf(work, byNode[work.Node])
-		a, isWhole := recordOf(work, seen)
+		a, seen, why := newBackup(c, work, byNode[work.Node])
 		result := backups.Failed
-		if !why.isSet() && !isWhole {
-			why = obstacle{why: "the host's answer couldn't be read"}
-		} else if !why.isSet() {
-			if why = doubt(c, work, a); why.isSet() {
-				a.Verdict = backups.Suspect
-				a.OnlySmall = true
-			}
-			v.Archives = append(v.Archives, a)
+		if a.Verdict != "" {
 			result = describe(a, seen)
+			noted.write(&v, "Backup of "+a.File+" on "+work.Node+": ", slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
+			a.Notes = a.Notes.Shortened(maxRecorded)
+			v.Archives = append(v.Archives, a)
 		}
-		if why.isSet() {
+		switch absent, lacksPath := a.Notes.Of(source.NoPath); {
+		case lacksPath:
+			incomplete.add(work, obstacle{problems["path"].why + ": " + absent.Names() + ". The other paths are saved", cures[source.NoPath]})
+		case why.isSet():
 			failed.add(work, why)
-		} else {
+		default:
 			hosts = append(hosts, work.Node)
 			bytes = prose.AddSizes(bytes, a.Size)
 		}
-		rows = append(rows, []string{work.Node, a.File, result})
+		rows = append(rows, []string{work.Node, work.Part.Name(), result})
 	}
 	if len(hosts) > 0 {
 		v.Account.Result = fmt.Sprintf("%d of %s verified on %s, %s", len(hosts), prose.Count(len(p.Series), "backup"),
 			prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
 		v.Account.Touched = []string{v.Account.Result}
 	}
+	cure := v.Next
+	v.Next = model.Advice{}
 	failed.report(&v, "No backup of")
+	incomplete.report(&v, "Incomplete backup of")
+	v.Next = v.Next.Or(cure)
 	for _, f := range p.Findings {
 		switch f.Key {
-		case findingEnded, findingLeftOut:
+		case findingEnded, findingLeftOut, findingUntested:
 			v.Account.Remarks = append(v.Account.Remarks, f.Text)
 			v.Concern = v.Concern || f.Key == findingEnded
 		case findingObstacle:
@@ -57,7 +60,38 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		}
 	}
 	noteSweeps(&v, rs)
-	return withTable(v, rows)
+	return withTable(v, rows, failed.details()+noted.details.String())
+}
+
+// maxRecorded is how many subjects of a note the record of a backup has.
+const maxRecorded = 10
+
+// failsSeries reports whether a note is the reason for which a series fails.
+func failsSeries(n source.Note) bool { return n.Kind == source.Stalled || n.Kind == source.NoPath }
+
+// newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
+// fails its series too. Without a file, the record has no verdict.
+func newBackup(c model.Cluster, work model.SeriesWork, rs model.Results) (backups.Archive, map[string]string, obstacle) {
+	seen, why := outcomeOf(work, rs)
+	a, isWhole := recordOf(work, seen)
+	switch {
+	case why.isSet():
+		return backups.Archive{}, seen, why
+	case !isWhole:
+		return backups.Archive{}, seen, obstacle{why: "the host's answer couldn't be read"}
+	}
+	res, _ := resultOf(work, rs)
+	a.Notes = readNotes(res)
+	readReplication(res.Output).addTo(&a.Notes)
+	if stalled, ok := a.Notes.Of(source.Stalled); ok {
+		a.Verdict = backups.Suspect
+		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), cures[source.Stalled]}
+	}
+	if why = doubt(c, work, a); why.isSet() {
+		a.Verdict = backups.Suspect
+		a.OnlySmall = true
+	}
+	return a, seen, why
 }
 
 // recordOf returns the record of a new file, and whether take.sh has printed all that belongs to it.
@@ -106,8 +140,11 @@ func doubt(c model.Cluster, work model.SeriesWork, a backups.Archive) obstacle {
 // describe returns the result of a new file in a table.
 func describe(a backups.Archive, seen map[string]string) string {
 	words := a.Verdict + ", " + contents(*a.Source, seen) + ", " + prose.Size(a.Size)
-	if changed := prose.ParseBytes(seen["changed"]); changed > 0 {
-		words += fmt.Sprintf(", %d changed meanwhile", changed)
+	if changed, ok := a.Notes.Of(source.Changed); ok {
+		words += fmt.Sprintf(", %d changed meanwhile", len(changed.Subjects)+changed.More)
+	}
+	if absent, ok := a.Notes.Of(source.NoPath); ok {
+		words += ", without " + absent.Names()
 	}
 	if seen["around"] != "" {
 		words += ", without the backup directory"
@@ -124,11 +161,11 @@ func contents(part source.Part, seen map[string]string) string {
 	return words
 }
 
-// Lacking returns the hosts on which a backup has left a series without a verified file.
+// Lacking returns the hosts on which a backup has left a series without a verified file, or without one of its paths.
 func Lacking(p model.Plan, v model.Verdict) (hosts []string) {
 	verified := map[[2]string]bool{}
 	for _, a := range v.Archives {
-		verified[[2]string{a.Node, a.File}] = a.Verdict == backups.Verified
+		verified[[2]string{a.Node, a.File}] = a.Verdict == backups.Verified && !slices.ContainsFunc(a.Notes, failsSeries)
 	}
 	for _, work := range p.Series {
 		if !verified[[2]string{work.Node, work.Part.Name()}] {

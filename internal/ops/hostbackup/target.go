@@ -3,6 +3,7 @@ package hostbackup
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"alsbot/backups"
@@ -16,21 +17,48 @@ import (
 
 const flagServer = "server"
 
-var serverFlag = model.Flag{Name: flagServer, Kind: model.KindName, Label: "PostgreSQL cluster",
-	Help: "the PostgreSQL cluster, such as 15-main; default: the backup's own, or the only one"}
+var serverFlag = model.Flag{Name: flagServer, Kind: model.KindListed, Label: "PostgreSQL cluster",
+	Help: "the PostgreSQL cluster, such as 15/main; default: the backup's own, or the only one"}
 
-// AccountsOf returns the backup of the accounts that go with a database: that of the same run, or else the nearest in time.
-func AccountsOf(all []backups.Archive, database backups.Archive) (found backups.Archive, ok bool) {
-	distance := func(a backups.Archive) time.Duration { return a.Taken().Sub(database.Taken()).Abs() }
+// AccountsOf returns the backups of the accounts that may go with a database, the better one first. That is the one of the same
+// run, or else the newest older one, or else the oldest newer one. If it has no copy, the best one with a copy follows.
+func AccountsOf(all []backups.Archive, database backups.Archive) (found []backups.Archive) {
+	rank := func(a backups.Archive) (int, time.Duration) {
+		switch distance := database.Taken().Sub(a.Taken()); {
+		case a.Of == database.Of:
+			return 0, 0
+		case distance >= 0:
+			return 1, distance
+		default:
+			return 2, -distance
+		}
+	}
+	isBetter := func(a, b backups.Archive) bool {
+		groupA, distanceA := rank(a)
+		groupB, distanceB := rank(b)
+		return cmp.Or(cmp.Compare(groupA, groupB), cmp.Compare(distanceA, distanceB)) < 0
+	}
+	var best, copied *backups.Archive
 	for i := range all {
 		a := &all[i]
 		isOfServer := a.Node == database.Node && a.Cluster == database.Cluster && a.Source != nil && a.Source.Accounts &&
-			a.Source.Includes(*database.Source)
-		if isOfServer && database.Source.Database != "" && a.Good() && (!ok || distance(*a) < distance(found)) {
-			found, ok = *a, true
+			a.Source.Kind == database.Source.Kind && a.Source.Includes(*database.Source)
+		if !isOfServer || database.Source.Database == "" || !a.Good() {
+			continue
+		}
+		if best == nil || isBetter(*a, *best) {
+			best = a
+		}
+		if len(a.GoodCopies()) > 0 && (copied == nil || isBetter(*a, *copied)) {
+			copied = a
 		}
 	}
-	return found, ok
+	for _, a := range slices.Compact([]*backups.Archive{best, copied}) {
+		if a != nil {
+			found = append(found, *a)
+		}
+	}
+	return found
 }
 
 // namedBackup returns the backup that a request names by its ID, and the host that it goes to.
@@ -55,12 +83,12 @@ func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host stri
 	return a, cmp.Or(host, a.Node), err
 }
 
-// supplyOf returns the supply of a backup and its accounts to a host.
-func supplyOf(c model.Cluster, a backups.Archive, host string) archives.Supply {
-	if accounts, ok := AccountsOf(c.History.Archives, a); ok {
-		return archives.NewSupply(c, host, a, accounts)
+// supplyOf returns the supply of a backup to a host, followed by the backups of the accounts that may go with it.
+func supplyOf(r model.Request, c model.Cluster, a backups.Archive, host string) archives.Supply {
+	if r.Has(flagBeside) {
+		return archives.NewSupply(c, host, a)
 	}
-	return archives.NewSupply(c, host, a)
+	return archives.NewSupply(c, host, append([]backups.Archive{a}, AccountsOf(c.History.Archives, a)...)...)
 }
 
 func lookAtTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
@@ -68,9 +96,10 @@ func lookAtTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	probes := []model.Step{siteOf(c, host).look(string(a.Source.Kind))}
+	probes := []model.Step{siteOf(c, host).look([]source.Kind{a.Source.Kind}, a.Source.Database)}
 	if !r.Has(flagUndo) {
-		for _, probe := range supplyOf(c, a, host).Probes() {
+		needed := supplyOf(r, c, a, host)
+		for _, probe := range append(needed.Probes(), needed[1:].OriginProbes(c)...) {
 			probes = append(probes, probe.Tolerated())
 		}
 	}
@@ -106,19 +135,30 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 	return t, nil
 }
 
-// supply plans how the files come to the host.
-func (t *target) supply(p *model.Plan, c model.Cluster, rs model.Results) {
-	needed := supplyOf(c, t.backup, t.site.host)
+// supply plans how the files come to the host. Of the accounts, it takes the best backup that can come.
+func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
+	needed := supplyOf(r, c, t.backup, t.site.host)
+	if i := slices.IndexFunc(needed[1:], func(one archives.Delivery) bool { return one.CanCome(c, rs) }); i >= 0 {
+		needed = archives.Supply{needed[0], needed[1+i]}
+	} else {
+		needed = needed[:1]
+	}
 	var paths []string
 	paths, t.before, t.after = needed.Provide(p, c, rs)
 	t.file = t.backup
 	t.file.Path = paths[0]
-	if len(needed) > 1 {
+	accounts := t.part.Kind.Traits().Account + "s"
+	switch {
+	case len(needed) > 1:
 		t.accounts = needed[1].Archive
 		t.accounts.Path = paths[1]
 		p.Facts = append(p.Facts, model.Fact{Key: "accounts", Name: "accounts from backup", Value: t.accounts.Run})
-	} else if t.part.Database != "" {
-		p.Findings.Warn("The server's accounts have no backup, so those that the database needs must exist", model.Advice{})
+		if t.accounts.Of != t.backup.Of {
+			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{"other-accounts"},
+				Text: "The " + accounts + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) + " take their place"})
+		}
+	case t.part.Database != "" && !r.Has(flagBeside):
+		p.Findings.Warn("The server's "+accounts+" have no backup within reach, so those that the database needs must exist", model.Advice{})
 	}
 	for _, s := range t.before {
 		if s.Load != nil {
@@ -135,8 +175,15 @@ func (t *target) requireRoom(p *model.Plan, what string, needed, room int64) {
 	}
 }
 
-// unpackedSize returns how many bytes a backup takes when it is restored.
-func unpackedSize(a backups.Archive) int64 { return max(a.Unpacked, a.Size) }
+// unpackedSize returns how many bytes a backup takes when it is restored. 1.3.0 has recorded the holes of sparse files too, so an
+// archive is limited to what gzip can make of its size.
+func unpackedSize(a backups.Archive) int64 {
+	const bestRatio, block = 1100, 4096
+	if files := prose.ParseBytes(a.Files); !a.Source.Kind.HasServers() && a.Unpacked/bestRatio > a.Size+files*block/bestRatio {
+		return a.Size*bestRatio + files*block
+	}
+	return max(a.Unpacked, a.Size)
+}
 
 func isStopped(p model.Plan) bool {
 	_, stopped := p.Stopped()

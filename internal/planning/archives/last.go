@@ -139,7 +139,7 @@ func Recorded(c model.Cluster, id string) (backups.Archive, error) {
 	see := SeeBackups(c)
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
 	if files := FilesOf(c, id); i < 0 && len(files) > 0 {
-		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of a backup: %s.", Choices(files)), "%s is the ID of a run", id)
+		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of a backup: %s.", Choices(c, files)), "%s is the ID of a run", id)
 	}
 	if i < 0 && c.IsHosts() {
 		return backups.Archive{}, model.Refuse(see, "@%s has no backup with the ID %s", c.Name, id)

@@ -84,10 +84,10 @@ func PreferHost(c model.Cluster, all []backups.Archive, host string) []backups.A
 }
 
 // Choices lists some backups for a person who has to choose one.
-func Choices(all []backups.Archive) string {
+func Choices(c model.Cluster, all []backups.Archive) string {
 	var lines []string
 	for _, a := range all {
-		lines = append(lines, a.Run+" for "+a.File+" on "+model.NodeName(a.Node))
+		lines = append(lines, a.Run+" for "+a.File+" on "+model.NodeName(a.Node)+" of "+c.FormatTime(a.Taken()))
 	}
 	return prose.List(lines)
 }
@@ -111,7 +111,7 @@ func NamedBackup(p model.Param, c model.Cluster, id, host string) (backups.Archi
 	case len(fitting) == 1:
 		return Usable(c, fitting[0].Run)
 	case len(fitting) > 1:
-		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of one of them: %s.", Choices(fitting)),
+		return backups.Archive{}, model.Refuse(model.Advise("Type the ID of one of them: %s.", Choices(c, fitting)),
 			"run %s produced %s", id, prose.Count(len(fitting), "file"))
 	case len(named) > 0:
 		return backups.Archive{}, model.Refuse(SeeBackups(c),

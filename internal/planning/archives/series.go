@@ -1,11 +1,13 @@
 package archives
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 )
 
@@ -47,10 +49,28 @@ func LastRound(all []backups.Archive) (round []backups.Archive) {
 }
 
 // NewestGood returns the newest good file of each series, the newest first.
-func NewestGood(c model.Cluster) []backups.Archive {
+func NewestGood(c model.Cluster) []backups.Archive { return newestOfSeries(c, backups.Archive.Good) }
+
+// NewestUsable is NewestGood, but also takes a file that has failed its rehearsal. `latest` means that file: an older one in its
+// place would lose data in silence.
+func NewestUsable(c model.Cluster) []backups.Archive { return newestOfSeries(c, IsUsable) }
+
+// IsUsable reports whether a backup is good, apart from its rehearsals.
+func IsUsable(a backups.Archive) bool {
+	a.NotRestored = time.Time{}
+	return a.Good()
+}
+
+// Standing returns a backup's verdict, unless a rehearsal has proved it wrong.
+func Standing(a backups.Archive) string {
+	a.Seen = ""
+	return a.Word()
+}
+
+func newestOfSeries(c model.Cluster, counts func(backups.Archive) bool) []backups.Archive {
 	found := map[string]bool{}
 	return slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
-		if a.File == "" || a.Cluster != c.Name || !a.Good() || a.At.After(c.PlannedAt()) || found[a.Series()] {
+		if a.File == "" || a.Cluster != c.Name || !counts(a) || a.At.After(c.PlannedAt()) || found[a.Series()] {
 			return true
 		}
 		found[a.Series()] = true
@@ -95,13 +115,45 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan) (needed []
 	return needed
 }
 
-// FlagOf chooses series by a name that IsOf takes.
-const FlagOf = "of"
+// FlagOf chooses series by a name that Of takes. FlagBeside makes a restore load a database under another name.
+const (
+	FlagOf     = "of"
+	FlagBeside = "beside"
+)
 
-// IsOf reports whether a file is of the database with a name, or has that word in its paths or its step. "" fits every file.
-func IsOf(a backups.Archive, name string) bool {
-	if a.Source != nil && a.Source.Database != "" && name != "" {
-		return a.Source.Database == name
+// Of returns those of some files that a name stands for. Files that have exactly that name win over those that only fit it.
+func Of(all []backups.Archive, name string) []backups.Archive {
+	fits := IsOf
+	if slices.ContainsFunc(all, func(a backups.Archive) bool { return IsNamed(a, name) }) {
+		fits = IsNamed
 	}
-	return name == "" || slices.Contains(strings.FieldsFunc(a.File, func(r rune) bool { return r == '/' || r == ' ' }), name)
+	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return !fits(a, name) })
+}
+
+// IsNamed reports whether a name is that of a file's series, of its database, or of one of its paths.
+// The name may be typed as the lists print it. The parser has then removed its double quotes.
+func IsNamed(a backups.Archive, name string) bool {
+	names := []string{a.File}
+	if a.Source != nil {
+		for _, one := range append([]string{a.Source.Database}, a.Source.Paths...) {
+			names = append(names, one, source.Quoted(one))
+		}
+	}
+	unquoted := func(text string) string { return strings.ReplaceAll(text, `"`, "") }
+	return name != "" && slices.ContainsFunc(names, func(one string) bool {
+		return unquoted(one) == unquoted(name) || (path.IsAbs(name) && one == path.Clean(name))
+	})
+}
+
+// IsOf reports whether a file has a name, has that word in its paths or its step, or has a path that contains it. "" fits every file.
+func IsOf(a backups.Archive, name string) bool {
+	switch {
+	case name == "" || IsNamed(a, name):
+		return true
+	case a.Source != nil && a.Source.Database != "":
+		return false
+	case a.Source != nil && slices.ContainsFunc(a.Source.Paths, func(dir string) bool { return strings.HasPrefix(name, dir+"/") }):
+		return true
+	}
+	return slices.Contains(strings.FieldsFunc(a.File, func(r rune) bool { return r == '/' || r == ' ' }), name)
 }

@@ -7,7 +7,10 @@ import (
 	"alsbot/internal/model"
 )
 
-var probeFile = model.StepID{Key: "file", Label: "read the backup's file"}
+var (
+	probeFile   = model.StepID{Key: "file", Label: "read the backup's file"}
+	probeOrigin = model.StepID{Key: "origin", Label: "read the backup's file on its own host"}
+)
 
 // Supply makes backups readable on one node. It uses a file that is still there with its recorded SHA-256. Otherwise it brings a
 // private copy, and removes that afterwards. The first backup is the one that people have asked for.
@@ -32,6 +35,27 @@ func (s Supply) Probes() (steps []model.Step) {
 		steps = append(steps, t.Probe(), read.Tolerated().WithLimit(model.ReadLimit))
 	}
 	return steps
+}
+
+// OriginProbes returns the steps that read the backups without a copy on their own hosts, if those are other hosts of the cluster.
+func (s Supply) OriginProbes(c model.Cluster) (steps []model.Step) {
+	for _, t := range s {
+		if a := t.Archive; len(a.GoodCopies()) == 0 && a.Cluster == c.Name && !HasLeft(c, a) && !t.isHome(c) {
+			steps = append(steps, t.own(probeOrigin).Probe(a.Node, model.Script(FileScript, "alsbot-file", a.Path)).WithLimit(model.ReadLimit))
+		}
+	}
+	return steps
+}
+
+// CanCome reports whether the backup has a copy, or whether Probes or OriginProbes have found its file. The host of another cluster
+// isn't asked, and is taken to have it.
+func (t Delivery) CanCome(c model.Cluster, rs model.Results) bool {
+	isSound := func(id model.StepID, node string) bool {
+		read, _ := rs.Of(t.own(id), node)
+		state, _ := ReadOutcome(t.Archive, "", model.KeyValues(read.Output))
+		return read.OK() && state == backups.Sound
+	}
+	return len(t.Archive.GoodCopies()) > 0 || t.Archive.Cluster != c.Name || isSound(probeFile, t.Node) || isSound(probeOrigin, t.Archive.Node)
 }
 
 // Provide adds facts and findings to a plan. It returns the path of each backup, and the steps that go before and after the work.

@@ -3,8 +3,6 @@ package configured
 
 import (
 	"cmp"
-	"path"
-	"slices"
 
 	"alsbot/config"
 	"alsbot/internal/machine/source"
@@ -56,27 +54,8 @@ func Task(s config.Step, secret string) model.Task {
 
 // Sources converts a cluster's backup.sources. It sorts the paths, so that their order in the config doesn't begin a new series.
 func Sources(c config.Cluster) (all []source.Source) {
-	unlessAll := func(words []string) []string {
-		if slices.Equal(words, []string{"all"}) {
-			return nil
-		}
-		return words
-	}
 	for _, s := range c.Backup.Sources {
-		one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On)}
-		switch {
-		case len(s.PostgreSQL) > 0:
-			one.Kind, one.Names = source.PostgreSQL, unlessAll(s.PostgreSQL)
-		case len(s.MariaDB) > 0:
-			one.Kind, one.Names = source.MariaDB, unlessAll(s.MariaDB)
-		default:
-			for _, name := range s.Paths {
-				one.Names = append(one.Names, path.Clean(name))
-			}
-			slices.Sort(one.Names)
-			one.Names = slices.Compact(one.Names)
-		}
-		all = append(all, one)
+		all = append(all, s.Resolved())
 	}
 	return all
 }

@@ -41,7 +41,7 @@ func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 	if w.restoresSource() {
 		into := w.plan.Series[0]
 		w.Machines = []string{into.Node}
-		w.Data = []string{restoredData(into)}
+		w.Data = []string{restoredData(r, into)}
 		return w
 	}
 	w.Machines = machinesOf(c, r.Flag(model.FlagNode))
@@ -93,9 +93,9 @@ func (w Work) usualMachines(c model.Cluster) []string {
 }
 
 // restoredData names what a restore on a plain host writes. A database takes the place of the live one, whichever backup it comes
-// from. Files and accounts replace nothing, so each of their backups is other data.
-func restoredData(into model.SeriesWork) string {
-	if into.Part.Database != "" {
+// from. Files, accounts and a database beside the live one replace nothing, so each of their backups is other data.
+func restoredData(r model.Request, into model.SeriesWork) string {
+	if into.Part.Database != "" && !r.Has(archives.FlagBeside) {
 		return into.Part.Name()
 	}
 	return into.Part.Name() + " from " + into.Backup

@@ -99,7 +99,7 @@ func stateOf(one backups.Archive, records []backups.Archive) State {
 			a.Core = nil
 			s.Good, s.Last = &a, a.Verdict
 		}
-		if a.NotRestored.After(a.Restored) {
+		if a.FailedRehearsal() {
 			s.Unrestorable = a.Run
 		} else if !a.Restored.IsZero() {
 			s.Unrestorable = ""

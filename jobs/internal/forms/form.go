@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/restore"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
@@ -178,20 +179,23 @@ func updatedBy(r runs.Run) string {
 	return prose.UpToThree(prose.Unique(names)) + ", " + r.Cluster.TitleTime(r.Started)
 }
 
-// addBackups offers the good backups of a cluster, the newest first.
+// addBackups offers the usable backups of a cluster, the newest first.
 func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
-	archives, err := runs.Backups(tx, cluster)
-	slices.Reverse(archives)
-	for _, b := range archives {
+	all, err := runs.Backups(tx, cluster)
+	slices.Reverse(all)
+	for _, b := range all {
 		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
 		if b.File != "" && model.IsHostName(b.Node) {
 			label = fmt.Sprintf("%s, %s: %s", b.At.UTC().Format("2 Jan 15:04 MST"), b.Node, b.File)
 		}
-		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
+		if b.FailedRehearsal() {
+			label += ", didn't load in its rehearsal"
+		}
+		if !archives.IsUsable(b) && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
 			b.Seen = ""
 			label += ", was missing"
 		}
-		if b.Good() && fitsForm(*f, b) {
+		if archives.IsUsable(b) && fitsForm(*f, b) {
 			addChoice(f, model.NamesBackup, b.Run, prefix+label)
 		}
 	}
@@ -252,6 +256,7 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: planner.PreviewID(by, now), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
+	r = b.Planner.WithoutOwnHost(ctx, r)
 	if err := b.Queues.Admit(ctx, &r); err != nil {
 		return reply.Preview{}, err
 	}

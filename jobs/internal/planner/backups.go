@@ -43,6 +43,25 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	return r, nil
 }
 
+// WithoutOwnHost returns a new run without a --node that only names its backup's own host, where that lowers the run's effect.
+// Any other run stays as it is, and planning reports what is wrong with it.
+func (p *Planner) WithoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
+	if !hostbackup.MayNameOwnHost(r.Request) {
+		return r
+	}
+	op := p.Rules.OperationOf(r.Request)
+	cluster, err := p.clusterOf(ctx, op, r)
+	if err != nil {
+		return r
+	}
+	if req, isOwn := hostbackup.WithoutOwnHost(r.Request, cluster); isOwn {
+		r.Request = req
+		r.Text = model.Command(req)
+		r.Effect = op.Effect(req)
+	}
+	return r
+}
+
 // ResolveLatest stores the ID of the backup that a new run names as `latest`, before the run is planned. From then on the run means
 // that backup, however long it waits, and retention keeps the backup.
 func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, error) {
@@ -87,9 +106,7 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 	if len(found) == 1 && found[0].Source != nil { // A database is restored together with the accounts of its server.
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, found[0].Cluster)
-			if accounts, ok := hostbackup.AccountsOf(all, found[0]); ok {
-				found = append(found, accounts)
-			}
+			found = append(found, hostbackup.AccountsOf(all, found[0])...)
 			return err
 		}); err != nil {
 			return err

@@ -9,7 +9,9 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 
+	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/runs"
 )
 
@@ -18,8 +20,23 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	if p.Config.HasSlack() || r.Request.Dry || !p.NeedsApproval(r) {
 		return nil
 	}
-	next := p.adviseNoApproval(r).And(p.adviseBreakGlass(r)).And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
+	next := p.adviseBeside(r).And(p.adviseNoApproval(r)).And(p.adviseBreakGlass(r)).
+		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
 	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
+}
+
+// adviseBeside offers the restore that replaces nothing, if that needs no approval.
+func (p Rules) adviseBeside(r runs.Run) model.Advice {
+	beside, ok := hostbackup.Beside(r.Request)
+	r.Request = beside
+	r.Effect = model.Change
+	c, _ := p.Config.Cluster(r.Request.Cluster)
+	hasDatabases := slices.ContainsFunc(c.Backup.Sources, func(s config.Source) bool { return len(s.Paths) == 0 })
+	if !ok || !hasDatabases || p.NeedsApproval(r) {
+		return model.Advice{}
+	}
+	return model.Advise("To get single tables of a database back on its own host, run `%s`. That replaces nothing, and needs no approval.",
+		forShell(beside))
 }
 
 // adviseNoApproval says how the config lets routine work run without approval. It doesn't advise that for destroying data.

@@ -118,3 +118,14 @@ func TestAlertsAndTheirEndsAreInTheLog(t *testing.T) {
 		find(t, b.Log(), `(?s)WARN msg="Failed: version @prod.*INFO msg="Schedule look works again`)
 	})
 }
+
+func TestARefusedRestoreOffersTheOneThatNeedsNoApproval(t *testing.T) {
+	cfg := bubble.Config{WithoutSlack: true, Cluster: "backup: {sources: [{postgresql: all}]}"}
+	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}, Config: cfg}, func(t *testing.T, b *bubble.Bubble) {
+		offered := pasted(t, b.Do("restore latest --of shop").Text)
+		find(t, offered, "--beside --of shop")
+		if answer := b.Do(offered); answer.Run == "" {
+			t.Errorf("%s is refused: %s", offered, answer.Text)
+		}
+	})
+}

@@ -16,7 +16,7 @@ import (
 func spoil(n *hostbed.Node, filter string) {
 	n.Run(`for program in /usr/lib/postgresql/*/bin/pg_dump /usr/lib/postgresql/*/bin/pg_dumpall /usr/bin/mariadb-dump /usr/bin/tar; do
 			[ -e $program.real ] || mv $program $program.real
-			printf '#!/bin/sh\ncase "$*" in -tv* | -V) exec %s "$@" ;; esac\nf=$(mktemp); %s "$@" >$f; size=$(wc -c <$f); { %s; } <$f' \
+			printf '#!/bin/sh\ncase "$*" in -t* | -V) exec %s "$@" ;; esac\nf=$(mktemp); %s "$@" >$f; size=$(wc -c <$f); { %s; } <$f' \
 				$program.real $program.real "$1" >$program
 			chmod 755 $program
 		done`, filter)
@@ -78,7 +78,7 @@ func TestOddNamesAndTwoServers(t *testing.T) {
 	mariadb(n, odd, "delete from `t ``1`")
 	s.do("restore "+id[name+" (MariaDB)"], runs.Succeeded, "The old data is in")
 	s.equal("MariaDB's row", mariadb(n, odd, "select n from `t ``1`"), "1")
-	s.do("restore "+id[name+" (PostgreSQL)"]+" --server none", runs.Failed, version+"-main, "+version+"-other")
+	s.do("restore "+id[name+" (PostgreSQL)"]+" --server none", runs.Failed, version+"/main, "+version+"/other")
 	s.do("restore "+id[name+" (PostgreSQL)"]+" --server "+version+"-other", runs.Succeeded, "The old data is in")
 	s.equal("PostgreSQL's row", n.Run(`PGDATABASE=$1 runuser -u postgres -- psql -p 5433 -Atc 'table t'`, odd), "1")
 	unpacked := s.do("restore "+id[source.Quoted("/srv/"+odd)+" + /var/backups"], runs.Succeeded)

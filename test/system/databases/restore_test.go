@@ -205,13 +205,13 @@ func TestAWholeDumpThatDoesNotLoadIsFound(t *testing.T) {
 		create or replace function ok() returns bool return false`)
 	mariadb(n, "wiki", "create database other; create table other.t (id int); create view abroad as select * from other.t")
 	id := ids(s.do("backup", runs.Succeeded))
-	s.do("backups rehearse "+id[shop], runs.Failed, "violates check constraint")
+	s.do("backups rehearse "+id[shop], runs.Failed, "orders_check.* is violated", "--beside --partial")
 	if said, _ := s.Command("nagios", "backup").Output(); !strings.Contains(string(said), "didn't load in its rehearsal") {
 		t.Errorf("nagios says %s", said)
 	}
 	mariadb(n, "wiki", "drop view abroad; drop database other; insert into pages (body) values ('newer')")
 	live := shopOf(n) + wikiOf(n)
-	s.do("restore "+id[shop], runs.Failed, "violates check constraint", "still live as shop")
+	s.do("restore "+id[shop], runs.Failed, "orders_check.* is violated", "still live as shop")
 	s.do("restore "+id[wiki], runs.Failed, "other.t", "still live as wiki")
 	s.equal("the live data", shopOf(n)+wikiOf(n)+leftovers(n), live)
 }
@@ -238,4 +238,31 @@ func TestMariaDBWithoutTablesOrWithALock(t *testing.T) {
 	mariadb(n, "mysql", "kill "+mariadb(n, "mysql", reader))
 	s.do("restore "+id[wiki], runs.Succeeded)
 	s.equal("the database with its revoked rights", wikiOf(n)+leftovers(n), live)
+}
+
+func TestALostHostLeavesOnlyWhatWasCopied(t *testing.T) {
+	copies := encryptedCopies(t)
+	const sources = ", sources: [{postgresql: shop, on: web2}]"
+	s := newSite(t, 2, copies+sources)
+	old := s.Nodes[1]
+	stock(old)
+	s.ends(runs.NewID(s.do("backup", runs.Succeeded).ID+"/backups fetch"), runs.Succeeded)
+	// The host dies after the dump of its last night was copied, and before the roles were.
+	s.Reconfigure(options(2, strings.TrimPrefix(sources, ", ")))
+	taken := s.do("backup", runs.Succeeded)
+	id := ids(taken)
+	old.Run("rm /var/backups/alsbot/*roles-of*-$1.sql", taken.ID)
+	s.Reconfigure(options(2, copies+sources))
+	s.do("backups fetch "+id[shop], runs.Succeeded)
+	old.Run("systemctl stop ssh; pkill -u deploy")
+
+	withoutKey, _, _ := strings.Cut(copies, ", age_identity")
+	for _, keys := range []string{withoutKey, encryptedCopies(t)} {
+		s.Reconfigure(options(2, keys+sources))
+		if r := s.do("restore "+id[shop]+" --node web1", runs.Failed, "no key that opens it", "backup.age_identity of @web"); !r.Started.IsZero() {
+			t.Error("the restore has started without a key")
+		}
+	}
+	s.Reconfigure(options(2, copies+sources))
+	s.do("restore "+id[shop]+" --node web1", runs.Succeeded, "^Restored.*The roles of that backup are missing, so those of", "Created 2 missing roles")
 }

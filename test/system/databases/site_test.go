@@ -66,6 +66,11 @@ func (s site) ends(id string, state runs.State, patterns ...string) runs.Run {
 	if r.Verdict != nil {
 		words = r.Verdict.Summary + " " + r.Next.Text + "\n" + r.Verdict.Report
 	}
+	if r.Plan != nil {
+		for _, f := range r.Plan.Findings {
+			words += "\n" + string(f.Level) + ": " + f.Text + ". " + f.Fix.Text
+		}
+	}
 	s.t.Logf("%s: %s: %s", r.Text, r.State, words)
 	if r.State != state {
 		s.t.Fatalf("it should have ended as %s", state)
@@ -94,8 +99,10 @@ func psql(n *hostbed.Node, database, sql string) string {
 	return n.Run(`printf %s "$2" | PGDATABASE=$1 runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1`, database, sql)
 }
 
+// mariadb runs statements on MariaDB, or on the MySQL that has taken its place.
 func mariadb(n *hostbed.Node, database, sql string) string {
-	return n.Run(`printf %s "$2" | /usr/bin/mariadb --default-character-set=utf8mb4 -NB "--database=$1"`, database, sql)
+	return n.Run(`printf %s "$2" | $(ls /usr/bin/mariadb 2>/dev/null || echo mysql) --comments \
+		--default-character-set=utf8mb4 -NB "--database=$1"`, database, sql)
 }
 
 func (s site) equal(what, got, want string) {
@@ -160,4 +167,13 @@ func wikiOf(n *hostbed.Node) string {
 
 func filesOf(n *hostbed.Node, dir string) string {
 	return n.Run(`cd "$1"; find . ! -name log | sort | while read -r f; do stat -c '%N %U:%G %a' "$f"; getfacl "$f"; done; md5sum picture`, dir)
+}
+
+// says runs alsbot's command line, whose output has to match a pattern.
+func (s site) says(pattern string, args ...string) {
+	s.t.Helper()
+	said, _ := s.Command(args...).CombinedOutput() // The exit status is part of the answer.
+	if !regexp.MustCompile(pattern).Match(said) {
+		s.t.Errorf("nothing matches %s in what `alsbot %s` prints:\n%s", pattern, args[0], said)
+	}
 }

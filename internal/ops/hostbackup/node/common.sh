@@ -1,4 +1,5 @@
 # Each script begins with this file. Then come the functions of one kind of source, and last the action.
+# A kind's functions are in its folder: server.sh for every action, dump.sh for a backup, and load.sh for a restore or a rehearsal.
 # The scripts run as the login user, who owns the backups, and use sudo for single commands.
 # shellcheck disable=SC2034 # The files that follow use the variables.
 LC_ALL=C
@@ -9,7 +10,10 @@ cd / || exit
 
 # The tag stands for one host of one cluster. Several hosts may share the backup directory.
 dir=$1 tag=$2 run=$3
-shift 3
+# These say which part of a source the action is for: the kind, a server such as 15/main, and a database.
+# An empty name stands for the server's accounts.
+kind=$4 server=$5 name=$6
+shift 6
 temp=$dir/.alsbot-$tag-$run
 staging=alsbot_loading_$run
 
@@ -18,7 +22,24 @@ hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
 bytes() { stat -c %s -- "$1"; }
 
 # complaint TEXT prints the first error in a program's output. The other lines may quote rows or passwords.
-complaint() { printf '%s\n' "$1" | awk 'NF && !first { first = $0 } /ERROR|FATAL|rror:/ { first = $0; exit } END { print first }' | cut -b 1-400; }
+complaint() {
+	printf '%s\n' "$1" | awk '/^note=/ { next } NF && !first { first = $0 } /ERROR|FATAL|rror:/ { first = $0; exit } END { print first }' |
+		cut -b 1-400
+}
+
+# note KIND SUBJECT reports something that people should know, such as an object that was left out. Package source lists the kinds.
+note() { say note "$1 $2" >&2; }
+
+# without_values removes the contents of rows from the errors on its input.
+without_values() {
+	sed -E "s/(Duplicate entry) '.*' (for key)/\1 \2/; s/( value): '.*' (for column)/\1 \2/; s/(invalid input [^:]*): .*/\1/"
+}
+
+# notes TEXT prints the notes in a command's output. Of each kind it prints the first hundred, and then how many more there are.
+notes() {
+	printf '%s\n' "$1" | without_values | awk '/^note=/ && !seen[$0]++ && ++count[$1] <= 100 { print substr($0, 1, 300) }
+		END { for (kind in count) if (count[kind] > 100) print "more=" substr(kind, 6), count[kind] - 100 }'
+}
 
 # fail PROBLEM [TEXT] ends the script.
 fail() {
@@ -27,12 +48,18 @@ fail() {
 	exit 1
 }
 
-# must PROBLEM COMMAND... puts the command's output into $said, and ends the script if the command fails.
+# must PROBLEM COMMAND... puts the command's output into $said and prints its notes. It ends the script if the command fails.
 must() {
 	problem=$1
 	shift
-	said=$("$@" 2>&1) || fail "$problem" "$said"
+	said=$("$@" 2>&1)
+	status=$?
+	notes "$said"
+	[ $status = 0 ] || fail "$problem" "$said"
 }
+
+# live COMMAND... runs a command against the live server, also during a rehearsal.
+live() (scratch= && "$@")
 
 # as USER COMMAND... runs a command as another user.
 as() {

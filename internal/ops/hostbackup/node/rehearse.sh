@@ -1,6 +1,8 @@
 # Restores one backup into a throw-away server or directory, in the same way as a real restore, and counts what is there.
-# shellcheck disable=SC2154,SC2086 # The files before this one set the variables, and $offline has several words.
+# shellcheck disable=SC2154,SC2034,SC2086 # The files before this one share the variables, and $offline has several words.
 need=$1 file=$2 sum=$3 accounts=$4 accounts_sum=$5
+beside=
+partial=
 unchanged() {
 	[ -f "$1" ] || fail missing "$1"
 	[ "$(sha256sum <"$1" | cut -b 1-64)" = "$2" ] || fail altered "$1"

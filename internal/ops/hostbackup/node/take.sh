@@ -23,22 +23,30 @@ store() {
 }
 
 measure "$@"
+replication 2>/dev/null || say replication unread
+tables >"$temp/tables" 2>/dev/null || say note "uncompared $name"
 # The shell reports only the last status of a pipe, so the dump prints a line when it has succeeded.
 said=$({ { dump "$@" && echo alsbot-dumped >&2; } | store; } 2>&1)
 case $?:$said in
-0:*alsbot-dumped) ;;
+0:*alsbot-dumped) notes "$said" ;;
 3:*) fail room ;;
 4:*) fail size ;;
-*) fail dump "$(printf '%s\n' "$said" | grep -v '^tar: Removing leading\|file changed as we read it$')" ;;
+*) fail dump "$said" ;;
 esac
-say changed "$(printf '%s\n' "$said" | grep -c 'file changed as we read it$\|File shrank by\|File removed before')"
 
 [ -s "$part" ] || fail damaged 'the file is empty'
 { sha256sum <"$part" && sync -- "$part"; } >"$temp/sum" &
 summing=$!
+: >"$temp/saved"
 must damaged inspect "$part"
 printf '%s\n' "$said" | grep '^[a-z]*=[0-9]*$'
 wait $summing || fail dump 'the file could not be written to disk'
+
+# The function tables prints a key, a tab and a note for each table, and inspect has listed the keys that the dump has.
+# A table is lacking only if it still exists, because it may have been dropped before the dump began.
+awk -F '\t' 'FILENAME == ARGV[1] { saved[$0]; next } !($1 in saved)' "$temp/saved" "$temp/tables" >"$temp/lacking"
+[ ! -s "$temp/lacking" ] || notes "$({ tables 2>/dev/null || cat "$temp/tables"; } | grep -Fxf "$temp/lacking" | cut -f 2-)"
+
 must directory mv -T -- "$part" "$file"
 sync -- "$dir"
 say size "$(bytes "$file")"

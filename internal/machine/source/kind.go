@@ -1,0 +1,70 @@
+package source
+
+// Kind says which program holds the data.
+type Kind string
+
+// The kinds of sources. They are also the keys in the config.
+const (
+	PostgreSQL Kind = "postgresql"
+	MariaDB    Kind = "mariadb"
+	MySQL      Kind = "mysql"
+	Paths      Kind = "paths"
+)
+
+// Traits is all that alsbot knows of a kind of source outside its script.
+type Traits struct {
+	// Script names the kind's folder in internal/ops/hostbackup/node. Kinds with one script stand for each other in the config.
+	Script string
+	// Title is the name of the server's product. A kind without a title has no servers and no databases.
+	Title string
+	// Account and Unit are the nouns for what is counted in the file of the accounts, and in any other file.
+	Account, Unit string
+	// Ending and AccountsEnding are the ends of the names of those files.
+	Ending, AccountsEnding string
+	// Oldest is the first version that works. Tested has the versions that the tests cover, if others are in doubt.
+	Oldest string
+	Tested []string
+	// SwitchesInSteps is true if a switch can break off halfway.
+	SwitchesInSteps bool
+
+	// These are commands for people, with the placeholders {server}, {database} and {from}.
+	// Promote makes a replica a primary, CopyTable brings a table from another database, and Drop removes that database.
+	Promote, CopyTable, Drop string
+}
+
+var kinds = map[Kind]Traits{
+	PostgreSQL: {
+		Script: "postgresql", Title: "PostgreSQL", Account: "role", Unit: "table", Ending: ".dump", AccountsEnding: ".sql",
+		Promote: "sudo pg_ctlcluster {server} promote",
+		Drop:    "sudo -u postgres dropdb --cluster {server} {from}",
+		CopyTable: "sudo -u postgres pg_dump --cluster {server} -t TABLE {from} | " +
+			"sudo -u postgres psql --cluster {server} -1 -v ON_ERROR_STOP=1 {database}",
+	},
+	MariaDB: {
+		Script: "mariadb", Title: "MariaDB", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
+		Oldest: "10.4", SwitchesInSteps: true,
+		Promote:   "sudo mariadb -e 'stop all slaves; reset slave all; set global read_only = 0'",
+		CopyTable: "sudo mariadb-dump --skip-add-drop-table {from} TABLE | sudo mariadb {database}",
+		Drop:      "sudo mariadb-admin drop {from}",
+	},
+	MySQL: {
+		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
+		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true,
+		Promote:   "sudo mysql -e 'stop replica; reset replica all; set global read_only = 0'",
+		CopyTable: "sudo mysqldump --skip-add-drop-table --set-gtid-purged=OFF {from} TABLE | sudo mysql {database}",
+		Drop:      "sudo mysqladmin drop {from}",
+	},
+	Paths: {Script: "paths", Unit: "file", Ending: ".tgz"},
+}
+
+// Traits returns the kind's row of the table. It is empty for an unknown kind.
+func (k Kind) Traits() Traits { return kinds[k] }
+
+// Title returns the name of a database server's product.
+func (k Kind) Title() string { return kinds[k].Title }
+
+// HasServers reports whether the data of the kind is in database servers.
+func (k Kind) HasServers() bool { return k.Title() != "" }
+
+// StandsFor reports whether a source of this kind backs up a server of another kind.
+func (k Kind) StandsFor(other Kind) bool { return kinds[k].Script == kinds[other].Script }

@@ -1,0 +1,147 @@
+# The functions that back up files and directories. Their arguments are options, and then the paths.
+# --exclude=PATTERN leaves files out, and --also=PATH says that another source of the host has that path.
+# shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl and sh get programs in quotes.
+
+# measure writes the patterns into the file $temp/excluded, and what the paths lead to into $temp/paths. tar by itself would archive
+# only a link. $temp/covered has the paths of all sources. A path that doesn't exist costs only itself.
+measure() {
+	: >"$temp/patterns"
+	: >"$temp/paths"
+	echo "$dir" >"$temp/covered"
+	for path; do
+		shift
+		case $path in
+		--exclude=*) printf '%s\n' "${path#*=}" >>"$temp/patterns" ;;
+		--also=*) as root readlink -e -- "${path#*=}" >>"$temp/covered" ;;
+		*) set -- "$@" "$path" ;;
+		esac
+	done
+	cp -- "$temp/patterns" "$temp/excluded"
+	for path; do
+		real=$(as root readlink -e -- "$path") || { say note "path $path" && continue; }
+		case $real/ in "$dir"/*) fail inside "$path" ;; esac
+		case $dir in "${real%/}"/*) say around yes ;; esac
+		# tar sees the path that a link leads to, so a pattern has to name that too.
+		while IFS= read -r pattern; do
+			case $pattern in "$path"/*) printf '%s\n' "$real${pattern#"$path"}" ;; esac
+		done <"$temp/patterns" >>"$temp/excluded"
+		[ ! -s "$temp/excluded" ] || archiver -cvf /dev/null -P --no-recursion -X - "$real" <"$temp/excluded" | grep -q . || fail excluded "$path"
+		printf '%s\n' "$real" | tee -a "$temp/covered" >>"$temp/paths"
+	done
+	[ -s "$temp/paths" ] || fail path "$*"
+}
+
+tables() { :; }
+
+# survey walks what tar will read. It notes the links that lead out of all sources, apart from those into the system's own
+# directories. It writes "UID GID PATH" for each SQLite database into $temp/databases. Such a file has whole pages, so few are opened.
+survey() {
+	set --
+	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
+	set -- "$@" -ignore_readdir_race '(' -path "$(printf %s "$dir" | sed 's/[][*?\\]/\\&/g')"
+	while IFS= read -r pattern; do set -- "$@" -o -path "$pattern" -o -path "*/$pattern"; done <"$temp/excluded"
+	as root find "$@" ')' -prune -o -type l -printf 'l %p\0' -o -type f -printf '%s %p\0' 2>/dev/null | as root perl -MCwd -MFcntl -e '
+		my $covered = join "|", map { quotemeta } split /\n/, shift;
+		my $known = qr{^($covered|/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev))(/|$)};
+		$/ = "\0";
+		while (<STDIN>) {
+			next unless /^(l|[1-9]\d*) / and ($1 eq "l" or $1 % 512 == 0);
+			chomp(my $path = substr $_, length($1) + 1);
+			(my $shown = $path) =~ tr/\x00-\x1f/?/;
+			if ($1 eq "l") {
+				my $target = readlink($path) =~ m{^/|\.\.} && Cwd::abs_path($path);
+				print STDERR "note=link $shown -> ", $target =~ tr/\x00-\x1f/?/r, "\n" if $target and $target !~ $known and -e $target;
+			} elsif (sysopen my $file, $path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW) {
+				next unless sysread($file, my $head, 16) == 16;
+				next unless $head eq "SQLite format 3\0";
+				# The lists for tar have one name in a line, and drop the blanks at its end.
+				if ($path ne $shown or $path =~ /\s$/) { print STDERR "note=torn $shown\n" if -s "$path-wal" or -s "$path-journal" }
+				else { print join(" ", (stat $file)[4, 5], $path), "\n" }
+			}
+		}' "$(cat "$temp/covered")" >"$temp/databases" || note unsurveyed perl
+}
+
+# This program of root's makes a consistent copy of a SQLite database, below the directory $work/tree.
+# SQLite runs as the file's owner, so that the files which it creates beside the database belong to that user.
+# An owner who can't reach the file, as in a volume of Docker, gets its directory through a private mount.
+copier='
+	uid=$1 gid=$2 file=$3 work=$4 private=$5
+	as_owner() { setpriv --reuid "$uid" --regid "$gid" --clear-groups env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"; }
+	from=$file copy=$work/copy/database
+	rm -rf -- "$work/copy" && install -d -m 700 -o "$uid" -g "$gid" "$work/copy" && mkdir -p "$work/from" "$work/tree${file%/*}" || exit
+	if ! as_owner test -r "$file"; then
+		[ -n "$private" ] && mount --bind "${file%/*}" "$work/from" && from=$work/from/${file##*/} || exit
+	fi
+	# Outside a transaction, the copy would begin again after each write.
+	if as_owner sh -c "command -v sqlite3"; then
+		as_owner sqlite3 -init /dev/null -readonly -bail -cmd ".timeout 30000" "$from" begin "select count(*) from sqlite_master" ".backup $copy"
+	else
+		as_owner python3 -I -c "import pathlib, sqlite3, sys
+live = sqlite3.connect(pathlib.Path(sys.argv[1]).as_uri() + \"?mode=ro\", uri=True, timeout=30, isolation_level=None)
+live.execute(\"begin\")
+live.execute(\"select count(*) from sqlite_master\").fetchall()
+copy = sqlite3.connect(sys.argv[2])
+live.backup(copy)
+copy.close()" "$from" "$copy"
+	fi || exit
+	# Root must not set the attributes, because the owner can replace both files at any time.
+	as_owner cp --attributes-only --preserve=all -- "$from" "$copy" || exit
+	made=$work/tree$file
+	mv -T -- "$copy" "$made" && [ "$(stat -c %u:%F -- "$made")" = "$uid:regular file" ] || { rm -rf -- "$made"; exit 1; }'
+
+# marks FILE prints what changes when somebody writes to a SQLite database.
+marks() { as root stat -c '%s %y' -- "$1" "$1-wal" "$1-journal" 2>/dev/null | grep -v '^0 ' | cksum; }
+
+# copy_databases lists the databases that it has copied in $temp/copied, and the others with their marks in $temp/uncopied.
+copy_databases() {
+	work=$(as root mktemp -d "/var/backups/.alsbot-$tag-$run-XXXXXX") && as root chmod 711 "$work"
+	private='unshare --mount'
+	as root unshare --mount true 2>/dev/null || private=
+	while IFS=' ' read -r uid gid file; do
+		size=$(as root stat -c %s -- "$file" "$file-wal" 2>/dev/null | awk '{ size += $1 } END { printf "%.0f\n", size }')
+		# shellcheck disable=SC2086 # $private has two words, or none.
+		if [ -n "$work" ] && [ "$(room /var/backups)" -gt "$size" ] &&
+			as root $private sh -c "$copier" copier "$uid" "$gid" "$file" "$work" "$private" >/dev/null 2>&1; then
+			printf '%s\n' "$file" >>"$temp/copied"
+		else
+			printf '%s %s\n' "$(marks "$file")" "$file" >>"$temp/uncopied"
+		fi </dev/null
+	done <"$temp/databases"
+}
+
+# dump writes the archive. A copied database takes the place of the live file. Its journal is left out, because it would corrupt the copy.
+dump() {
+	: >"$temp/copied"
+	: >"$temp/uncopied"
+	work=
+	survey
+	[ ! -s "$temp/databases" ] || copy_databases
+	set --
+	if [ -s "$temp/copied" ]; then
+		awk '{ print; print $0 "-wal"; print $0 "-shm"; print $0 "-journal" }' "$temp/copied" | as root tee "$work/replaced" >/dev/null &&
+			cut -b 2- "$temp/copied" | tr '\n' '\0' | as root tee "$work/copies" >/dev/null || return
+		set -- --anchored --no-wildcards -X "$work/replaced" -C "$work/tree" --null -T "$work/copies"
+	fi
+	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
+	archiver -czf - --sparse --warning=no-file-ignored --anchored --no-wildcards --exclude="$dir" \
+		--no-anchored --wildcards -X - "$@" <"$temp/excluded" 2>"$temp/warnings"
+	# With status 1, files have changed while tar read them, and the archive is complete.
+	status=$?
+	[ -z "$work" ] || discard "$work"
+	sed -E '/^tar: Removing leading/d; s/^tar: (.*): (file changed as we read it|File shrank by.*|File removed before.*)$/note=changed \1/' \
+		"$temp/warnings" >&2
+	while IFS=' ' read -r sum size file; do
+		[ "$(marks "$file" </dev/null)" = "$sum $size" ] || note torn "$file"
+	done <"$temp/uncopied"
+	[ $status -le 1 ]
+}
+
+# inspect counts the bytes that tar reads, because a sparse file takes less room than its size.
+inspect() {
+	{ tar -tzf - --totals -P <"$1" 2>"$temp/totals" && echo /; } | totals=$temp/totals awk '
+		{ entries++; files += !/\/$/; last = $0 }
+		END {
+			while ((getline line <ENVIRON["totals"]) > 0) if (split(line, words) > 3 && line ~ /^Total bytes/) size = words[4]; else print line
+			printf "count=%d\nunpacked=%.0f\n", files, size + 4096 * entries; exit last != "/"
+		}'
+}

@@ -1,0 +1,34 @@
+# The functions that back up a database of PostgreSQL, or its roles.
+# shellcheck disable=SC2154 # common.sh sets the variables.
+
+measure() {
+	[ -z "$name" ] || say unpacked "$(echo "select pg_database_size(:'name')" | sql template1 2>/dev/null)"
+}
+
+# tables also lists the tables of extensions that have rows. pg_dump saves those only if their extension asks for it.
+tables() {
+	[ -z "$name" ] || sql "$name" <<'SQL'
+select c.oid || E'\tnote=' || case when e.objid is null then 'table ' else 'extension ' end || c.oid::regclass
+from pg_class c left join pg_depend e on e.classid = 'pg_class'::regclass and e.objid = c.oid and e.deptype = 'e'
+where c.relkind = 'r' and c.relpersistence <> 't' and c.oid >= 16384 and case when e.objid is null then true else pg_relation_size(c.oid) > 0 end
+SQL
+}
+
+dump() {
+	if [ -z "$name" ]; then
+		client template1 pg_dumpall -w --roles-only
+	else
+		client "$name" pg_dump -w -Fc --lock-wait-timeout=10min
+	fi
+}
+
+# inspect reads a whole dump. Its list of contents alone would be the same if the file was cut.
+inspect() {
+	if [ -z "$name" ]; then
+		tail -n 8 "$1" | grep -qx -- '-- PostgreSQL database cluster dump complete' || { echo 'its end is missing' && return 1; }
+		say count "$(grep -c '^CREATE ROLE ' "$1")"
+	else
+		"$bin/pg_restore" -f /dev/null "$1" && "$bin/pg_restore" -l "$1" | awk '/^[0-9]+; 0 [0-9]+ TABLE DATA / { print $3 }' >"$temp/saved" &&
+			say count "$(wc -l <"$temp/saved")"
+	fi
+}

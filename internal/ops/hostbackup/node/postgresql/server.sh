@@ -1,0 +1,63 @@
+# The functions that reach a PostgreSQL server, and read its state.
+# shellcheck disable=SC2154,SC2034 # The files before and after this one share the variables.
+bin=/usr/lib/postgresql/${server%/*}/bin
+
+# client DATABASE COMMAND... runs a program against the live server, or against the throw-away one.
+# The name is in the environment, where it can't be taken for an option or for a connection string.
+# The options override the limits that are meant for applications, so that both servers accept the same.
+client() (
+	database=$1
+	shift
+	options='-c client_min_messages=error -c lc_messages=C -c search_path=pg_catalog -c role=none -c default_transaction_read_only=off'
+	options="$options -c statement_timeout=0 -c lock_timeout=0 -c temp_file_limit=-1 -c synchronous_commit=local"
+	[ "${server%%[./]*}" -lt 10 ] || options="$options -c idle_in_transaction_session_timeout=0"
+	[ "${server%%[./]*}" -lt 17 ] || options="$options -c transaction_timeout=0"
+	if [ -n "${scratch-}" ]; then set -- "PATH=$bin" "PGHOST=$scratch" "$@"; else set -- PATH=/usr/bin:/bin "PGCLUSTER=$server" "$@"; fi
+	as postgres env -i "PGDATABASE=$database" "PGOPTIONS=$options" "$@"
+)
+
+# sql DATABASE [OPTION...] runs the statements of its input.
+sql() (
+	database=$1
+	shift
+	client "$database" psql -XAtqw -v ON_ERROR_STOP=1 -v VERBOSITY=terse -v "name=$name" -v "staging=$staging" "$@" -f -
+)
+
+# replication prints the facts that replication.go reads. A standby without a connection may still get its data from an archive.
+replication() {
+	sql template1 <<'SQL' || return
+select 'readonly=yes' where pg_is_in_recovery();
+select 'source=' || coalesce(substring(current_setting('primary_conninfo', true) from '(?:^| )host(?:addr)? *= *''?([^ '']+)'), '')
+	where pg_is_in_recovery();
+select 'stalled=paused' where case when pg_is_in_recovery() then pg_is_wal_replay_paused() end;
+select 'stalled=disconnected' where pg_is_in_recovery() and not exists (select from pg_stat_wal_receiver where status = 'streaming')
+	and (current_setting('restore_command', true) <> '' and pg_last_xact_replay_timestamp() > now() - interval '1 hour') is not true;
+select 'behind=' || extract(epoch from now() - pg_last_xact_replay_timestamp())::bigint
+	where pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn();
+select case when w.pid is null then 'idle=' else 'subscription=' end || s.subname
+	from pg_subscription s join pg_database d on d.oid = s.subdbid left join pg_stat_subscription w on w.subid = s.oid and w.relid is null
+	where d.datname = :'name' and s.subenabled and not pg_is_in_recovery();
+select 'slot=' || slot_name from pg_replication_slots where database = :'name';
+SQL
+	# Only the log says why a standby has no connection.
+	as postgres tail -n 50 "/var/log/postgresql/postgresql-${server%/*}-${server#*/}.log" |
+		sed -En 's/.*FATAL: +(.*(could not connect to the primary|could not receive data from WAL|could not start WAL).*)/detail=\1/p' |
+		sed 's/could not connect to the primary server: connection to server .* failed: \(FATAL: *\)\{0,1\}//' | tail -n 1
+}
+
+databases() {
+	sql template1 <<'SQL'
+select 'database=' || encode(convert_to(datname, 'SQL_ASCII'), 'hex') || ' ' || datallowconn
+from pg_database where datname not in ('template0', 'template1') order by datname
+SQL
+}
+
+look() {
+	kind=postgresql
+	as root pg_lsclusters -h 2>/dev/null | while read -r version cluster _ state _ data _; do
+		server=$version/$cluster state=${state%%,*}
+		[ "$state" = online ] || ! grep -Eqs '^ *(manual|disabled)' "/etc/postgresql/$server/start.conf" || state=retired
+		describe "$server" "$state" "$data"
+		[ "$state" = online ] && list databases && { replication </dev/null 2>/dev/null || say replication unread; }
+	done
+}
