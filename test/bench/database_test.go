@@ -54,3 +54,20 @@ func backupOfADatabase(b *testing.B, f *figures) {
 		f.add("… the bot's memory", size, memory)("the same with 100 MiB", small, goal{most: 1.05})
 	}
 }
+
+// backupOfManyFiles backs up a million small files, beside the same commands by hand. Every tenth file has the
+// size of a SQLite database, so alsbot has to open it.
+func backupOfManyFiles(b *testing.B, f *figures) {
+	o := hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Cluster: "backup: {sources: [{paths: /srv/many}]}"}
+	bot := hostbot.Start(b, o)
+	n := bot.Nodes[0]
+	n.Run(`mkdir /srv/many; mount -t tmpfs -o nr_inodes=2m,size=6g many /srv/many; cd /srv/many; perl -e 'for $d (1 .. 1000) {
+		mkdir $d; for (1 .. 1000) { open F, ">$d/$_" or die; print F $_ % 10 ? "$d $_" x 20 : "x" x 1024 } }'`)
+	for range rounds() {
+		beside := f.add("`backup` of a million files", seconds, timed(1, func() { bot.Shown(bot.Ask("backup"), "1 of 1 backup verified") }))
+		beside("the same archive, check and checksum by hand", timed(1, func() {
+			n.Run(`cd /var/tmp; tar --acls --xattrs --xattrs-include='*' --sparse -czf all /srv/many 2>/dev/null
+				sha256sum all & tar -tvzf all >/dev/null; wait; sync all; rm all`)
+		}), goal{most: 1.2})
+	}
+}
