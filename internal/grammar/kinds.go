@@ -70,7 +70,8 @@ func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
 
 var addSources = model.Advise("To set up backups, add the three lines below to the cluster in the config, and run `alsbot reload`.\n" +
 	"    backup:\n      sources:\n        - {paths: [/etc]}\n" +
-	"For databases, add a line with {postgresql: all}, {mariadb: all} or {mysql: all}.")
+	"For databases, add a line with {postgresql: all}, {mariadb: all} or {mysql: all}. " +
+	"For other data, run a procedure with a step that `produces` a file.")
 
 // refuseOnHosts says that plain hosts don't have an operation, and what they have instead. typed is the command's first word.
 func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
@@ -87,7 +88,7 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	case isForBackups && hasSources:
 		next = "To take a backup, type `backup`. To restore one, type `restore`. " + next
 	case isForBackups && !op.NeedsSources && strings.HasPrefix(op.Name, strings.ToLower(typed)+" "):
-		return model.Refuse(addSources, "%s no command `%s`", subject, op.Name)
+		next = "To take a backup, run a procedure with a step that `produces` a file, or set backup.sources in the config. " + next
 	case isForBackups:
 		return model.Refuse(addSources, "%s no backup.sources, so alsbot doesn't know what to back up", subject)
 	}

@@ -59,10 +59,10 @@ func TestTheKindOfAClusterDecidesItsCommands(t *testing.T) {
 schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch status --node web2"}]`
 	bubble.Test(t, bubble.Options{Web: true, Config: bubble.Config{More: more}}, func(t *testing.T, b *bubble.Bubble) {
 		for command, want := range map[string]string{
-			"backup @web":                    "@web has no command .?export cluster.*run a procedure with a step that .?produces",
+			"backup @web":                    "(?s)@web has no backup.sources.*run a procedure with a step that .?produces",
 			"backups put latest @web":        "@web has no command .?backups put",
 			"export cluster @web":            "@web has no command .?export cluster.*It has.*status.*restart nginx",
-			"plan backup --cluster web":      "no command .?export cluster",
+			"plan backup --cluster web":      "no backup.sources",
 			"kato things @web":               "no command",
 			"logs nginx --node web1":         "several clusters",
 			"os status --node web1 @prod":    "isn't an IP address",
