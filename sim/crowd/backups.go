@@ -21,8 +21,8 @@ func (h *Host) backupWork(script, name string, args []string) (w work, found boo
 			"database=61 true\ndatabase=62 true\ndatabase=63 true\ndatabase=64 true\ncomplete=yes\n"), true
 	case name == "alsbot-source" && strings.Contains(script, "say sha256"):
 		return work{takes: DumpTime, end: func() (string, int) {
-			h.Backups = append(h.Backups, args[5])
-			return fmt.Sprintf("count=1\nsize=%s\nsha256=%x\n", size, sha256.Sum256([]byte(args[5]))), 0
+			h.Backups = append(h.Backups, args[6])
+			return fmt.Sprintf("count=1\nsize=%s\nsha256=%x\n", size, sha256.Sum256([]byte(args[6]))), 0
 		}}, true
 	case name == "alsbot-source":
 		return prints(""), true

@@ -40,11 +40,11 @@ procedures: [{name: unseal, clusters: [vault], summary: open it, effect: restart
 		b.Sleep(time.Minute)
 	}
 	for situation, prepare := range map[string]func(*testing.T, *bubble.Bubble){
-		"it has left a host drained": func(t *testing.T, b *bubble.Bubble) { inPrivate(t, b, "unseal @vault") },
-		"it is frozen": func(t *testing.T, b *bubble.Bubble) {
+		"drained": func(t *testing.T, b *bubble.Bubble) { inPrivate(t, b, "unseal @vault") },
+		"frozen": func(t *testing.T, b *bubble.Bubble) {
 			inPrivate(t, b, `freeze --until "in 20 days" --reason unseal @vault`)
 		},
-		"it is at work": func(t *testing.T, b *bubble.Bubble) {
+		"working": func(t *testing.T, b *bubble.Bubble) {
 			b.Web.Takes(30*24*time.Hour, "false")
 			inPrivate(t, b, "unseal @vault")
 		},
