@@ -20,7 +20,9 @@ type backupTrouble struct{ headline, line string }
 
 func (d Day) backupTrouble(now time.Time) backupTrouble {
 	failed := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool { return !s.HasFailed() })
-	unloadable := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool { return s.Unrestorable == "" || s.Last == backups.Verified })
+	unloadable := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool {
+		return s.Unrestorable == "" || s.Last == backups.Verified
+	})
 	late := d.overdue(now)
 	switch whole := d.failedBackup(); {
 	case whole != nil && whole.Verdict == backups.Failed:

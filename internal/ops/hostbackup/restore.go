@@ -126,7 +126,8 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
 		})
-		return r, model.Refuse(model.Advise("Choose with --of NAME and --node HOST, or write an ID in the place of latest: %s.", archives.Choices(c, all)).NeedingOtherWords(),
+		return r, model.Refuse(model.Advise("Choose with --of NAME and --node HOST, or write an ID in the place of latest: %s.",
+			archives.Choices(c, all)).NeedingOtherWords(),
 			"`latest` fits %d series, and a restore takes one", len(all))
 	}
 	r.Args = []string{all[0].Run}
@@ -136,7 +137,9 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 // checksOfRestore refuses the flags that make no sense for the request's backup.
 func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	a, _, err := namedBackup(r, c)
-	if name := r.Arg(0); err != nil && slices.ContainsFunc(archives.Listed(c), func(a backups.Archive) bool { return archives.IsNamed(a, name) }) {
+	name := r.Arg(0)
+	hasName := func(a backups.Archive) bool { return archives.IsNamed(a, name) }
+	if err != nil && slices.ContainsFunc(archives.Listed(c), hasName) {
 		r.Args = []string{model.Latest}
 		return nil, model.Refuse(model.Advise("For its newest backup, type %s.", commandWith(r, c, archives.FlagOf, name)).NeedingOtherWords(),
 			"%s is the name of a database, and `restore` takes the ID of a backup", name)

@@ -80,7 +80,8 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}
 	for _, n := range a.Notes.AtLeast(source.Concern) {
-		f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{string(n.Kind)}, Text: "Backup " + a.Run + ": " + n.String()}
+		f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{string(n.Kind)},
+			Text: "Backup " + a.Run + ": " + n.String()}
 		if n.Weight() == source.Gap {
 			f.Fix = better
 		}

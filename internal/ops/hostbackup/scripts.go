@@ -65,7 +65,8 @@ func siteOf(c model.Cluster, host string) site { return site{host, c.Name, c.Run
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
 func (s site) argv(script string, part source.Part, args ...string) []string {
 	tag := model.DigestOf([]string{s.cluster, s.host})[:8]
-	return model.Script(script, "alsbot-source", append([]string{s.dir, tag, s.run, string(part.Kind), part.Server, part.Database}, args...)...)
+	return model.Script(script, "alsbot-source",
+		append([]string{s.dir, tag, s.run, string(part.Kind), part.Server, part.Database}, args...)...)
 }
 
 // step returns a step that changes no live data.

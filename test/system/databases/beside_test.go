@@ -23,7 +23,8 @@ func TestOneTableComesBackFromBesideTheLiveDatabase(t *testing.T) {
 		create function note() returns trigger language plpgsql as 'begin insert into log values (new.n); return new; end';
 		create trigger noted after insert on marks for each row execute function note(); comment on trigger noted on marks is 'x';
 		create subscription feed connection 'port=1' publication p with (connect = false)`)
-	mariadb(n, "mysql", "create database `bücher`; create user wide; grant select on `b%`.* to wide; create user app; grant all on `bücher`.* to app")
+	mariadb(n, "mysql",
+		"create database `bücher`; create user wide; grant select on `b%`.* to wide; create user app; grant all on `bücher`.* to app")
 	mariadb(n, "bücher", `create table marks (n int); create table log (n int); create definer = app view newest as select max(n) n from marks;
 		create trigger noted after insert on marks for each row insert into log values (new.n);
 		create event tidy on schedule every 1 year starts '2037-01-01' do delete from log`)
@@ -49,7 +50,8 @@ func TestOneTableComesBackFromBesideTheLiveDatabase(t *testing.T) {
 		t.Errorf("on its own host, the effect is %s", own.Effect)
 	}
 	s.do("restore latest --of shop --beside --server "+n.Run("ls /etc/postgresql")+"/main", runs.Succeeded)
-	s.equal("the dropped accounts", mariadb(n, "mysql", "select user from user where user = 'app'")+psql(n, "shop", "select to_regrole('gone')"), "")
+	s.equal("the dropped accounts", mariadb(n, "mysql", "select user from user where user = 'app'")+
+		psql(n, "shop", "select to_regrole('gone')"), "")
 
 	for _, flag := range []string{"--beside", "--partial"} {
 		s.do("restore latest --of /srv/shop "+flag, runs.Failed, flag+" is for a database, and backup .* has files")
@@ -143,7 +145,8 @@ func TestATableWithItsOwnDirectoryIsNotLost(t *testing.T) {
 	s := newSite(t, 1, "sources: [{mariadb: wiki}]")
 	n := s.web1
 	n.Run("install -d -o mysql /var/lib/outside")
-	mariadb(n, "mysql", "create database wiki; create table wiki.far (n int) data directory = '/var/lib/outside'; insert into wiki.far values (4)")
+	mariadb(n, "mysql",
+		"create database wiki; create table wiki.far (n int) data directory = '/var/lib/outside'; insert into wiki.far values (4)")
 	s.do("backup", runs.Succeeded)
 	s.do("backups rehearse latest", runs.Succeeded)
 	s.do("restore latest", runs.Failed, "the live table far has a DATA DIRECTORY")

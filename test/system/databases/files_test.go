@@ -43,8 +43,10 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 	for _, copier := range []string{"sqlite3", "python3"} {
 		s.do("backup", runs.Succeeded, `links, but not what they lead to: ./srv/app/uploads -> /data/uploads.\. Add the link`)
 		unpacked := s.do("restore latest --of /srv/app", runs.Succeeded, "/srv/app/uploads -> /data/uploads")
-		s.equal("the copies by "+copier, n.Run(databases, unpacked.ID), "user:backup:r--\nwww-data wal ok 0 www-data delete ok 0 www-data wal ok 0")
-		s.equal("the sparse file", n.Run(`cd /var/backups/alsbot/restored-$1/srv/app; du -m lastlog; tail -c 4 lastlog`, unpacked.ID), "1\tlastlog\nend")
+		s.equal("the copies by "+copier, n.Run(databases, unpacked.ID),
+			"user:backup:r--\nwww-data wal ok 0 www-data delete ok 0 www-data wal ok 0")
+		s.equal("the sparse file", n.Run(`cd /var/backups/alsbot/restored-$1/srv/app; du -m lastlog; tail -c 4 lastlog`, unpacked.ID),
+			"1\tlastlog\nend")
 		n.Run("rm /usr/bin/" + copier)
 	}
 	s.do("backups rehearse latest", runs.Succeeded)
@@ -62,8 +64,10 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 }
 
 func TestEachSeriesHasItsCause(t *testing.T) {
-	s := newSite(t, 1, "sources: [{postgresql: [shpo, shpo2]}, {mariadb: wiki}, {paths: /srv/shpo}, {paths: /etc, exclude: etc}, {paths: /root}]")
+	s := newSite(t, 1,
+		"sources: [{postgresql: [shpo, shpo2]}, {mariadb: wiki}, {paths: /srv/shpo}, {paths: /etc, exclude: etc}, {paths: /root}]")
 	s.web1.Run("systemctl stop mariadb.socket mariadb; touch /root/file")
 	s.says("(?s)/srv/shpo doesn't exist on web1.*shpo .*there is no such database.*MariaDB doesn't answer", "check", "--connect")
-	s.do("backup", runs.Failed, `(?s)no such database\.\s+shpo .*shpo2 .*doesn't answer.*wiki .*doesn't exist.*/srv/shpo on.*whole path.*/etc on`)
+	s.do("backup", runs.Failed,
+		`(?s)no such database\.\s+shpo .*shpo2 .*doesn't answer.*wiki .*doesn't exist.*/srv/shpo on.*whole path.*/etc on`)
 }

@@ -31,8 +31,9 @@ type product struct {
 }
 
 var (
-	onPostgreSQL = product{"PostgreSQL", psql, "postgres", `runuser -u postgres -- pg_dump -C -s "$1" | grep -v '^.\(un\)\?restrict \|^--\|^$'`}
-	onMariaDB    = product{"MariaDB", mariadb, "mysql", `mariadb-dump --compact --no-data --routines --events --databases "$1" |
+	onPostgreSQL = product{"PostgreSQL", psql, "postgres",
+		`runuser -u postgres -- pg_dump -C -s "$1" | grep -v '^.\(un\)\?restrict \|^--\|^$'`}
+	onMariaDB = product{"MariaDB", mariadb, "mysql", `mariadb-dump --compact --no-data --routines --events --databases "$1" |
 		grep -v '^/\*!50003 SET\|^/\*!401\|GTID\|LOG_BIN'`}
 	onMySQL = product{"MySQL", mariadb, "mysql", strings.Replace(onMariaDB.schema, "mariadb-dump", "mysqldump --set-gtid-purged=OFF", 1)}
 )
@@ -107,8 +108,9 @@ var awkwardPostgreSQL = map[string]awkward{
 	},
 	// This locale was added to the host after the server was installed.
 	"collated": {
-		create: `select pg_import_system_collations('pg_catalog'); create table words (w text collate "later.utf8"); insert into words values ('ä')`,
-		read:   "table words",
+		create: `select pg_import_system_collations('pg_catalog');
+			create table words (w text collate "later.utf8"); insert into words values ('ä')`,
+		read: "table words",
 	},
 }
 
@@ -129,7 +131,8 @@ func wideTable() string {
 	for _, letter := range "abcdefghijklmnopqrstuvwxyz" {
 		columns = append(columns, string(letter)+"1 varchar(250), "+string(letter)+"2 varchar(250)")
 	}
-	return "set innodb_strict_mode = 0; create table wide (" + strings.Join(columns, ", ") + ") charset latin1; insert into wide (a1) values ('x');"
+	return "set innodb_strict_mode = 0; create table wide (" + strings.Join(columns, ", ") +
+		") charset latin1; insert into wide (a1) values ('x');"
 }
 
 // awkwardForBoth has the databases for MariaDB and for MySQL.
@@ -148,7 +151,8 @@ var awkwardForBoth = map[string]awkward{
 			create trigger noted after insert on objects.marks for each row insert into log values (new.n);
 			create function twice(n int) returns int return 2 * n; grant execute on function twice to app@localhost;
 			create definer = app@localhost view doubled as select twice(n) n from marks; create view largest as select max(n) n from doubled;
-			create view abroad as select count(*) n from large.many; create table words (t text); insert into words values ('a'), ('b DATA DIRECTORY='), ('c');
+			create view abroad as select count(*) n from large.many;
+				create table words (t text); insert into words values ('a'), ('b DATA DIRECTORY='), ('c');
 			delimiter //
 			create procedure tidy() begin` + "\n-- Grants\n" + `delete from objects.marks;` +
 			"\n-- failed on view `x`: CREATE VIEW v AS SELECT 1; delete from objects.marks\n" + `end //
@@ -174,7 +178,8 @@ func TestAwkwardDatabasesOfMariaDBComeBack(t *testing.T) {
 	all := maps.Clone(awkwardForBoth)
 	all["plugins"] = awkward{
 		create: `install soname 'auth_ed25519'; install soname 'ha_archive'; create table old (n int) engine archive; insert into old values (1);
-			create user curve identified via ed25519 using password('secret'); create user old@'app1.example.com'; create user hashed identified by 'x';
+			create user curve identified via ed25519 using password('secret');
+				create user old@'app1.example.com'; create user hashed identified by 'x';
 			create table checked (n int check (n > 0)); set check_constraint_checks = 0; insert into checked values (0);
 			create table versioned (n int) with system versioning`,
 		read: "select * from old, checked",

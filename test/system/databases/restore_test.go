@@ -259,10 +259,12 @@ func TestALostHostLeavesOnlyWhatWasCopied(t *testing.T) {
 	withoutKey, _, _ := strings.Cut(copies, ", age_identity")
 	for _, keys := range []string{withoutKey, encryptedCopies(t)} {
 		s.Reconfigure(options(2, keys+sources))
-		if r := s.do("restore "+id[shop]+" --node web1", runs.Failed, "no key that opens it", "backup.age_identity of @web"); !r.Started.IsZero() {
+		if r := s.do("restore "+id[shop]+" --node web1", runs.Failed, "no key that opens it",
+			"backup.age_identity of @web"); !r.Started.IsZero() {
 			t.Error("the restore has started without a key")
 		}
 	}
 	s.Reconfigure(options(2, copies+sources))
-	s.do("restore "+id[shop]+" --node web1", runs.Succeeded, "^Restored.*The roles of that backup are missing, so those of", "Created 2 missing roles")
+	s.do("restore "+id[shop]+" --node web1", runs.Succeeded, "^Restored.*The roles of that backup are missing, so those of",
+		"Created 2 missing roles")
 }

@@ -14,7 +14,8 @@ func useMySQL(n *hostbed.Node, version string) {
 		n.AddPrograms("mysql"+version, "mysql-server="+version, "mysql-client="+version)
 	}
 	n.Write("/etc/systemd/system/mysql.service", "[Service]\nUser=mysql\nRuntimeDirectory=mysqld\nExecStart=/usr/sbin/mysqld\n")
-	n.Run(`systemctl disable --now mariadb.socket mariadb 2>/dev/null; rm -rf /usr/bin/mysql* /usr/bin/mariadb* /usr/sbin/mysqld /usr/sbin/mariadbd /var/lib/mysql/*
+	n.Run(`systemctl disable --now mariadb.socket mariadb 2>/dev/null;
+		rm -rf /usr/bin/mysql* /usr/bin/mariadb* /usr/sbin/mysqld /usr/sbin/mariadbd /var/lib/mysql/*
 		ln -s /opt/mysql$1/bin/mysql /opt/mysql$1/bin/mysqldump /opt/mysql$1/bin/mysqladmin /usr/bin
 		ln -s /opt/mysql$1/bin/mysqld /usr/sbin; rm /etc/mysql/my.cnf
 		printf '%s\n' '[client]' socket=/run/mysqld/mysqld.sock '[mysqld]' socket=/run/mysqld/mysqld.sock datadir=/var/lib/mysql \
@@ -28,5 +29,6 @@ func useMySQL(n *hostbed.Node, version string) {
 // addPostgreSQL starts the cluster main of another version of PostgreSQL on a host.
 func addPostgreSQL(n *hostbed.Node, version string) {
 	n.AddPrograms("postgresql"+version, "postgresql="+version)
-	n.Run(`mkdir /usr/lib/postgresql/$1; ln -s /opt/postgresql$1/bin /usr/lib/postgresql/$1; pg_createcluster --start $1 main -- --no-sync`, version)
+	n.Run(`mkdir /usr/lib/postgresql/$1; ln -s /opt/postgresql$1/bin /usr/lib/postgresql/$1;
+		pg_createcluster --start $1 main -- --no-sync`, version)
 }

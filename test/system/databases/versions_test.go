@@ -14,7 +14,8 @@ func TestADatabaseMovesToANewerPostgreSQL(t *testing.T) {
 	addPostgreSQL(n, "14")
 	addPostgreSQL(n, "18")
 	on := func(server, database, sql string) string {
-		return n.Run(`printf %s "$3" | runuser -u postgres -- psql --cluster $1 -h /run/postgresql -XAtq -v ON_ERROR_STOP=1 "$2"`, server, database, sql)
+		return n.Run(`printf %s "$3" | runuser -u postgres -- psql --cluster $1 -h /run/postgresql -XAtq -v ON_ERROR_STOP=1 "$2"`,
+			server, database, sql)
 	}
 	on("14/main", "postgres", `create role boss superuser; create role app; create role clerks; set role boss; grant clerks to app; reset role;
 		create database shop; grant all on database shop to app`)
@@ -43,6 +44,7 @@ func TestOtherServersAreNamedTruly(t *testing.T) {
 
 	n := s.Nodes[2]
 	n.Write("/etc/apparmor.d/usr.sbin.mysqld", "/usr/sbin/mysqld {\n}\n")
-	n.Run(`rm /usr/sbin/mysqld; printf '#!/bin/sh\necho "[ERROR] (OS errno 13 - Permission denied)"; exit 1' >/usr/sbin/mysqld; chmod +x /usr/sbin/mysqld`)
+	n.Run(`rm /usr/sbin/mysqld; printf '#!/bin/sh\necho "[ERROR] (OS errno 13 - Permission denied)"; exit 1' >/usr/sbin/mysqld;
+		chmod +x /usr/sbin/mysqld`)
 	s.do("backups rehearse latest --node web3", runs.Failed, "didn't start.*Permission denied", "AppArmor .*usr.sbin.mysqld")
 }

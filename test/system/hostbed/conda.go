@@ -12,7 +12,8 @@ import (
 func (n *Node) AddPrograms(name string, packages ...string) {
 	t := n.bed.t
 	t.Helper()
-	pack := exec.CommandContext(t.Context(), "tar", "-c", "--exclude=./include", "--exclude=*.a", "-C", cached(t, "conda", name, packages), ".")
+	pack := exec.CommandContext(t.Context(), "tar", "-c", "--exclude=./include", "--exclude=*.a",
+		"-C", cached(t, "conda", name, packages), ".")
 	archive, err := pack.StdoutPipe()
 	must(t, err)
 	must(t, pack.Start())

@@ -5,9 +5,11 @@ measure() {
 	[ -n "$name" ] || return 0
 	# The dumper's own lists obey sql_select_limit, so it would leave out tables, columns or routines without an error.
 	limit=$(sql "$name" -e "select @@global.sql_select_limit from dual where @@global.sql_select_limit < 1000000" 2>/dev/null)
-	[ -z "$limit" ] || [ -z "$(sql "$name" -e "select 1 from information_schema.tables where table_schema = database() having count(*) > $limit;
+	[ -z "$limit" ] || [ -z "$(sql "$name" -e "select 1 from information_schema.tables
+		where table_schema = database() having count(*) > $limit;
 		select 1 from information_schema.columns where table_schema = database() and ordinal_position > $limit;
-		select 1 from information_schema.routines where routine_schema = database() having count(*) > $limit" 2>/dev/null)" ] || fail limit "$limit"
+		select 1 from information_schema.routines where routine_schema = database() having count(*) > $limit" 2>/dev/null)" ] ||
+			fail limit "$limit"
 	say unpacked "$(sql "$name" -e "select sum(data_length + index_length) $own_tables" 2>/dev/null)"
 	notes "$(sql "$name" -e "select concat('note=history ', table_name) $own_tables and table_type = 'SYSTEM VERSIONED'" 2>/dev/null)"
 }

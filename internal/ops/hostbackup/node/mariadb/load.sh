@@ -40,7 +40,8 @@ start_scratch() {
 		serve mariadb-install-db "$@" --skip-test-db --skip-name-resolve >"$temp/log" 2>&1
 	fi || { scratch_failed <"$temp/log"; return; }
 	live sql mysql -e "select distinct coalesce(concat('plugin-load-add=', plugin_library), 'loose-mysql-native-password=ON')
-		from information_schema.plugins where plugin_status = 'ACTIVE' and (plugin_name = 'mysql_native_password' and @@version not like '%MariaDB%'
+		from information_schema.plugins where plugin_status = 'ACTIVE'
+			and (plugin_name = 'mysql_native_password' and @@version not like '%MariaDB%'
 			or plugin_library is not null and (plugin_name like 'provider%' or plugin_name = 'file_key_management'
 				or plugin_type in ('STORAGE ENGINE', 'AUTHENTICATION', 'FTPARSER', 'DATA TYPE', 'FUNCTION')))" 2>/dev/null |
 		serve tee -a "$scratch/my.cnf" >/dev/null
@@ -60,7 +61,8 @@ start_scratch() {
 scratch_failed() {
 	log=$(cat)
 	printf '%s\n' "$log"
-	case $log in *'Permission denied'*) ! grep -qs '^[^#]*{' "/etc/apparmor.d/usr.sbin.$daemon" || note apparmor "/etc/apparmor.d/usr.sbin.$daemon" ;; esac
+	case $log in *'Permission denied'*) ! grep -qs '^[^#]*{' "/etc/apparmor.d/usr.sbin.$daemon" ||
+		note apparmor "/etc/apparmor.d/usr.sbin.$daemon" ;; esac
 	return 1
 }
 
@@ -90,7 +92,8 @@ part_of() {
 		}
 		# A table with a directory of its own cannot be moved safely. A throw-away server has no tablespaces either.
 		creating && /^[ )(]/ && !/^  `/ {
-			if (gsub(/ (DATA|INDEX) DIRECTORY ?= ?\047[^\047]*\047/, "") && wants(part) && !scratch) print "note=moved", substr(table, 2, length(table) - 2) >"/dev/stderr"
+			if (gsub(/ (DATA|INDEX) DIRECTORY ?= ?\047[^\047]*\047/, "") && wants(part) && !scratch)
+				print "note=moved", substr(table, 2, length(table) - 2) >"/dev/stderr"
 			if (scratch) gsub(/\/\*!50100 TABLESPACE `[^`]*` \*\/| TABLESPACE = `[^`]*`/, "")
 		}
 		/;$/ { creating = 0 }
@@ -169,7 +172,8 @@ add_neighbours() {
 	live sql mysql -e "select schema_name $other_databases" 2>/dev/null | while IFS= read -r other; do
 		{ [ "$other" != "$name" ] && grep -qF "$(quoted "$other")." "$temp/objects.sql"; } || continue
 		live dump_database "$other" --no-data --skip-triggers --skip-events --force </dev/null 2>/dev/null >"$temp/other.sql"
-		sql mysql -e "create database $(quoted "$other")" </dev/null && attempt "$other" --force part_of 'table standin routine view' "$temp/other.sql"
+		sql mysql -e "create database $(quoted "$other")" </dev/null &&
+			attempt "$other" --force part_of 'table standin routine view' "$temp/other.sql"
 	done
 	return 0
 }
@@ -201,7 +205,8 @@ renames() {
 		from=$(quoted "$1") to=$(quoted "$2") awk '{ print ENVIRON["from"] "." $0 " to " ENVIRON["to"] "." $0 "," }' "$temp/tables"
 }
 
-views_of() { sql "$1" -e "select $(quoting table_name) from information_schema.tables where table_schema = database() and table_type = 'VIEW'"; }
+views_of() { sql "$1" -e "select $(quoting table_name) from information_schema.tables
+	where table_schema = database() and table_type = 'VIEW'"; }
 # comments FILE... prints the dump's own comments, without those in the bodies of routines.
 comments() { awk '/^DELIMITER / { body = $2 == ";;" } !body && /^-- /' "$@"; }
 views_in() { comments "$1" | sed -n 's/^-- Final view structure for view //p' && unusable_in "$1"; }
@@ -238,17 +243,20 @@ replace_objects() {
 		select concat('drop ', routine_type, ' ', $(quoting routine_name), ';') from information_schema.routines
 			where cast(routine_schema as binary) = database() and routine_type in ('FUNCTION', 'PROCEDURE')" >"$temp/exchange.sql" &&
 		sql "$name" "--init-command=$lenient" <"$temp/exchange.sql" && allow_functions "$2" || return
-	play "$1" "$name" part_of 'default trigger standin event routine' "$2" && grant grants_of "$2" && play "$1" "$name" part_of view "$2" || return
+	play "$1" "$name" part_of 'default trigger standin event routine' "$2" && grant grants_of "$2" &&
+		play "$1" "$name" part_of view "$2" || return
 	views_in "$2" >"$temp/views"
 	views_of "$name" >"$temp/present" && grep -vFxf "$temp/views" "$temp/present" | sed 's/.*/drop view &;/' | sql "$name" || return
 	unusable_in "$2" | grep -vFxf "$temp/present" | sed 's/`//g; s/.*/note=left-out view &: it names something that is gone/'
 }
 
 # grants_of FILE prints what follows the dump's real end. A routine may have any line in its body.
-grants_of() { awk '/^-- Dump completed/ { count = 0; next } { lines[++count] = $0 } END { for (i = 1; i <= count; i++) print lines[i] }' "$1"; }
+grants_of() { awk '/^-- Dump completed/ { count = 0; next } { lines[++count] = $0 }
+	END { for (i = 1; i <= count; i++) print lines[i] }' "$1"; }
 
 # allow_functions FILE lets a server with a binary log accept the functions of a file. They may be older than that log.
-allow_functions() { ! grep -q '^CREATE .*FUNCTION ' "$1" || [ "$(sql mysql -e 'select @@log_bin')" != 1 ] || relax log_bin_trust_function_creators 1; }
+allow_functions() { ! grep -q '^CREATE .*FUNCTION ' "$1" || [ "$(sql mysql -e 'select @@log_bin')" != 1 ] ||
+	relax log_bin_trust_function_creators 1; }
 
 end_sessions() {
 	sql "$name" -e "select concat('kill ', id, ';') from information_schema.processlist
@@ -258,7 +266,8 @@ end_sessions() {
 # is_free fails if a session of another database keeps a live table in use. That would stop the switch halfway.
 is_free() {
 	end_sessions
-	tables_of "$name" | sed '1s/^/set lock_wait_timeout = 10; lock tables /; s/$/ write,/; $s/,$//' | sql "$name" 2>&1 | grep -q '^ERROR 1205 ' ||
+	tables_of "$name" | sed '1s/^/set lock_wait_timeout = 10; lock tables /; s/$/ write,/; $s/,$//' |
+		sql "$name" 2>&1 | grep -q '^ERROR 1205 ' ||
 		return 0
 	echo 'an open transaction of another session uses its tables' && return 1
 }

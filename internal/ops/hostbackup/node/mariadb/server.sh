@@ -60,7 +60,8 @@ dump_users() {
 	if [ "$kind" = mariadb ]; then
 		who="if(is_role = 'Y', if(user = 'PUBLIC', user, $(quoting user)), $who)" role="is_role = 'Y'" prelude=
 	fi
-	accounts="from (select $who who, $role is_role, concat('select ''-- account ', hex(concat(user, '@', host)), ''';') mark from mysql.user) a"
+	accounts="from (select $who who, $role is_role, concat('select ''-- account ', hex(concat(user, '@', host)), ''';') mark
+		from mysql.user) a"
 	sql mysql -e "select '$prelude';
 		select concat(mark, if(is_role, concat('select unhex(''', hex(concat('CREATE ROLE ', who)), ''');'),
 			concat('show create user ', who, ';'))) $accounts where cast(who as binary) <> 'PUBLIC';
@@ -113,12 +114,14 @@ replication() {
 		$1 ~ /^(Master|Source)_Host:/ { print "source=" value }
 		$1 ~ /^(Slave|Replica)_IO_Running:/ && value != "Yes" { print "stalled=disconnected" }
 		$1 ~ /^(Slave|Replica)_SQL_Running:/ && value != "Yes" { print "stalled=paused" }
-		$1 ~ /^Last_(IO|SQL)_Error:/ && value != "" { sub(/ Query: .*/, "", value); sub(/.* message: /, "", value); print "detail=" substr(value, 1, 300) }
+		$1 ~ /^Last_(IO|SQL)_Error:/ && value != "" { sub(/ Query: .*/, "", value); sub(/.* message: /, "", value);
+			print "detail=" substr(value, 1, 300) }
 		$1 ~ /^Seconds_Behind_(Master|Source):/ { print "behind=" value }' | without_values
 	sql mysql -e "select 'readonly=yes' from dual where @@read_only not in ('0', 'OFF');
 		select concat('follower=', host) from information_schema.processlist where command like 'Binlog Dump%'" || return
 	# Each server knows only some of these statements.
-	printf '%s\n' 'show master status;' 'show binary log status;' | sql mysql --force 2>/dev/null | awk -F '\t' '$3 != "" { print "logged=" $3 }'
+	printf '%s\n' 'show master status;' 'show binary log status;' | sql mysql --force 2>/dev/null |
+		awk -F '\t' '$3 != "" { print "logged=" $3 }'
 	printf '%s\n' "select 'group=Galera' from dual where @@wsrep_on;" \
 		"select 'group=Group Replication' from performance_schema.replication_group_members where member_state = 'ONLINE' limit 1;" |
 		sql mysql --force 2>/dev/null

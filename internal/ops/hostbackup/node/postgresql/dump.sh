@@ -10,7 +10,8 @@ tables() {
 	[ -z "$name" ] || sql "$name" <<'SQL'
 select c.oid || E'\tnote=' || case when e.objid is null then 'table ' else 'extension ' end || c.oid::regclass
 from pg_class c left join pg_depend e on e.classid = 'pg_class'::regclass and e.objid = c.oid and e.deptype = 'e'
-where c.relkind = 'r' and c.relpersistence <> 't' and c.oid >= 16384 and case when e.objid is null then true else pg_relation_size(c.oid) > 0 end
+where c.relkind = 'r' and c.relpersistence <> 't' and c.oid >= 16384
+	and case when e.objid is null then true else pg_relation_size(c.oid) > 0 end
 SQL
 }
 

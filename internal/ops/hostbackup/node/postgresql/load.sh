@@ -93,7 +93,8 @@ stage() {
 	choose "$1" || return
 	strict=
 	[ "$2" != broken ] || strict=-e
-	{ client "$staging" pg_restore -w -v $strict $without -L "$stages/$1" -d "$staging" <"$archive" 2>&1 || echo "status $?"; } | awk -v kind="$2" '
+	{ client "$staging" pg_restore -w -v $strict $without -L "$stages/$1" -d "$staging" <"$archive" 2>&1 || echo "status $?"; } |
+		awk -v kind="$2" '
 		sub(/^pg_restore: creating /, "") { object = $0; next }
 		sub(/^pg_restore: processing data for table /, "") { object = "rows of " $0; next }
 		/^pg_restore: (error: |\[archiver.* (could not|COPY))/ {
@@ -135,7 +136,8 @@ SQL
 }
 
 # lacks TABLE COLUMN reports whether a catalogue of the server lacks one of the names on the input.
-lacks() { sort -u >"$temp/names" && echo "select $2 from $1" | sql template1 >"$temp/present" && grep -qvFxf "$temp/present" "$temp/names"; }
+lacks() { sort -u >"$temp/names" && echo "select $2 from $1" | sql template1 >"$temp/present" &&
+	grep -qvFxf "$temp/present" "$temp/names"; }
 
 # create_staging creates the database that is loaded. Only superusers can connect to it.
 # The database's own owner, settings and grants name it, so they are set when it has its name.
@@ -148,7 +150,8 @@ create_staging() {
 		without=--no-tablespaces
 		[ -n "${scratch-}" ] || sed 's/^/note=tablespace /' "$temp/names"
 	fi
-	if [ -n "$beside" ] && sed -En 's/; Tablespace: .*//; s/^-- Name: .*; Owner: (.*[^-].*)/\1/p' "$temp/headings" | lacks pg_roles rolname; then
+	if [ -n "$beside" ] && sed -En 's/; Tablespace: .*//; s/^-- Name: .*; Owner: (.*[^-].*)/\1/p' "$temp/headings" |
+		lacks pg_roles rolname; then
 		without="$without --no-owner"
 	fi
 	"$bin/pg_restore" -C -l "$archive" | grep -E '^[0-9]+; [0-9]+ [0-9]+ ((ACL|COMMENT|SECURITY LABEL) - )?DATABASE ' >"$temp/list" &&
@@ -180,7 +183,8 @@ load() {
 	attempt $refused "$staging" <"$temp/checks.sql" >"$temp/unchecked" && cat "$temp/unchecked" || return
 	! grep -q '^note=broken ' "$temp/unchecked" || return
 	sed -n 's/^grants //p' "$temp/stages" >"$temp/list"
-	[ ! -s "$temp/list" ] || { "$bin/pg_restore" -L "$temp/list" -f "$temp/grants.sql" "$archive" && attempt skipped "$staging" <"$temp/grants.sql"; } || return
+	[ ! -s "$temp/list" ] || { "$bin/pg_restore" -L "$temp/list" -f "$temp/grants.sql" "$archive" &&
+		attempt skipped "$staging" <"$temp/grants.sql"; } || return
 	stage views unfilled || return
 	echo analyze | sql "$staging" 2>/dev/null
 	# A rehearsal keeps the search paths, because counting the rows plans the expressions of the indexes.
@@ -236,6 +240,7 @@ clean() {
 select format('alter subscription %I set (slot_name = none)', subname), format('drop subscription %I', subname)
 from pg_subscription s join pg_database d on d.oid = s.subdbid where d.datname = current_database() \gexec
 SQL
-		echo "select pg_terminate_backend(pid) from pg_stat_activity where datname = '$one'; drop database $one" | sql template1 >/dev/null || return
+		echo "select pg_terminate_backend(pid) from pg_stat_activity where datname = '$one'; drop database $one" |
+			sql template1 >/dev/null || return
 	done
 }
