@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/runs"
 	"alsbot/store"
@@ -44,6 +45,8 @@ type Cluster struct {
 	Exports []runs.Backup `json:"exports,omitempty"`
 	// Places is the number of locations that the config has for copies.
 	Places int `json:"places"`
+	// Locations has those locations.
+	Locations []string `json:"locations,omitempty"`
 	// Band sets the normal range: a size or duration below Band times the usual value, or above the usual value divided by Band, is
 	// reported.
 	Band float64 `json:"band,omitempty"`
@@ -101,10 +104,8 @@ var Unreviewed = store.Bucket[Run]{Name: clusterkeys.Unreviewed}
 // Met holds when alsbot first saw each cluster in its config.
 var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
 
-const (
-	exportsBack = 30 * 24 * time.Hour
-	unheardFor  = 15 * time.Minute // A node is reported after it hasn't answered for this long.
-)
+// unheardFor is how long a node may not answer before it is reported.
+const unheardFor = 15 * time.Minute
 
 // Read returns what the store knows about a cluster, except for the readings that ReadLooks adds.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
@@ -144,7 +145,7 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 // readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
-		MaxFixAge: in.OS.MaxAge}
+		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch}
 	var err error
 	c.Met, _, err = Met.Get(tx, c.Name)
 	errs := []error{err} // A record that can't be read doesn't hide the others.
@@ -161,7 +162,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 	errs = append(errs, err)
 	c.Contact, err = ReadContact(tx, c.Name)
 	errs = append(errs, err)
-	all, err := runs.Backups(tx, c.Name)
+	all, err := backupstore.Current(tx, c.Name, now)
 	errs = append(errs, err)
 	c.Series, err = series.Read(tx, cfg, in, all, now)
 	errs = append(errs, err)
@@ -172,7 +173,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 		c.readProduced(all, now)
 	} else {
 		c.PatchesSince, err = patchesSince(tx, c.Name)
-		errs = append(errs, err, c.readBackups(tx, cfg, all, now))
+		errs = append(errs, err, c.readExports(tx, cfg, all, now))
 	}
 	c.Watches, err = c.watched(tx, now)
 	errs = append(errs, err)
@@ -210,40 +211,4 @@ func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 		list = append(list, RunOf(r))
 	}
 	return list, err
-}
-
-// readBackups fills in the fields that come from the records of the cluster's backups.
-func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, all []runs.Backup, now time.Time) error {
-	newest, newestErr := runs.NewestBackup(tx, c.Name)
-	if newest != nil {
-		newest.Members = nil // The list of an archive's files is large, and no report needs it.
-	}
-	c.Newest = newest
-	last, found, lastErr := runs.LastBackup(tx, c.Name)
-	var formerErr error
-	if found {
-		last.Members = nil
-		c.Backup = &last
-	} else {
-		c.Former, formerErr = runs.FormerBackup(tx, c.Name)
-	}
-	core, coreErr := runs.Core(tx, c.Name)
-	rehearses := slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Scratch })
-	for _, b := range all {
-		if !runs.SameCore(b.Core, core) { // The backup is of a machine that had the cluster's name before.
-			continue
-		}
-		b.Members = nil
-		b.Core = nil
-		if wrong := b.ReadingTrouble(now.AddDate(0, 0, -1)); wrong != "" {
-			c.Archives = append(c.Archives, wrong)
-		}
-		if rehearses && b.Restored.After(c.Restored) {
-			c.Restored = b.Restored
-		}
-		if b.Whole() && b.Verdict == "verified" && now.Sub(b.At) < exportsBack && !b.At.After(now) {
-			c.Exports = append(c.Exports, b)
-		}
-	}
-	return errors.Join(newestErr, lastErr, formerErr, coreErr)
 }

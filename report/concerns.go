@@ -1,18 +1,14 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"alsbot/backups"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/clusterkeys"
-	"alsbot/internal/text/prose"
-	"alsbot/runs"
 	"alsbot/store"
 )
 
@@ -75,20 +71,8 @@ func (c Concern) Quiet() bool {
 // Watches holds each concern of a cluster until it is solved. The key is cluster/kind.
 var Watches = store.Bucket[Concern]{Name: clusterkeys.Watches}
 
-const (
-	// firstDay is how long a new cluster may be without a backup before that is reported.
-	firstDay = 24 * time.Hour
-	// copiesWithin is how long the copies of a backup may take.
-	copiesWithin = time.Hour
-	// rehearsedWithin is the longest normal time between two rehearsals, which are usually monthly.
-	rehearsedWithin = 40 * 24 * time.Hour
-	// The usual size and duration are the median of the last usualOf backups. With fewer than usualLeast, nothing is compared.
-	usualOf, usualLeast = 7, 3
-	// shortExport is the duration below which a change in an export's duration isn't reported.
-	shortExport = time.Minute
-	// halfBand is the default of Cluster.Band.
-	halfBand = 0.5
-)
+// firstDay is how long a new cluster may be without a backup before that is reported.
+const firstDay = 24 * time.Hour
 
 // concerns collects concerns, the worst first.
 type concerns []Concern
@@ -127,10 +111,7 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 // recorded returns the concerns that follow from the store alone.
 func (c Cluster) recorded(now time.Time) []Concern {
 	list := slices.Concat(asOne(itemConcerns(c.items(), machine.Drained, Drained)), c.unfinishedConcerns())
-	if c.HasBackups() {
-		c.judgeBackups(&list, now)
-	}
-	c.judgeSeries(&list, now)
+	list = append(list, c.backupConcerns(now)...)
 	if len(c.Archives) > 0 {
 		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))
 	}
@@ -139,105 +120,6 @@ func (c Cluster) recorded(now time.Time) []Concern {
 		list.add(Node, "run "+c.Unheard, "the node of run %s doesn't answer", c.Unheard)
 	}
 	return list
-}
-
-// judgeBackups adds the concerns about a cluster's backups: a failed export, a missing or old backup, missing copies, an unusual
-// size or duration, and an overdue rehearsal.
-func (c Cluster) judgeBackups(list *concerns, now time.Time) {
-	good := c.Backup
-	newest := c.Newest
-	if !c.IsHosts() && good != nil && newest != nil && newest.At.After(good.At) && newest.Verdict != "verified" {
-		became := "is " + newest.Verdict
-		if newest.Verdict == "failed" {
-			became = "failed"
-		}
-		list.add(export, "run "+newest.Run, "its last export, run %s, %s", newest.Run, became)
-	}
-	switch {
-	case good == nil && c.Former != nil: // Only a former core of the cluster has a good backup.
-		list.add(Backup, "backups", "%s", c.Former.OfFormerCore()).Critical = true
-	case good == nil:
-		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
-	case c.IsHosts() && len(c.Series) > 1 && len(c.overdue(now)) > 0: // judgeSeries names the series.
-	case c.isBackupOld(now):
-		late := list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s",
-			prose.Age(now, good.At), prose.Duration(c.Limit))
-		late.Critical = now.Sub(good.At) > 2*c.Limit
-	}
-	if good == nil {
-		return
-	}
-	c.judgeCopies(list, append(slices.Clip(c.Exports), *good), now)
-	if last, usual, ok := c.usual(func(a runs.Backup) int64 { return a.Size }); ok && c.outside(last, usual) {
-		list.add(sizes, "backups @"+c.Name, "its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
-	}
-	if last, usual, ok := c.usual(took); ok && time.Duration(max(last, usual)) > shortExport && c.outside(last, usual) {
-		list.add(duration, "backups @"+c.Name, "its last export took %s, and %s are usual", prose.Duration(time.Duration(last)),
-			prose.Duration(time.Duration(usual)))
-	}
-	if !c.Restored.IsZero() && now.Sub(c.Restored) > rehearsedWithin {
-		list.add(rehearsal, "backups @"+c.Name, "its backups haven't been rehearsed for %s", prose.Age(now, c.Restored))
-	}
-}
-
-// isBackupOld reports whether the last good backup is older than backup.max_age allows.
-func (c Cluster) isBackupOld(now time.Time) bool {
-	return c.Backup != nil && c.Limit > 0 && now.Sub(c.Backup.At) > c.Limit
-}
-
-// judgeCopies judges the last of some backups that has all its copies, or has had the time to get them.
-func (c Cluster) judgeCopies(list *concerns, all []runs.Backup, now time.Time) {
-	for _, b := range slices.Backward(all) {
-		have := b.Reachable()
-		switch {
-		case have >= c.Places: // Each location of the config has its copy.
-			return
-		case !b.Good() || now.Sub(b.At) < copiesWithin:
-			continue
-		}
-		count := fmt.Sprintf("%d of %d copies", have, c.Places)
-		// Away is set while the location of a copy is unreachable.
-		if slices.ContainsFunc(b.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }) {
-			count += " within reach"
-		}
-		about := list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %s", b.Run, count)
-		about.brief = "a backup has " + count
-		return
-	}
-}
-
-// took returns how long an export took, or 0 if that is unknown.
-func took(b runs.Backup) int64 {
-	if b.Begun.IsZero() {
-		return 0
-	}
-	return int64(b.At.Sub(b.Begun))
-}
-
-// usual returns a figure of the last backup, and the median of that figure in the backups before it.
-func (c Cluster) usual(of func(runs.Backup) int64) (last, median int64, ok bool) {
-	var all []int64
-	for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
-		// Somebody has accepted this backup as the new baseline, so earlier figures don't count.
-		if b.AcceptedBy != "" {
-			all = nil
-		}
-		all = append(all, of(b))
-	}
-	if len(all) <= usualLeast {
-		return 0, 0, false
-	}
-	last = all[len(all)-1]
-	all = all[:len(all)-1]
-	slices.Sort(all)
-	return last, max(all[len(all)/2], 1), true
-}
-
-// outside reports whether a figure is outside the band around the usual one.
-func (c Cluster) outside(last, usual int64) bool {
-	band := cmp.Or(c.Band, halfBand)
-	part := float64(last) / float64(usual)
-	return part < band || part > 1/band
 }
 
 // some joins the first three clauses, and counts the others.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/backups"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -19,44 +18,58 @@ import (
 type backupTrouble struct{ headline, line string }
 
 func (d Day) backupTrouble(now time.Time) backupTrouble {
-	failed := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool { return !s.HasFailed() })
-	unloadable := slices.DeleteFunc(slices.Clone(d.Series), func(s series.State) bool {
-		return s.Unrestorable == "" || s.Last == backups.Verified
-	})
-	late := d.overdue(now)
-	switch whole := d.failedBackup(); {
-	case whole != nil && whole.Verdict == backups.Failed:
-		became := "failed " + atTime(whole.At, now)
+	st := d.Standing(now)
+	fault, all := st.Worst()
+	switch alone := len(all) > 0 && standsAlone(st, all[0]); {
+	case fault == series.Failed && alone:
+		became := "failed " + atTime(all[0].LastAt, now)
 		return backupTrouble{"backup " + became, became}
-	case whole != nil:
-		return backupTrouble{"the last backup is " + whole.Verdict, whole.Verdict + " since " + shortTime(whole.At, now)}
-	case len(failed) > 0 && failed[0].Last == backups.Failed:
-		return backupTrouble{"the backup of " + nameSeries(failed) + " failed", "failed for " + nameSeries(failed)}
-	case len(failed) > 0:
-		return backupTrouble{"the backup of " + nameSeries(failed) + " is suspect", "suspect for " + nameSeries(failed)}
-	case len(unloadable) > 0:
-		return backupTrouble{"the backup of " + nameSeries(unloadable) + " didn't load", "didn't load for " + nameSeries(unloadable)}
-	case d.HasBackups() && d.Backup == nil && d.Former != nil:
+	case fault == series.Suspect && alone:
+		return backupTrouble{"the last backup is suspect", "suspect since " + shortTime(all[0].LastAt, now)}
+	case fault == series.None && d.Former != nil:
 		return backupTrouble{"its only backups are of another core", "only of another core"}
-	case d.HasBackups() && d.Backup == nil:
+	case fault == series.None:
 		return backupTrouble{"no backup", "none"}
-	case len(late) > 0 && (len(d.Series) > 1 || !d.IsHosts()):
-		return backupTrouble{"the backup of " + nameSeries(late) + " is overdue", "overdue for " + nameSeries(late)}
-	case len(late) > 0, d.isBackupOld(now):
+	case fault == series.Overdue && alone:
 		return backupTrouble{"the backup is overdue", "overdue"}
-	case len(d.lacking()) > 0:
-		return backupTrouble{"the backup of " + nameSeries(d.lacking()) + " is incomplete", "incomplete for " + nameSeries(d.lacking())}
 	}
-	return backupTrouble{}
+	// The faults of copies and of earlier rehearsals have lines of their own.
+	words, isStated := map[series.Fault][2]string{
+		series.Failed: {"failed", "failed"}, series.Suspect: {"is suspect", "suspect"}, series.Unloadable: {"didn't load", "didn't load"},
+		series.Overdue: {"is overdue", "overdue"}, series.Incomplete: {"is incomplete", "incomplete"},
+	}[fault]
+	if !isStated {
+		return backupTrouble{}
+	}
+	return backupTrouble{"the backup of " + nameSeries(all) + " " + words[0], words[1] + " for " + nameSeries(all)}
 }
 
-// failedBackup returns the newest backup if it isn't good, and stands for the whole cluster.
-func (d Day) failedBackup() *backups.Archive {
-	newest := d.Newest
-	if d.hasSeveralSeries() || newest == nil || newest.Verdict == backups.Verified || (d.Backup != nil && !newest.At.After(d.Backup.At)) {
-		return nil
+// failedBackup returns the series that stands for the whole cluster, if its newest backup has failed or is suspect.
+func (d Day) failedBackup(now time.Time) *series.State {
+	st := d.Standing(now)
+	if failed := st.With(series.Failed, series.Suspect); len(failed) > 0 && standsAlone(st, failed[0]) {
+		return &failed[0]
 	}
-	return newest
+	return nil
+}
+
+// goodSeries sums up the series whose last backup is verified and recent.
+type goodSeries struct {
+	count  int
+	size   int64
+	oldest time.Time // oldest is the present time if there is no such series.
+}
+
+func sumUp(st series.Standing) goodSeries {
+	good := goodSeries{oldest: st.Now}
+	for _, s := range st.Verified() {
+		good.count++
+		good.size = prose.AddSizes(good.size, s.Good.Size)
+		if s.Good.Taken().Before(good.oldest) {
+			good.oldest = s.Good.Taken()
+		}
+	}
+	return good
 }
 
 func (c Cluster) hasSeveralSeries() bool { return c.IsHosts() && len(c.Series) > 1 }
@@ -70,7 +83,8 @@ func nameSeries(all []series.State) string {
 func (w *sectionWriter) backupLine(d Day, headline Concern) string {
 	trouble := d.backupTrouble(w.now).line
 	good := ""
-	switch several := d.goodSeries(w.now); {
+	st := d.Standing(w.now)
+	switch several := sumUp(st); {
 	case !d.HasBackups() && trouble == "":
 		return "not set up"
 	case d.hasSeveralSeries() && d.Backup != nil && trouble != "":
@@ -78,16 +92,16 @@ func (w *sectionWriter) backupLine(d Day, headline Concern) string {
 	case d.hasSeveralSeries() && d.Backup != nil:
 		good = fmt.Sprintf("%d of %d verified", several.count, len(d.Series))
 		if several.count > 0 {
-			good += " " + atTime(several.oldest, w.now) + w.extent(several.size, several.copies, d.Places, headline)
+			good += " " + atTime(several.oldest, w.now) + w.extent(several.size, st.Copies(), d.Places, headline)
 		}
-	case d.Backup == nil && d.failedBackup() != nil:
+	case d.Backup == nil && d.failedBackup(w.now) != nil:
 		good = "no good one"
 	case d.Backup == nil:
-	case d.failedBackup() != nil, trouble != "" && (d.IsHosts() || d.isBackupOld(w.now)):
+	case d.failedBackup(w.now) != nil, trouble != "" && (d.IsHosts() || st.Series[0].IsOverdue(w.now)):
 		good = "last good one " + prose.Age(w.now, d.Backup.Taken()) + " old"
 	default:
 		b := d.Backup
-		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(b.Size, b.Reachable(), d.Places, headline)
+		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(b.Size, st.Copies(), d.Places, headline)
 		if b.Unseen() != "" {
 			good += ", out of reach"
 		}
@@ -122,7 +136,7 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 			without++
 		default:
 			verified++
-			oldest = slices.MinFunc([]time.Time{oldest, c.Backup.Taken(), c.goodSeries(now).oldest}, time.Time.Compare)
+			oldest = slices.MinFunc([]time.Time{oldest, c.Backup.Taken(), sumUp(c.Standing(now)).oldest}, time.Time.Compare)
 		}
 	}
 	var parts []string

@@ -32,7 +32,7 @@ func (d Day) osSuffix(now time.Time) string {
 
 // backupWords says how the last backup went: "backup 03:04 UTC, 5 h old, 1.2 GiB, verified, 2 copies".
 func (d Day) backupWords(now time.Time) string {
-	failed := d.failedBackup()
+	failed := d.failedBackup(now)
 	switch {
 	case d.hasSeveralSeries() && d.Backup != nil:
 		return d.seriesWords(now)
@@ -41,11 +41,22 @@ func (d Day) backupWords(now time.Time) string {
 	case failed == nil:
 		return "backup " + d.goodBackup(now)
 	}
-	text := "backup " + failed.Verdict + " " + timeWords(failed.At, now, "at ") + "; "
+	text := "backup " + failed.Last + " " + timeWords(failed.LastAt, now, "at ") + "; "
 	if d.Backup == nil {
 		return text + "there is no good one"
 	}
 	return text + "the last good one: " + d.goodBackup(now)
+}
+
+// seriesWords says how the backups of several series stand: "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
+func (d Day) seriesWords(now time.Time) string {
+	st := d.Standing(now)
+	good := sumUp(st)
+	text := fmt.Sprintf("%d of %d backups verified", good.count, len(d.Series))
+	if good.count > 0 {
+		text += ", the oldest " + timeWords(good.oldest, now, "at ") + ", " + prose.Size(good.size) + copiesWords(st.Copies(), d.Places)
+	}
+	return text
 }
 
 // goodBackup describes the last good backup: its time, its size, and its copies.
@@ -55,7 +66,7 @@ func (d Day) goodBackup(now time.Time) string {
 	if !b.Restored.IsZero() {
 		text += ", restored in a rehearsal"
 	}
-	text += copiesWords(b.Reachable(), d.Places)
+	text += copiesWords(d.Standing(now).Copies(), d.Places)
 	if b.Unseen() != "" { // alsbot can reach neither the archive nor a copy now.
 		text += ", out of reach"
 	}

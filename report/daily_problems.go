@@ -90,7 +90,7 @@ func named(names []string, total, most int, separator string) string {
 func (d Daily) events() (said []string) {
 	ended := map[string]int{}
 	for _, r := range d.Runs {
-		if !slices.ContainsFunc(d.Clusters, func(c Day) bool { return c.explains(r) }) {
+		if !slices.ContainsFunc(d.Clusters, func(c Day) bool { return c.explains(r, d.To) }) {
 			ended[r.State]++
 		}
 	}
@@ -113,11 +113,9 @@ func (d Daily) events() (said []string) {
 }
 
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
-func (d Day) explains(r Run) bool {
-	failed := d.failedBackup()
-	hasFailedSeries := slices.ContainsFunc(d.Series, func(s series.State) bool { return s.HasFailed() && s.Run == r.ID })
-	switch {
-	case hasFailedSeries, failed != nil && cmp.Or(failed.Of, failed.Run) == r.ID:
+func (d Day) explains(r Run, now time.Time) bool {
+	switch failed := d.Standing(now).With(series.Failed, series.Suspect); {
+	case slices.ContainsFunc(failed, func(s series.State) bool { return s.Run == r.ID }):
 		return true
 	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
 	case d.Contact.Lost():

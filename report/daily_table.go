@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -28,8 +29,10 @@ func (d Daily) table() [][]string {
 
 func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	b := d.Backup
+	st := d.Standing(now)
+	fault, _ := st.Worst()
 	if !d.HasBackups() {
-		return "", "", ""
+		return fault.String(), "", ""
 	}
 	if b == nil {
 		return "none", "", ""
@@ -40,11 +43,14 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	if b.LeftOut() != "" { // The export was told to exclude something.
 		backup += ", partial"
 	}
+	if fault != series.Fine {
+		backup += ", " + fault.String()
+	}
 	if last, usual, ok := d.usual(func(b runs.Backup) int64 { return b.Size }); ok && d.Exports[len(d.Exports)-1].Run == b.Run {
 		size += fmt.Sprintf(" %+d%%", (last-usual)*100/usual)
 	}
 	if d.Places > 0 {
-		copies = fmt.Sprintf("%d of %d", b.Reachable(), d.Places)
+		copies = fmt.Sprintf("%d of %d", st.Copies(), d.Places)
 	}
 	return backup, copies, size
 }

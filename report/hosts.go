@@ -3,14 +3,11 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
-	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
-	"alsbot/runs"
 )
 
 // This file has what differs for a cluster of plain hosts. Its part Roles says whether the hosts are healthy, and its part Patches
@@ -33,31 +30,6 @@ func (c Cluster) BackUp() model.Typed {
 		return model.Typed(c.BackupProcedures[0] + " @" + c.Name)
 	}
 	return ""
-}
-
-// readProduced fills in the backups of plain hosts: the files of their sources and procedures.
-func (c *Cluster) readProduced(all []runs.Backup, now time.Time) {
-	for _, b := range all {
-		// File is empty for an archive of kato. A time in the future comes from a wrong clock.
-		isWanted := slices.Contains(c.BackupProcedures, b.Operation) || (b.Source != nil && c.Sources)
-		if b.File == "" || !isWanted || b.At.After(now.Add(time.Minute)) {
-			continue
-		}
-		if wrong := b.ReadingTrouble(now.AddDate(0, 0, -1)); wrong != "" {
-			c.Archives = append(c.Archives, wrong)
-		}
-		if b.Good() && (c.Backup == nil || b.At.After(c.Backup.At)) {
-			c.Backup = &b
-		}
-		// The field Of is the run that made a file. Among the files of one run, one that isn't verified counts.
-		if n := c.Newest; n == nil || n.Of != b.Of && b.At.After(n.At) || n.Of == b.Of && b.Verdict != "verified" {
-			c.Newest = &b
-		}
-	}
-	// The worst series speaks for the cluster.
-	if i := slices.IndexFunc(c.overdue(now), func(s series.State) bool { return s.Good != nil }); i >= 0 {
-		c.Backup = c.overdue(now)[i].Good
-	}
 }
 
 // forHosts adapts the parts of a cluster's health to plain hosts.

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/work"
+	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
@@ -23,7 +24,7 @@ import (
 type Backup = backups.Archive
 
 var (
-	backupRecords = store.Bucket[Backup]{Name: clusterkeys.Backups} // The key is cluster/time.
+	backupRecords = backupstore.Records
 	// durations holds how long the last successful run of an operation took. The key is cluster/operation#scope, or
 	// cluster/operation/part#scope for a run on a part of the cluster. Keys of earlier versions have no #scope.
 	durations = store.Bucket[time.Duration]{Name: clusterkeys.Durations}
@@ -66,6 +67,9 @@ func recordResults(tx store.Tx, r *Run) error {
 	err := RecordBackupReadings(tx, r.Request.Cluster, seen, r.Ended)
 	for i, b := range made {
 		err = errors.Join(err, addBackup(tx, r, b, time.Duration(i)))
+	}
+	if len(made) > 0 {
+		err = errors.Join(err, backupstore.Index(tx, r.Request.Cluster))
 	}
 	return err
 }
@@ -176,16 +180,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 			return err
 		}
 	}
-	for ; ; b.At = b.At.Add(time.Nanosecond) { // By a coarse clock, two runs may end at the same time.
-		key := b.Cluster + "/" + TimeKey(b.At)
-		old, taken, err := backupRecords.Get(tx, key)
-		if err != nil {
-			return err
-		}
-		if !taken || old.Run == b.Run {
-			return backupRecords.Put(tx, key, b)
-		}
-	}
+	return backupstore.Add(tx, b)
 }
 
 // UpdateBackups rewrites those of a cluster's backups for which fn returns
@@ -205,7 +200,10 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 			return err
 		}
 	}
-	return nil
+	if len(changed) == 0 {
+		return nil
+	}
+	return backupstore.Index(tx, cluster)
 }
 
 // Backups returns all backups of a cluster, oldest first.
@@ -361,7 +359,16 @@ func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool
 // ForgetBackups removes the records of archives that were gone before limit, and of exports that failed before limit. One call
 // removes no more than most.
 func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
-	return backupRecords.DeleteFunc(tx, store.Range{}, most, func(_ string, b Backup) bool {
-		return b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit)
+	clusters := map[string]bool{}
+	err := backupRecords.DeleteFunc(tx, store.Range{}, most, func(key string, b Backup) bool {
+		isOld := b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit)
+		if isOld {
+			clusters[backupstore.ClusterOf(key)] = true
+		}
+		return isOld
 	})
+	for cluster := range clusters {
+		err = errors.Join(err, backupstore.Index(tx, cluster))
+	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -101,4 +102,12 @@ func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))
 	}
 	return errors.Join(bad...)
+}
+
+// indexBackups renews the index of the backups' records. An earlier release may have changed the records, and keeps no index.
+func (u *Upkeep) indexBackups(ctx context.Context) (err error) {
+	for _, c := range u.cfg.Clusters {
+		err = errors.Join(err, u.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) }))
+	}
+	return err
 }

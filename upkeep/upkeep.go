@@ -142,6 +142,9 @@ func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.
 // housekeeping removes what is old and warns of what is overdue. passed is the
 // time since the last call.
 func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
+	if passed == 0 {
+		u.logUnlessDone(ctx, "indexing the records of backups", u.indexBackups(ctx))
+	}
 	by, err := u.retentionTime(ctx, time.Now(), passed)
 	if err == nil {
 		err = u.prune(ctx, by)

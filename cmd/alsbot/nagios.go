@@ -197,7 +197,7 @@ func (f finding) withAge(w report.Cluster, now time.Time) finding {
 // backupFinding returns the figures of the last backup. The state comes from the cluster's health, where a missing backup, or one
 // older than twice backup.max_age, is critical.
 func backupFinding(w report.Cluster, now time.Time) finding {
-	if !w.HasBackups() && !slices.ContainsFunc(w.Series, func(s series.State) bool { return s.IsOverdue(now) || s.HasFailed() }) {
+	if fault, _ := w.Standing(now).Worst(); !w.HasBackups() && fault == series.Fine {
 		return finding{state: nagiosUnknown, text: "no procedure produces a backup of " + w.Name + ": add one or set backup.sources, or remove this check"}
 	}
 	if w.Backup == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"alsbot/config"
+	"alsbot/internal/present/series"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -67,6 +68,8 @@ var (
 	seriesOverdue = desc("backup_series_overdue", "1 if the series is overdue, and else 0.", "cluster", "node", "series")
 	seriesFailed  = desc("backup_series_failed", "1 if the newest backup of the series has failed or is suspect, and else 0.",
 		"cluster", "node", "series")
+	seriesUncopied = desc("backup_series_uncopied", "1 if a location has lacked a copy of the series for an hour, and else 0.",
+		"cluster", "node", "series")
 	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
 		"`kind` is backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 	openItem = desc("open_item_seconds", "How long a node has had an open item. Absent if it has none. "+
@@ -110,7 +113,7 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
 		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
-		backupAge, backupMax, backupLevel, backupSize, backupCopies, seriesAge, seriesOverdue, seriesFailed,
+		backupAge, backupMax, backupLevel, backupSize, backupCopies, seriesAge, seriesOverdue, seriesFailed, seriesUncopied,
 		watched, openItem, health, healthAge, coreUnreachable,
 		fixAge, fixMax, outboxRows, outboxAge, storeSize,
 	} {
@@ -235,15 +238,16 @@ func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 	if oldest := known.OldestFix(); oldest.Name != "" || known.Patches != nil || known.IsHosts() && known.OS != nil {
 		s.gauge(fixAge, oldest.Age(s.now).Seconds(), c.Name)
 	}
+	standing := known.Standing(s.now)
 	if last := known.Backup; last != nil {
 		s.gauge(backupAge, s.since(last.At), c.Name)
 		s.gauge(backupSize, float64(last.Size), c.Name)
-		s.gauge(backupCopies, float64(last.Reachable()), c.Name)
+		s.gauge(backupCopies, float64(standing.Copies()), c.Name)
 	}
 	if known.Newest != nil {
-		s.gauge(backupLevel, worstLevel(known), c.Name)
+		s.gauge(backupLevel, worstLevel(known, standing), c.Name)
 	}
-	s.series(known)
+	s.series(c.Name, standing)
 	for _, w := range known.Watches {
 		s.gauge(watched, s.since(w.Since), c.Name, w.Kind)
 	}
@@ -267,10 +271,10 @@ func (s scrape) health(c report.Cluster) {
 
 // openItems reports the open items of a cluster's machines. Of several unfinished changes on one node, the oldest counts.
 func (s scrape) openItems(c report.Cluster) {
-	type series struct{ node, kind, state string }
-	ages := map[series]float64{}
+	type labels struct{ node, kind, state string }
+	ages := map[labels]float64{}
 	for _, item := range c.Items {
-		key := series{item.Node, string(item.Kind), "open"}
+		key := labels{item.Node, string(item.Kind), "open"}
 		if item.AtWork {
 			key.state = "in_progress"
 		}
@@ -282,22 +286,26 @@ func (s scrape) openItems(c report.Cluster) {
 }
 
 // series reports each series of backup files.
-func (s scrape) series(c report.Cluster) {
+func (s scrape) series(cluster string, st series.Standing) {
 	oneIf := map[bool]float64{true: 1}
-	for _, one := range c.Series {
-		if one.Good != nil {
-			s.gauge(seriesAge, s.since(one.Good.At), c.Name, one.Host, one.Name)
+	for _, one := range st.Series {
+		if one.IsWhole() { // The cluster's own metrics have that series.
+			continue
 		}
-		s.gauge(seriesOverdue, oneIf[one.IsOverdue(s.now)], c.Name, one.Host, one.Name)
-		s.gauge(seriesFailed, oneIf[one.HasFailed()], c.Name, one.Host, one.Name)
+		if one.Good != nil {
+			s.gauge(seriesAge, s.since(one.Good.At), cluster, one.Host, one.Name)
+		}
+		s.gauge(seriesOverdue, oneIf[st.Has(one, series.Overdue)], cluster, one.Host, one.Name)
+		s.gauge(seriesFailed, oneIf[one.HasFailed()], cluster, one.Host, one.Name)
+		s.gauge(seriesUncopied, oneIf[st.Has(one, series.Uncopied)], cluster, one.Host, one.Name)
 	}
 }
 
-// worstLevel returns the level of a cluster's newest backup. On plain hosts, that of a failed or suspect series comes first.
-func worstLevel(c report.Cluster) float64 {
+// worstLevel returns the level of a cluster's newest backup. On plain hosts, that of the worst series comes first.
+func worstLevel(c report.Cluster, st series.Standing) float64 {
 	worst := level(*c.Newest)
-	for _, one := range c.Series {
-		if c.IsHosts() && one.HasFailed() {
+	for _, one := range st.With(series.Failed, series.Suspect, series.Unloadable) {
+		if c.IsHosts() {
 			worst = min(worst, level(runs.Backup{Verdict: one.Last}))
 		}
 	}

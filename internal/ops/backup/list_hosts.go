@@ -46,7 +46,7 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	rows := hostRows(c, shown)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: news}
 	v.Account.Result = archives.LastBackup(c)
-	if newest := ofPresentSeries(c); len(newest) > 1 {
+	if newest := archives.OfPresentSeries(c, archives.NewestGood(c)); len(newest) > 1 {
 		oldest := newest[len(newest)-1]
 		v.Account.Result = fmt.Sprintf("%d series have a good backup. The oldest is that of %s: %s old.", len(newest), oldest.Series(),
 			prose.Age(c.Asked, oldest.Taken()))
@@ -64,17 +64,6 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	noteSeries(&v, c)
 	return withConcerns(v.WithSummary(), c, all)
-}
-
-// ofPresentSeries returns the newest good backup of each series, without those of dropped databases and of hosts that have left.
-func ofPresentSeries(c model.Cluster) []backups.Archive {
-	present := map[string]bool{}
-	for _, a := range archives.LastRound(c.History.Archives) {
-		present[a.Series()] = true
-	}
-	return slices.DeleteFunc(archives.NewestGood(c), func(a backups.Archive) bool {
-		return archives.HasLeft(c, a) || (a.Source != nil && !present[a.Series()])
-	})
 }
 
 // hostRows returns the table of some backups. Without sources, it keeps the columns that programs read, and PLACES names the host.

@@ -103,7 +103,7 @@ func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bo
 }
 
 // chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
-// A backup that lacks the path which --of names doesn't count.
+// A backup that lacks the path which --of names doesn't count, and a series that has ended counts only if no other fits.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	name := r.Flag(archives.FlagOf)
 	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
@@ -113,6 +113,9 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
 	})
 	all = archives.PreferHost(c, archives.Of(all, name), r.Flag(model.FlagNode))
+	if present := archives.OfPresentSeries(c, all); len(present) > 0 {
+		all = present
+	}
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
 		return r, err

@@ -48,6 +48,17 @@ func LastRound(all []backups.Archive) (round []backups.Archive) {
 	return round
 }
 
+// OfPresentSeries returns some backups without those of dropped databases, of changed sources and of hosts that have left.
+func OfPresentSeries(c model.Cluster, all []backups.Archive) []backups.Archive {
+	present := map[string]bool{}
+	for _, a := range LastRound(c.History.Archives) {
+		present[a.Series()] = true
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
+		return HasLeft(c, a) || (a.Source != nil && !present[a.Series()])
+	})
+}
+
 // NewestGood returns the newest good file of each series, the newest first.
 func NewestGood(c model.Cluster) []backups.Archive { return newestOfSeries(c, backups.Archive.Good) }
 

@@ -3,6 +3,7 @@ package series
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,7 @@ const margin = 2 * time.Hour
 type schedule struct {
 	operation, args string
 	hosts           map[string]bool // hosts has the plain hosts that its command chooses. It is nil on ALS.
+	backsUp         bool            // backsUp is false for a procedure that produces no file.
 	times           timetable.Timetable
 	since           time.Time // since is when alsbot first had the schedule with its present command and times.
 }
@@ -57,6 +59,7 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []sche
 		err = errors.Join(err, unread)
 		one := schedule{operation: req.Operation, args: strings.Join(req.Args, " "), times: times,
 			since: later(cmp.Or(record.Since, record.Last, time.Now()), record.From)}
+		one.backsUp = req.Definition == "" || slices.Contains(Procedures(cfg, in), req.Operation)
 		if choice, _ := roll.Choose(req, c); c.IsHosts() { // The config has checked the hosts.
 			one.hosts = map[string]bool{}
 			for _, host := range choice.Nodes {
@@ -70,6 +73,30 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []sche
 
 func (s schedule) makes(a backups.Archive) bool {
 	return a.Operation == s.operation && a.Contents == s.args && (s.hosts == nil || s.hosts[a.Node])
+}
+
+// dueBy returns the time from which the series of the backup one is overdue: the earliest time of the schedules that make it.
+// A source that they all skip has only the limit.
+func dueBy(all []schedule, one backups.Archive, good *backups.Archive, records []backups.Archive, lastRun time.Time,
+	limit time.Duration) (due time.Time) {
+	for _, s := range all {
+		if s.makes(one) {
+			due = earlier(due, s.due(good, records, lastRun, limit))
+		}
+	}
+	if !due.IsZero() || one.Source == nil {
+		return due
+	}
+	for _, s := range all {
+		switch {
+		case !s.backsUp:
+		case good != nil:
+			return good.At.Add(limit)
+		default:
+			due = earlier(due, s.since.Add(limit))
+		}
+	}
+	return due
 }
 
 // due returns the time from which a series is overdue: its last good backup is older than the limit, and the schedule has had
@@ -89,6 +116,14 @@ func (s schedule) due(good *backups.Archive, records []backups.Archive, lastRun 
 
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// earlier returns the earlier of two times. A zero a stands for none.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || b.Before(a) {
 		return b
 	}
 	return a

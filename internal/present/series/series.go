@@ -1,5 +1,5 @@
-// Package series says which series of backup files a cluster has, how each stands, and when it is overdue. A series is one database
-// or the paths of one source on one host, or what one step of a procedure or hook produces there.
+// Package series says which series of backups a cluster has, and how each stands. Nothing else judges that. A series is one database
+// or the paths of one source on one host, what one step of a procedure or hook produces there, or the exports of an ALS cluster.
 package series
 
 import (
@@ -27,15 +27,27 @@ type State struct {
 	// Last is the state of the newest backup, such as verified, failed or missing, and Run is its run. Both are "" without any.
 	Last string `json:"last,omitempty"`
 	Run  string `json:"run,omitempty"`
-	// Due is the time from which the series is overdue. It is zero if no schedule makes the series.
+	// LastAt is when the newest backup has ended.
+	LastAt time.Time `json:"last_at,omitzero"`
+	// Due is the time from which the series is overdue. It is zero if nobody expects a new backup.
 	Due time.Time `json:"due,omitzero"`
 	// Unrestorable is the ID of a backup that has failed its rehearsal, until it or a newer one passes.
 	Unrestorable string `json:"unrestorable,omitempty"`
 	// Rehearsed is when a backup of the series has last passed a rehearsal.
 	Rehearsed time.Time `json:"rehearsed,omitzero"`
+	// Locations says how the series stands in each location of copies.
+	Locations []Location `json:"locations,omitempty"`
 }
 
-func (s State) String() string { return s.Name + " on " + model.NodeName(s.Host) }
+func (s State) String() string {
+	if s.IsWhole() {
+		return s.Name
+	}
+	return s.Name + " on " + model.NodeName(s.Host)
+}
+
+// IsWhole reports whether the series is of a whole cluster, or of alsbot's store.
+func (s State) IsWhole() bool { return s.Host == "" }
 
 // IsOverdue reports whether the series should have a newer backup by now.
 func (s State) IsOverdue(now time.Time) bool { return !s.Due.IsZero() && now.After(s.Due) }
@@ -43,7 +55,7 @@ func (s State) IsOverdue(now time.Time) bool { return !s.Due.IsZero() && now.Aft
 // HasFailed reports whether the newest backup has failed or is suspect.
 func (s State) HasFailed() bool { return s.Last == backups.Failed || s.Last == backups.Suspect }
 
-// Read returns the series that a cluster's config has now. all has the cluster's backups, the oldest first.
+// Read returns the series that a cluster's config has now. all has the result of backupstore.Current.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Archive, now time.Time) ([]State, error) {
 	makers := makersOf(cfg, in)
 	if len(makers) == 0 && !configured.HaveSources(in) {
@@ -70,12 +82,8 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 		}
 		listed[one.Series()] = true
 		s := stateOf(one, records[one.Series()])
-		for _, by := range schedules {
-			due := by.due(s.Good, records[one.Series()], lastRun[commandOf(one)], in.Backup.MaxAge)
-			if by.makes(one) && (s.Due.IsZero() || due.Before(s.Due)) {
-				s.Due = due
-			}
-		}
+		s.Due = dueBy(schedules, one, s.Good, records[one.Series()], lastRun[commandOf(one)], in.Backup.MaxAge)
+		s.Locations = Locate(records[one.Series()], in.Backup.Fetch)
 		if one.Source != nil || slices.ContainsFunc(makers, func(m maker) bool { return m.operation == one.Operation && m.onlyBacksUp }) {
 			s.Command = commandOf(one)
 		}
@@ -95,6 +103,7 @@ func stateOf(one backups.Archive, records []backups.Archive) State {
 	}
 	for _, a := range records {
 		s.Last, s.Run = a.Word(), a.Of
+		s.LastAt = a.At
 		if a.Good() {
 			a.Core = nil
 			s.Good, s.Last = &a, a.Verdict

@@ -8,6 +8,7 @@ import "slices"
 var (
 	Alerts         = declare("alerts")
 	Backups        = declare("backups")
+	BackupsCurrent = declare("backups.current")
 	Changed        = declare("runs.changed")
 	ClusterItems   = declare("clusters.items")
 	Contacts       = declare("contacts")

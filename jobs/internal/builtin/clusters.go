@@ -10,6 +10,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/queue"
@@ -142,7 +143,15 @@ func whereColumn(all []config.Cluster) (head string, cell func(config.Cluster) s
 	return "HOSTS", func(c config.Cluster) string { return strconv.Itoa(len(c.Hosts)) }
 }
 
+// lastBackupWords names a cluster's last good backup, and the worst fault of its series.
 func lastBackupWords(c report.Cluster) string {
+	if fault, _ := c.Standing(time.Now()).Worst(); fault != series.Fine && c.Backup != nil {
+		return lastGoodWords(c) + ", " + fault.String()
+	}
+	return lastGoodWords(c)
+}
+
+func lastGoodWords(c report.Cluster) string {
 	switch {
 	case !c.HasBackups():
 		return "not set up"

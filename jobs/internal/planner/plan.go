@@ -345,6 +345,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 					Fix: model.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
+		err = errors.Join(err, p.warnOfOverdue(tx, r, plan))
 		if r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
 			meant := r
 			meant.Request.Dry = false

@@ -1,0 +1,40 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/internal/present/series"
+	"alsbot/internal/text/prose"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup.
+func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error {
+	c, _ := p.Config.Cluster(r.Request.Cluster)
+	if plan.Roll == nil || plan.Nothing != "" || (len(c.Backup.Sources) == 0 && len(series.Procedures(p.Config, c)) == 0) {
+		return nil
+	}
+	now := time.Now()
+	known, err := report.Read(tx, p.Config, c, now)
+	hosts := map[string]bool{}
+	for _, s := range plan.Steps {
+		hosts[s.Node] = true
+	}
+	st := known.Standing(now)
+	late := slices.DeleteFunc(st.With(series.Overdue), func(s series.State) bool { return !hosts[s.Host] })
+	if len(late) == 0 {
+		return err
+	}
+	text := st.Lateness(late[0])
+	if len(late) > 1 {
+		text += " (and " + prose.Count(len(late)-1, "other backup") + ")"
+	}
+	plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-overdue", Volatile: true, Text: text,
+		Fix: model.Advise("Type %s first.", model.Typed(cmp.Or(late[0].Command, "backups")+" @"+c.Name))})
+	return err
+}
