@@ -254,7 +254,7 @@ func (a Archive) Origin() string {
 func (a Archive) Place() string { return a.Path + " on " + kato.NodeName(a.Node) }
 
 var ownName = regexp.MustCompile(
-	`^(?:helion-export|alsbot-backup)-.+-[0-9]{8}T[0-9]{6}Z(-before-[a-z0-9]+)?((-[a-z0-9]{10})?\.suspect)?\.[A-Za-z0-9]{1,16}$`)
+	`^(?:helion-export|alsbot-backup|alsbot-snapshot)-.+-[0-9]{8}T[0-9]{6}Z(-before-[a-z0-9]+)?((-[a-z0-9]{10})?\.suspect)?\.[A-Za-z0-9]{1,16}$`)
 
 // OwnName reports whether a file name has the form that alsbot gives to
 // archives.

@@ -258,10 +258,12 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 }
 
 func (b *bucket) Tidy(ctx context.Context, before time.Time) error {
-	if err := b.abortUploads(ctx, b.key("helion-export-"), before); err != nil {
-		return err
+	for _, beginning := range []string{"helion-export-", "alsbot-"} {
+		if err := b.abortUploads(ctx, b.key(beginning), before); err != nil {
+			return err
+		}
 	}
-	return b.abortUploads(ctx, b.key("alsbot-backup-"), before) // Copies from plain hosts have these names.
+	return nil
 }
 
 // abortUploads aborts the unfinished uploads of copies whose keys have a prefix, if they began before a time.

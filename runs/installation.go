@@ -2,12 +2,11 @@ package runs
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base32"
-	"strings"
 	"time"
 
+	"alsbot/internal/records/installation"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -29,22 +28,14 @@ func startsWait(store.Tx) error { return nil }
 // Ordered names the buckets whose keys only grow.
 var Ordered = []string{byTime.Name, auditlog.Bucket.Name, outbox.Name}
 
-// installation holds one row: the name by which nodes know this store.
-var installation = store.Bucket[string]{Name: "installation"}
-
 // Installation returns the name of this installation, which is created once and stays with the store. Nodes record it with each
 // command, so that two installations never manage each other's commands.
 func Installation(ctx context.Context, st store.Store) (string, error) {
 	var name string
 	err := st.Update(ctx, func(tx store.Tx) error {
-		var ok bool
-		var err error
-		name, ok, err = installation.Get(tx, "name")
-		if ok || err != nil {
-			return err
-		}
-		name = strings.ToLower(rand.Text())
-		return installation.Put(tx, "name", name)
+		id, err := installation.Ensure(tx)
+		name = id.Name
+		return err
 	})
 	return name, err
 }
@@ -55,8 +46,8 @@ var ids = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(bas
 // SlotID derives the ID of a scheduled run. All replicas derive the same ID. Another installation derives a different ID even for
 // the same schedule and time, because both may write files that are named after the run to one server.
 func SlotID(tx store.Tx, schedule string, at time.Time) (string, error) {
-	of, _, err := installation.Get(tx, "name")
-	return NewID("schedule/" + schedule + "/" + TimeKey(at) + "/" + of), err
+	of, err := installation.Get(tx)
+	return NewID("schedule/" + schedule + "/" + TimeKey(at) + "/" + of.Name), err
 }
 
 // NewID derives a run's ID from the delivery or slot that asks for it, so the

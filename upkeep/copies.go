@@ -9,11 +9,13 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
+	"alsbot/internal/offsite"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -27,6 +29,8 @@ type copyKeeper struct {
 	st     store.Store
 	log    *slog.Logger
 	logged *logOnce
+	// described has the digest of each record that is known to be in its location. The key is the place of the copy.
+	described sync.Map
 }
 
 // pruneCopies applies retention to the copies in each location. The rules are those for archives on nodes, but are applied
@@ -58,7 +62,7 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 // pruneCopiesIn applies retention to a cluster's copies in one location, and measures their age from the time by. Before it removes
 // a copy, it verifies the copy that is kept in its place.
 func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, by time.Time) error {
-	place, err := copies.At(u.cfg, where)
+	place, err := offsite.Open(u.cfg, where)
 	if err != nil {
 		return err
 	}
@@ -90,7 +94,11 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 			gone = append(gone, b.Path)
 		}
 	}
-	return errors.Join(bad, u.forgetCopies(ctx, c.Name, gone), place.Tidy(ctx, now.Add(-partsStay)))
+	for _, file := range gone {
+		bad = errors.Join(bad, place.Forget(ctx, path.Base(file)))
+		u.described.Delete(file)
+	}
+	return errors.Join(bad, u.forgetCopies(ctx, c.Name, gone), u.describeCopies(ctx, c, place), place.Tidy(ctx, now.Add(-partsStay)))
 }
 
 // recordedIn returns the recorded copies of a cluster in one location. Each is described as a backup, so that retention can judge

@@ -85,7 +85,7 @@ func (u *Upkeep) Run(ctx context.Context) error {
 	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
 	g.Go(func() error { u.checkClusters(gctx); return nil })
 	g.Go(func() error { // Copies have their own goroutine, because a disk may be slow or may hang.
-		keeper := &copyKeeper{u.cfg, u.st, u.log, &u.logged}
+		keeper := &copyKeeper{cfg: u.cfg, st: u.st, log: u.log, logged: &u.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
 		})

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,7 +116,7 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.Host) model.Step {
 	send := model.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10))
 	s := id.Probe(a.Node, send).Tolerated().WithLimit(archives.FetchLimit)
-	s.Save = &model.Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
+	s.Save = &model.Save{Dir: to.Dir, Name: copyName(c, a, to.Dir), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
 	if len(c.Recipients) > 0 {
 		s.Save.Name += backups.SealedSuffix
 	}
@@ -187,7 +188,7 @@ func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (mode
 			Fix: model.Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
 	}
 	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
-	if still := a.Size - to.Parts[copyName(c, a)]; to.Free >= 0 && to.Free-SpareRoom < still {
+	if still := a.Size - to.Parts[copyName(c, a, to.Dir)]; to.Free >= 0 && to.Free-SpareRoom < still {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
 				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(SpareRoom)), Fix: model.Advise("Make room there.")}, true
@@ -207,12 +208,16 @@ func lastCopy(h model.History, dir string) (last backups.Copy) {
 	return last
 }
 
-// copyName returns the file name of a copy. It is archives.LocalName unless another archive of the cluster has that name too, which
-// can happen because people choose file names.
-func copyName(c model.Cluster, a backups.Archive) string {
+// copyName returns the file name of a copy in a directory, without the ending of an encrypted one. A copy that is made again keeps its
+// name. An export has archives.LocalName, unless another one has that name too, which can happen because people choose file names.
+func copyName(c model.Cluster, a backups.Archive, dir string) string {
+	isThere := func(one backups.Copy) bool { return one.Dir() == strings.TrimSuffix(dir, "/") }
+	if i := slices.IndexFunc(a.Copies, isThere); i >= 0 && a.File != "" {
+		return strings.TrimSuffix(path.Base(a.Copies[i].Place), backups.SealedSuffix)
+	}
 	// An encrypted copy can't be compared with an existing file, so it needs a name of its own.
-	if len(c.Recipients) > 0 || a.Source != nil {
-		return archives.OwnCopyName(a)
+	if len(c.Recipients) > 0 || a.File != "" {
+		return archives.CopyName(a)
 	}
 	name := archives.LocalName(a)
 	if slices.ContainsFunc(c.History.Archives, func(o backups.Archive) bool { return o.Run != a.Run && archives.LocalName(o) == name }) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -172,7 +171,7 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster) {
 			continue
 		}
 		expect(&l.series[i], c, l.verified[work.Part.Name()])
-		l.series[i].Path = path.Join(l.dir, fileName(l.site, work.Part))
+		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.site.run, work.Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}
@@ -205,10 +204,8 @@ func (l *listing) otherPaths(part source.Part) (options []string) {
 	return options
 }
 
-var unfitForFileName = regexp.MustCompile(`[^A-Za-z0-9_]+`)
-
-// fileName returns the name of a new backup. The digest keeps apart the names that differ only in the characters that it leaves out.
-func fileName(s site, part source.Part) string {
-	what := strings.Trim(unfitForFileName.ReplaceAllString(part.Name(), "-"), "-")
-	return fmt.Sprintf("%s-%.80s-%.8s-%s%s", s.host, strings.ToLower(what), model.DigestOf(part), s.run, part.Ending())
+// FileName returns the name of the file that a run makes on a host. The digest keeps apart the series that have the same slug.
+func FileName(host, run string, part source.Part) string {
+	const longest = 80
+	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, archives.Slug(part.Name(), longest), model.DigestOf(part), run, part.Ending())
 }

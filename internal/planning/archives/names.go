@@ -28,8 +28,26 @@ func LocalName(a backups.Archive) string {
 // fileExtension matches the extensions that a copy keeps, so that people can tell the file's format.
 var fileExtension = regexp.MustCompile(`^\.[A-Za-z0-9]{1,16}$`)
 
-// OwnCopyName returns a name for a copy that is unique to the archive: it has the cluster, the run ID and the time.
-func OwnCopyName(a backups.Archive) string {
+// CopyName returns the name of a new copy in a location. That of a host's file also has the host, and the database or path.
+func CopyName(a backups.Archive) string {
+	if a.File == "" || !model.IsHostName(a.Node) {
+		return OwnCopyName(a)
+	}
+	const longest = 60
+	return nameWith(a, fmt.Sprintf("%s-%.*s-%s", a.Cluster, longest, a.Node, Slug(a.File, longest)))
+}
+
+var unfitForFileName = regexp.MustCompile(`[^A-Za-z0-9_]+`)
+
+// Slug returns the name of a series as a part of a file's name, with at most so many bytes.
+func Slug(name string, most int) string {
+	return fmt.Sprintf("%.*s", most, strings.ToLower(strings.Trim(unfitForFileName.ReplaceAllString(name, "-"), "-")))
+}
+
+// OwnCopyName returns a name that is unique to the archive: it has the cluster, the run ID and the time.
+func OwnCopyName(a backups.Archive) string { return nameWith(a, a.Cluster) }
+
+func nameWith(a backups.Archive, about string) string {
 	suspect := ""
 	// An accepted archive keeps the suffix, because its earlier copies already have it.
 	if a.Verdict == backups.Suspect || a.AcceptedBy != "" {
@@ -46,7 +64,7 @@ func OwnCopyName(a backups.Archive) string {
 	if a.File != "" && model.IsHostName(a.Node) {
 		prefix = "alsbot-backup"
 	}
-	return fmt.Sprintf("%s-%s-%s-%s%s%s", prefix, a.Cluster, a.Run, a.Taken().UTC().Format(ExportTime), suspect, end)
+	return fmt.Sprintf("%s-%s-%s-%s%s%s", prefix, about, a.Run, a.Taken().UTC().Format(ExportTime), suspect, end)
 }
 
 // ExportTime is the layout of the time in the file names of archives.

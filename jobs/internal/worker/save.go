@@ -11,6 +11,10 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/internal/model"
+	"alsbot/internal/offsite"
+	"alsbot/internal/records/backupstore"
+	"alsbot/internal/records/installation"
+	"alsbot/store"
 )
 
 // save writes the file that a step prints into a copy. It continues after a lost connection, and for an unencrypted file on this
@@ -39,7 +43,7 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save
 		case err != nil:
 			return 0, err
 		case t.sha256() == s.SHA256:
-			return 0, co.keepCopy(recorder, s, to)
+			return 0, co.keepCopy(ctx, recorder, s, to)
 		case earlier == 0:
 			recorder.line("sha256=%s\nstate=different", t.sha256())
 			return 1, to.Drop()
@@ -53,11 +57,15 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save
 	}
 }
 
-// keepCopy gives a copy that has the right SHA-256 its name.
-func (co Courier) keepCopy(recorder *stepRecorder, s model.Save, to *copies.Writer) error {
+// keepCopy gives a copy that has the right SHA-256 its name and its record.
+func (co Courier) keepCopy(ctx context.Context, recorder *stepRecorder, s model.Save, to *copies.Writer) error {
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err
+	}
+	made := backups.Copy{Place: s.Place(), Size: size, SHA256: stored, Encrypted: len(s.Recipients) > 0}
+	if err := co.describe(ctx, recorder, s, made); err != nil {
+		co.Log.Warn("a copy has no record yet, and alsbot tries again each hour", "run", recorder.run, "error", err)
 	}
 	// With etcd, several replicas share the store, so a copy on a disk has to name its host.
 	if _, _, remote := config.Bucket(s.Dir); !remote && co.Config.Store.Engine == "etcd" {
@@ -67,6 +75,27 @@ func (co Courier) keepCopy(recorder *stepRecorder, s model.Save, to *copies.Writ
 	recorder.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved",
 		s.Place(), s.Size, s.SHA256, size, stored, copies.Point(s.Dir))
 	return nil
+}
+
+// describe writes the record of a new copy into its location.
+func (co Courier) describe(ctx context.Context, recorder *stepRecorder, s model.Save, made backups.Copy) error {
+	var a backups.Archive
+	var found bool
+	var by installation.Identity
+	err := recorder.w.Store.View(ctx, func(tx store.Tx) (err error) {
+		if by, err = installation.Get(tx); err == nil {
+			a, found, err = backupstore.Find(tx, recorder.cluster, s.Run)
+		}
+		return err
+	})
+	if err != nil || !found {
+		return err
+	}
+	location, err := offsite.Open(co.Config, s.Dir)
+	if err != nil {
+		return err
+	}
+	return location.Write(ctx, offsite.Describe(a, made, by, s.Recipients))
 }
 
 // line adds a line to the step's output.

@@ -1,0 +1,129 @@
+package copies
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"strings"
+	"syscall"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// This file lists places, and keeps small files in a folder of theirs. Package offsite uses these methods for the records of copies.
+// They are no part of Place, because other programs may implement that.
+
+// List returns the sizes of the regular files in a folder by their names. "" is the place itself. A missing folder is empty.
+func (d directory) List(_ context.Context, folder string) (map[string]int64, error) {
+	root, err := d.root()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close() //nolint:errcheck // it was only read
+	entries, err := fs.ReadDir(root.FS(), path.Join(".", folder))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("listing %s: %w", path.Join(string(d), folder), err)
+	}
+	sizes := map[string]int64{}
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
+			sizes[entry.Name()] = info.Size()
+		}
+	}
+	return sizes, nil
+}
+
+// ReadNote returns the beginning of a file, up to most bytes.
+func (d directory) ReadNote(_ context.Context, name string, most int64) ([]byte, error) {
+	root, err := d.root()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()                                               //nolint:errcheck // it was only read
+	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // A named pipe must not block.
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close() //nolint:errcheck // it was only read
+	return io.ReadAll(io.LimitReader(f, most))
+}
+
+// WriteNote replaces a file in one step, and makes its folder if necessary.
+func (d directory) WriteNote(_ context.Context, name string, content []byte) error {
+	root, err := d.root()
+	if err != nil {
+		return err
+	}
+	defer root.Close() //nolint:errcheck // what counts is the rename
+	if err := root.MkdirAll(path.Dir(name), 0o700); err != nil {
+		return withRemedy(err, string(d))
+	}
+	part := path.Join(path.Dir(name), PartName(path.Base(name)))
+	_ = root.Remove(part) // If a crash has left one and it stays, the next call reports that.
+	f, err := root.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return withRemedy(err, string(d))
+	}
+	_, err = f.Write(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, root.Remove(part))
+	}
+	return root.Rename(part, name)
+}
+
+// RemoveNote removes a file, if it exists.
+func (d directory) RemoveNote(_ context.Context, name string) error {
+	root, err := d.root()
+	if err != nil {
+		return err
+	}
+	defer root.Close() //nolint:errcheck // what counts is the removal
+	if err := root.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+		return withRemedy(err, string(d))
+	}
+	return nil
+}
+
+func (b *bucket) List(ctx context.Context, folder string) (map[string]int64, error) {
+	prefix := strings.TrimPrefix(b.key(folder)+"/", "/")
+	sizes := map[string]int64{}
+	for info := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
+		if info.Err != nil {
+			return nil, b.explain("listing "+b.place(folder), info.Err)
+		}
+		if name := strings.TrimPrefix(info.Key, prefix); name != "" && !strings.Contains(name, "/") {
+			sizes[name] = info.Size
+		}
+	}
+	return sizes, ctx.Err()
+}
+
+func (b *bucket) ReadNote(ctx context.Context, name string, most int64) ([]byte, error) {
+	r, err := b.Open(ctx, name, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.LimitReader(r, most))
+}
+
+func (b *bucket) WriteNote(ctx context.Context, name string, content []byte) error {
+	_, err := b.core.Client.PutObject(ctx, b.name, b.key(name), bytes.NewReader(content), int64(len(content)),
+		minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, ContentType: "application/json"})
+	if err != nil {
+		return b.explain("writing "+b.place(name), err)
+	}
+	return nil
+}
+
+func (b *bucket) RemoveNote(ctx context.Context, name string) error {
+	if err := b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}); err != nil {
+		return b.explain("removing "+b.place(name), err)
+	}
+	return nil
+}

@@ -1,0 +1,52 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+
+	"alsbot/config"
+	"alsbot/copies"
+	"alsbot/internal/model"
+	"alsbot/internal/offsite"
+	"alsbot/internal/records/installation"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// describeCopies gives each of a cluster's copies in a location its record, and corrects a record whose verdict has changed.
+func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place offsite.Location) error {
+	var all []runs.Backup
+	var by installation.Identity
+	err := u.st.View(ctx, func(tx store.Tx) (err error) {
+		if by, err = installation.Get(tx); err == nil {
+			all, err = runs.Backups(tx, c.Name)
+		}
+		return err
+	})
+	if err != nil || len(all) == 0 || by.Name == "" {
+		return err
+	}
+	files, err := place.Files(ctx)
+	described, unread := place.Described(ctx)
+	if err = errors.Join(err, unread); err != nil {
+		return err
+	}
+	for _, b := range all {
+		for _, one := range b.Copies {
+			name, isHere := copies.In(place.Where, one.Place)
+			if !isHere || files[name] != one.Size || !one.Good() {
+				continue
+			}
+			record := offsite.Describe(b, one, by, c.Backup.AgeRecipients)
+			digest := model.DigestOf(record)
+			if known, _ := u.described.Load(one.Place); described[name] && known == digest {
+				continue
+			}
+			if err := place.Update(ctx, record); err != nil {
+				return err
+			}
+			u.described.Store(one.Place, digest)
+		}
+	}
+	return nil
+}
