@@ -95,8 +95,19 @@ store:
   # How long alsbot keeps runs and their output. The audit log is kept forever. Default: 2160h,
   # which is 90 days.
   keep_runs: 2160h
+  # A daily snapshot of the store, from which `alsbot recover` brings alsbot back on a new machine.
+  # It has the records of all clusters. See docs/recovery.md.
+  snapshots:
+    # Directories or s3://bucket/prefix that outlast this machine. Default: [], which writes none.
+    to: []
+    # The age public keys to which snapshots are encrypted. Default: [], which doesn't encrypt them.
+    age_recipients: []
+    # The secret key with which alsbot reads them, e.g. file:/etc/alsbot/age.key. Default: "".
+    age_identity: ""
+    # How many snapshots stay in each location. Default: 14.
+    keep: 14
 
-# The object storage for s3:// locations in backup.fetch and store.output.url. See docs/backups.md.
+# The object storage for all s3:// locations in this file. See docs/backups.md.
 s3:
   # The https://host:port of an S3-compatible storage. Default: "", which is Amazon S3.
   endpoint: ""

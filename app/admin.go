@@ -200,6 +200,7 @@ func (ad *admin) local() http.Handler {
 	})
 	mux.HandleFunc("POST /reload", reloading(ad.reload))
 	mux.HandleFunc("GET /snapshot", ad.snapshot)
+	mux.HandleFunc("POST /snapshots", ad.takeSnapshots)
 	mux.HandleFunc("GET /watch", ad.watch)
 	mux.HandleFunc("GET /doctor", ad.doctor)
 	mux.HandleFunc("GET /reconcile", func(w http.ResponseWriter, r *http.Request) {

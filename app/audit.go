@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 
+	"alsbot/internal/snapshots"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -103,4 +104,15 @@ func (ad *admin) snapshot(w http.ResponseWriter, r *http.Request) {
 		ad.app.log.Error("sending a snapshot to the command line", "error", err)
 		panic(http.ErrAbortHandler)
 	}
+}
+
+// takeSnapshots writes a snapshot to the locations of store.snapshots now.
+func (ad *admin) takeSnapshots(w http.ResponseWriter, r *http.Request) {
+	to := ad.app.cfg.Store.Snapshots.To
+	if len(to) == 0 {
+		say(w, http.StatusBadRequest, "the running alsbot has no store.snapshots: run `alsbot reload`\n")
+		return
+	}
+	places, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), to)
+	reply(w, places, err)
 }

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"os/user"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -81,6 +82,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 			"to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
 	}
 	c.store(ctx, cfg, connect)
+	c.snapshots(ctx, cfg, connect)
 	for _, cl := range cfg.Clusters {
 		hint := ""
 		if cl.Zone == "UTC" { // the default
@@ -222,6 +224,23 @@ func (c *checker) fetch(ctx context.Context, cfg *config.Config, cl config.Clust
 		}
 		if err := tryPlace(ctx, cfg, where); err != nil {
 			c.bad("clusters "+cl.Name, fmt.Errorf("backup.fetch: alsbot can't write to %s: %w", where, err))
+		}
+	}
+}
+
+// snapshots checks whether alsbot can write snapshots of its store, and notes a config that has copies and no snapshots.
+func (c *checker) snapshots(ctx context.Context, cfg *config.Config, connect bool) {
+	hasCopies := slices.ContainsFunc(cfg.Clusters, func(cl config.Cluster) bool { return len(cl.Backup.Fetch) > 0 })
+	if hasCopies && len(cfg.Store.Snapshots.To) == 0 {
+		c.say("warn", "store", "backups have copies, but alsbot's runs and audit log would be lost with this machine: "+
+			"set store.snapshots, as docs/recovery.md describes")
+	}
+	for _, where := range cfg.Store.Snapshots.To {
+		if _, _, remote := config.Bucket(where); remote && !connect {
+			continue
+		}
+		if err := tryPlace(ctx, cfg, where); err != nil {
+			c.bad("store", fmt.Errorf("store.snapshots.to: alsbot can't write to %s: %w", where, err))
 		}
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 
 	"alsbot/config"
+	"alsbot/internal/present/announce"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -56,15 +56,8 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 }
 
 // tellChannels posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.
-func tellChannels(tx store.Tx, cfg *config.Config, text string) (err error) {
-	var told []string
-	for _, c := range cfg.Clusters {
-		if (c.Channel != "" || !cfg.HasSlack()) && !slices.Contains(told, c.Channel) {
-			told = append(told, c.Channel)
-			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name, Text: text}))
-		}
-	}
-	return err
+func tellChannels(tx store.Tx, cfg *config.Config, text string) error {
+	return announce.Everywhere(tx, cfg, runs.Outgoing{Text: text})
 }
 
 // noteBroken tells the channels and the log which schedules don't run, because

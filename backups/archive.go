@@ -100,6 +100,9 @@ type Archive struct {
 	Named bool `json:"-"`
 	// Away is when a check couldn't tell whether the archive is on its node. It isn't on record.
 	Away time.Time `json:"-"`
+	// AdoptedFrom is the place at which `alsbot recover` has found the archive, and AdoptedAt is when. Nobody knows who wrote it.
+	AdoptedFrom string    `json:"adopted_from,omitempty"`
+	AdoptedAt   time.Time `json:"adopted_at,omitzero"`
 	// Gone says why the archive is no longer on its node, if alsbot knows why.
 	Gone   string    `json:"gone,omitempty"`
 	GoneAt time.Time `json:"gone_at,omitzero"`

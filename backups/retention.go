@@ -131,8 +131,10 @@ type Fate struct {
 //   - an archive that a person named; a name in a schedule's command doesn't count,
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
 //   - the roles or users that were saved together with a database that stays,
-//   - a suspect archive, for a week and until a later one is verified.
+//   - a suspect archive, for a week and until a later one is verified,
+//   - an adopted archive until alsbot has read it in full, and the newest adopted one of each series for 30 days.
 //
+// An adopted archive never takes the place of one that alsbot has made.
 // The result is by run ID.
 func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 	fates := map[string]Fate{}
@@ -147,6 +149,8 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 			fates[a.Run] = Fate{Why: "dated in the future"}
 		case a.Spoiled():
 			fates[a.Run] = Fate{Why: "found " + a.Seen}
+		case a.isUnread():
+			fates[a.Run] = Fate{Why: "adopted, and not verified since"}
 		default:
 			series[a.Series()] = append(series[a.Series()], a)
 		}
@@ -154,7 +158,11 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 	for _, some := range series {
 		slices.SortFunc(some, func(a, b Archive) int { return Older(b, a) })
 		judgeSeries(keep, some, now, fates)
+		if slices.ContainsFunc(some, Archive.isAdopted) {
+			judgeSeries(keep, slices.DeleteFunc(some, Archive.isAdopted), now, fates)
+		}
 	}
+	keepLastAdopted(archives, now, fates)
 	for _, a := range archives {
 		if a.Held && fates[a.Run].Go { // A held archive stays, and has still counted for the other rules.
 			fates[a.Run] = Fate{Why: "needed by an open run, or to repeat or undo the last import"}
@@ -162,6 +170,28 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 	}
 	keepAccounts(archives, fates)
 	return fates
+}
+
+func (a Archive) isAdopted() bool { return a.AdoptedFrom != "" }
+
+// isUnread reports whether an archive was adopted, and alsbot hasn't read it in full since.
+func (a Archive) isUnread() bool { return a.isAdopted() && a.Seen != Sound }
+
+// adoptedStay is how long the last backup from before a recovery stays. The next ones may be of a host that is still empty.
+const adoptedStay = 30 * 24 * time.Hour
+
+func keepLastAdopted(archives []Archive, now time.Time, fates map[string]Fate) {
+	last := map[string]Archive{}
+	for _, a := range archives {
+		if a.isAdopted() && a.Verdict == Verified && !a.Spoiled() && Older(last[a.Series()], a) < 0 {
+			last[a.Series()] = a
+		}
+	}
+	for _, a := range last {
+		if fates[a.Run].Go && now.Sub(a.AdoptedAt) < adoptedStay {
+			fates[a.Run] = Fate{Why: "the last from before the recovery"}
+		}
+	}
 }
 
 // keepAccounts keeps the roles or users of each run from which a database stays. Later ones may lack that database's owner.
@@ -183,7 +213,7 @@ func keepAccounts(archives []Archive, fates map[string]Fate) {
 // Successor returns the newest verified archive that stays of an archive's series.
 func Successor(gone Archive, archives []Archive, fates map[string]Fate) (next Archive, ok bool) {
 	for _, a := range archives {
-		usable := a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled()
+		usable := a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled() && !a.isUnread()
 		newest := !ok || Older(next, a) < 0
 		if a.Series() == gone.Series() && usable && newest {
 			next, ok = a, true

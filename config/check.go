@@ -112,6 +112,7 @@ func (s Store) check(r *report) {
 	r.required("store.path", s.Path)
 	s.Etcd.check(r, s.Engine == "etcd")
 	s.checkOutput(r)
+	s.Snapshots.check(r)
 	if s.KeepRuns <= 0 {
 		r.add("store.keep_runs", "must be more than zero, such as 90d")
 	}

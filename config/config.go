@@ -87,6 +87,17 @@ type Store struct {
 	Etcd     Etcd          `koanf:"etcd"`
 	Output   Output        `koanf:"output"`
 	KeepRuns time.Duration `koanf:"keep_runs"`
+
+	Snapshots Snapshots `koanf:"snapshots" json:",omitzero"`
+}
+
+// Snapshots sets where alsbot writes a snapshot of its store each day. Without To, it writes none.
+type Snapshots struct {
+	To Places `koanf:"to"`
+	// Snapshots are encrypted to AgeRecipients if there are any. AgeIdentity decrypts them.
+	AgeRecipients []string `koanf:"age_recipients"`
+	AgeIdentity   Secret   `koanf:"age_identity"`
+	Keep          int      `koanf:"keep"` // Keep is how many snapshots stay in each location.
 }
 
 // Etcd applies to engine etcd only.

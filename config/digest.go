@@ -29,6 +29,9 @@ func (c *Config) Digest() (string, error) {
 	if c.Watch.Every != usualWatchEvery {
 		told.Watch = &c.Watch
 	}
+	if len(c.Store.Snapshots.To) == 0 {
+		told.Store.Snapshots = Snapshots{}
+	}
 	told.Clusters = slices.Clone(c.Clusters)
 	for i := range told.Clusters {
 		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {

@@ -166,6 +166,9 @@ func (c *Config) complete() {
 			files = append(files, &c.Clusters[i].Backup.Fetch[k])
 		}
 	}
+	for k := range c.Store.Snapshots.To {
+		files = append(files, &c.Store.Snapshots.To[k])
+	}
 	for _, f := range files {
 		*f = source.InHome(*f)
 	}

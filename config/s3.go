@@ -43,10 +43,9 @@ func (r *report) checkS3(c *Config) {
 			r.add("s3.endpoint", "%s should be a URL without a path, such as https://s3.example.com", shown(e))
 		}
 	}
-	_, _, output := Bucket(c.Store.Output.URL)
-	uses := output || slices.ContainsFunc(c.Clusters, func(cl Cluster) bool {
-		return slices.ContainsFunc(cl.Backup.Fetch, func(place string) bool { _, _, remote := Bucket(place); return remote })
-	})
+	isRemote := func(place string) bool { _, _, remote := Bucket(place); return remote }
+	uses := isRemote(c.Store.Output.URL) || slices.ContainsFunc(c.Store.Snapshots.To, isRemote) ||
+		slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return slices.ContainsFunc(cl.Backup.Fetch, isRemote) })
 	// If neither key is set, the credentials come from the environment or the host's role.
 	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") {
 		r.secret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
@@ -70,6 +69,18 @@ func (r *report) checkPlace(p, place, example string) {
 		r.add(p, "%s should be a bucket and a prefix, such as s3://bucket/als", shown(place))
 	case !remote && !isClean(place):
 		r.add(p, "%s should be a clean absolute path, such as %s, or s3://bucket/prefix", shown(place), example)
+	}
+}
+
+func (s Snapshots) check(r *report) {
+	const p = "store.snapshots"
+	s.To.check(r, p+".to")
+	Backup{AgeRecipients: s.AgeRecipients, AgeIdentity: s.AgeIdentity}.checkAge(r, p)
+	if s.Keep < 1 {
+		r.add(p+".keep", "must be at least 1, such as 14")
+	}
+	if len(s.To) == 0 && (len(s.AgeRecipients) > 0 || s.AgeIdentity != "") {
+		r.add(p+".to", "is missing: name a directory or s3://bucket/prefix for the snapshots")
 	}
 }
 

@@ -71,7 +71,7 @@ func (d directory) root() (*os.Root, error) {
 	}
 	root, err := os.OpenRoot(string(d))
 	if err != nil {
-		return nil, fmt.Errorf("the directory of backup.fetch on the alsbot host: %w", err)
+		return nil, fmt.Errorf("the directory on the alsbot host: %w", err)
 	}
 	return root, nil
 }

@@ -38,7 +38,7 @@ func (b *bucket) explain(doing string, err error) error {
 	what := ""
 	switch r.Code {
 	case "NoSuchBucket":
-		what = fmt.Sprintf("there is no bucket %s. Create it, or correct backup.fetch", b.name)
+		what = fmt.Sprintf("there is no bucket %s. Create it, or correct its name in the config", b.name)
 	case "InvalidAccessKeyId", "XAdminUserNotFound":
 		what = "the storage doesn't know " + b.keys.access
 	case "SignatureDoesNotMatch":

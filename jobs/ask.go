@@ -94,7 +94,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 		return reply.Refused(err)
 	}
 	run.Text = model.Command(req)
-	run = e.planner.WithoutOwnHost(ctx, run)
+	run = e.planner.WithEffectOfBackup(ctx, run)
 	e.chooseReaders(ctx, ask, &run, schedule != "" && chosen != req.Cluster)
 
 	answer, err = e.accept(ctx, run)

@@ -74,6 +74,8 @@ type Cluster struct {
 	OS       *Reading  `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
 	Watches  []Concern `json:"watches,omitempty"`  // Watches has the problems that the hourly watch follows.
 	NotReady string    `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
+	// Own says what else is wrong with alsbot itself.
+	Own string `json:"own,omitempty"`
 
 	sources []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
 }

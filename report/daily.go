@@ -24,6 +24,8 @@ type Daily struct {
 	Coming   []Event       `json:"coming"`        // Coming has the waiting runs, and the next day's schedules and windows, in order.
 	Audit    string        `json:"audit"`         // Audit is the head of the audit log, as SEQ:HASH.
 	Own      string        `json:"own,omitempty"` // Own says what is wrong with alsbot itself.
+	// Snapshot describes the newest snapshot of alsbot's store, if store.snapshots has one.
+	Snapshot string `json:"snapshot,omitempty"`
 
 	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
 	Zone *time.Location `json:"-"`

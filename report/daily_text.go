@@ -68,7 +68,11 @@ func (d Daily) Text() string {
 	for _, line := range d.comingText() {
 		say("  %s", line)
 	}
-	say("\nAudit log: %s", d.Audit)
+	say("")
+	if d.Snapshot != "" {
+		say("Snapshot of alsbot's store: %s", d.Snapshot)
+	}
+	say("Audit log: %s", d.Audit)
 	return b.String()
 }
 

@@ -48,6 +48,20 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 	}
 }
 
+// reportDropped is the EndHook that raises an alarm for a waiting change that a restore of the store has ended, if no new request
+// takes its place. It may be one that brings service back.
+func reportDropped(cfg *config.Config) runs.EndHook {
+	return func(tx store.Tx, r *runs.Run) error {
+		isReplaced := len(r.Next.Offers) > 0
+		if !r.MayHaveRun || isReplaced || r.Effect == model.Read || r.After != "" || r.Cancel != nil || r.IsSequence() {
+			return nil
+		}
+		text := fmt.Sprintf("⛔ `%s` won't start, because alsbot's store was restored. It may have run before. "+
+			"If it is still needed, type `retry %s`.", r.Brief(), r.ID)
+		return runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster))
+	}
+}
+
 // reportStoppedSequence is the EndHook that raises an alarm when a sequence with --at stops at a later cluster whose run never
 // started. Nobody is watching it, and no failed run reports it. The alarm goes to the people of that cluster, so it names no other.
 func reportStoppedSequence(cfg *config.Config) runs.EndHook {

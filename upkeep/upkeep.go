@@ -62,7 +62,7 @@ func New(o Options) *Upkeep {
 // Hooks returns the hooks that the ledger calls in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
 	return []runs.EndHook{followUp(cfg), reportFailedFollower, reportReading(cfg), noteRemoteFiles, planRecheck,
-		reportStoppedSequence(cfg), mentionRequester(cfg), countFailures(cfg), report.RecordInstalled, jobs.TellOwners(cfg)}
+		reportStoppedSequence(cfg), reportDropped(cfg), mentionRequester(cfg), countFailures(cfg), report.RecordInstalled, jobs.TellOwners(cfg)}
 }
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
@@ -91,6 +91,14 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		})
 		return nil
 	})
+	if len(u.cfg.Store.Snapshots.To) > 0 {
+		g.Go(func() error {
+			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
+				u.logUnlessDone(ctx, "taking a snapshot of the store", u.takeSnapshots(ctx))
+			})
+			return nil
+		})
+	}
 	g.Go(func() error {
 		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "cleaning up after runs on nodes", u.cleanup(ctx))
@@ -144,6 +152,8 @@ func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.
 func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 	if passed == 0 {
 		u.logUnlessDone(ctx, "indexing the records of backups", u.indexBackups(ctx))
+	} else { // After a start, the snapshot that is due gets its chance first.
+		u.logUnlessDone(ctx, "looking at the snapshots of the store", u.watchSnapshots(ctx))
 	}
 	by, err := u.retentionTime(ctx, time.Now(), passed)
 	if err == nil {

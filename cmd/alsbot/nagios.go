@@ -334,6 +334,9 @@ func ownFinding(w report.Cluster) finding {
 	case len(w.Lost) > 0:
 		f.state = nagiosWarning
 		f.text = "someone must acknowledge " + strings.Join(w.Lost, ", ") + ": type `run " + w.Lost[0] + "`"
+	case w.Own != "":
+		f.state = nagiosWarning
+		f.text = "alsbot is ready, but " + w.Own
 	}
 	return f
 }

@@ -23,12 +23,17 @@ import (
 
 func (c *cli) snapshot() *cobra.Command {
 	return &cobra.Command{
-		Use: "snapshot FILE", Short: "write a consistent copy of the store, even while the bot runs", Args: cobra.ExactArgs(1),
+		Use: "snapshot [FILE]", Short: "write a consistent copy of the store, even while the bot runs", Args: cobra.MaximumNArgs(1),
+		Long: "Write a consistent copy of the store to FILE, even while the bot runs.\n" +
+			"Without FILE, the running bot writes one to each location of store.snapshots now.",
 		Example: "  alsbot snapshot /backup/alsbot-$(date +%F).db",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := c.loadBare()
 			if err != nil {
 				return err
+			}
+			if len(args) == 0 {
+				return snapshotToLocations(cmd, cfg)
 			}
 			p := working(cmd.ErrOrStderr(), "copying the store")
 			err = takeSnapshot(cmd.Context(), cfg, args[0], p)
@@ -45,6 +50,21 @@ func (c *cli) snapshot() *cobra.Command {
 			return err
 		},
 	}
+}
+
+// snapshotToLocations has the running bot write a snapshot to the locations of store.snapshots.
+func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
+	if len(cfg.Store.Snapshots.To) == 0 {
+		return wrongUsage(cmd, nil)
+	}
+	var places []string
+	p := working(cmd.ErrOrStderr(), "copying the store")
+	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &places)
+	p.end()
+	for _, place := range places {
+		show(cmd.OutOrStdout(), "Written and read back: "+place)
+	}
+	return err
 }
 
 // takeSnapshot writes the complete file, or leaves an existing one as it is. It

@@ -115,6 +115,11 @@ func (b Backup) Archive() backups.Archive {
 	return a
 }
 
+// Copy returns the file that a record describes in a location.
+func (r Record) Copy(in Location) backups.Copy {
+	return backups.Copy{Place: in.PlaceOf(r.File), Size: r.Size, SHA256: r.SHA256, Encrypted: IsEncrypted(r.File)}
+}
+
 // IsEncrypted reports whether a file's name is that of an encrypted one.
 func IsEncrypted(name string) bool { return strings.HasSuffix(name, backups.SealedSuffix) }
 

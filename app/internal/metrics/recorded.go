@@ -70,6 +70,9 @@ var (
 		"cluster", "node", "series")
 	seriesUncopied = desc("backup_series_uncopied", "1 if a location has lacked a copy of the series for an hour, and else 0.",
 		"cluster", "node", "series")
+	snapshotAge = desc("snapshot_age_seconds", "The age of the newest snapshot of alsbot's store that was read back. Absent if there is none.")
+	snapshotBad = desc("snapshot_trouble", "1 if that snapshot is overdue, has failed or is missing in a location, and else 0. "+
+		"Absent without store.snapshots.")
 	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
 		"`kind` is backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 	openItem = desc("open_item_seconds", "How long a node has had an open item. Absent if it has none. "+
@@ -115,7 +118,7 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
 		backupAge, backupMax, backupLevel, backupSize, backupCopies, seriesAge, seriesOverdue, seriesFailed, seriesUncopied,
 		watched, openItem, health, healthAge, coreUnreachable,
-		fixAge, fixMax, outboxRows, outboxAge, storeSize,
+		fixAge, fixMax, outboxRows, outboxAge, storeSize, snapshotAge, snapshotBad,
 	} {
 		ch <- d
 	}
@@ -128,7 +131,7 @@ func (c recorded) Collect(ch chan<- prometheus.Metric) {
 		s.gauge(storeSize, float64(info.Size()))
 	}
 	err := c.st.View(context.Background(), func(tx store.Tx) error {
-		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx))
+		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx), s.snapshots(tx))
 		for _, cl := range c.cfg.Clusters {
 			err = errors.Join(err, s.cluster(tx, cl), s.queue(tx, cl.Name))
 		}
@@ -299,6 +302,18 @@ func (s scrape) series(cluster string, st series.Standing) {
 		s.gauge(seriesFailed, oneIf[one.HasFailed()], cluster, one.Host, one.Name)
 		s.gauge(seriesUncopied, oneIf[st.Has(one, series.Uncopied)], cluster, one.Host, one.Name)
 	}
+}
+
+// snapshots reports the snapshots of alsbot's store.
+func (s scrape) snapshots(tx store.Tx) error {
+	standing, err := series.ReadSnapshots(tx, s.cfg, s.now)
+	if good := standing.Newest(); good != nil {
+		s.gauge(snapshotAge, s.since(good.At))
+	}
+	if len(standing.Series) > 0 {
+		s.gauge(snapshotBad, map[bool]float64{true: 1}[standing.Trouble() != ""])
+	}
+	return err
 }
 
 // worstLevel returns the level of a cluster's newest backup. On plain hosts, that of the worst series comes first.

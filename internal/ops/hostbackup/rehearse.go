@@ -12,10 +12,12 @@ import (
 	"alsbot/internal/text/prose"
 )
 
+const rehearseName = "backups rehearse"
+
 // Rehearsal returns `backups rehearse` for plain hosts. There it needs no scratch cluster, and destroys nothing.
 func Rehearsal() model.Operation {
 	return model.Operation{
-		Name: "backups rehearse", Family: archives.Family, Effect: model.FixedEffect(model.Change),
+		Name: rehearseName, Family: archives.Family, Effect: model.FixedEffect(model.Change),
 		NeedsSources: true, Survey: true, Archives: true,
 		Summary: "load a backup into a throw-away server or directory, and count what is there",
 		Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
@@ -93,15 +95,18 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 		for _, part := range partsToRehearse(sourcesOn(c, name), name, round) {
 			a, isGood := newest[backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()]
 			into, why := h.serverFor(part, r.Flag(flagServer))
-			if !isGood {
+			var accounts backups.Archive
+			if isGood {
+				accounts = append(AccountsOf(c.History.Archives, a), backups.Archive{})[0]
+			}
+			switch {
+			case !isGood:
 				why = obstacle{"it has no verified backup", archives.TakeOneOnHosts(c)}
+			case c.Scheduled && a.AdoptedFrom+accounts.AdoptedFrom != "":
+				why = obstacle{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
 			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part, Backup: a.Run, Obstacle: why.why, Fix: why.fix})
 			if !why.isSet() {
-				var accounts backups.Archive
-				if found := AccountsOf(c.History.Archives, a); len(found) > 0 {
-					accounts = found[0]
-				}
 				part.Server = into.Server
 				steps = append(steps, h.rehearse(part, a, accounts))
 			}

@@ -125,6 +125,9 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 			next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
 		}
 		return r, model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
+	case len(all) == 1 && all[0].Node == archives.UnknownHost:
+		return r, model.Refuse(model.Advise("Write an ID in the place of latest. To look into one first, add --beside.").And(archives.SeeBackups(c)).
+			NeedingOtherWords(), "nothing shows which host the backups of %s are from", all[0].File)
 	case len(all) > 1:
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))

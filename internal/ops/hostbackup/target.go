@@ -43,7 +43,7 @@ func AccountsOf(all []backups.Archive, database backups.Archive) (found []backup
 		a := &all[i]
 		isOfServer := a.Node == database.Node && a.Cluster == database.Cluster && a.Source != nil && a.Source.Accounts &&
 			a.Source.Kind == database.Source.Kind && a.Source.Includes(*database.Source)
-		if !isOfServer || database.Source.Database == "" || !a.Good() {
+		if !isOfServer || a.Node == archives.UnknownHost || database.Source.Database == "" || !a.Good() {
 			continue
 		}
 		if best == nil || isBetter(*a, *best) {

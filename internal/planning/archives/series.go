@@ -19,6 +19,9 @@ const (
 	RestoreSource = "backups restore"
 )
 
+// UnknownHost stands for the host of an adopted file that shows none. Files with this host may be of several hosts.
+const UnknownHost = "unknown-host"
+
 // HasLeft reports whether the plain host that has made one of the cluster's backups is no longer in the config.
 func HasLeft(c model.Cluster, a backups.Archive) bool {
 	_, listed := c.Node(a.Node)

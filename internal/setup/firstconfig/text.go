@@ -18,9 +18,12 @@ type Places struct{ Store, Socket string }
 const beginning = `# alsbot's config, written by "alsbot init". config.example.yaml explains every setting.
 # After a change, run "alsbot check" and "alsbot reload".
 
-# alsbot's records, and the socket through which the command line reaches it.
-store: {path: %s}
-admin: {socket: %s}
+# The socket through which the command line reaches alsbot, and alsbot's records.
+admin: {socket: %[2]s}
+store:
+  path: %[1]s
+  # With a daily snapshot on another machine, "alsbot recover" brings these records back: see docs/recovery.md.
+  # snapshots: {to: [/mnt/nas/alsbot], keep: 14}
 
 # What restarts something needs the approval of a second person, in Slack: see docs/slack.md.
 # Until Slack is connected, remove the # from the last line here to patch and reboot without approval.

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/series"
 	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/access"
 	"alsbot/report"
@@ -53,6 +55,10 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 			}
 			d.Clusters = append(d.Clusters, day)
 		}
+		snapshots, unread := series.ReadSnapshots(tx, rp.Config, time.Now())
+		err = errors.Join(err, unread)
+		d.Snapshot = snapshots.Words()
+		d.Own = strings.Trim(d.Own+"; "+snapshots.Trouble(), "; ")
 		head, bad := runs.LastEntry(tx)
 		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
 		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),

@@ -256,7 +256,7 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: planner.PreviewID(by, now), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
-	r = b.Planner.WithoutOwnHost(ctx, r)
+	r = b.Planner.WithEffectOfBackup(ctx, r)
 	if err := b.Queues.Admit(ctx, &r); err != nil {
 		return reply.Preview{}, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/series"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/reply"
@@ -27,7 +28,9 @@ func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster
 		if w, err = report.Read(tx, b.Config, c, time.Now()); err != nil {
 			return err
 		}
-		return w.ReadLooks(tx)
+		snapshots, err := series.ReadSnapshots(tx, b.Config, time.Now())
+		w.Own = snapshots.Trouble()
+		return errors.Join(err, w.ReadLooks(tx))
 	})
 }
 

@@ -43,9 +43,9 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	return r, nil
 }
 
-// WithoutOwnHost returns a new run without a --node that only names its backup's own host, where that lowers the run's effect.
+// withoutOwnHost returns a new run without a --node that only names its backup's own host, where that lowers the run's effect.
 // Any other run stays as it is, and planning reports what is wrong with it.
-func (p *Planner) WithoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
+func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 	if !hostbackup.MayNameOwnHost(r.Request) {
 		return r
 	}

@@ -1,0 +1,33 @@
+package hostbackup
+
+import (
+	"slices"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
+)
+
+// Adopted returns the adopted files that a request may load. The only `latest` that it may still have is that of a rehearsal.
+func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
+	isAdopted := func(a backups.Archive) bool { return a.AdoptedFrom != "" }
+	if r.Has(flagUndo) || !slices.ContainsFunc(c.History.Archives, isAdopted) {
+		return nil
+	}
+	for _, a := range c.History.Archives {
+		if slices.Contains(r.Args, a.Run) || (a.Of != "" && slices.Contains(r.Args, a.Of)) {
+			loaded = append(loaded, a)
+		}
+	}
+	if r.Operation == rehearseName && r.Arg(0) == model.Latest && c.IsHosts() && !c.Scheduled { // A schedule leaves them out itself.
+		loaded = slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestUsable(c)), func(a backups.Archive) bool {
+			return a.Source == nil || (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode))
+		})
+	}
+	for _, a := range loaded {
+		if a.Source != nil && !isAdopted(a) && !r.Has(flagBeside) {
+			loaded = append(loaded, AccountsOf(c.History.Archives, a)...)
+		}
+	}
+	return slices.DeleteFunc(loaded, func(a backups.Archive) bool { return !isAdopted(a) })
+}

@@ -1,0 +1,81 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/configured"
+	"alsbot/internal/text/prose"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+)
+
+// This file guards the files that `alsbot recover` has adopted. Anybody who can write to their location may have planted them.
+
+// loadsBackups reports whether an operation may run what a backup contains.
+func loadsBackups(op model.Operation) bool {
+	return op.Archives && op.Purpose != model.KeepsBackups && op.Purpose != model.TakesBackup
+}
+
+// WithEffectOfBackup returns a new run with the effect that follows from its backup. One that loads an adopted file is approved like
+// a restore.
+func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
+	r = p.withoutOwnHost(ctx, r)
+	op := p.Rules.OperationOf(r.Request)
+	if !loadsBackups(op) || r.Effect == model.Destroy || r.OnGroup() {
+		return r
+	}
+	// Only the records are read, because a request is answered without waiting for a node.
+	c, _ := p.Config.Cluster(r.Request.Cluster)
+	cluster := model.Cluster{Name: c.Name, Kind: configured.Kind(c), Nodes: reach.Hosts(c), Asked: r.Asked}
+	const withArchives, withEarlier = true, false
+	var err error
+	if cluster.History, err = p.Ledger.History(ctx, r.Request, withArchives, withEarlier); err != nil {
+		return r
+	}
+	if op.AnyCluster && p.addForeignBackups(ctx, op, r, &cluster.History) != nil {
+		return r
+	}
+	// Planning reports what is wrong with a request, and stops one whose effect is too weak.
+	if req, err := archives.WithBackupID(op, r.Request, cluster); err == nil && len(hostbackup.Adopted(req, cluster)) > 0 {
+		r.Effect = model.Destroy
+	}
+	return r
+}
+
+// guardAdopted says where the adopted files of a plan come from. It stops a schedule, and a run that isn't approved like a restore.
+func guardAdopted(op model.Operation, r runs.Run, c model.Cluster, plan *model.Plan) {
+	if !loadsBackups(op) {
+		return
+	}
+	loaded := hostbackup.Adopted(r.Request, c)
+	sum := plan.FactByKey("sha256").Value // An import may name its archive by a path.
+	if i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 && len(loaded) == 0 {
+		if a := c.History.Archives[i]; a.AdoptedFrom != "" && a.File == "" {
+			loaded = append(loaded, a)
+		}
+	}
+	if len(loaded) == 0 {
+		return
+	}
+	first := loaded[0]
+	f := model.Finding{Level: model.Warn, Key: "adopted", Subjects: []string{first.Run},
+		Text: fmt.Sprintf("Backup %s was adopted from %s, and whoever can write there may have made it", first.Run, first.AdoptedFrom)}
+	if len(loaded) > 1 {
+		f.Text += " (and " + prose.Count(len(loaded)-1, "other backup") + ")"
+	}
+	switch {
+	case r.By.Source == runs.FromSchedule:
+		f.Level = model.Stop
+		f.Fix = model.Advise("No schedule loads such a file. Take a new backup, or request this yourself.")
+	case r.Effect != model.Destroy:
+		f.Level = model.Stop
+		f.Fix = model.Advise("That is approved like a restore. Request it anew, on @%s alone.", c.Name)
+	}
+	plan.Findings = slices.Insert(plan.Findings, 0, f)
+}
