@@ -128,8 +128,8 @@ func (c *cli) root() *cobra.Command {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
 	root.AddCommand(c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
-		c.daily(), c.snapshot(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(),
-		demo(), version())
+		c.daily(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(),
+		c.replicas(), c.store(), demo(), version())
 	family(root)
 	answerUsage(root)
 	inOneVoice(root)

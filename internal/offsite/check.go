@@ -114,7 +114,7 @@ func (r Record) fields() []field {
 		field{"size", b.Size > 0 && b.Unpacked >= 0 && (!isPlain || b.Size == r.Size)},
 		field{"sha256", model.SHA256Pattern.MatchString(b.SHA256) && (!isPlain || b.SHA256 == r.SHA256)},
 		field{"verdict", b.Verdict == backups.Verified || b.Verdict == backups.Suspect || b.Verdict == backups.Failed},
-		field{"path", isPath(b.Path)},
+		field{"path", IsPath(b.Path)},
 		field{"operation", all([]string{b.Operation, b.Contents, b.Step, b.Files, b.Kato}, isText) && (isExport || b.Step != "" || b.Source != nil)},
 		field{"source", b.Source == nil || (b.Operation == archives.TakeSources && IsPart(*b.Source))},
 		field{"core", all(slices.Concat(b.Core, b.Services), isText)},
@@ -124,14 +124,15 @@ func (r Record) fields() []field {
 // IsPart reports whether a part is one that a backup can have.
 func IsPart(p source.Part) bool {
 	if !p.Kind.HasServers() {
-		return p.Kind == source.Paths && len(p.Paths) > 0 && all(p.Paths, isPath) && p.Server+p.Database == "" && !p.Accounts
+		return p.Kind == source.Paths && len(p.Paths) > 0 && all(p.Paths, IsPath) && p.Server+p.Database == "" && !p.Accounts
 	}
 	const longest = 256
 	isName := len(p.Database) <= longest && !strings.ContainsRune(p.Database, 0)
 	return len(p.Paths) == 0 && serverForm.MatchString(p.Server) && isName && p.Accounts == (p.Database == "")
 }
 
-func isPath(text string) bool { return path.IsAbs(text) && path.Clean(text) == text && isText(text) }
+// IsPath reports whether a text is a clean, absolute path that a message can show.
+func IsPath(text string) bool { return path.IsAbs(text) && path.Clean(text) == text && isText(text) }
 
 // isText reports whether a text is one line that a message can show.
 func isText(text string) bool {

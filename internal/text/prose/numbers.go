@@ -28,6 +28,8 @@ func Count(n int, noun string) string {
 		noun += "es"
 	case strings.HasSuffix(noun, "process"):
 		noun += "es"
+	case strings.HasSuffix(noun, "copy"):
+		noun = strings.TrimSuffix(noun, "y") + "ies"
 	default:
 		noun += "s"
 	}

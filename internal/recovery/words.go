@@ -1,0 +1,140 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// This file says what a recovery has found and done.
+
+func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
+
+// showFound prints what people need to know before they answer.
+func (r *recovery) showFound(snapshot *candidate) {
+	r.noteKeys()
+	r.flush(r.Say)
+	r.showStore(snapshot)
+	for _, l := range r.locations {
+		count, bare := 0, 0
+		for _, f := range l.files {
+			if f.cluster != nil {
+				count++
+			}
+			if f.cluster != nil && f.record == nil {
+				bare++
+			}
+		}
+		if !l.isReadable || (count == 0 && l.hasSnapshots) {
+			continue
+		}
+		line := fmt.Sprintf("Copies: %d in %s", count, l.Where)
+		if bare > 0 {
+			line += fmt.Sprintf(", of which %d have no record and are read in full", bare)
+		}
+		r.Say(line + ".")
+	}
+	r.showNodes()
+}
+
+func (r *recovery) showStore(snapshot *candidate) {
+	switch {
+	case snapshot != nil:
+		r.Say(fmt.Sprintf("Snapshot: %s, of %s (%s old).", printed.Printable(snapshot.place(), 400), moment(snapshot.at),
+			prose.Age(time.Now(), snapshot.at)))
+		r.Say(printed.Printable("  The head of its audit log is "+snapshot.head.Head().String()+".", 200))
+		if snapshot.broken != nil {
+			r.Say("  Do not trust it without a check: " + printed.Printable(snapshot.broken.Error(), 300) + ".")
+		}
+	case r.own.snapshot != "":
+		r.Say("Store: an earlier recovery has restored " + printed.Printable(r.own.snapshot, 400) + ", and it stays.")
+	case r.own.hasRuns:
+		r.Say("Store: it already has runs, so it stays, and no snapshot is restored.")
+		if len(r.Config.Store.Snapshots.To) > 0 {
+			r.Say("  To restore one all the same, move the store away first.")
+		}
+	case !r.seen[badSnapshot]:
+		r.Say("Snapshot: none. The earlier runs and the audit log don't come back.")
+	}
+}
+
+func (r *recovery) showNodes() {
+	answering, files := 0, 0
+	for _, n := range r.nodes {
+		if n.answers {
+			answering++
+		}
+		for _, f := range n.files {
+			if _, isBackup := r.originalOf(n, f); isBackup {
+				files++
+			}
+		}
+	}
+	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(files, "backup"))
+	held := r.held()
+	if len(held) > 0 {
+		line += fmt.Sprintf(" The old alsbot still has %d.", len(held))
+	}
+	if held = slices.DeleteFunc(held, func(n *node) bool { return n.holder.idle < 0 }); len(held) > 0 {
+		last := slices.MinFunc(held, func(a, b *node) int { return cmp.Compare(a.holder.idle, b.holder.idle) })
+		now := time.Now()
+		line += " Its last command there is " + prose.Age(now, now.Add(-last.holder.idle)) + " old."
+	}
+	r.Say(line)
+}
+
+// showAdopted lists the backups that had no record, and counts all.
+func (r *recovery) showAdopted(changed []*entry) {
+	rows := [][]string{{"ID", "CLUSTER", "HOST", "WHAT", "TAKEN", "SIZE", "VERDICT"}}
+	adopted, copied := map[string]int{}, map[string]int{}
+	hasUnknownHost := false
+	for _, e := range changed {
+		copied[e.Cluster] += e.newCopies
+		if e.isNew {
+			adopted[e.Cluster]++
+		}
+		if e.isGuessed {
+			rows = append(rows, []string{e.Run, e.Cluster, e.Node, cmp.Or(e.File, e.Operation), moment(e.Taken()), prose.Size(e.Size), e.Verdict})
+			hasUnknownHost = hasUnknownHost || e.Node == archives.UnknownHost
+		}
+	}
+	if len(rows) > 1 {
+		r.Say("These backups have no record. This is what their names and contents show:")
+		r.Table(rows)
+	}
+	if hasUnknownHost {
+		r.Say("Nothing shows which host some are from. Restore one of those by its ID, with --node HOST.")
+	}
+	for _, cluster := range slices.Sorted(maps.Keys(copied)) {
+		r.Say(fmt.Sprintf("Adopted %s and %s of @%s.", prose.Count(adopted[cluster], "backup"), prose.Count(copied[cluster], "copy"), cluster))
+	}
+	if len(changed) == 0 {
+		r.Say("There is no backup to adopt.")
+	}
+}
+
+// conclude says what is left to do.
+func (r *recovery) conclude() error {
+	r.flush(r.Say)
+	left := r.left()
+	if len(left) > 0 {
+		r.Say("The recovery is incomplete. alsbot can start with what it has, but stop it for the next try.")
+	}
+	for _, sentence := range left {
+		r.Say("  " + sentence)
+	}
+	if r.own.snapshot != "" {
+		r.Say("Check the snapshot: run `alsbot audit verify --head SEQ:HASH`, with the audit log's line of the last daily report before it.")
+	}
+	r.Say("Next, start alsbot with `systemctl start alsbot`, and list the backups with `alsbot do backups`.")
+	if len(left) > 0 {
+		return ErrUnfinished
+	}
+	return nil
+}
