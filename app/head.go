@@ -29,7 +29,8 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 		return err
 	}
 	return head.Restored(ctx, st, err.Error(), func(tx store.Tx, last time.Time) error {
-		text := "⚠️ alsbot's store was missing, so alsbot started with an empty one. It knows no earlier runs, requests or backups. If you have a snapshot, restore it."
+		text := "⚠️ alsbot's store was missing, so alsbot started with an empty one. It knows no earlier runs, requests or backups. " +
+			"To get them back, stop alsbot and run `alsbot recover`."
 		if !last.IsZero() {
 			text = fmt.Sprintf("⚠️ alsbot's store was restored, as of %s. Changes that hadn't begun then need a new approval. Schedules are as they were: to check, type `schedule list`.",
 				last.UTC().Format("2006-01-02 15:04 MST"))

@@ -293,3 +293,39 @@ func TestAnArchiveThatLacksAPathReplacesNoneThatHasIt(t *testing.T) {
 		t.Errorf("the archives %v stay: %v", staying, fates)
 	}
 }
+
+func TestRetentionOfAdoptedArchives(t *testing.T) {
+	list := times(t, "2027-01-01 03:00", "2027-01-02 03:00", "2027-01-03 03:00", "2027-01-04 03:00", "2027-01-05 03:00")
+	recovered := list[4].At
+	stays := func(now time.Time, seen map[int]string) (days string) {
+		all := slices.Clone(list)
+		for i, state := range seen {
+			all[i].AdoptedFrom, all[i].AdoptedAt = "/copies", recovered
+			all[i].Seen = state
+		}
+		for i := range all {
+			all[i].Scheduled = true
+		}
+		fates := backups.Retain(backups.Keep{Last: 1}, all, now)
+		for i, a := range all {
+			if !fates[a.Run].Go {
+				days += fmt.Sprint(i)
+			}
+		}
+		return days
+	}
+	for name, c := range map[string]struct {
+		after time.Duration
+		seen  map[int]string
+		want  string
+	}{
+		"unread ones stay":                  {100 * 24 * time.Hour, map[int]string{0: "", 1: backups.Present}, "014"},
+		"the last one stays for a month":    {24 * time.Hour, map[int]string{0: backups.Sound, 1: backups.Sound}, "14"},
+		"verified ones go after that":       {31 * 24 * time.Hour, map[int]string{0: backups.Sound, 1: backups.Sound}, "4"},
+		"newer ones push no own backup out": {31 * 24 * time.Hour, map[int]string{3: "", 4: backups.Sound}, "234"},
+	} {
+		if got := stays(recovered.Add(c.after), c.seen); got != c.want {
+			t.Errorf("%s: %s stay, and not %s", name, got, c.want)
+		}
+	}
+}

@@ -127,6 +127,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 		t.Errorf("cluster: got %+v, want %+v", got, want)
 	}
 	example.Slack.AppToken, example.Slack.BotToken = short.Slack.AppToken, short.Slack.BotToken
+	example.Store.Snapshots.To, example.Store.Snapshots.AgeRecipients = nil, nil
 	example.Store.Etcd.Endpoints, example.Admin.Users, example.Approval.BreakGlass = nil, nil, nil
 	if !reflect.DeepEqual([]any{example.Slack, example.HTTP, example.Admin, example.Store, example.S3, example.Approval, example.Monitoring},
 		[]any{short.Slack, short.HTTP, short.Admin, short.Store, short.S3, short.Approval, short.Monitoring}) {

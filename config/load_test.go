@@ -51,10 +51,11 @@ func load(t *testing.T, text string, environ ...string) *config.Config {
 
 func TestDefaults(t *testing.T) {
 	want := &config.Config{
-		Slack:    config.Slack{Mode: "socket", AppToken: "xapp-1", BotToken: "xoxb-1", APIURL: "https://slack.com/api/", Command: "/als"},
-		HTTP:     config.HTTP{Listen: "127.0.0.1:8080"},
-		Admin:    config.Admin{Listen: "127.0.0.1:9464", Socket: "alsbot.sock"},
-		Store:    config.Store{Engine: "bolt", Path: "alsbot.db", Etcd: config.Etcd{Prefix: "/alsbot/", Lease: 10 * time.Second}, KeepRuns: 2160 * time.Hour},
+		Slack: config.Slack{Mode: "socket", AppToken: "xapp-1", BotToken: "xoxb-1", APIURL: "https://slack.com/api/", Command: "/als"},
+		HTTP:  config.HTTP{Listen: "127.0.0.1:8080"},
+		Admin: config.Admin{Listen: "127.0.0.1:9464", Socket: "alsbot.sock"},
+		Store: config.Store{Engine: "bolt", Path: "alsbot.db", Etcd: config.Etcd{Prefix: "/alsbot/", Lease: 10 * time.Second},
+			KeepRuns: 2160 * time.Hour, Snapshots: config.Snapshots{Keep: 14}},
 		Watch:    config.Watch{Every: 5 * time.Minute},
 		Access:   config.Access{Viewer: []string{"*"}, Operator: []string{"U123"}, Approver: []string{"S0LEADS"}},
 		Approval: config.Approval{Effects: []string{"restart", "destroy"}, ExpiresAfter: time.Hour, Quorum: 1},

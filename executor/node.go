@@ -113,7 +113,7 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 	case "foreign":
 		e.Kind = Foreign
 		e.Cause = fmt.Sprintf("runs_dir %s belongs to another alsbot installation: %s", t.RunsDir, r.text)
-		e.Next = "give this one another runs_dir, or remove that .owner file if the other one is gone"
+		e.Next = "if the other one is gone, stop alsbot and run `alsbot recover`; if not, give this one another runs_dir"
 	case "conflict":
 		e.Kind = Conflict
 		e.Next = "nothing started; try again with a new ID"

@@ -122,7 +122,7 @@ func TestConcerns(t *testing.T) {
 			c.Places, c.Backup = 2, last(c)
 			c.Backup.Copies = []backups.Copy{{Place: "/nas/a.tgz", Away: eight}, {Place: "s3://b/a.tgz"}}
 		}},
-		{"the copies are on their way", "copies", "backup run13 has 0 of 2 copies", func(c *report.Cluster) {
+		{"the copies are on their way", "copies", "backup run14 has 0 of 2 copies", func(c *report.Cluster) {
 			c.Places, last(c).At, last(c).Begun, c.Backup = 2, now, now.Add(-10*time.Minute), last(c)
 		}},
 		{"twice the size", "", "", func(c *report.Cluster) { last(c).Size = 2 * c.Exports[9].Size }},

@@ -164,8 +164,8 @@ func TestCopiesInABucketComeUnderRetention(t *testing.T) {
 	v.Restart() // looks after the house at once
 	copied(first.Run, false)
 	objects := server.Objects(t)
-	if _, ok := objects[filepath.Base(v.Archive(second.Run).Copies[0].Place)]; !ok || len(objects) != 1 {
-		t.Errorf("there are %d objects", len(objects))
+	if _, ok := objects[filepath.Base(v.Archive(second.Run).Copies[0].Place)]; !ok || len(objects) != 2 {
+		t.Errorf("there are %d objects, and not a copy and its record", len(objects))
 	}
 	// A rule of the bucket may remove all of them. No disk can be away there.
 	if err := server.Client.RemoveObject(t.Context(), "als", filepath.Base(v.Archive(second.Run).Copies[0].Place), minio.RemoveObjectOptions{}); err != nil {

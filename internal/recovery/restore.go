@@ -48,7 +48,7 @@ func (r *recovery) restore(ctx context.Context, c *candidate) error {
 		r.Say("These changes were open then. They may have run since, and none goes on. If one is still needed, type `retry ID`:")
 	}
 	for _, run := range ended {
-		r.Say(printed.Printable(fmt.Sprintf("  %s  %s (%s)", run.ID, run.Text, run.By.Name()), 300))
+		r.Say("  " + printed.Printable(fmt.Sprintf("%s: %s, by %s", run.ID, run.Text, run.By.Name()), 300))
 	}
 	return nil
 }

@@ -38,6 +38,13 @@ func (r *recovery) readStore(ctx context.Context) error {
 		return nil
 	}
 	st, err := app.OpenCopy(r.Config)
+	if errors.Is(err, store.ErrHeld) && s.Engine == "etcd" { // A process that was killed keeps etcd until its lease ends.
+		r.Progress("waiting for the end of another alsbot's lease", 0, 0)
+		for end := time.Now().Add(2 * s.Etcd.Lease); errors.Is(err, store.ErrHeld) && time.Now().Before(end) && ctx.Err() == nil; {
+			time.Sleep(time.Second)
+			st, err = app.OpenCopy(r.Config)
+		}
+	}
 	switch {
 	case errors.Is(err, store.ErrHeld):
 		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it with `systemctl stop alsbot`, and %s: %w", again, err)

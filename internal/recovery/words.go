@@ -48,7 +48,7 @@ func (r *recovery) showStore(snapshot *candidate) {
 	case snapshot != nil:
 		r.Say(fmt.Sprintf("Snapshot: %s, of %s (%s old).", printed.Printable(snapshot.place(), 400), moment(snapshot.at),
 			prose.Age(time.Now(), snapshot.at)))
-		r.Say(printed.Printable("  The head of its audit log is "+snapshot.head.Head().String()+".", 200))
+		r.Say("  The head of its audit log is " + printed.Printable(snapshot.head.Head().String(), 200) + ".")
 		if snapshot.broken != nil {
 			r.Say("  Do not trust it without a check: " + printed.Printable(snapshot.broken.Error(), 300) + ".")
 		}

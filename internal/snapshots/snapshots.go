@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/internal/model"
@@ -102,6 +103,7 @@ type snapshot struct {
 	cfg    *config.Config
 	dir    string         // dir has the temporary file.
 	record offsite.Record // record lacks what differs between the locations.
+	before snapshotstore.Status
 }
 
 func (s *snapshot) file() string { return filepath.Join(s.dir, "records") }
@@ -118,6 +120,7 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 		if status.Since.IsZero() {
 			status.Since = about.Time
 		}
+		s.before = status
 		hasRuns, unread := HasRuns(tx)
 		about.Empty = !hasRuns
 		id, unnamed := installation.Ensure(tx)
@@ -150,6 +153,9 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	if err != nil {
 		return err
 	}
+	if disk := (backups.Copy{Point: s.before.Locations[where].Point}).Unmounted(copies.Point(where)); disk != "" {
+		return fmt.Errorf("nothing is mounted at %s now, and the last snapshot in %s was on a mount", disk, where)
+	}
 	record := s.record
 	w, err := copies.Create(ctx, s.cfg, model.Save{Dir: where, Name: record.File, Size: record.Snapshot.Size,
 		SHA256: record.Snapshot.SHA256, Recipients: s.cfg.Store.Snapshots.AgeRecipients})
@@ -180,7 +186,7 @@ func (s *snapshot) note(tx store.Tx, where string, failure error) error {
 	l := status.Locations[where]
 	switch about := s.record.Snapshot; {
 	case failure == nil:
-		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty}
+		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: copies.Point(where)}
 	case l.Failing.IsZero():
 		l.Failing = about.Time
 		fallthrough

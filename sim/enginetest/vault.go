@@ -114,7 +114,9 @@ func (v *Vault) Names() (names []string) {
 		v.T.Fatal(err)
 	}
 	for _, e := range entries {
-		names = append(names, e.Name())
+		if !e.IsDir() { // The folder .alsbot has the records of the copies.
+			names = append(names, e.Name())
+		}
 	}
 	return names
 }

@@ -33,7 +33,7 @@ var listOnHosts = model.Operation{
 func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	if len(archives.Listed(c)) == 0 {
 		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "@" + c.Name + " has no backups yet.",
-			Next: archives.TakeOneOnHosts(c)}
+			Next: archives.TakeOneOnHosts(c).And(ifLost(c))}
 	}
 	states := archives.States(rs, archives.ListID, backups.OnNodes(archives.Listed(c)))
 	c, news := archives.WithStates(c, states)
@@ -64,6 +64,14 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	noteSeries(&v, c)
 	return withConcerns(v.WithSummary(), c, all)
+}
+
+// ifLost points to the copies that an earlier alsbot may have left.
+func ifLost(c model.Cluster) model.Advice {
+	if len(c.CopyTo) == 0 {
+		return model.Advice{}
+	}
+	return model.Advise("If an earlier alsbot has made copies, stop this one and run %s.", model.Code("alsbot recover"))
 }
 
 // hostRows returns the table of some backups. Without sources, it keeps the columns that programs read, and PLACES names the host.

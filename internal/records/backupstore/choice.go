@@ -68,7 +68,8 @@ func (c *choice) add(key string, b backups.Archive) {
 			}
 		}
 	}
-	if (b.Whole() && isVerified && c.now.Sub(b.At) < ExportsBack) || b.ReadingTrouble(c.now.Add(-TroubleBack)) != "" {
+	now := c.now.Add(-time.Hour) // Health may ask for a time that is a little earlier.
+	if (b.Whole() && isVerified && now.Sub(b.At) < ExportsBack) || b.ReadingTrouble(now.Add(-TroubleBack)) != "" {
 		c.recent = append(c.recent, key)
 	}
 }

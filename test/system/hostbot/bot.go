@@ -32,6 +32,8 @@ type Options struct {
 	Hosts   int    // The hosts are named web1, web2 and so on.
 	// Cluster has more keys of the cluster, one a line, and Config has more keys for the top of the config.
 	Cluster, Config string
+	// Store has more keys of the store, on one line.
+	Store string
 	// Systemd is a suite of Debian, such as "bookworm". With one, the hosts are those of hostbed.NewSystemd.
 	Systemd string
 	// Servers makes them those of hostbed.NewServers.
@@ -55,6 +57,7 @@ type Bot struct {
 	dir     string
 	process *exec.Cmd
 	etcd    []string
+	losses  int // losses counts the lost machines. Each new one has an empty part of etcd.
 	replica int // replica counts the takeovers. Each replica has its own socket and directory.
 }
 
@@ -100,7 +103,7 @@ func newBed(t testing.TB, o Options, names []string) *hostbed.Bed {
 func (b *Bot) config(o Options) string {
 	text := fmt.Sprintf(`slack: {mode: socket, bot_token: xoxb-scene, app_token: xapp-scene, api_url: %q}
 admin: {listen: "127.0.0.1:0", socket: %s}
-store: {path: %s}
+store: {path: %s, %s}
 access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}
 clusters:
   - name: web
@@ -111,7 +114,7 @@ clusters:
     channel: %s
     reads: channel
     hosts:
-`, b.Slack.APIURL(), b.path("socket"), b.path("alsbot.db"), hostbed.User, b.IdentityFile, b.KnownHosts, scene.Prod)
+`, b.Slack.APIURL(), b.path("socket"), b.path("alsbot.db"), o.Store, hostbed.User, b.IdentityFile, b.KnownHosts, scene.Prod)
 	for _, n := range b.Nodes[:o.Hosts] {
 		text += fmt.Sprintf("      - {name: %s, address: %q, roles: [web]}\n", n.Name, n.Address)
 	}
@@ -158,7 +161,8 @@ func (b *Bot) Command(args ...string) *exec.Cmd {
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + b.dir}
 	if b.etcd != nil {
 		cmd.Env = append(cmd.Env, "ALSBOT_STORE__ENGINE=etcd", "ALSBOT_STORE__ETCD__ENDPOINTS="+strings.Join(b.etcd, ","),
-			"ALSBOT_STORE__ETCD__LEASE="+lease, "ALSBOT_STORE__PATH="+b.socket()+".db", "ALSBOT_ADMIN__SOCKET="+b.socket())
+			"ALSBOT_STORE__ETCD__LEASE="+lease, "ALSBOT_STORE__PATH="+b.socket()+".db", "ALSBOT_ADMIN__SOCKET="+b.socket(),
+			fmt.Sprintf("ALSBOT_STORE__ETCD__PREFIX=/alsbot-%d/", b.losses))
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return cmd
@@ -182,6 +186,18 @@ func (b *Bot) Reconfigure(o Options) {
 	b.t.Helper()
 	b.must(os.WriteFile(b.path("config.yaml"), []byte(b.config(o)), 0o600))
 	b.Restart()
+}
+
+// LoseMachine kills alsbot, and removes its store. The config and the keys stay. From now on, alsbot is another program.
+func (b *Bot) LoseMachine(program string) {
+	b.t.Helper()
+	b.Kill()
+	files, _ := filepath.Glob(b.path("*.db*")) // The pattern is right.
+	for _, file := range files {
+		b.must(os.RemoveAll(file))
+	}
+	b.program = program
+	b.losses++
 }
 
 // PID returns the ID of alsbot's process.

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// build compiles alsbot once. Main sets it.
-var build func() (string, error)
+// builds has a function for each set of build tags, which builds the program once.
+var builds = map[string]func() (string, error){}
 
 // Main runs the tests of a package that uses Program, and removes the program afterwards.
 func Main(m *testing.M) {
@@ -20,21 +20,34 @@ func Main(m *testing.M) {
 		panic(err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // A temporary file that stays fails no test.
-	build = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(dir, "alsbot")
-		compile := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", path, "alsbot/cmd/alsbot")
-		if output, err := compile.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("building alsbot: %w: %s", err, output)
-		}
-		return path, nil
-	})
+	for _, tags := range []string{"", "faults"} {
+		builds[tags] = sync.OnceValues(func() (string, error) {
+			path := filepath.Join(dir, "alsbot"+tags)
+			compile := exec.CommandContext(context.Background(), "go", "build", "-tags", tags, "-ldflags=-s -w", "-o", path, "alsbot/cmd/alsbot")
+			if output, err := compile.CombinedOutput(); err != nil {
+				return "", fmt.Errorf("building alsbot: %w: %s", err, output)
+			}
+			return path, nil
+		})
+	}
 	m.Run()
 }
 
 // Program returns the path of alsbot, which it builds for the first test that asks.
 func Program(t testing.TB) string {
 	t.Helper()
-	path, err := build()
+	return built(t, "")
+}
+
+// Mortal is Program for an alsbot that ALSBOT_CRASH can kill: see package crashpoint.
+func Mortal(t testing.TB) string {
+	t.Helper()
+	return built(t, "faults")
+}
+
+func built(t testing.TB, tags string) string {
+	t.Helper()
+	path, err := builds[tags]()
 	if err != nil {
 		t.Fatal(err)
 	}
