@@ -108,7 +108,7 @@ func (d drill) getBack(shop, wiki string) {
 	d.equal("wiki", wikiOf(d.web1), wiki)
 	d.do("restore latest --of /srv/site --node web1", runs.Succeeded)
 	d.web1.Run(`cp -a /var/backups/alsbot/restored-*/srv/site /srv/; test -f /srv/site/picture`)
-	d.do("schedule run nightly", runs.Succeeded, "6 of 6 backups verified")
+	d.do("schedule run nightly", runs.Succeeded, "7 of 7 backups verified")
 	d.says("verified|intact|entries", "audit", "verify")
 }
 
@@ -123,7 +123,7 @@ func TestDrillWithASnapshot(t *testing.T) {
 	d := newDrill(t, true, func(*hostbot.Options) {})
 	d.twoNightsWithASnapshotBetween()
 	shop, wiki := d.lose(d.options.Program)
-	d.recover("Restored the snapshot", "Adopted 6 backups and 12 copies", "Took over 1 node")
+	d.recover("Restored the snapshot", "Adopted 7 backups and 14 copies", "Took over 1 node")
 	d.getBack(shop, wiki)
 }
 
@@ -134,7 +134,7 @@ func TestDrillWithoutASnapshotAndWithOnlyS3(t *testing.T) {
 	if err := cmp.Or(os.RemoveAll(d.dir), os.Mkdir(d.dir, 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	d.recover("Snapshot: none", "Adopted 6 backups and 6 copies", "Took over 1 node")
+	d.recover("Snapshot: none", "Adopted 7 backups and 7 copies", "Took over 1 node")
 	d.getBack(shop, wiki)
 }
 
@@ -163,11 +163,11 @@ func TestDrillWithCopiesOf130(t *testing.T) {
 		d.asOf130()
 	}
 	d.recover(`web +web1 +shop \(PostgreSQL \d+/main\)`, `web1 +roles of PostgreSQL \d+/main`, `web1 +users of MariaDB`,
-		`web1 +/srv/site`, `web2 +/srv/site`, "Adopted 6 backups and 12 copies", "Took over 1 node")
+		`web1 +/srv/site`, `web2 +/srv/site`, "Adopted 7 backups and 14 copies", "Took over 1 node")
 	d.getBack(shop, wiki)
 	d.Await("the records of the old copies", func() bool {
 		records, _ := filepath.Glob(d.dir + "/.alsbot/*.json")
-		return len(records) == 12
+		return len(records) == 14
 	})
 }
 
@@ -252,7 +252,7 @@ func TestAnAdoptedFileIsApprovedLikeARestore(t *testing.T) {
 	d := newDrill(t, false, func(*hostbot.Options) {})
 	d.night()
 	d.LoseMachine(d.options.Program)
-	d.recover("Adopted 6 backups")
+	d.recover("Adopted 7 backups")
 	d.options.Cluster = strings.Replace(d.options.Cluster, "effects: []", "effects: [destroy]", 1)
 	d.options.Config = strings.Replace(d.options.Config, `"0 3 29 2 *", command: backup`,
 		`"*/5 * * * * *", command: backups rehearse latest`, 1)

@@ -1,0 +1,78 @@
+//go:build full
+
+package bench_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/app"
+	archive "alsbot/backups"
+	"alsbot/config"
+	"alsbot/internal/machine/source"
+	"alsbot/internal/offsite"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/installation"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// recovered returns how long `alsbot recover` takes for the copies of some series and nights, and how long health takes afterwards.
+// The host has no key, so it isn't asked. Each copy has other contents than its record says, and must be adopted all the same.
+func recovered(b *testing.B, bin string, series, nights int) (recovery, health float64) {
+	dir, where := b.TempDir(), b.TempDir()
+	file := dir + "/config.yaml"
+	must(b, os.WriteFile(file, fmt.Appendf(nil, `
+store: {path: %[1]s/alsbot.db}
+clusters:
+  - {name: web, kind: hosts, user: u, identity_file: %[1]s/key, known_hosts: %[1]s/known, hosts: [{name: db1, address: "127.0.0.1:1"}],
+     backup: {sources: [{postgresql: all}], fetch: %[2]s}}`, dir, where), 0o600))
+	cfg, err := config.Load(file, nil)
+	must(b, err)
+	location, err := offsite.Open(cfg, where)
+	must(b, err)
+	for i := range series * nights {
+		part := source.Part{Kind: source.PostgreSQL, Server: "15/main", Database: fmt.Sprint("shop", i%series)}
+		a := archive.Archive{Run: runs.NewID(fmt.Sprint(i)), Of: runs.NewID(fmt.Sprint("night", i/series)), Cluster: "web", Node: "db1",
+			Operation: archives.TakeSources, Source: &part, File: part.Name(), Path: "/b.dump", At: time.Now().AddDate(0, 0, -i/series),
+			Size: 1, SHA256: strings.Repeat("a", 64), Verdict: archive.Verified}
+		one := archive.Copy{Place: location.PlaceOf(archives.CopyName(a)), Size: a.Size, SHA256: a.SHA256}
+		must(b, os.WriteFile(one.Place, []byte("x"), 0o600))
+		must(b, location.Write(b.Context(), offsite.Describe(a, one, installation.Identity{Name: "lost"}, nil)))
+	}
+	began := time.Now()
+	said, _ := exec.CommandContext(b.Context(), bin, "recover", "--yes", "--config", file).CombinedOutput() // The host is left to do.
+	recovery = time.Since(began).Seconds()
+	if !strings.Contains(string(said), fmt.Sprintf("Adopted %d backups", series*nights)) {
+		b.Fatalf("%s", said)
+	}
+	st, err := app.OpenStore(cfg)
+	must(b, err)
+	defer func() { must(b, st.Close()) }()
+	return recovery, timed(15, func() {
+		must(b, st.View(context.Background(), func(tx store.Tx) error {
+			known, err := report.Read(tx, cfg, cfg.Clusters[0], time.Now())
+			if len(known.Series) != series || known.Health(time.Now()).Backup.State != report.Good {
+				b.Errorf("%d series: %v", len(known.Series), known.Concerns(time.Now()))
+			}
+			return err
+		}))
+	})
+}
+
+func recovery(b *testing.B, f *figures) {
+	for range rounds() {
+		few, ofFew := recovered(b, f.bin, 100, 10)
+		many, ofOld := recovered(b, f.bin, 100, 100)
+		_, ofMany := recovered(b, f.bin, 1000, 10)
+		f.add("`alsbot recover` of 10,000 copies", seconds, many)("1,000 copies", few, goal{most: 12})
+		f.add("health with 100 backups of each of 100 series", seconds, ofOld)("10 of each", ofFew, goal{most: 1.25})
+		f.add("… with 1,000 series", seconds, ofMany)("100 series", ofFew, goal{most: 12})
+	}
+}
