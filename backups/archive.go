@@ -103,6 +103,8 @@ type Archive struct {
 	// AdoptedFrom is the place at which `alsbot recover` has found the archive, and AdoptedAt is when. Nobody knows who wrote it.
 	AdoptedFrom string    `json:"adopted_from,omitempty"`
 	AdoptedAt   time.Time `json:"adopted_at,omitzero"`
+	// Unsorted is true if nobody knows the series of an adopted archive, so that no other one can take its place.
+	Unsorted bool `json:"unsorted,omitempty"`
 	// Gone says why the archive is no longer on its node, if alsbot knows why.
 	Gone   string    `json:"gone,omitempty"`
 	GoneAt time.Time `json:"gone_at,omitzero"`

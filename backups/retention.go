@@ -132,7 +132,8 @@ type Fate struct {
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
 //   - the roles or users that were saved together with a database that stays,
 //   - a suspect archive, for a week and until a later one is verified,
-//   - an adopted archive until alsbot has read it in full, and the newest adopted one of each series for 30 days.
+//   - an adopted archive until alsbot has read it in full, and the newest adopted one of each series for 30 days,
+//   - an adopted archive whose series is unknown.
 //
 // An adopted archive never takes the place of one that alsbot has made.
 // The result is by run ID.
@@ -149,6 +150,8 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 			fates[a.Run] = Fate{Why: "dated in the future"}
 		case a.Spoiled():
 			fates[a.Run] = Fate{Why: "found " + a.Seen}
+		case a.Unsorted:
+			fates[a.Run] = Fate{Why: "adopted, and of an unknown series"}
 		case a.isUnread():
 			fates[a.Run] = Fate{Why: "adopted, and not verified since"}
 		default:
@@ -213,7 +216,7 @@ func keepAccounts(archives []Archive, fates map[string]Fate) {
 // Successor returns the newest verified archive that stays of an archive's series.
 func Successor(gone Archive, archives []Archive, fates map[string]Fate) (next Archive, ok bool) {
 	for _, a := range archives {
-		usable := a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled() && !a.isUnread()
+		usable := a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled() && !a.isUnread() && !a.Unsorted
 		newest := !ok || Older(next, a) < 0
 		if a.Series() == gone.Series() && usable && newest {
 			next, ok = a, true

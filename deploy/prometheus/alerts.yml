@@ -24,6 +24,7 @@ groups:
       - alert: AlsbotNoGoodBackup
         expr: |
           max by (cluster) (alsbot_backup_age_seconds) > 2 * max by (cluster) (alsbot_backup_max_age_seconds)
+            unless max by (cluster) (alsbot_health{part="backup", state="good"})
           or max by (cluster) (alsbot_backup_max_age_seconds) and max by (cluster) (alsbot_backup_max_age_seconds offset 1d)
             unless max by (cluster) (alsbot_backup_age_seconds)
         for: 1h
@@ -32,12 +33,27 @@ groups:
           summary: "@{{ $labels.cluster }} has no verified backup, or the last one is older than twice backup.max_age."
           runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
       - alert: AlsbotBackupOld
-        expr: alsbot_backup_age_seconds > alsbot_backup_max_age_seconds
+        # A weekly backup is older than the limit for days, and isn't overdue.
+        expr: alsbot_backup_age_seconds > alsbot_backup_max_age_seconds unless on (cluster) alsbot_health{part="backup", state="good"}
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The last verified backup of @{{ $labels.cluster }} is {{ $value | humanizeDuration }} old."
           runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
+      - alert: AlsbotSeriesOverdue
+        expr: alsbot_backup_series_overdue == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.series }} on {{ $labels.node }} of @{{ $labels.cluster }} is overdue."
+          runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
+      - alert: AlsbotSnapshotTrouble
+        expr: alsbot_snapshot_trouble == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The snapshot of alsbot's store has failed or is overdue."
+          runbook: docs/recovery.md#prepare-today
       - alert: AlsbotBackupNotVerified
         expr: alsbot_backup_level < 2
         labels: {severity: warning}

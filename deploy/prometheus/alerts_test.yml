@@ -37,6 +37,31 @@ tests:
             exp_annotations:
               summary: "@prod has no verified backup, or the last one is older than twice backup.max_age."
               runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
+  - name: a weekly backup is in time, until its series is overdue and the snapshots fail
+    interval: 5m
+    input_series:
+      - {series: 'alsbot_backup_max_age_seconds{cluster="web"}', values: 93600x60}
+      - {series: 'alsbot_backup_age_seconds{cluster="web"}', values: 400000x60}
+      - {series: 'alsbot_health{cluster="web", part="backup", state="good"}', values: 1x30 _x30}
+      - {series: 'alsbot_backup_series_overdue{cluster="web", node="db1", series="shop"}', values: 0x30 1x30}
+      - {series: alsbot_snapshot_trouble, values: 0x30 1x30}
+    alert_rule_test:
+      - {eval_time: 2h, alertname: AlsbotBackupOld}
+      - {eval_time: 2h, alertname: AlsbotNoGoodBackup}
+      - eval_time: 4h
+        alertname: AlsbotSeriesOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: web, node: db1, series: shop}
+            exp_annotations:
+              summary: The backup of shop on db1 of @web is overdue.
+              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
+      - eval_time: 4h
+        alertname: AlsbotSnapshotTrouble
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: The snapshot of alsbot's store has failed or is overdue.
+              runbook: docs/recovery.md#prepare-today
   - name: a cluster that alsbot has known for a day has no backup
     interval: 5m
     input_series:

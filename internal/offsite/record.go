@@ -57,6 +57,7 @@ type Backup struct {
 	Operation string       `json:"operation"`
 	Contents  string       `json:"contents,omitempty"`
 	Scheduled bool         `json:"scheduled,omitempty"`
+	Unsorted  bool         `json:"unsorted,omitempty"`
 	Path      string       `json:"path"`
 	Step      string       `json:"step,omitempty"`
 	Source    *source.Part `json:"source,omitempty"`
@@ -84,7 +85,8 @@ type Snapshot struct {
 func Describe(a backups.Archive, c backups.Copy, by installation.Identity, recipients []string) Record {
 	b := &Backup{ID: a.Run, Cluster: a.Cluster, Host: a.Node, Series: a.Series(), Time: a.Taken().UTC(), Verified: a.At.UTC(),
 		Size: a.Size, SHA256: a.SHA256, Verdict: a.Verdict, Run: a.Of, Operation: a.Operation, Contents: a.Contents,
-		Scheduled: a.Scheduled, Path: a.Path, Source: a.Source, Files: a.Files, Unpacked: a.Unpacked, Gaps: a.Notes.Gaps()}
+		Scheduled: a.Scheduled, Path: a.Path, Source: a.Source, Files: a.Files, Unpacked: a.Unpacked, Gaps: a.Notes.Gaps(),
+		Unsorted: a.Unsorted}
 	if a.FailedRehearsal() {
 		b.Unloadable = a.NotRestored.UTC()
 	}
@@ -108,7 +110,7 @@ func (b Backup) Archive() backups.Archive {
 	a := backups.Archive{Run: b.ID, Cluster: b.Cluster, Node: b.Host, Begun: b.Time, At: b.Verified, Size: b.Size, SHA256: b.SHA256,
 		Verdict: b.Verdict, NotRestored: b.Unloadable, Of: b.Run, Operation: b.Operation, Contents: b.Contents, Scheduled: b.Scheduled,
 		Path: b.Path, File: b.Step, Source: b.Source, Files: b.Files, Unpacked: b.Unpacked, Notes: b.Gaps.Gaps(),
-		Core: b.Core, Version: b.Kato, Services: b.Services}
+		Core: b.Core, Version: b.Kato, Services: b.Services, Unsorted: b.Unsorted}
 	if b.Source != nil {
 		a.File = b.Source.Name()
 	}

@@ -42,6 +42,8 @@ type entry struct {
 	newCopies int
 }
 
+func older(a, b *entry) int { return backups.Older(a.Archive, b.Archive) }
+
 func readRegister(tx store.Tx) (*register, error) {
 	g := &register{now: time.Now().UTC().Round(0), byID: map[string]*entry{}, places: map[string]bool{}, exports: map[[2]string]*entry{}}
 	return g, backupstore.Records.Scan(tx, store.Range{}, func(_ string, a backups.Archive) bool {
@@ -125,8 +127,8 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 		return ctx.Err()
 	}
 	changed := slices.DeleteFunc(slices.Collect(maps.Values(g.byID)), func(e *entry) bool { return !e.isChanged })
-	slices.SortFunc(changed, func(a, b *entry) int { return backups.Older(a.Archive, b.Archive) })
-	r.doubtSmall(changed)
+	slices.SortFunc(changed, older)
+	r.doubtSmall(slices.SortedFunc(maps.Values(g.byID), older))
 	if err := r.write(ctx, st, changed); err != nil {
 		return err
 	}

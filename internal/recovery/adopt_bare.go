@@ -165,10 +165,11 @@ func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
 	case len(hosts) == 1:
 		a.Node = hosts[0]
 	default:
-		a.Node = archives.UnknownHost
+		a.Node, a.Unsorted = archives.UnknownHost, true
 	}
 	if part.Kind == "" || len(b.cluster.Backup.Sources) == 0 {
 		a.Operation, a.File = "an unknown command", cmp.Or(b.named.slug, "a file")
+		a.Unsorted = true
 		return a
 	}
 	a.Operation, a.Source = archives.TakeSources, &part

@@ -60,6 +60,9 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 	}
 	var unknown []*original
 	for _, n := range r.nodes {
+		if owner := n.holder.name; owner != "" && !r.own.id.Includes(owner) { // Its files are that installation's.
+			continue
+		}
 		for _, f := range n.files {
 			o, isBackup := r.originalOf(n, f)
 			e := missed[[3]string{n.cluster.Name, n.name, f.name}]
@@ -105,6 +108,11 @@ func (o *original) identify(seen contents) {
 	}
 }
 
+// isCovered reports whether the cluster has a source for a host's file.
+func (o *original) isCovered() bool {
+	return slices.ContainsFunc(configured.Sources(o.on.cluster), func(s source.Source) bool { return s.Covers(*o.archive.Source) })
+}
+
 func (r *recovery) adoptOriginal(g *register, o *original) {
 	a := o.archive
 	isExport := !o.on.cluster.IsHosts()
@@ -115,6 +123,7 @@ func (r *recovery) adoptOriginal(g *register, o *original) {
 	case isExport && same != nil: // Several nodes may have mounted the same directory.
 	case !isExport && a.Source == nil:
 		r.note(strangeFile, "%s has the name of a backup, and other contents", a.Place())
+	case !isExport && g.byID[a.Run] != nil && !o.isCovered(): // Another cluster has the same machine, and has got the file.
 	default:
 		if a.Run == "" {
 			a.Run = idOfExport(a)
@@ -140,6 +149,7 @@ func (n named) applyTo(a backups.Archive) backups.Archive {
 	}
 	if n.isExport {
 		a.Operation = "export cluster"
+		a.Unsorted = true // The export of one node or of chosen contents has the same kind of name.
 	}
 	return a
 }

@@ -25,6 +25,7 @@ var (
 	lockedCopy    = kind{"The config has no key for these copies", "Set backup.age_identity to the key of the copies, and " + again}
 	stillActive   = kind{"The old alsbot has started a command on these nodes, and keeps them", "Stop the old alsbot, and " + again}
 	foreignNode   = kind{"These nodes belong to another installation", "If the other installation is lost too, name it with --installation"}
+	neighbour     = kind{"These installations have written about the same clusters", "If one of those is lost, name it with --installation"}
 	spoiledFile   = kind{"These adopted files aren't what their records say", "Do not rely on the files that differ from their records"}
 	badSnapshot   = kind{heading: "These snapshots don't open"}
 	badRecord     = kind{heading: "These records can't be used, and stay as they are"}
@@ -33,8 +34,8 @@ var (
 	foreignCopy   = kind{heading: "These files are of other installations or clusters, and are left alone"}
 	strangeFile   = kind{heading: "These files are no backups of this config's clusters, and are left alone"}
 
-	kinds = []kind{silentNode, silentPlace, unreadFile, lockedCopy, stillActive, foreignNode, spoiledFile, badSnapshot, badRecord,
-		lonelyRecord, contradiction, foreignCopy, strangeFile}
+	kinds = []kind{silentNode, silentPlace, unreadFile, lockedCopy, stillActive, foreignNode, neighbour, spoiledFile, badSnapshot,
+		badRecord, lonelyRecord, contradiction, foreignCopy, strangeFile}
 )
 
 // maxNamed is how many findings of one kind are printed.

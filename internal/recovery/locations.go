@@ -103,7 +103,8 @@ func (r *recovery) readRecord(ctx context.Context, f *file) {
 		f.isOut = bad.Flaw == offsite.Newer // Its file may have a format that this version would misread.
 	case err != nil:
 		r.note(unreadFile, "%s: %v", place, err)
-		f.isOut = true
+		_, _, isSnapshot := snapshots.ParseName(f.name)
+		f.isOut = !isSnapshot // An older snapshot must not take the place of this one.
 	case record.Size != f.size && record.Backup != nil:
 		r.note(contradiction, "%s has %d bytes, and its record says %d", f.place(), f.size, record.Size)
 		f.isOut = true

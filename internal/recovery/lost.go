@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,8 +17,8 @@ import (
 // lineage is an installation together with those that it has succeeded.
 type lineage struct {
 	installation.Identity
-	files, nodes int
-	newest       time.Time
+	files, nodes   int
+	oldest, newest time.Time
 }
 
 func (r *recovery) isLost(name string) bool { return slices.Contains(r.lost, name) }
@@ -25,7 +26,7 @@ func (r *recovery) isLost(name string) bool { return slices.Contains(r.lost, nam
 // chooseLost sets lost. It returns an error if only a person can tell.
 func (r *recovery) chooseLost() error {
 	all := r.lineages()
-	r.lost = slices.Concat(r.own.id.Formerly, r.Installations)
+	r.lost = slices.Clone(r.own.id.Formerly)
 	for _, name := range r.Installations {
 		i := slices.IndexFunc(all, func(l *lineage) bool { return l.Includes(name) })
 		if i < 0 && !r.own.id.Includes(name) {
@@ -34,14 +35,23 @@ func (r *recovery) chooseLost() error {
 		if i >= 0 && all[i].Name == name {
 			r.lost = append(r.lost, all[i].Formerly...)
 		}
+		r.lost = append(r.lost, name)
 	}
 	isOwn := func(l *lineage) bool { return l.Name == r.own.id.Name }
-	hasWritten := slices.ContainsFunc(all, isOwn)
+	// An installation that has written after this one began is no predecessor, unless it has nodes.
+	var began time.Time
+	if i := slices.IndexFunc(all, isOwn); i >= 0 {
+		began = all[i].oldest
+	}
+	isEarlier := func(l *lineage) bool { return began.IsZero() || l.newest.Before(began) }
 	all = slices.DeleteFunc(all, isOwn)
 	holders := slices.DeleteFunc(slices.Clone(all), func(l *lineage) bool { return l.nodes == 0 })
 	switch {
 	case len(r.lost) > 0, len(all) == 0:
-	case hasWritten && len(holders) == 0: // This installation is at work, and shares a location with another one.
+	case len(holders) == 0 && !slices.ContainsFunc(all, isEarlier):
+		for _, l := range all {
+			r.note(neighbour, "%s, until %s", l.Name, moment(l.newest))
+		}
 	case len(all) == 1:
 		r.lost = append(slices.Clone(all[0].Formerly), all[0].Name)
 	case len(holders) == 1 && holders[0].files > 0:
@@ -68,7 +78,7 @@ func (r *recovery) askWhich(all []*lineage) error {
 	}
 	r.Table(rows)
 	return fmt.Errorf("the locations and the nodes have %d installations of alsbot, so nothing was changed. "+
-		"Name the lost one with --installation NAME", len(all))
+		"Name the lost one with --installation NAME. Repeat that flag if several are lost, as after a recovery that you have discarded", len(all))
 }
 
 // lineages returns the installations that have one of the config's nodes, or have written files about its clusters.
@@ -93,6 +103,7 @@ func (r *recovery) lineages() []*lineage {
 			if id, at, ok := r.writerOf(f); ok {
 				writer := of(id)
 				writer.files++
+				writer.oldest = slices.MinFunc([]time.Time{cmp.Or(writer.oldest, at), at}, time.Time.Compare)
 				writer.newest = slices.MaxFunc([]time.Time{writer.newest, at}, time.Time.Compare)
 			}
 		}

@@ -191,7 +191,6 @@ func (r *recovery) requireQuiet(ctx context.Context) error {
 
 // takeOver gives this installation the nodes of the lost ones.
 func (r *recovery) takeOver(ctx context.Context, id installation.Identity) {
-	r.own.id = id
 	// Clusters that share a machine may share its runs_dir, which one call at a time may change.
 	byDirectory := map[[3]string][]*node{}
 	for _, n := range r.held() {

@@ -114,7 +114,7 @@ func (r *recovery) carryOn(ctx context.Context) (err error) {
 	if err := st.Update(ctx, func(tx store.Tx) (err error) { id, err = installation.Succeed(tx, r.lost); return err }); err != nil {
 		return err
 	}
-	r.lost = id.Formerly
+	r.lost, r.own.id = id.Formerly, id
 	if err := r.adopt(ctx, st); err != nil {
 		return fmt.Errorf("adopting the backups: %w", err)
 	}

@@ -279,3 +279,45 @@ func TestAStoreWithRunsStays(t *testing.T) {
 		return err
 	})
 }
+
+func TestASecondTryRestoresTheSnapshotAndKeepsWhatTheFirstHad(t *testing.T) {
+	s := newSite(t)
+	s.snapshot(aRun("old", runs.Planned))
+	s.recover(recovery.Options{Snapshot: recovery.NoSnapshot}, "Snapshot: none")
+	var first installation.Identity
+	s.update(s.cfg, func(tx store.Tx) (err error) { first, err = installation.Get(tx); return err })
+	s.recover(recovery.Options{}, "Restored the snapshot")
+	s.update(s.cfg, func(tx store.Tx) error {
+		second, err := installation.Get(tx)
+		if !second.Includes(first.Name) {
+			t.Errorf("%+v doesn't get the nodes of %s", second, first.Name)
+		}
+		return err
+	})
+}
+
+func TestTheSnapshotOfTheLatestInstallationWins(t *testing.T) {
+	s := newSite(t)
+	content, err := os.ReadFile(s.snapshot(aRun("old", runs.Planned)))
+	s.must(err)
+	s.write("alsbot-snapshot-heir-20260101T000000Z.db.age", string(content))
+	s.copyOf("heir", 1, func(r *offsite.Record) { r.Formerly = []string{"lost"} })
+	s.recover(recovery.Options{Installations: []string{"heir"}}, "Snapshot: .*alsbot-snapshot-heir-")
+}
+
+func TestRetentionKeepsFilesOfAnUnknownSeries(t *testing.T) {
+	s := newSite(t)
+	for _, id := range []string{"aaaaaaaaaa", "bbbbbbbbbb", "cccccccccc"} {
+		s.write("alsbot-backup-web-"+id+"-20260101T000000Z.csv", "rows of "+id)
+	}
+	s.recover(recovery.Options{Verify: true}, "Adopted 3 backups", "Verified 3 adopted files")
+	all := s.backups()
+	for i := range all {
+		all[i].Seen = all[i].Copies[0].Seen
+	}
+	for id, fate := range backups.Retain(backups.Keep{Last: 1}, all, time.Now().AddDate(1, 0, 0)) {
+		if fate.Go {
+			t.Errorf("backup %s goes", id)
+		}
+	}
+}

@@ -59,10 +59,10 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (e
 	path := r.preparedConfig().Store.Path
 	head := runs.HeadFile{Path: store.HeadPath(path), Store: path}
 	err = head.Restored(ctx, st, "`alsbot recover` has restored "+c.place(), func(tx store.Tx, last time.Time) (err error) {
-		open, err = runs.Active(tx)
+		open, err = openRuns(tx)
 		text := "⚠️ alsbot was recovered from its snapshot of " + moment(last) + ". No request or run of that time goes on. " +
 			"Schedules and freezes are as they were then: to check, type `schedule list`."
-		return errors.Join(err, empty(tx, unsent), installation.Renew(tx, c.place()),
+		return errors.Join(err, empty(tx, unsent), installation.Renew(tx, c.place(), slices.Concat(r.lost, []string{r.own.id.Name})),
 			announce.Everywhere(tx, r.Config, runs.Outgoing{Text: text}))
 	})
 	if err != nil {
@@ -79,6 +79,17 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (e
 		}
 	}
 	return ended, st.Update(ctx, func(tx store.Tx) error { return empty(tx, pending) })
+}
+
+// openRuns reads every run, because the index of the open ones could leave a planted run out.
+func openRuns(tx store.Tx) (open []string, err error) {
+	err = store.Bucket[struct{ State runs.State }]{Name: "runs"}.Scan(tx, store.Range{}, func(id string, r struct{ State runs.State }) bool {
+		if !r.State.Final() {
+			open = append(open, id)
+		}
+		return true
+	})
+	return open, err
 }
 
 // end ends a run of the snapshot. One that was changing live data waits for a person.

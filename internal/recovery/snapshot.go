@@ -73,7 +73,7 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	case r.Snapshot == NoSnapshot:
 		return nil, nil
 	case r.own.hasRuns && r.Snapshot != "" && filepath.Base(r.own.snapshot) != filepath.Base(r.Snapshot):
-		return nil, errors.New("the store has runs, and alsbot never replaces such a store. To restore the snapshot, first move the store away")
+		return nil, errors.New("the store has runs, and alsbot never replaces such a store. To restore the snapshot, first " + r.moveAway())
 	case r.own.hasRuns, r.own.snapshot != "" && r.Snapshot == "":
 		return nil, nil
 	}
@@ -81,16 +81,25 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	if err != nil {
 		return nil, err
 	}
+	var unread *candidate // unread may be sound, so only the same snapshot in another location may take its place.
 	for _, c := range all {
-		r.Progress("reading "+c.place(), 0, 0)
-		if err := r.try(ctx, c); err != nil {
-			r.note(badSnapshot, "%s: %v", c.place(), err)
-			continue
+		if unread != nil && c.name != unread.name {
+			break
 		}
-		return c, nil
+		r.Progress("reading "+c.place(), 0, 0)
+		err := r.try(ctx, c)
+		if err == nil {
+			return c, nil
+		}
+		r.note(badSnapshot, "%s: %v", c.place(), err)
+		if errors.Is(err, snapshots.ErrUnreadable) {
+			unread = c
+		}
 	}
 	const without = "To go on without a snapshot, add --snapshot none"
 	switch {
+	case unread != nil:
+		return nil, errors.New("a snapshot can't be read, so nothing was changed. Try again, or name an older one with --snapshot")
 	case r.seen[badSnapshot], r.hasNewerSnapshots():
 		return nil, errors.New("no snapshot opens, so nothing was changed. Check store.snapshots.age_identity. " + without)
 	case slices.ContainsFunc(r.locations, func(l *location) bool { return l.hasSnapshots && !l.isReadable }):
@@ -99,7 +108,7 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	return nil, nil
 }
 
-// hasNewerSnapshots reports whether a snapshot was left out, because its record is of a newer version or can't be read.
+// hasNewerSnapshots reports whether a snapshot was left out, because its record is of a newer version.
 func (r *recovery) hasNewerSnapshots() bool {
 	return slices.ContainsFunc(r.locations, func(l *location) bool {
 		return l.hasSnapshots && slices.ContainsFunc(l.files, func(f *file) bool {

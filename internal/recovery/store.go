@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"alsbot/app"
 	"alsbot/crashpoint"
 	"alsbot/internal/records/installation"
@@ -47,14 +49,12 @@ func (r *recovery) readStore(ctx context.Context) error {
 	}
 	switch {
 	case errors.Is(err, store.ErrHeld):
-		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it with `systemctl stop alsbot`, and %s: %w", again, err)
-	case errors.Is(err, store.ErrDamaged) && s.Engine != "etcd":
-		return fmt.Errorf("%w. To recover without that store, move it away, and %s", err, again)
+		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it, and %s: %w", again, err)
 	case errors.Is(err, store.ErrDamaged):
-		if _, absent := os.Stat(r.fillingMark()); absent == nil {
+		if _, absent := os.Stat(r.fillingMark()); absent == nil && s.Engine == "etcd" {
 			return nil
 		}
-		return fmt.Errorf("%w. To recover without that store, set another store.etcd.prefix, and %s", err, again)
+		return fmt.Errorf("%w. To recover without that store, %s, and %s", err, r.moveAway(), again)
 	case err != nil:
 		return err
 	}
@@ -66,6 +66,15 @@ func (r *recovery) readStore(ctx context.Context) error {
 		r.own.snapshot, unread = installation.Snapshot(tx)
 		return errors.Join(unlisted, unnamed, unread)
 	}), st.Close())
+}
+
+// moveAway says how to get the present store out of the way.
+func (r *recovery) moveAway() string {
+	if r.Config.Store.Engine == "etcd" {
+		return "set another store.etcd.prefix"
+	}
+	path := r.Config.Store.Path
+	return "run `" + shellescape.QuoteCommand([]string{"mv", path, fmt.Sprintf("%s.old-%d", path, time.Now().Unix())}) + "`"
 }
 
 // workDir is beside the store, so that a snapshot can take the store's place in one step.

@@ -56,8 +56,9 @@ func (r *recovery) showStore(snapshot *candidate) {
 		r.Say("Store: an earlier recovery has restored " + printed.Printable(r.own.snapshot, 400) + ", and it stays.")
 	case r.own.hasRuns:
 		r.Say("Store: it already has runs, so it stays, and no snapshot is restored.")
-		if len(r.Config.Store.Snapshots.To) > 0 {
-			r.Say("  To restore one all the same, move the store away first.")
+		if all, _ := r.candidates(); len(all) > 0 { // Without --snapshot there is no error.
+			r.Say("  The snapshot of " + moment(all[0].at) + " has the earlier runs and the audit log. To get those, do not go on.")
+			r.Say("  First " + r.moveAway() + ", and " + again + ".")
 		}
 	case !r.seen[badSnapshot]:
 		r.Say("Snapshot: none. The earlier runs and the audit log don't come back.")
@@ -79,7 +80,7 @@ func (r *recovery) showNodes() {
 	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(files, "backup"))
 	held := r.held()
 	if len(held) > 0 {
-		line += fmt.Sprintf(" The old alsbot still has %d.", len(held))
+		line += " The old alsbot still owns " + prose.Count(len(held), "node") + "."
 	}
 	if held = slices.DeleteFunc(held, func(n *node) bool { return n.holder.idle < 0 }); len(held) > 0 {
 		last := slices.MinFunc(held, func(a, b *node) int { return cmp.Compare(a.holder.idle, b.holder.idle) })
@@ -130,9 +131,9 @@ func (r *recovery) conclude() error {
 		r.Say("  " + sentence)
 	}
 	if r.own.snapshot != "" {
-		r.Say("Check the snapshot: run `alsbot audit verify --head SEQ:HASH`, with the audit log's line of the last daily report before it.")
+		r.Say("Check the snapshot if you have a daily report from before it: run `alsbot audit verify --head SEQ:HASH` with its last line.")
 	}
-	r.Say("Next, start alsbot with `systemctl start alsbot`, and list the backups with `alsbot do backups`.")
+	r.Say("Next, start alsbot, and list the backups with `alsbot do backups`. If a host has lost its data, restore that first.")
 	if len(left) > 0 {
 		return ErrUnfinished
 	}

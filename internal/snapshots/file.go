@@ -42,15 +42,38 @@ func ParseName(file string) (at time.Time, installation string, ok bool) {
 // ErrLocked is the error for an encrypted snapshot that is as it was stored, when the config has no key.
 var ErrLocked = errors.New("it is encrypted, and store.snapshots.age_identity isn't set")
 
+// ErrUnreadable is the error for a snapshot that its location doesn't deliver. Nothing is known of its contents then.
+var ErrUnreadable = errors.New("it can't be read")
+
+// watched remembers the error of a reader, which decryption would report as damage.
+type watched struct {
+	io.Reader
+	failure error
+}
+
+func (w *watched) Read(p []byte) (int, error) {
+	n, err := w.Reader.Read(p)
+	if err != nil && err != io.EOF {
+		w.failure = err
+	}
+	return n, err
+}
+
 // Read writes the content of a snapshot to w. It compares the file with the checksums that its record has.
-func Read(ctx context.Context, from offsite.Location, r offsite.Record, identity string, w io.Writer) error {
+func Read(ctx context.Context, from offsite.Location, r offsite.Record, identity string, w io.Writer) (err error) {
 	f, err := from.Open(ctx, r.File, 0)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	defer f.Close()
+	raw := &watched{Reader: copies.Unhurried(ctx, f)}
+	defer func() {
+		if raw.failure != nil {
+			err = fmt.Errorf("%w: %w", ErrUnreadable, raw.failure)
+		}
+	}()
 	stored := sha256.New()
-	content := io.TeeReader(copies.Unhurried(ctx, f), stored)
+	content := io.TeeReader(raw, stored)
 	var locked error
 	switch {
 	case !offsite.IsEncrypted(r.File):

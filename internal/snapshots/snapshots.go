@@ -20,6 +20,7 @@ import (
 	"alsbot/copies"
 	"alsbot/internal/model"
 	"alsbot/internal/offsite"
+	"alsbot/internal/present/changes"
 	"alsbot/internal/records/installation"
 	"alsbot/internal/records/snapshotstore"
 	"alsbot/internal/text/printed"
@@ -115,6 +116,8 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 	for _, c := range s.cfg.Clusters {
 		about.Clusters = append(about.Clusters, c.Name)
 	}
+	// A log that ends in a snapshot's entry, and has no head beside it, would count as a restored snapshot.
+	_ = changes.HeadFile(s.cfg).Keep(ctx, st) // The bot reports a head that can't be written.
 	err := st.Update(ctx, func(tx store.Tx) error {
 		status, err := snapshotstore.Get(tx)
 		if status.Since.IsZero() {
@@ -125,8 +128,11 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 		about.Empty = !hasRuns
 		id, unnamed := installation.Ensure(tx)
 		s.record.Identity = id
-		entry := runs.Entry{By: by, Action: runs.ActionSnapshot, Detail: strings.Join(to, ", ")}
-		return errors.Join(err, unread, unnamed, snapshotstore.Put(tx, status), runs.Note(tx, entry))
+		last, unlogged := runs.LastEntry(tx)
+		if last.Seq > 0 { // An empty log has no head yet.
+			unlogged = runs.Note(tx, runs.Entry{By: by, Action: runs.ActionSnapshot, Detail: strings.Join(to, ", ")})
+		}
+		return errors.Join(err, unread, unnamed, unlogged, snapshotstore.Put(tx, status))
 	})
 	if err = errors.Join(err, os.RemoveAll(s.dir), os.Mkdir(s.dir, 0o700)); err != nil {
 		return fmt.Errorf("preparing the snapshot: %w", err)
@@ -174,10 +180,15 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	if record.Size, record.SHA256, err = w.Keep(); err != nil {
 		return err
 	}
-	if err := Read(ctx, location, record, s.cfg.Store.Snapshots.AgeIdentity.Reveal(), io.Discard); err != nil && !errors.Is(err, ErrLocked) {
-		return fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
+	if err = Read(ctx, location, record, s.cfg.Store.Snapshots.AgeIdentity.Reveal(), io.Discard); err == nil || errors.Is(err, ErrLocked) {
+		err = location.Write(ctx, record)
+	} else {
+		err = fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
 	}
-	return location.Write(ctx, record)
+	if err != nil { // Each hour would leave another such file.
+		return errors.Join(err, location.RemoveNote(ctx, record.File))
+	}
+	return nil
 }
 
 // note records how the snapshot has gone in a location.

@@ -79,7 +79,7 @@ func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 // withConcerns marks a list as a concern if the last backup is too old, or an archive isn't on its node as recorded.
 func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model.Verdict {
 	last := archives.LastGood(c)
-	v.Concern = v.Concern || last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
+	v.Concern = v.Concern || last == nil || archives.IsOldExport(c, *last)
 	if last != nil {
 		v.Data.Unseen = last.Unseen()
 	}

@@ -103,7 +103,7 @@ func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bo
 }
 
 // chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
-// A backup that lacks the path which --of names doesn't count, and a series that has ended counts only if no other fits.
+// A backup that lacks the path which --of names doesn't count.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	name := r.Flag(archives.FlagOf)
 	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
@@ -113,9 +113,7 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
 	})
 	all = archives.PreferHost(c, archives.Of(all, name), r.Flag(model.FlagNode))
-	if present := archives.OfPresentSeries(c, all); len(present) > 0 {
-		all = present
-	}
+	all = preferPresent(r, c, all)
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
 		return r, err
@@ -138,6 +136,20 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
+}
+
+// preferPresent leaves out the backups of ended series where a present one fits too. A host that has lost its data is why people
+// restore, so another host's series never wins over one that the request could restore.
+func preferPresent(r model.Request, c model.Cluster, all []backups.Archive) []backups.Archive {
+	present, hosts := map[string]bool{}, map[string]bool{}
+	for _, a := range archives.OfPresentSeries(c, all) {
+		present[a.Run] = true
+		hosts[a.Node] = true
+	}
+	return slices.DeleteFunc(all, func(a backups.Archive) bool {
+		lacksTarget := archives.HasLeft(c, a) && !r.Has(model.FlagNode) && a.AdoptedFrom == ""
+		return !present[a.Run] && (hosts[a.Node] || (lacksTarget && len(present) > 0))
+	})
 }
 
 // checksOfRestore refuses the flags that make no sense for the request's backup.

@@ -115,6 +115,11 @@ func leftNothing(c model.Cluster, a backups.Archive) error {
 	return model.Refuse(SeeBackups(c), "the export of run %s failed and left no archive", a.Run)
 }
 
+// IsOldExport reports whether the last export of ALS is overdue. On plain hosts that depends on schedules, so the planner says it.
+func IsOldExport(c model.Cluster, last backups.Archive) bool {
+	return !c.IsHosts() && c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
+}
+
 // LastBackup says how old the last verified backup is.
 func LastBackup(c model.Cluster) string {
 	last := LastGood(c)
@@ -128,7 +133,7 @@ func LastBackup(c model.Cluster) string {
 		return "There is no verified backup of the whole cluster."
 	}
 	said := fmt.Sprintf("The last good backup is %s old (%s)", prose.Age(c.Asked, last.Taken()), last.Origin())
-	if c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge {
+	if IsOldExport(c, *last) {
 		said += fmt.Sprintf(", more than the limit of %s", prose.Duration(c.MaxAge))
 	}
 	return said + last.ButUnseen() + "."

@@ -67,12 +67,13 @@ func Succeed(tx store.Tx, lost []string) (Identity, error) {
 }
 
 // Renew gives a store that comes from a snapshot a new name. Nodes can then refuse the alsbot that has written the snapshot.
-func Renew(tx store.Tx, snapshot string) error {
+// It succeeds that one, and some others.
+func Renew(tx store.Tx, snapshot string, others []string) error {
 	old, err := Get(tx)
 	if err = errors.Join(err, names.Delete(tx, "name"), names.Put(tx, "snapshot", snapshot)); err != nil {
 		return err
 	}
-	_, err = Succeed(tx, []string{old.Name})
+	_, err = Succeed(tx, append([]string{old.Name}, others...))
 	return err
 }
 

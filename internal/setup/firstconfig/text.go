@@ -46,6 +46,7 @@ const healthCheck = `    # alsbot updates one host at a time, and continues only
 
 const backupSources = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/host-backups.md.
     # backup:
+    #   fetch: /mnt/nas/alsbot   # copies that outlast the hosts
     #   sources:
     #     - {paths: [/etc]}
     #     - {postgresql: all, on: %s}

@@ -19,7 +19,8 @@ import (
 
 // loadsBackups reports whether an operation may run what a backup contains.
 func loadsBackups(op model.Operation) bool {
-	return op.Archives && op.Purpose != model.KeepsBackups && op.Purpose != model.TakesBackup
+	isProcedure := op.Definition != "" // A procedure may both load a file and produce one.
+	return op.Archives && (isProcedure || (op.Purpose != model.KeepsBackups && op.Purpose != model.TakesBackup))
 }
 
 // WithEffectOfBackup returns a new run with the effect that follows from its backup. One that loads an adopted file is approved like
@@ -27,12 +28,12 @@ func loadsBackups(op model.Operation) bool {
 func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	r = p.withoutOwnHost(ctx, r)
 	op := p.Rules.OperationOf(r.Request)
-	if !loadsBackups(op) || r.Effect == model.Destroy || r.OnGroup() {
+	if !loadsBackups(op) || (r.Effect == model.Destroy && !op.Scratch) || r.OnGroup() {
 		return r
 	}
 	// Only the records are read, because a request is answered without waiting for a node.
 	c, _ := p.Config.Cluster(r.Request.Cluster)
-	cluster := model.Cluster{Name: c.Name, Kind: configured.Kind(c), Nodes: reach.Hosts(c), Asked: r.Asked}
+	cluster := model.Cluster{Name: c.Name, Kind: configured.Kind(c), Nodes: reach.Hosts(c), Asked: r.Asked, Scratch: c.Scratch}
 	const withArchives, withEarlier = true, false
 	var err error
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, withArchives, withEarlier); err != nil {
@@ -44,12 +45,20 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	// Planning reports what is wrong with a request, and stops one whose effect is too weak.
 	if req, err := archives.WithBackupID(op, r.Request, cluster); err == nil && len(hostbackup.Adopted(req, cluster)) > 0 {
 		r.Effect = model.Destroy
+		if p.skipsApproval(op, r) {
+			r.Quorum = p.Rules.ApprovalFor(r).Quorum
+		}
 	}
 	return r
 }
 
+// skipsApproval reports whether a run needs no approval only because it is a rehearsal on a scratch cluster.
+func (p *Planner) skipsApproval(op model.Operation, r runs.Run) bool {
+	return op.Scratch && !r.Request.Dry && !p.Rules.NeedsApproval(r) && slices.Contains(p.Rules.ApprovalFor(r).Effects, string(model.Destroy))
+}
+
 // guardAdopted says where the adopted files of a plan come from. It stops a schedule, and a run that isn't approved like a restore.
-func guardAdopted(op model.Operation, r runs.Run, c model.Cluster, plan *model.Plan) {
+func (p *Planner) guardAdopted(op model.Operation, r runs.Run, c model.Cluster, plan *model.Plan) {
 	if !loadsBackups(op) {
 		return
 	}
@@ -73,7 +82,7 @@ func guardAdopted(op model.Operation, r runs.Run, c model.Cluster, plan *model.P
 	case r.By.Source == runs.FromSchedule:
 		f.Level = model.Stop
 		f.Fix = model.Advise("No schedule loads such a file. Take a new backup, or request this yourself.")
-	case r.Effect != model.Destroy:
+	case r.Effect != model.Destroy, p.skipsApproval(op, r):
 		f.Level = model.Stop
 		f.Fix = model.Advise("That is approved like a restore. Request it anew, on @%s alone.", c.Name)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/backup"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/report"
@@ -13,10 +14,11 @@ import (
 	"alsbot/store"
 )
 
-// warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup.
+// warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup. `backups` says that of all hosts.
 func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
-	if plan.Roll == nil || plan.Nothing != "" || (len(c.Backup.Sources) == 0 && len(series.Procedures(p.Config, c)) == 0) {
+	isList := r.Request.Operation == backup.List.Name && c.IsHosts()
+	if (plan.Roll == nil && !isList) || plan.Nothing != "" || (len(c.Backup.Sources) == 0 && len(series.Procedures(p.Config, c)) == 0) {
 		return nil
 	}
 	now := time.Now()
@@ -26,7 +28,7 @@ func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error
 		hosts[s.Node] = true
 	}
 	st := known.Standing(now)
-	late := slices.DeleteFunc(st.With(series.Overdue), func(s series.State) bool { return !hosts[s.Host] })
+	late := slices.DeleteFunc(st.With(series.Overdue), func(s series.State) bool { return !isList && !hosts[s.Host] })
 	if len(late) == 0 {
 		return err
 	}
@@ -35,6 +37,6 @@ func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error
 		text += " (and " + prose.Count(len(late)-1, "other backup") + ")"
 	}
 	plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-overdue", Volatile: true, Text: text,
-		Fix: model.Advise("Type %s first.", model.Typed(cmp.Or(late[0].Command, "backups")+" @"+c.Name))})
+		Fix: model.Advise("To take one, type %s.", model.Typed(cmp.Or(late[0].Command, "backups")+" @"+c.Name))})
 	return err
 }

@@ -217,7 +217,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err != nil {
 		return cluster, plan, err
 	}
-	guardAdopted(op, r, cluster, &plan)
+	p.guardAdopted(op, r, cluster, &plan)
 	if err := p.settleWithMachines(ctx, &cluster, &plan); err != nil {
 		return cluster, plan, err
 	}

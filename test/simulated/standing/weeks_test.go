@@ -49,6 +49,7 @@ func TestAHostThatTheSchedulesSkipBecomesOverdue(t *testing.T) {
 		m.matches(m.concerns(), "^$")
 		m.Sleep(4 * time.Hour)
 		m.matches(m.concerns(), `^/srv/shop on web2 has no backup \[backups take @web\]`)
+		m.matches(m.do("backups", runs.Succeeded).Verdict.Summary, "/srv/shop on web2 has no backup")
 		m.do("backups take @web", runs.Succeeded)
 		m.matches(m.concerns(), "^$")
 		m.Sleep(27 * time.Hour)
@@ -62,6 +63,9 @@ func TestAWeekendWithoutBackupsIsNoProblem(t *testing.T) {
 	play(t, site(2, shop, onWeekdays), func(m team) {
 		m.Sleep(8*day + 3*time.Hour)
 		m.matches(m.concerns(), "^$")
+		if v := m.do("backups", runs.Succeeded).Verdict; v.Concern {
+			t.Errorf("`backups` has a concern: %s", v.Summary)
+		}
 		m.Say(scene.Ann, "schedule pause backup")
 		m.Sleep(day)
 		m.matches(m.concerns(), "^the last backup of /srv/shop on web. is 3 d")
@@ -129,5 +133,14 @@ func TestRecordsComeAndGoWithTheirCopies(t *testing.T) {
 		for _, file := range m.files(2, dir+"/alsbot-*") {
 			m.files(1, dir+"/.alsbot/"+filepath.Base(file)+".json")
 		}
+	})
+}
+
+func TestLatestNeverTakesAnotherHostsDataForALostOne(t *testing.T) {
+	play(t, site(2, shop, nightly), func(m team) {
+		m.Sleep(day)
+		m.Reload(site(2, "sources: [{paths: [/srv/shop], on: web1}, {paths: [/srv], on: web2}]", nightly))
+		m.Sleep(day)
+		m.matches(m.do("restore latest --of shop", runs.Failed).Why(), "fits 2 series")
 	})
 }
