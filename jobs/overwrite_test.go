@@ -1,7 +1,6 @@
 package jobs_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -31,7 +30,7 @@ func TestAnExportReplacesNoOtherBackup(t *testing.T) {
 
 	other := h.Until(h.Run("U0ANN", "export node "+filepath.Join(h.Cluster.Home("10.0.0.12"), filepath.Base(path))+" --node 10.0.0.12"), runs.Succeeded)
 	h.Until(runs.NewID(other.ID+"/backups fetch"), runs.Succeeded)
-	if copies, err := os.ReadDir(dir); err != nil || len(copies) != 2 {
+	if copies, err := filepath.Glob(dir + "/helion-*"); err != nil || len(copies) != 2 {
 		t.Errorf("copies: %v %v", copies, err)
 	}
 	if r := h.Until(h.Run("U0ANN", "export cluster --license "+path), runs.Succeeded, runs.Failed); r.State != runs.Failed || !strings.Contains(r.Trouble, "is the backup of run "+full.ID) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"alsbot/backups"
@@ -53,7 +54,13 @@ func (r *recovery) originalOf(n *node, f nodeFile) (*original, bool) {
 func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 	// An adopted backup is on its node if a file there has the name and the size from its record.
 	missed := map[[3]string]*entry{}
+	// Several nodes may have mounted the same directory, and its files are read once.
+	met := map[[3]string]bool{}
+	keyOf := func(a backups.Archive) [3]string {
+		return [3]string{a.Cluster, path.Base(a.Path), strconv.FormatInt(a.Size, 10)}
+	}
 	for _, e := range g.byID {
+		met[keyOf(e.Archive)] = met[keyOf(e.Archive)] || e.Gone == ""
 		if e.Gone == notFound {
 			missed[[3]string{e.Cluster, e.Node, path.Base(e.Path)}] = e
 		}
@@ -72,7 +79,8 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 			switch {
 			case e != nil && e.Gone == notFound && e.Size == f.size:
 				g.onNode(e, n, f.name)
-			case e == nil && isBackup && !g.places[o.archive.Place()]:
+			case e == nil && isBackup && !g.places[o.archive.Place()] && !met[keyOf(o.archive)]:
+				met[keyOf(o.archive)] = true
 				unknown = append(unknown, o)
 			}
 		}

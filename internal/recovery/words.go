@@ -66,18 +66,19 @@ func (r *recovery) showStore(snapshot *candidate) {
 }
 
 func (r *recovery) showNodes() {
-	answering, files := 0, 0
+	answering := 0
+	files := map[[2]string]bool{} // Several nodes may have mounted the same directory.
 	for _, n := range r.nodes {
 		if n.answers {
 			answering++
 		}
 		for _, f := range n.files {
 			if _, isBackup := r.originalOf(n, f); isBackup {
-				files++
+				files[[2]string{n.cluster.Name, f.name}] = true
 			}
 		}
 	}
-	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(files, "backup"))
+	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(len(files), "backup"))
 	held := r.held()
 	if len(held) > 0 {
 		line += " The old alsbot still owns " + prose.Count(len(held), "node") + "."

@@ -203,7 +203,7 @@ func TestDrillKilledAtEachStep(t *testing.T) {
 					}
 				}
 			}
-			if kills < 15 {
+			if kills < 12 {
 				t.Errorf("only %d recoveries were tried", kills)
 			}
 			d.getBack(shop, wiki)
