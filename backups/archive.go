@@ -100,7 +100,7 @@ type Archive struct {
 	Named bool `json:"-"`
 	// Away is when a check couldn't tell whether the archive is on its node. It isn't on record.
 	Away time.Time `json:"-"`
-	// AdoptedFrom is the place at which `alsbot recover` has found the archive, and AdoptedAt is when. Nobody knows who wrote it.
+	// AdoptedFrom is the location or the directory in which `alsbot recover` has found the archive, and AdoptedAt is when. Nobody knows who wrote it.
 	AdoptedFrom string    `json:"adopted_from,omitempty"`
 	AdoptedAt   time.Time `json:"adopted_at,omitzero"`
 	// Unsorted is true if nobody knows the series of an adopted archive, so that no other one can take its place.

@@ -143,7 +143,7 @@ func (r *recovery) adoptDescribed(g *register, f *file) {
 	}
 	e := g.byID[found.Run]
 	if e == nil {
-		e = g.add(found, f.place())
+		e = g.add(found, f.in.Where)
 	}
 	r.addCopy(g, e, found, f.record.Copy(f.in.Location))
 }

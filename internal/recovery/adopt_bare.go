@@ -70,7 +70,7 @@ func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 	for _, b := range orphans {
 		e := b.entryIn(g) // Another location may have had the same backup.
 		if e == nil {
-			e = g.add(b.guess(made), b.place())
+			e = g.add(b.guess(made), b.in.Where)
 			e.isGuessed = true
 		}
 		r.addCopy(g, e, b.archive, b.copy)

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
+	"alsbot/internal/model"
 	"alsbot/internal/offsite"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
@@ -136,7 +137,7 @@ func (r *recovery) adoptOriginal(g *register, o *original) {
 		if a.Run == "" {
 			a.Run = idOfExport(a)
 		}
-		e := g.add(a, a.Place())
+		e := g.add(a, o.on.dir+" on "+model.NodeName(a.Node))
 		e.isGuessed = true
 		g.onNode(e, o.on, o.name)
 	}

@@ -74,7 +74,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 	for _, m := range makers {
 		present = append(present, m.series(in, all, schedules)...)
 	}
-	var states []State
+	states := slices.Grow([]State(nil), len(present))
 	listed := map[string]bool{}
 	for _, one := range present {
 		if listed[one.Series()] {
@@ -129,7 +129,9 @@ func ofSources(in config.Cluster, all []backups.Archive) (present []backups.Arch
 	sources := configured.Sources(in)
 	for _, h := range in.Hosts {
 		own := slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
-		for _, part := range source.Present(own, last[h.Name]) {
+		parts := source.Present(own, last[h.Name])
+		present = slices.Grow(present, len(parts))
+		for _, part := range parts {
 			present = append(present, backups.Archive{Operation: archives.TakeSources, Node: h.Name, File: part.Name(), Source: &part})
 		}
 	}

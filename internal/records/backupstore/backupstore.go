@@ -61,6 +61,7 @@ func Current(tx store.Tx, cluster string, now time.Time) (list []backups.Archive
 		keys = nil
 	}
 	// An earlier release keeps no index, so everything from the index's last key on is read too.
+	list = make([]backups.Archive, 0, len(keys))
 	last := ""
 	for i, key := range keys {
 		if i == len(keys)-1 {
