@@ -100,7 +100,8 @@ type Archive struct {
 	Named bool `json:"-"`
 	// Away is when a check couldn't tell whether the archive is on its node. It isn't on record.
 	Away time.Time `json:"-"`
-	// AdoptedFrom is the location or the directory in which `alsbot recover` has found the archive, and AdoptedAt is when. Nobody knows who wrote it.
+	// AdoptedFrom is the location or the directory in which `alsbot recover` has found the archive, and AdoptedAt is when.
+	// Nobody knows who wrote such an archive.
 	AdoptedFrom string    `json:"adopted_from,omitempty"`
 	AdoptedAt   time.Time `json:"adopted_at,omitzero"`
 	// Unsorted is true if nobody knows the series of an adopted archive, so that no other one can take its place.
@@ -259,7 +260,8 @@ func (a Archive) Origin() string {
 func (a Archive) Place() string { return a.Path + " on " + kato.NodeName(a.Node) }
 
 var ownName = regexp.MustCompile(
-	`^(?:helion-export|alsbot-backup|alsbot-snapshot)-.+-[0-9]{8}T[0-9]{6}Z(-before-[a-z0-9]+)?((-[a-z0-9]{10})?\.suspect)?\.[A-Za-z0-9]{1,16}$`)
+	`^(?:helion-export|alsbot-backup|alsbot-snapshot)-.+-[0-9]{8}T[0-9]{6}Z` +
+		`(-before-[a-z0-9]+)?((-[a-z0-9]{10})?\.suspect)?\.[A-Za-z0-9]{1,16}$`)
 
 // OwnName reports whether a file name has the form that alsbot gives to
 // archives.

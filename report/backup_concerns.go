@@ -29,7 +29,8 @@ func (c Cluster) backupConcerns(now time.Time) (list concerns) {
 		list.join(export, "run "+failed[0].Run, fmt.Sprintf("the last backup of %s %s%s", failed[0], became(failed[0]), andMore(failed)))
 	}
 	if s := st.With(series.Incomplete); len(s) > 0 {
-		list.join(export, "run "+s[0].Run, fmt.Sprintf("the last backup of %s is incomplete%s: %s", s[0], andMore(s), s[0].Good.Notes.Gaps()[0]))
+		list.join(export, "run "+s[0].Run,
+			fmt.Sprintf("the last backup of %s is incomplete%s: %s", s[0], andMore(s), s[0].Good.Notes.Gaps()[0]))
 	}
 	c.wordCopies(&list, st)
 	if c.Backup != nil {

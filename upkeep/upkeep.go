@@ -62,7 +62,8 @@ func New(o Options) *Upkeep {
 // Hooks returns the hooks that the ledger calls in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
 	return []runs.EndHook{followUp(cfg), reportFailedFollower, reportReading(cfg), noteRemoteFiles, planRecheck,
-		reportStoppedSequence(cfg), reportDropped(cfg), mentionRequester(cfg), countFailures(cfg), report.RecordInstalled, jobs.TellOwners(cfg)}
+		reportStoppedSequence(cfg), reportDropped(cfg), mentionRequester(cfg), countFailures(cfg),
+		report.RecordInstalled, jobs.TellOwners(cfg)}
 }
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that

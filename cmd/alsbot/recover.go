@@ -57,7 +57,8 @@ func (c *cli) recover() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "don't ask whether the old alsbot is off")
-	cmd.Flags().StringVar(&o.Snapshot, "snapshot", "", "the `name` or path of the snapshot to restore, or none; default: the newest sound one")
+	cmd.Flags().StringVar(&o.Snapshot, "snapshot", "",
+		"the `name` or path of the snapshot to restore, or none; default: the newest sound one")
 	cmd.Flags().StringArrayVar(&o.Installations, "installation", nil, "the `name` of the lost installation, if there are several")
 	cmd.Flags().BoolVar(&o.Verify, "verify", false, "also read every adopted file in full, so that retention applies to it")
 	return cmd

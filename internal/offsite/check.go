@@ -28,13 +28,13 @@ const (
 	Astray               // The record names another file than the one that it is named after.
 )
 
-// BadRecord is the error for a record that can't be used.
-type BadRecord struct {
+// RecordError is the error for a record that can't be used.
+type RecordError struct {
 	Flaw  Flaw
 	Field string // Field names the wrong field of a damaged record, if it is JSON.
 }
 
-func (b *BadRecord) Error() string {
+func (b *RecordError) Error() string {
 	switch {
 	case b.Flaw == TooLarge:
 		return "it is larger than " + prose.Size(MaxRecord)
@@ -69,17 +69,17 @@ func parse(raw []byte, name string) (r Record, err error) {
 	var head struct{ Version int }
 	switch {
 	case len(raw) > MaxRecord:
-		return r, &BadRecord{Flaw: TooLarge}
+		return r, &RecordError{Flaw: TooLarge}
 	case json.Unmarshal(raw, &head) == nil && head.Version > Version:
-		return r, &BadRecord{Flaw: Newer}
+		return r, &RecordError{Flaw: Newer}
 	case json.Unmarshal(raw, &r) != nil || r.Version != Version:
-		return Record{}, &BadRecord{Flaw: Damaged}
+		return Record{}, &RecordError{Flaw: Damaged}
 	case r.File != name:
-		return Record{}, &BadRecord{Flaw: Astray}
+		return Record{}, &RecordError{Flaw: Astray}
 	}
 	for _, f := range r.fields() {
 		if !f.isRight {
-			return Record{}, &BadRecord{Flaw: Damaged, Field: f.name}
+			return Record{}, &RecordError{Flaw: Damaged, Field: f.name}
 		}
 	}
 	return r, nil
@@ -115,7 +115,8 @@ func (r Record) fields() []field {
 		field{"sha256", model.SHA256Pattern.MatchString(b.SHA256) && (!isPlain || b.SHA256 == r.SHA256)},
 		field{"verdict", b.Verdict == backups.Verified || b.Verdict == backups.Suspect || b.Verdict == backups.Failed},
 		field{"path", IsPath(b.Path)},
-		field{"operation", all([]string{b.Operation, b.Contents, b.Step, b.Files, b.Kato}, isText) && (isExport || b.Step != "" || b.Source != nil)},
+		field{"operation", all([]string{b.Operation, b.Contents, b.Step, b.Files, b.Kato}, isText)},
+		field{"operation", isExport || b.Step != "" || b.Source != nil},
 		field{"source", b.Source == nil || (b.Operation == archives.TakeSources && IsPart(*b.Source))},
 		field{"core", all(slices.Concat(b.Core, b.Services), isText)},
 	)

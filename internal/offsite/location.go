@@ -79,7 +79,7 @@ func (l Location) Described(ctx context.Context) (map[string]bool, error) {
 	return names, err
 }
 
-// Read returns the record of a copy. The error is fs.ErrNotExist if there is none, and a *BadRecord if it can't be used.
+// Read returns the record of a copy. The error is fs.ErrNotExist if there is none, and a *RecordError if it can't be used.
 func (l Location) Read(ctx context.Context, name string) (Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
@@ -109,7 +109,7 @@ func (l Location) Update(ctx context.Context, r Record) error {
 	old, err := l.Read(ctx, r.File)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-	case errors.As(err, new(*BadRecord)):
+	case errors.As(err, new(*RecordError)):
 		return nil
 	case err != nil:
 		return err

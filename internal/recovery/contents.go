@@ -58,11 +58,12 @@ func inspect(head []byte, size int64) (c contents) {
 	case bytes.HasPrefix(head, []byte("PGDMP")):
 		c = contents{postgresHeader(head), count(bytes.Count(head, []byte("\x00\x0a\x00\x00\x00TABLE DATA")))}
 	case notTar == nil:
-		c.part = source.Part{Kind: source.Paths, Paths: []string{path.Join("/", first.Name)}}
+		c.part = source.Part{Kind: source.Paths, Paths: []string{path.Clean("/" + first.Name)}}
 	case bytes.HasPrefix(head, []byte("--\n-- PostgreSQL database cluster dump")):
 		c.part = source.Part{Kind: source.PostgreSQL, Accounts: true}
 	case database != nil:
-		c = contents{source.Part{Kind: kind, Database: string(database[1])}, count(bytes.Count(head, []byte("\n-- Table structure for table ")))}
+		c.part = source.Part{Kind: kind, Database: string(database[1])}
+		c.count = count(bytes.Count(head, []byte("\n-- Table structure for table ")))
 	case bytes.Contains(head, dumpEnd) || bytes.Contains(head, []byte("CREATE USER")):
 		c.part = source.Part{Kind: source.MariaDB, Accounts: true}
 	}
@@ -88,7 +89,7 @@ func postgresHeader(head []byte) source.Part {
 			return ""
 		}
 		start := at + integer
-		at = start + int(min(binary.LittleEndian.Uint32(head[at+1:]), uint32(len(head)-start))) //nolint:gosec // The head is small.
+		at = start + int(min(binary.LittleEndian.Uint32(head[at+1:]), uint32(len(head)-start)))
 		return string(head[start:at])
 	}
 	database := next()

@@ -96,7 +96,7 @@ func flawOf(ctx context.Context, l *location, name string) string {
 func (r *recovery) readRecord(ctx context.Context, f *file) {
 	record, err := f.in.Read(ctx, f.name)
 	place := f.in.PlaceOf(offsite.RecordName(f.name))
-	var bad *offsite.BadRecord
+	var bad *offsite.RecordError
 	switch {
 	case errors.As(err, &bad):
 		r.note(badRecord, "%s: %v", place, err)

@@ -78,7 +78,7 @@ func (r *recovery) askWhich(all []*lineage) error {
 	}
 	r.Table(rows)
 	return fmt.Errorf("the locations and the nodes have %d installations of alsbot, so nothing was changed. "+
-		"Name the lost one with --installation NAME. Repeat that flag if several are lost, as after a recovery that you have discarded", len(all))
+		"Name the lost one with --installation NAME. Repeat that flag if several are lost", len(all))
 }
 
 // lineages returns the installations that have one of the config's nodes, or have written files about its clusters.

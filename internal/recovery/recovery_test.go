@@ -248,7 +248,8 @@ func TestAWrongKey(t *testing.T) {
 
 func TestNoRunOfASnapshotGoesOn(t *testing.T) {
 	s := newSite(t)
-	place := s.snapshot(aRun("waiting", runs.Queued), aRun("running", runs.Running, runs.StepRecord{Step: model.Step{Argv: []string{"reboot"}}}))
+	reboot := runs.StepRecord{Step: model.Step{Argv: []string{"reboot"}}}
+	place := s.snapshot(aRun("waiting", runs.Queued), aRun("running", runs.Running, reboot))
 	s.write("alsbot-snapshot-lost-"+time.Now().UTC().Add(time.Minute).Format(archives.ExportTime)+".db", strings.Repeat("damaged", 9000))
 	s.update(s.cfg, func(store.Tx) error { return nil }) // The package has started an empty alsbot.
 	s.recover(recovery.Options{}, `Z\.db: it is damaged`, "Snapshot: "+place, `head of its audit log is \d+:[0-9a-f]+`, "waiting: os reboot",

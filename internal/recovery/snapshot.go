@@ -62,7 +62,8 @@ func (r *recovery) candidates() (all []*candidate, err error) {
 	}
 	slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Or(cmp.Compare(rank(b), rank(a)), b.at.Compare(a.at)) })
 	if len(all) == 0 && r.Snapshot != "" {
-		err = fmt.Errorf("store.snapshots has no snapshot %s of the lost installation. For a file elsewhere, give its whole path", r.Snapshot)
+		err = fmt.Errorf("store.snapshots has no snapshot %s of the lost installation. For a file elsewhere, give its path",
+			r.Snapshot)
 	}
 	return all, err
 }

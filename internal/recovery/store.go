@@ -155,7 +155,8 @@ func (r *recovery) noteBlocked(ctx context.Context, st store.Store) error {
 			lost, unread := runs.LostOn(tx, c.Name)
 			err = errors.Join(err, unread)
 			if len(lost) > 0 {
-				r.Say(fmt.Sprintf("Changes on @%s wait, because nobody knows how run %s ended. Check the cluster, then type `acknowledge %s`.",
+				r.Say(fmt.Sprintf("Changes on @%s wait, because nobody knows how run %s ended. "+
+					"Check the cluster, then type `acknowledge %s`.",
 					c.Name, strings.Join(lost, " and "), lost[0]))
 			}
 		}

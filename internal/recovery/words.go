@@ -102,7 +102,8 @@ func (r *recovery) showAdopted(changed []*entry) {
 			adopted[e.Cluster]++
 		}
 		if e.isGuessed {
-			rows = append(rows, []string{e.Run, e.Cluster, e.Node, cmp.Or(e.File, e.Operation), moment(e.Taken()), prose.Size(e.Size), e.Verdict})
+			rows = append(rows, []string{e.Run, e.Cluster, e.Node, cmp.Or(e.File, e.Operation),
+				moment(e.Taken()), prose.Size(e.Size), e.Verdict})
 			hasUnknownHost = hasUnknownHost || e.Node == archives.UnknownHost
 		}
 	}
@@ -114,7 +115,8 @@ func (r *recovery) showAdopted(changed []*entry) {
 		r.Say("Nothing shows which host some are from. Restore one of those by its ID, with --node HOST.")
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(copied)) {
-		r.Say(fmt.Sprintf("Adopted %s and %s of @%s.", prose.Count(adopted[cluster], "backup"), prose.Count(copied[cluster], "copy"), cluster))
+		r.Say(fmt.Sprintf("Adopted %s and %s of @%s.", prose.Count(adopted[cluster], "backup"),
+			prose.Count(copied[cluster], "copy"), cluster))
 	}
 	if len(changed) == 0 {
 		r.Say("There is no backup to adopt.")

@@ -233,5 +233,5 @@ func (s *snapshot) prune(ctx context.Context, where string) error {
 			err = errors.Join(err, bad)
 		}
 	}
-	return errors.Join(err, location.Tidy(ctx, time.Now().Add(-every)))
+	return errors.Join(err, location.Tidy(ctx, time.Now().AddDate(0, 0, -7))) // Unfinished copies may be there too.
 }

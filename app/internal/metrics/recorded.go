@@ -70,7 +70,8 @@ var (
 		"cluster", "node", "series")
 	seriesUncopied = desc("backup_series_uncopied", "1 if a location has lacked a copy of the series for an hour, and else 0.",
 		"cluster", "node", "series")
-	snapshotAge = desc("snapshot_age_seconds", "The age of the newest snapshot of alsbot's store that was read back. Absent if there is none.")
+	snapshotAge = desc("snapshot_age_seconds",
+		"The age of the newest snapshot of alsbot's store that was read back. Absent if there is none.")
 	snapshotBad = desc("snapshot_trouble", "1 if that snapshot is overdue, has failed or is missing in a location, and else 0. "+
 		"Absent without store.snapshots.")
 	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+

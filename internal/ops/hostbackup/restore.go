@@ -124,8 +124,8 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		}
 		return r, model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
 	case len(all) == 1 && all[0].Node == archives.UnknownHost:
-		return r, model.Refuse(model.Advise("Write an ID in the place of latest. To look into one first, add --beside.").And(archives.SeeBackups(c)).
-			NeedingOtherWords(), "nothing shows which host the backups of %s are from", all[0].File)
+		next := model.Advise("Write an ID in the place of latest, and name the host with --node.").And(archives.SeeBackups(c))
+		return r, model.Refuse(next.NeedingOtherWords(), "nothing shows which host the backups of %s are from", all[0].File)
 	case len(all) > 1:
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))

@@ -171,7 +171,7 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster) {
 			continue
 		}
 		expect(&l.series[i], c, l.verified[work.Part.Name()])
-		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.site.run, work.Part))
+		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.run, work.Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}

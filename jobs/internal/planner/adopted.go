@@ -54,7 +54,8 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 
 // skipsApproval reports whether a run needs no approval only because it is a rehearsal on a scratch cluster.
 func (p *Planner) skipsApproval(op model.Operation, r runs.Run) bool {
-	return op.Scratch && !r.Request.Dry && !p.Rules.NeedsApproval(r) && slices.Contains(p.Rules.ApprovalFor(r).Effects, string(model.Destroy))
+	guardsRestores := slices.Contains(p.Rules.ApprovalFor(r).Effects, string(model.Destroy))
+	return op.Scratch && guardsRestores && !r.Request.Dry && !p.Rules.NeedsApproval(r)
 }
 
 // guardAdopted says where the adopted files of a plan come from. It stops a schedule, and a run that isn't approved like a restore.

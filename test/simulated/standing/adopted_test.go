@@ -46,7 +46,10 @@ func TestARehearsalOfAnAdoptedExportNeedsApproval(t *testing.T) {
 	config := bubble.Config{More: "    scratch: true"}
 	bubble.Test(t, bubble.Options{Fresh: true, Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		m := team{b, t}
-		m.must(b.Fresh.Update(func(s *node.State) { s.Data.FirstUser = true }))
+		m.must(b.Fresh.Update(func(s *node.State) {
+			s.Data.FirstUser = true
+			s.Config["cloud_controller_ng"].(map[string]any)["admins"] = []any{"admin@example.com"}
+		}))
 		m.do("export cluster @prod", runs.Succeeded)
 		m.adoptAll("prod")
 		r := m.do("backups rehearse latest --from prod @fresh", runs.Awaiting)

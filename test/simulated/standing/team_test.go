@@ -33,7 +33,8 @@ func site(hosts int, backup, schedules string) bubble.Config {
 	return bubble.Config{Clusters: func(b *bubble.Bubble) string {
 		b.Web.ReplayApt()
 		text := fmt.Sprintf("  - name: web\n    kind: hosts\n    user: %s\n    identity_file: %q\n    known_hosts: %q\n"+
-			"    channel: %s\n    reads: channel\n    backup: {%s}\n    hosts:\n", b.Web.User, b.Web.IdentityFile, b.Web.KnownHosts, scene.Prod, backup)
+			"    channel: %s\n    reads: channel\n    backup: {%s}\n    hosts:\n",
+			b.Web.User, b.Web.IdentityFile, b.Web.KnownHosts, scene.Prod, backup)
 		for i := 1; i <= hosts; i++ {
 			text += fmt.Sprintf("      - {name: web%d, address: %q}\n", i, b.Web.Addr(fmt.Sprint("web", i)))
 		}

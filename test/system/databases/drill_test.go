@@ -145,7 +145,8 @@ func (d drill) asOf130() {
 		err := d.s3.Client.RemoveObject(d.t.Context(), "als", key, minio.RemoveObjectOptions{})
 		if err == nil && !strings.Contains(key, "/.alsbot/") {
 			old := longer.ReplaceAllString(key, "$1$2")
-			_, err = d.s3.Client.PutObject(d.t.Context(), "als", old, bytes.NewReader(content), int64(len(content)), minio.PutObjectOptions{})
+			_, err = d.s3.Client.PutObject(d.t.Context(), "als", old, bytes.NewReader(content), int64(len(content)),
+				minio.PutObjectOptions{})
 			name := filepath.Join(d.dir, filepath.Base(key))
 			err = cmp.Or(err, os.Rename(name, longer.ReplaceAllString(name, "$1$2")), os.RemoveAll(d.dir+"/.alsbot"))
 		}
@@ -225,7 +226,8 @@ func TestRecoverLeavesALivingAlsbotItsNodes(t *testing.T) {
 	d.Await("the question", func() bool { return strings.Contains(said.String(), "Is the old alsbot off") })
 	d.do("backup --node web2", runs.Succeeded)
 	fmt.Fprintln(answer, "yes")
-	if err := second.Wait(); !errors.As(err, new(*exec.ExitError)) || !regexp.MustCompile(`(?s)web2.*still runs`).MatchString(said.String()) {
+	err := second.Wait()
+	if !errors.As(err, new(*exec.ExitError)) || !regexp.MustCompile(`(?s)web2.*still runs`).MatchString(said.String()) {
 		t.Errorf("%v: %s", err, said.String())
 	}
 	d.do("backup", runs.Succeeded)

@@ -23,7 +23,8 @@ func Main(m *testing.M) {
 	for _, tags := range []string{"", "faults"} {
 		builds[tags] = sync.OnceValues(func() (string, error) {
 			path := filepath.Join(dir, "alsbot"+tags)
-			compile := exec.CommandContext(context.Background(), "go", "build", "-tags", tags, "-ldflags=-s -w", "-o", path, "alsbot/cmd/alsbot")
+			compile := exec.CommandContext(context.Background(), "go", "build", "-tags", tags, "-ldflags=-s -w",
+				"-o", path, "alsbot/cmd/alsbot")
 			if output, err := compile.CombinedOutput(); err != nil {
 				return "", fmt.Errorf("building alsbot: %w: %s", err, output)
 			}
