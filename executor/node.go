@@ -114,6 +114,7 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 		e.Kind = Foreign
 		e.Cause = fmt.Sprintf("runs_dir %s belongs to another alsbot installation: %s", t.RunsDir, r.text)
 		e.Next = "if the other one is gone, stop alsbot and run `alsbot recover`; if not, give this one another runs_dir"
+		e.Commands = []string{"alsbot recover"}
 	case "conflict":
 		e.Kind = Conflict
 		e.Next = "nothing started; try again with a new ID"

@@ -53,7 +53,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The snapshot of alsbot's store has failed or is overdue."
-          runbook: docs/recovery.md#prepare-today
+          runbook: docs/troubleshooting.md#alsbot-reports-a-problem-with-its-store
       - alert: AlsbotBackupNotVerified
         expr: alsbot_backup_level < 2
         labels: {severity: warning}

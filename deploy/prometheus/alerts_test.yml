@@ -61,7 +61,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: The snapshot of alsbot's store has failed or is overdue.
-              runbook: docs/recovery.md#prepare-today
+              runbook: docs/troubleshooting.md#alsbot-reports-a-problem-with-its-store
   - name: a cluster that alsbot has known for a day has no backup
     interval: 5m
     input_series:
