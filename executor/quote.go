@@ -27,11 +27,22 @@ func Quote(argv []string) string {
 	return b.String()
 }
 
-// anyShell returns a line for /bin/sh as one that every login shell reads alike:
-// csh, tcsh and fish have other rules for quotes, backslashes, exclamation marks
-// and line ends, so the line has none of them inside its quotes. A shell that
-// can't read it carries out nothing of it.
-func anyShell(line string) string {
+// anyShell returns a script for /bin/sh as a line that every login shell reads alike. csh, tcsh and fish have other rules for quotes,
+// backslashes, exclamation marks and line ends, so the line has none of them inside its quotes. A shell that can't read the line
+// carries out nothing of it.
+//
+// Each line of the script is an argument, and sh joins them with the line end that is the third character of its IFS.
+func anyShell(script string) string {
+	if strings.ContainsFunc(script, func(r rune) bool { return r >= 0x7f || r < ' ' && r != '\n' && r != '\t' }) {
+		return inOctal(script)
+	}
+	return `exec /bin/sh -c '[ ${#IFS} = 3 ] && IFS=${IFS#??} && eval "unset IFS; $*"' alsb '` + outsideQuotes.Replace(script) + `'`
+}
+
+var outsideQuotes = strings.NewReplacer(`'`, `'\''`, `\`, `'\\'`, `!`, `'\!'`, "\n", `' '`)
+
+// inOctal is anyShell for a script with bytes that a shell might convert. It costs the node one more process.
+func inOctal(line string) string {
 	var b strings.Builder
 	b.Grow(len(line) + len(line)/4)
 	b.WriteString(`exec /bin/sh -c 'eval "$(printf %b "$1")"' alsb '`)

@@ -179,6 +179,8 @@ func TestScriptsUseOnlyOldTools(t *testing.T) {
 			}
 			// The runner calls this service only after logind has answered, and goes on if the call fails.
 			line = strings.ReplaceAll(line, "org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager", "")
+			// Such a lock only tells a poll when to look, and guards nothing.
+			line = strings.NewReplacer("flock -w 1 0", "", `flock -s -w "$1" 0`, "").Replace(line)
 			for pattern, why := range banned {
 				if regexp.MustCompile(pattern).MatchString(line) {
 					t.Errorf("line %d: %s (%s): %s", n+1, pattern, why, line)

@@ -3,7 +3,7 @@
 # What the login prints goes to the file login; only the command writes to out (4).
 #
 #	sh -c "$(cat child.sh)" alsb-cmd RUNAS COMMAND PATH LC_ALL UMASK OOM
-(echo "$6" >/proc/$$/oom_score_adj) 2>/dev/null
+[ -z "$6" ] || (echo "$6" >/proc/$$/oom_score_adj) 2>/dev/null
 # a line "su /proc/PID/stat end" now, and a line "cmd ..." behind the login
 note='{ read -r ALSB_L </proc/$$/stat && printf "%s %s end\n" WHO "$ALSB_L"; } >&3 && unset ALSB_L'
 eval "${note%WHO*}su${note#*WHO}"

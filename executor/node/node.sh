@@ -23,11 +23,20 @@
 #	exit	"exit STATUS end" and "size BYTES end"
 #	cancel	a cancel was requested
 #
-# state, inner and exit are made with spare room and only overwritten, so that a
-# full disk cannot lose a status. Every file is written under another name and
-# linked: it is there complete or not at all, and the first one stays.
+# state, inner and exit get spare room first and are then only overwritten, so that
+# a full disk cannot lose a status. cmd and claim are written under another name and
+# linked: they are there complete or not at all, and the first one stays.
+#
+# Every step of a run pays for the processes of this script, so it prefers the shell's own commands.
 set -u
-path=$PATH lc=${LC_ALL-} mask=$(umask)
+newline='
+'
+path=$PATH lc=${LC_ALL-} mask= me=
+while [ -z "$me" ] && read -r key first second rest; do
+	case $key in Umask:) mask=$first ;; Uid:) me=$second ;; esac
+done </proc/$$/status
+# Linux shows the umask only from 4.7 on.
+[ -n "$mask" ] || mask=$(umask)
 umask 077
 PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 export PATH LC_ALL
@@ -48,16 +57,37 @@ full() {
 	esac
 	die write "$1; $fs"
 }
-# put NAME TEXT: create the file NAME, unless it is there
+# must COMMAND...: run a command that writes. If it fails, run it again to learn why.
+must() { "$@" 2>/dev/null || why=$("$@" 2>&1) || full "$why"; }
+make_dir() { [ -d "$1" ] || mkdir "./$1" || [ -d "$1" ]; }
+# put NAME TEXT: create the file NAME, unless it is there. Set linked if this call has made it.
 put() {
+	linked=
+	[ ! -e "$1" ] || return 0
 	[ ! -e ".t.$$" ] || rm -f ".t.$$"
-	printf '%s\n' "$2" >".t.$$" && [ "$(cat ".t.$$")" = "$2" ] && ln ".t.$$" "$1" 2>/dev/null
-	rm -f ".t.$$"
+	printf '%s\n' "$2" >".t.$$" && [ "$(cat ".t.$$")" = "$2" ] && ln ".t.$$" "$1" 2>/dev/null && linked=yes
+	# the runner removes the draft of cmd together with its own files
+	[ "$1$linked" = cmdyes ] || rm -f ".t.$$"
 	[ -e "$1" ]
 }
+# reserve NAME: append spare room, which disturbs no other writer. read takes a
+# line byte by byte, so the first two lines are empty.
+reserve() { printf '\n\n%4092s.\n' ' ' >>"$1" && [ -s "$1" ]; }
 nap() { sleep "${1:-0.1}" 2>/dev/null || sleep 1; }
 now() { read -r up rest </proc/uptime; up=${up%%.*}; }
 
+# judge_dir DIR FIELDS...: add to why what is unsafe about DIR, from its line of ls -ldn
+judge_dir() {
+	mode=${2-} uid=${4-} gid=${5-}
+	case $1:$mode in
+	"$here:drwx------"*) [ "$uid" != "$me" ] || why="$why ok" ;;
+	"$here":*) why="$why $1 has mode $mode, not drwx------" ;;
+	*:?????????[tT]*) ;;
+	*:????????w*) why="$why $1 can be written by others" ;;
+	*:?????w*) [ "$gid" = 0 ] || why="$why $1 can be written by group $gid" ;;
+	esac
+	[ "$uid" = 0 ] || [ "$uid" = "$me" ] || why="$why $1 belongs to user $uid"
+}
 # enter: go to BASE, and refuse one that others could tamper with
 enter() {
 	case $base in
@@ -71,33 +101,33 @@ enter() {
 		[ -n "$part" ] || continue
 		if [ ! -d "$part" ]; then
 			[ "$make" = make ] || return 1
-			why=$(mkdir "./$part" 2>&1) || [ -d "$part" ] || full "$why"
+			must make_dir "$part"
 		fi
 		[ -n "$rest" ] || [ ! -h "$part" ] || die unsafe "$(pwd -P)/$part is a symbolic link"
 		cd -P "./$part" 2>/dev/null || die unsafe "$(pwd -P)/$part cannot be entered"
 	done
-	here=$(pwd -P) me=$(id -u)
-	dir=$here
+	here=$PWD dir=$PWD
 	set -- "$dir"
 	while [ "$dir" != / ]; do
 		dir=${dir%/*}
 		[ -n "$dir" ] || dir=/
 		set -- "$dir" "$@"
 	done
-	why=$(ls -ldn "$@" | while read -r mode links uid gid size month day hour name; do
-		case $name:$mode in
-		"$here:drwx------"*) [ "$uid" = "$me" ] && echo ok ;;
-		"$here":*) echo "$name has mode $mode, not drwx------" ;;
-		*:?????????[tT]*) ;;
-		*:????????w*) echo "$name can be written by others" ;;
-		*:?????w*) [ "$gid" = 0 ] || echo "$name can be written by group $gid" ;;
-		esac
-		[ "$uid" = 0 ] || [ "$uid" = "$me" ] || echo "$name belongs to user $uid"
-	done 2>&1)
-	[ "$why" = ok ] || die unsafe "$why"
+	# ls sorts by name, which puts each directory before those below it
+	why= IFS=$newline
+	set -f
+	for line in $(ls -ldn "$@"); do
+		unset IFS
+		[ $# -gt 0 ] || die unsafe "$here has a line end in its name"
+		judge_dir "$1" $line
+		shift
+	done
+	set +f
+	unset IFS
+	[ "$why" = ' ok' ] || die unsafe "$why"
 	if [ ! -e .owner ]; then
 		[ "$make" = make ] || return 0
-		why=$( (put .owner "$owner end") 2>&1) || full "$why"
+		must put .owner "$owner end"
 	fi
 	who= complete=
 	read -r who complete <.owner
@@ -188,31 +218,29 @@ look() {
 		if [ -n "$pids" ]; then is=orphan; elif began; then is=lost; else is=notbegun; fi
 	fi
 }
-measure() { [ -n "$size" ] || { [ -e out ] && size=$(wc -c 2>/dev/null <out) && size=$((size)); } || size=0; }
+measure() { [ -n "$size" ] || { [ -s out ] && size=$(wc -c 2>/dev/null <out) && size=$((size)); } || size=0; }
 
-# part OFF LEN: print that part of out. It copies the middle in whole blocks, twice
-# as fast as through pipes.
+# part OFF LEN: print that part of out, and end the shell. It copies the middle in
+# whole blocks, twice as fast as through pipes.
 part() {
+	[ "$2" -gt 4096 ] || exec dd if=out ibs=1 obs=4096 skip="$1" count="$2" 2>/dev/null
 	lead=$(((65536 - $1 % 65536) % 65536))
 	if [ $((lead + 65536)) -gt "$2" ]; then
 		tail -c "+$(($1 + 1))" out | head -c "$2"
-		return
+		exit
 	fi
 	[ $lead -eq 0 ] || tail -c "+$(($1 + 1))" out | head -c $lead
 	blocks=$((($2 - lead) / 65536)) skip=$((($1 + lead) / 65536))
 	dd if=out bs=65536 skip=$skip count=$blocks 2>/dev/null
 	left=$(($2 - lead - blocks * 65536))
 	[ $left -eq 0 ] || tail -c "+$(($1 + $2 - left + 1))" out | head -c $left
+	exit
 }
-# sha256 BYTES: print the sum of stdin. openssl starts slower and is three times as fast.
+# sha256 BYTES: become a program that prints the sum of stdin as its first word.
+# openssl starts slower and is three times as fast.
 sha256() {
-	if [ "$1" -gt 16777216 ] && command -v openssl >/dev/null; then
-		h=$(openssl dgst -sha256)
-		echo "${h##* }"
-	else
-		h=$(sha256sum)
-		echo "${h%% *}"
-	fi
+	if [ "$1" -gt 16777216 ] && command -v openssl >/dev/null; then exec openssl dgst -sha256 -r; fi
+	exec sha256sum
 }
 # answer OFF MAX FROM: print state and output, and at the end the sum from FROM on
 answer() {
@@ -221,22 +249,18 @@ answer() {
 	[ "$n" -le "$2" ] || n=$2
 	if [ "$n" -lt 0 ] || [ ! -e out ]; then n=0; fi
 	say "state=$is rc=$rc size=$size off=$1 len=$n"
+	# the output is summed while it travels
+	if [ "$n" -gt 0 ]; then part "$1" "$n" & fi
 	if [ "$is" != running ] && [ "$is" != orphan ] && [ $(($1 + n)) -eq "$size" ] && [ "$3" -lt "$size" ]; then
-		# the output is summed while it travels
-		{ sum=$(
-			[ "$n" -eq 0 ] || part "$1" "$n" >&3 &
-			part "$3" $((size - $3)) | sha256 $((size - $3))
-			wait
-		); } 3>&1
-	elif [ "$n" -gt 0 ]; then
-		part "$1" "$n"
+		sum=$(part "$3" $((size - $3)) | sha256 $((size - $3)))
 	fi
-	end "$sum"
+	wait
+	end "${sum%% *}"
 }
 none() { say 'state=none rc=- size=0 off=0 len=0'; end -; }
 # open: create the directory of the run and go there
 open() {
-	why=$(mkdir "./$id" 2>&1) || [ -d "$id" ] || full "$why"
+	must make_dir "$id"
 	[ ! -h "$id" ] && cd "./$id" || die unsafe "$here/$id is not a directory"
 }
 
@@ -244,16 +268,11 @@ open() {
 # claimed the run. Our stdin is the stdin of the command.
 launch() { exec setsid /bin/sh -c "$6" alsb-run "$7" "$4" "$5" "$path" "$lc" "$mask" 2>&1; }
 start() {
-	same="${4:--} $5"
-	if [ ! -e cmd ] && [ ! -e claim ]; then
-		why=$( (put cmd "$same") 2>&1) || full "$why"
-	fi
-	[ ! -e cmd ] || [ "$(cat cmd)" = "$same" ] || die conflict "$here/$id holds another command"
+	same="${4:--} $5" linked=
+	[ -e claim ] || must put cmd "$same"
+	[ -n "$linked" ] || [ ! -e cmd ] || [ "$(cat cmd)" = "$same" ] || die conflict "$here/$id holds another command"
 	if [ ! -e claim ]; then
-		room=$(printf '\n\n%4093s.' ' ') # read takes a line byte by byte: the first two are empty
-		for f in state inner exit; do
-			why=$( (put $f "$room") 2>&1) || full "$why"
-		done
+		for f in state inner exit; do must reserve $f; done
 		if [ -z "${8-}" ]; then
 			why=$(launch "$@" </dev/null &)
 		else
@@ -270,22 +289,30 @@ start() {
 	answer "$1" "$2" "$3"
 }
 
+# await SECONDS: wait that long, or until the runner ends. The runner's lock on exit
+# only saves processes. Without it, or without flock, this is a short nap.
+await() {
+	why=$(flock -s -w "$1" 0 2>&1 <exit)
+	[ "$?$why" != 1 ] || return 0
+	look
+	case $is in running | orphan) nap 0.25 ;; esac
+}
+# poll waits before it looks for output, so that lines which follow each other share a call.
 poll() {
 	look
-	measure
-	first=$is wait=$4 beat=0
+	first=$is wait=$4 pause=0.5
 	[ "$is" != orphan ] || [ "$wait" -lt 2 ] || wait=2
 	now
 	until=$((up + wait))
-	while [ "$is" = "$first" ] && [ "$size" -le "$1" ] && [ "$up" -lt "$until" ]; do
+	while [ "$is" = "$first" ] && [ "$up" -lt "$until" ]; do
 		case $is in running | orphan) ;; *) break ;; esac
-		# a byte now and then, or nobody would notice that the reader has left
-		beat=$((beat + 1))
-		[ $beat -lt 15 ] || [ $((beat % 4)) -ne 0 ] || printf '\n' || exit 1
-		# each look starts two processes, and a command may be silent for hours
-		if [ $beat -lt 5 ]; then nap 0.02; elif [ $beat -lt 15 ]; then nap; else nap 0.5; fi
+		await $pause
 		look
 		measure
+		[ "$size" -le "$1" ] || break
+		# a byte now and then, or nobody would notice that the reader has left
+		[ $pause = 0.5 ] || printf '\n' || exit 1
+		case $pause in 0.5) pause=1 ;; 1) pause=2 ;; *) pause=3 ;; esac
 		now
 	done
 	answer "$1" "$2" "$3"
@@ -293,7 +320,7 @@ poll() {
 
 # forbid: make sure that it has begun or never will
 forbid() {
-	[ -e claim ] || (put claim 'revoked 0 0 0 0 end') 2>/dev/null || full 'revoking'
+	(put claim 'revoked 0 0 0 0 end') 2>/dev/null || full 'revoking'
 	look
 }
 revoke() {
@@ -339,19 +366,22 @@ clean() {
 	look
 	measure
 	case $is in
-	finished | revoked) rm -f out login inner cancel cmd state .t.* ;;
-	lost | rebooted | notbegun | corrupt) rm -f out login inner cancel cmd .t.* ;;
+	finished | revoked) rm -f out login inner cancel cmd state .t.* .c.* ;;
+	lost | rebooted | notbegun | corrupt) rm -f out login inner cancel cmd .t.* .c.* ;;
 	*) die busy "$here/$id is $is" ;;
 	esac
 	touch claim
 	cd "$here" || exit 1
-	find . -name claim -mtime "+$1" 2>/dev/null | while read -r old; do
+	IFS=$newline
+	set -f
+	for old in $(find . -name claim -mtime "+$1"); do
 		old=${old%/claim}
 		old=${old#./}
 		case $old in '' | *[!a-z0-9-]*) continue ;; esac
 		[ -e "$old/cmd" ] || [ -e "$old/out" ] && continue
 		rm -f "./$old/claim" "./$old/exit" "./$old/state" && rmdir "./$old"
 	done 2>/dev/null
+	unset IFS
 	say "state=$is rc=$rc size=$size off=0 len=0"
 	end -
 }

@@ -45,20 +45,20 @@ exec 9>>out
 printf 'run %s %s %s %s end\n' "$$" "$begun" "$session" "$boot" >".c.$$"
 complete=
 read -r line <".c.$$" && complete=${line##* }
-[ "$complete" = end ] && ln ".c.$$" claim 2>/dev/null
-won=$?
-rm -f ".c.$$"
-if [ $won -ne 0 ]; then
+if [ "$complete" != end ] || ! ln ".c.$$" claim 2>/dev/null; then
+	rm -f ".c.$$"
 	[ -e claim ] || echo "the claim could not be written"
 	exit 0
 fi
 printf 'claimed\n' >&7
 # from here on a power cut must not lose that the run was claimed
 dd if=/dev/null of=claim conv=notrunc,fsync 2>/dev/null
+# A poll waits for this lock, and so learns at once that the runner has ended.
+flock -w 1 0 <&8 2>/dev/null
 exec >/dev/null 2>&1
-oom=0
-{ read -r oom </proc/$$/oom_score_adj; } 2>/dev/null
-(echo -500 >/proc/$$/oom_score_adj) 2>/dev/null
+# Only root can shield the runner from the OOM killer. The command gets the old value back.
+oom=
+if [ -w /proc/1/oom_score_adj ] && read -r oom </proc/$$/oom_score_adj; then (echo -500 >/proc/$$/oom_score_adj); fi
 
 printf 'spawning\n' >&7
 # nor that the command may have begun, or people would be told that it never did
@@ -74,7 +74,8 @@ if [ -z "$reached" ]; then
 	echo "alsbot: the login shell ended before the command began" >&9
 fi
 printf 'exit %s end\n' "$rc" >&8
-size=$(wc -c <out) && printf 'size %s end\n' "$((size))" >&8
+size=0
+{ [ ! -s out ] || size=$(wc -c <out); } && printf 'size %s end\n' "$((size))" >&8
 dd if=/dev/null of=exit conv=notrunc,fsync
-rm -f login
+rm -f login ".c.$$" .t.*
 exit 0

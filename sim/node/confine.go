@@ -19,10 +19,10 @@ const bootIDFile = "/proc/sys/kernel/random/boot_id"
 const containerSigns = `/run/systemd/container|/run/\.containerenv|/\.dockerenv`
 
 var (
-	// beforeWord matches a text that a new word can follow. The executor sends quotes and line ends as octal escapes.
+	// beforeWord matches a text that a new word can follow. The executor may send quotes and line ends as octal escapes.
 	beforeWord  = regexp.MustCompile(`(^|\\0[0-7]{3}|[^A-Za-z0-9._/})-])$`)
 	guardedPath = regexp.MustCompile(`/(?:usr/)?s?bin/(` + strings.Join(guarded(), "|") + `)\b`)
-	fixedSearch = regexp.MustCompile(`(PATH=(?:["']|\\0047)?)/`)
+	fixedSearch = regexp.MustCompile(`(PATH=(?:'\\''|["']|\\0047)?)/`)
 	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/(?:locks| |net/)|/boot/|/run/systemd/system\b|/run/docker\.sock|` + containerSigns +
 		`|/usr/share/doc/\$|/srv/shop\b|/var/(?:backups/alsbot\b|cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
 	plainPath = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
