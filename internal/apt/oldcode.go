@@ -14,8 +14,6 @@ import (
 // This file finds the processes that still run files which an update has replaced, and restarts their services.
 
 var (
-	//go:embed node/turn.sh
-	turnBeginning string
 	//go:embed node/processes.sh
 	listingProcesses string
 	//go:embed node/oldcode.sh
@@ -29,8 +27,8 @@ var (
 
 	findingOldCode = listingProcesses + strings.Replace(oldCodeTemplate, "UNSAFE_SERVICES", strings.Join(baseline.Unsafe, "|"), 1)
 	rebootNeed     = findingOldCode + comparingKernels
-	askScript      = script(turnBeginning, rebootNeed, asking)
-	restartScript  = script(turnBeginning, findingOldCode, restarting)
+	askScript      = script(shell, rebootNeed, asking)
+	restartScript  = script(shell, findingOldCode, restarting)
 )
 
 // Class says what can be done about something that runs old code.
@@ -176,4 +174,9 @@ func RebootNeedCommand(limits Limits, known ...string) []string {
 func RebootReasonOf(res model.Result) []string {
 	_, reason := rebootOf(model.KeyValues(res.Output)["for"])
 	return reason
+}
+
+// HasNothingToRestart reports whether the result of RebootNeedCommand shows that RestartCommand, with the same limits, would do nothing.
+func HasNothingToRestart(res model.Result) bool {
+	return res.OK() && model.KeyValues(res.Output)["restarts"] == "no"
 }

@@ -12,8 +12,10 @@ import (
 )
 
 var (
+	//go:embed node/shell.sh
+	shell string
 	//go:embed node/apt.sh
-	beginning string
+	usingApt string
 	//go:embed node/refresh.sh
 	refreshing string
 	//go:embed node/read.sh
@@ -25,6 +27,7 @@ var (
 	//go:embed node/pins.sh
 	pinning string
 
+	beginning     = shell + usingApt
 	readScript    = script(beginning, refreshing, pinning, rebootNeed, reading)
 	installScript = script(beginning, refreshing, pinning, changing, installing)
 )
@@ -131,3 +134,9 @@ func PackagesOf(argv []string) (packages []Package) {
 	}
 	return packages
 }
+
+// Each change by dpkg gives its file status, or its directory updates, a new time.
+const stampScript = `read -r boot </proc/sys/kernel/random/boot_id && exec find /var/lib/dpkg/ -maxdepth 1 -printf "$boot %T@ %f\n"`
+
+// StampCommand returns a cheap command whose output changes with each reboot, and with each change of the node's packages.
+func StampCommand() []string { return model.Script(stampScript, "apt-stamp") }

@@ -21,12 +21,14 @@ var (
 	searching string
 	//go:embed node/use.sh
 	reportingUse string
+	//go:embed node/has_modules.sh
+	findingModules string
 	//go:embed node/modules.sh
 	reportingModules string
 
 	searchScript  = script(beginning, comparingKernels, listingEntries, findingOldCode, findingUsers, searching)
 	useScript     = script(beginning, comparingKernels, findingOldCode, findingUsers, reportingUse)
-	modulesScript = script(beginning, findingOldCode, findingUsers, reportingModules)
+	modulesScript = script(shell, findingModules, usingApt, findingOldCode, findingUsers, reportingModules)
 	namesLine     = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `)$`)
 	kernelSeries  = regexp.MustCompile(`^[0-9]+\.[0-9]+`)
 )

@@ -28,14 +28,14 @@ var (
 
 	keepFunction = script(asRoot("keep_debs", rebuilding))
 	undoScript   = script(beginning, pinning, changing, asRoot("inspect_debs", inspecting), undoing)
-	expireScript = script(turnBeginning, `for set; do root rm -rf "`+keptSets+`/$set" || exit; done`+"\n")
+	expireScript = script(shell, `for set; do root rm -rf "`+keptSets+`/$set" || exit; done`+"\n")
 )
 
 // asRoot returns a shell function that runs a script about the kept debs as root. The script travels on the input, because sudo writes
-// its arguments into the log.
+// its arguments into the log. The function replaces the shell, so it needs a subshell.
 func asRoot(function, body string) string {
 	return "kept_sets=" + keptSets + "\n" +
-		function + "() {\nroot sh -s -- \"$@\" <<'SCRIPT'\n{\n" + findingPackage + body + "} </dev/null\nSCRIPT\n}\n"
+		function + "() {\nexec $sudo sh -s -- \"$@\" <<'SCRIPT'\n{\n" + findingPackage + body + "} </dev/null\nSCRIPT\n}\n"
 }
 
 // keepOption begins the argument of a download that has the name of the set, and the packages to keep.

@@ -172,7 +172,7 @@ func (t *tool) policy(p Package) {
 }
 
 func (t *tool) aptMark() int {
-	if !slices.Equal(t.args, []string{"showauto"}) {
+	if command, rest := t.aptWords(); command != "showauto" || len(rest) > 0 {
 		return t.unsimulated()
 	}
 	return 0

@@ -88,8 +88,8 @@ func (t *tool) machine() *Machine { return t.s.Nodes[t.node] }
 // asRoot reports whether the user is the simulated node's root.
 func (t *tool) asRoot() bool { return os.Getenv("USER") == "root" }
 
-// mayMount also accepts root of the host: scripts ask id whether they need
-// sudo, and id answers for the host.
+// mayMount also accepts root of the host: scripts ask the kernel whether they need
+// sudo, and it answers for the host.
 func (t *tool) mayMount() bool { return t.asRoot() || os.Geteuid() == 0 }
 
 // become replaces the process with a shell of a user on the machine with this

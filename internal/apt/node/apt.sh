@@ -1,13 +1,7 @@
-# This is the beginning of every script. A line for alsbot is "apt:WORD FIELD…", so that it stands out from what packages print.
-LC_ALL=C LANGUAGE='' PATH=$PATH:/usr/sbin:/sbin
-export LC_ALL LANGUAGE PATH
-set -f
-exec </dev/null
+# Follows shell.sh in every script that uses apt or dpkg.
 own=/var/cache/alsbot/apt
-say() { printf 'apt:%s\n' "$*"; }
 each() { sed -n "s/^./apt:$1 &/p"; }
 stop() { say problem "$@"; exit 1; }
-among() { case " $2 " in *" $1 "*) ;; *) return 1 ;; esac; }
 
 # Prints the line that says why a command has failed. Warnings come first in the output, and often have nothing to do with the failure.
 complaint() {
@@ -24,66 +18,112 @@ sudo_error() {
 }
 
 command -v apt-get >/dev/null && command -v dpkg-query >/dev/null || stop no-apt
-if [ "$(id -u)" = 0 ]; then root() { "$@"; }
-elif refusal=$(sudo -n true 2>&1); then root() { sudo -n "$@"; }
-else stop sudo "$(sudo_error "$refusal")"; fi
+# The first question to dpkg also tests sudo.
+if ! native=$($sudo dpkg --print-architecture 2>/dev/null); then
+  refusal=$(root true 2>&1) || stop sudo "$(sudo_error "$refusal")"
+  native=$(dpkg --print-architecture) || stop dpkg
+fi
+
+# Unless apt is told the architectures, each of its programs asks dpkg for them two or three times. So it is told if there is only one.
+# dpkg lists further ones in its file arch. Versions without abitable, such as that of Ubuntu 12.04, have them in their config.
+architectures=''
+[ ! -e /usr/share/dpkg/abitable ] || architectures="-o APT::Architectures::=$native"
+if [ -e /var/lib/dpkg/arch ]; then
+  while read -r name || [ -n "$name" ]; do [ "$name" = "$native" ] || architectures=''; done </var/lib/dpkg/arch || architectures=''
+fi
+
+proxies=''
+for name in http_proxy https_proxy ftp_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY FTP_PROXY ALL_PROXY NO_PROXY; do
+  eval "proxies=\$proxies\${$name+$name=\$$name\$newline}"
+done
 
 # Runs env as root, with the login's proxy. sudo drops those variables, and sudo-rs ignores -E. The values travel on the input,
-# because they may contain a password, and sudo writes its arguments into the log.
+# because they may contain a password, and sudo writes its arguments into the log. This replaces the shell, so call it in a subshell.
 root_env() {
-  [ -n "$proxies" ] || { root env "$@"; return; }
-  printf '%s\n' "$proxies" | root sh -c 'while IFS= read -r proxy; do export "$proxy"; done; exec env "$@" </dev/null' sh "$@"
+  [ -n "$proxies" ] || exec $sudo env "$@"
+  feed "${proxies%"$newline"}" $sudo sh -c 'while IFS= read -r proxy; do export "$proxy"; done; exec env "$@" </dev/null' sh "$@"
 }
-proxies=$(env | grep -iE '^(http|https|ftp|all|no)_proxy=')
-native=$(dpkg --print-architecture) || stop dpkg
 
 # Old versions of apt refuse flags that they don't know, and ignore such settings. So everything new is a setting.
-dirs="-o Dir::State::lists=$own/lists -o Dir::Cache=$own/cache -o Acquire::Languages=none"
+dirs="-o Dir::State::lists=$own/lists -o Dir::Cache=$own/cache -o Acquire::Languages=none $architectures"
 flags='-y --no-remove -o APT::Get::Mark-Auto=true -o APT::Get::AutomaticRemove=false'
 unlocked_options="-q $dirs -o Debug::NoLocking=true -o Acquire::http::Timeout=30"
+
+# Runs one of apt's programs without its locks. Call it in a subshell, as root_env.
 unlocked() {
   program=$1
   shift
   root_env LC_ALL=C LANGUAGE= "$program" $unlocked_options "$@" 2>&1
 }
-simulate() { unlocked apt-get -s $flags install "$@"; }
-versions() { printf '%s\n' "$1" | sed -n 's/^Inst \([^ ]*\) [^(]*(\([^ ]*\) .*/\1=\2/p'; }
+
+# Reads the simulation in $trial. It sets $installs to its NAME=VERSION, and $removes to the names of the packages that would go.
+read_trial() {
+  installs='' removes=''
+  for_lines note_action "$trial"
+}
+note_action() {
+  case "$1 $3" in
+    'Inst ('*) installs="$installs $2=${3#?}" ;;
+    'Inst ['*) installs="$installs $2=${4#?}" ;;
+    'Remv '*) removes="$removes $2" ;;
+  esac
+}
+
+# Simulates the installation of some NAME=VERSION into $trial, and reads it.
+simulate() {
+  trial=$(unlocked apt-get -s $flags install "$@")
+  simulated=$?
+  read_trial
+  return $simulated
+}
+
+# Reports the installations of the simulation in $trial.
+report_plan() { for_lines report_action "$trial"; }
+report_action() { [ "$1" != Inst ] || say plan "$@"; }
 
 # Sets $packages to a line "NAME VERSION SELECTION STATE SOURCE SOURCE_VERSION" for each package, named as apt names it. dpkg gives
 # the source's name and version only where they differ from the package's.
 list_packages() {
   packages=$(dpkg-query -W -f '${Package} ${Architecture} ${Status} ${Version} ${Source}\n') || stop dpkg
-  packages=$(printf '%s\n' "$packages" | awk -v native="$native" '$5 != "not-installed" && $5 != "config-files" {
+  packages=$(feed "$packages" awk -v native="$native" '$5 != "not-installed" && $5 != "config-files" {
     gsub(/[()]/, "", $8)
     print $1 ($2 == native || $2 == "all" ? "" : ":" $2), $6, $3, $5, ($7 == "" ? $1 : $7), ($8 == "" ? $6 : $8) }')
 }
 
-# Prints the ID and the name of a process that holds one of dpkg's locks. These are fcntl locks, which flock(1) doesn't see.
-lock_holder() {
-  for pid in $(awk '$2 == "POSIX" { print $5 }' /proc/locks 2>/dev/null | sort -u); do
-    if root find "/proc/$pid/fd" -lname '*/dpkg/lock*' 2>/dev/null | grep -q .; then
-      echo "$pid $(cat "/proc/$pid/comm")"
-      return
-    fi
-  done
+# Sets $holder to the ID and the name of a process that holds one of dpkg's locks. These are fcntl locks, which flock(1) doesn't see.
+find_lock_holder() {
+  holder=''
+  read -r _ 2>/dev/null </proc/locks || return 0
+  holders=$(awk '$2 == "POSIX" && $5 > 0 && !seen[$5]++ { print "/proc/" $5 "/fd" }' /proc/locks)
+  [ -z "$holders" ] || holder=$($sudo find $holders -lname '*/dpkg/lock*' -print -quit 2>/dev/null)
+  holder=${holder#/proc/}
+  holder=${holder%%/*}
+  [ -z "$holder" ] || holder="$holder $(cat "/proc/$holder/comm")"
 }
 
-# Prints what an interrupted dpkg has left, as a problem with its packages. A simulation doesn't notice any of it.
+# Succeeds if dpkg was interrupted, and sets $left to the kind of problem with its packages. A simulation doesn't notice any of it.
 #   unremoved     The removal of these packages has to be finished.
 #   reinstall     These packages have to be unpacked again, so dpkg refuses to configure them.
 #   interrupted   These packages have to be configured. "-" means that only dpkg's journal shows the interruption.
-unfinished() {
-  if printf '%s\n' "$packages" | awk 'NF && $4 != "installed" { found = 1 } END { exit !found }'; then
-    dpkg-query -W -f '${Package} ${Architecture} ${Status}\n' | awk -v native="$native" '
+is_unfinished() {
+  left=''
+  case $packages in *' half-installed '* | *' unpacked '* | *' half-configured '* | *' triggers-awaited '* | *' triggers-pending '*)
+    left=$(dpkg-query -W -f '${Package} ${Architecture} ${Status}\n' | awk -v native="$native" '
       $5 == "installed" || $5 == "not-installed" || $5 == "config-files" { next }
       { kind = "interrupted" }
       $5 == "half-installed" { kind = ($3 == "deinstall" || $3 == "purge") ? "unremoved" : "reinstall" }
       $4 == "reinstreq" { kind = "reinstall" }
       { left[kind] = left[kind] " " $1 ($2 == native || $2 == "all" ? "" : ":" $2) }
-      END { kind = ("unremoved" in left) ? "unremoved" : ("reinstall" in left) ? "reinstall" : "interrupted"; print kind left[kind] }'
-    return 0
-  fi
-  ls /var/lib/dpkg/updates 2>/dev/null | grep -q '^[0-9]*$' && echo interrupted -
+      END {
+        kind = ("unremoved" in left) ? "unremoved" : ("reinstall" in left) ? "reinstall" : "interrupted"
+        if (kind in left) print kind left[kind]
+      }') ;;
+  esac
+  find_files /var/lib/dpkg/updates/ '[0-9]*'
+  for file in $files; do
+    case $file in *[!0-9]*) ;; *) left=${left:-interrupted -} ;; esac
+  done
+  [ -n "$left" ]
 }
 
 # Reports each filesystem that lacks the room for packages NAME=VERSION. $1 is 1 if they still have to be downloaded. Any package
@@ -91,24 +131,30 @@ unfinished() {
 check_room() {
   download=$1
   shift
-  if [ -r /boot/ ]; then as=''; else as=root; fi
-  image=$($as find /boot/ -maxdepth 1 -name 'vmlinuz-*' -printf '%k\n' 2>/dev/null | sort -n | tail -n 1)
-  initrd=$($as find /boot/ -maxdepth 1 -name 'initrd.img-*' -printf '%k\n' 2>/dev/null | sort -n | tail -n 1)
-  {
-    printf '%s\n' "$packages" | sed 's/^/have /'
-    unlocked apt-cache show "$@" | grep -E '^(Package|Size|Installed-Size): '
-    for dir in /boot/ /usr/ /var/ "$own"; do df -Pk "$dir" 2>/dev/null | sed -n "2s|^|df $dir |p"; done
-  } | awk -v download="$download" -v image="${image:-0}" -v initrd="${initrd:-0}" '
-    $1 == "have" { have[$2] = 1 }
-    $1 == "Package:" { new = !($2 in have); if ($2 ~ /^linux-image-/) kernel = 1 }
-    $1 == "Size:" { fetched += download * $2 / 1024 }
-    $1 == "Installed-Size:" { if (new) added += $2; else if ($2 > largest) largest = $2 }
-    $1 == "df" { free[$NF] = $6; need[$NF] += 1024 }
-    $1 == "df" && $2 ~ /boot.$/ { need[$NF] += initrd + kernel * (image + initrd) }
-    $1 == "df" && $2 ~ /usr.$/ { need[$NF] += added + largest }
-    $1 == "df" && $2 ~ /apt$/ { need[$NF] += fetched }
+  if [ -r /boot/ ]; then as=''; else as=$sudo; fi
+  images=$($as find /boot/ -maxdepth 1 \( -name 'vmlinuz-*' -o -name 'initrd.img-*' \) -printf '%f %k\n' 2>/dev/null)
+  shown=$(unlocked apt-cache show "$@")
+  places=''
+  for dir in /boot/ /usr/ /var/ "$own"; do [ ! -d "$dir" ] || places="$places $dir"; done
+  disks=$(df -Pk $places 2>/dev/null)
+  next=$newline-$newline
+  (feed "$packages$next$images$next$shown$next$disks" awk -v download="$download" -v places="$places" '
+    BEGIN { split("packages images shown disks", parts, " "); part = parts[++at]; split(places, place, " ") }
+    $0 == "-" { part = parts[++at]; next }
+    part == "packages" { have[$1] = 1 }
+    part == "images" && /^vmlinuz/ && $NF > image { image = $NF }
+    part == "images" && /^initrd/ && $NF > initrd { initrd = $NF }
+    part == "shown" && /^Package: / { new = !($2 in have); if ($2 ~ /^linux-image-/) kernel = 1 }
+    part == "shown" && /^Size: / { fetched += download * $2 / 1024 }
+    part == "shown" && /^Installed-Size: / { if (new) added += $2; else if ($2 > largest) largest = $2 }
+    part == "disks" && (dir = place[row++]) != "" {
+      free[$NF] = $4; need[$NF] += 1024
+      if (dir ~ /boot.$/) need[$NF] += initrd + kernel * (image + initrd)
+      if (dir ~ /usr.$/) need[$NF] += added + largest
+      if (dir ~ /apt$/) need[$NF] += fetched
+    }
     END {
-      for (at in free) if (free[at] < need[at]) { printf "apt:problem full %s %d %d\n", at, free[at], need[at]; full = 1 }
+      for (disk in free) if (free[disk] < need[disk]) { printf "apt:problem full %s %d %d\n", disk, free[disk], need[disk]; full = 1 }
       exit full
-    }'
+    }')
 }

@@ -5,7 +5,7 @@ waited=''
 
 # Waits for as long as the node's DPkg::Lock::Timeout says, or else for five minutes.
 wait_for_lock() {
-  holder=$(lock_holder)
+  find_lock_holder
   [ -n "$holder" ] || return 0
   waited=yes
   echo "Waiting for dpkg's lock, which process $holder holds."
@@ -14,7 +14,7 @@ wait_for_lock() {
   while [ -n "$holder" ]; do
     [ "$(date +%s)" -lt $deadline ] || stop lock "$holder"
     sleep 1
-    holder=$(lock_holder)
+    find_lock_holder
   done
 }
 
@@ -31,8 +31,8 @@ hook_ending=' { print "apt:problem differs " $1 "=" $4; refused = 1 }
 
 # Runs env as root, with the settings that keep packages from asking questions.
 unasked() {
-  root_env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
-    UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1 "$@" 2>&1
+  (root_env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
+    UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1 "$@" 2>&1)
 }
 
 # Runs apt-get with the arguments after $2, sets $status, and reports what has changed. Local config files stay.
@@ -40,8 +40,7 @@ unasked() {
 change_packages() {
   approved_versions=$1 forbidden=$2 before=$packages
   shift 2
-  automatic=$(root apt-mark showauto) || stop dpkg
-  automatic=$(echo $automatic)
+  automatic=$($sudo apt-mark $architectures showauto) || stop dpkg
   root touch "$own/installing"
   unasked "ALSBOT_APPROVED=$approved_versions" "ALSBOT_HOOK=$hook_beginning$forbidden$hook_ending" \
     apt-get -q $dirs -o DPkg::Lock::Timeout=60 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
@@ -49,8 +48,11 @@ change_packages() {
   status=$?
   echo
   list_packages
-  printf '%s\n' "$before" "$packages" | cut -d ' ' -f 1,2,4 | sort | uniq -u | cut -d ' ' -f 1 | uniq | each changed
-  root find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) ! -empty -cnewer "$own/installing" 2>/dev/null | sort | each kept
+  (feed "$before$newline$packages" awk '
+    NF { name[NR] = $1; state[NR] = $1 " " $2 " " $4; lists[state[NR]]++ }
+    END { for (i = 1; i <= NR; i++) if (lists[state[i]] == 1 && !said[name[i]]++) print "apt:changed", name[i] }')
+  beside=$($sudo find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) ! -empty -cnewer "$own/installing" 2>/dev/null)
+  [ -z "$beside" ] || printf '%s\n' "$beside" | sort | each kept
 }
 
 # apt marks a package that is named as installed by hand. It would then never remove an old kernel.
@@ -59,7 +61,7 @@ restore_marks() {
   given=$1
   shift
   for version in $given; do
-    if among "${version%%=*}" "$automatic"; then set -- "$@" "${version%%=*}"; fi
+    if has_line_with "${version%%=*}$newline" "$automatic$newline"; then set -- "$@" "${version%%=*}"; fi
   done
-  [ $# = 0 ] || root apt-mark auto "$@" >/dev/null || say marks-lost
+  [ $# = 0 ] || root apt-mark $architectures auto "$@" >/dev/null || say marks-lost
 }

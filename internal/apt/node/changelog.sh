@@ -31,7 +31,7 @@ fetch() {
   root find "$dir" -mindepth 1 -delete
   free=$(df -Pk "$dir" | awk 'NR == 2 { print $4 }')
   [ "${free:-0}" -gt $(($1 / 1024 * 8 + 1024)) ] || stop full
-  unlocked apt-get download "$2" >/dev/null || stop download
+  (unlocked apt-get download "$2") >/dev/null || stop download
   deb=$(find "$dir" -name '*.deb')
   [ -r "$deb" ] || root chmod a+r "$deb" || stop download
 }

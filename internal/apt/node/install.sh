@@ -11,33 +11,33 @@ hide_pins
 # Sets $missing to the approved versions that aren't there yet, and $added to the names of the new packages among them.
 find_missing() {
   missing='' added=''
-  while read -r version have selection; do
-    [ -n "$version" ] || continue
-    name=${version%%=*}
-    if [ -z "$have" ]; then
-      [ "$name" != "${name#+}" ] || stop removed "$name"
-      added="$added ${name#+}"
-    elif [ "$have" = "${version#*=}" ]; then continue
-    elif dpkg --compare-versions "$have" gt "${version#*=}"; then say newer "${name#+}" "$have"; continue
-    elif [ "$selection" = hold ]; then stop hold "${name#+}"
-    fi
-    missing="$missing ${version#+}"
-  done <<END
-$(printf '%s\n' "$packages" | awk -v approved="$approved" '{ have[$1] = $2 " " $3 } END {
-  n = split(approved, list, " ")
-  for (i = 1; i <= n; i++) { name = list[i]; sub(/^[+]/, "", name); sub(/=.*/, "", name); print list[i], have[name] } }')
-END
+  for_lines note_missing "$(feed "$packages" awk -v approved="$approved" '{ have[$1] = $2 " " $3 } END {
+    n = split(approved, list, " ")
+    for (i = 1; i <= n; i++) { name = list[i]; sub(/^[+]/, "", name); sub(/=.*/, "", name); print list[i], have[name] } }')"
+}
+note_missing() {
+  version=$1 have=$2 selection=$3 name=${1%%=*}
+  if [ -z "$have" ]; then
+    [ "$name" != "${name#+}" ] || stop removed "$name"
+    added="$added ${name#+}"
+  elif [ "$have" = "${version#*=}" ]; then return
+  elif dpkg --compare-versions "$have" gt "${version#*=}"; then say newer "${name#+}" "$have"; return
+  elif [ "$selection" = hold ]; then stop hold "${name#+}"
+  fi
+  missing="$missing ${version#+}"
 }
 
 # Stops unless the same command, simulated, installs exactly what is missing.
 require_same_plan() {
-  if ! trial=$(simulate $missing); then
+  if ! simulate $missing; then
     gone=$(printf '%s\n' "$trial" | sed -n "s/^E: Version '\(.*\)' for '\(.*\)' was not found/\2=\1/p; s/^E: Unable to locate package //p")
     [ -z "$gone" ] || stop gone $gone
     stop simulation "$(complaint "$trial")"
   fi
-  differing=$({ versions "$trial"; printf '%s\n' $missing; printf '%s\n' "$trial" | awk '$1 == "Remv" { print $2 }'; } | sort | uniq -u)
-  [ -z "$differing" ] || stop differs $differing
+  differing=$removes
+  for version in $installs; do among "$version" "$missing" || differing="$differing $version"; done
+  for version in $missing; do among "$version" "$installs" || differing="$differing $version"; done
+  [ -z "$differing" ] || stop differs $(printf '%s\n' $differing | sort)
 }
 
 # The plan has just been checked, and the installation checks it again. So this asks apt only if it has a reason for doubt.
@@ -55,7 +55,7 @@ download() {
 install_missing() {
   change_packages "$missing" '($3 == ">" || $5 == "**REMOVE**" || !(($1 "=" $4) in ok))' $flags install $missing
   restore_marks "$missing" $added
-  if left=$(unfinished); then stop $left; fi
+  if is_unfinished; then stop $left; fi
   [ $status = 0 ] || stop install
   find_missing
   [ -z "$missing" ] || stop missing $missing
@@ -71,7 +71,7 @@ keep_old() {
   done
   [ $# != 1 ] || return 0
   # The set of an earlier try may be the only way back by now, and this try adds little to it.
-  if [ -d "$1" ]; then keep_debs "$native" "$@" 2>&1; return 0; fi
+  if [ -d "$1" ]; then (keep_debs "$native" "$@" 2>&1); return 0; fi
   report=$(keep_debs "$native" "$@" 2>&1)
   if ! check_room 0 $missing >/dev/null; then
     root rm -rf "$1"
@@ -81,9 +81,9 @@ keep_old() {
 }
 
 if [ "$mode" = check ]; then
-  holder=$(lock_holder)
+  find_lock_holder
   # After a failed refresh the earlier lists stay, and the download decides.
-  [ -z "$approved" ] || refresh $fresh >/dev/null
+  [ -z "$approved" ] || refresh $fresh
 else
   wait_for_lock
 fi
@@ -94,7 +94,7 @@ if [ -n "$holder" ]; then
   say end
   exit
 fi
-if left=$(unfinished); then stop $left; fi
+if is_unfinished; then stop $left; fi
 find_missing
 if [ -n "$missing" ]; then
   case $mode in

@@ -123,7 +123,7 @@ purge_due() {
   stayed=$(remaining)
   names $due $stayed | sort | uniq -u | each changed
   mark_half_removed
-  if left=$(unfinished); then stop $left; fi
+  if is_unfinished; then stop $left; fi
   [ $status = 0 ] || stop install
   [ -z "$stayed" ] || stop kernel-stays $(names $stayed)
 }
@@ -135,6 +135,6 @@ due=$(remaining)
 if [ -z "$due" ]; then :
 elif [ "$mode" = purge ]; then require_still_old; purge_due
 # While another program is changing the packages, only the check in the node's turn can be trusted.
-elif [ -z "$(lock_holder)" ]; then require_still_old
+elif find_lock_holder; [ -z "$holder" ]; then require_still_old
 fi
 say end

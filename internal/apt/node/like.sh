@@ -53,9 +53,9 @@ lacking() {
 # versions. It fails if the last simulation, which is in $trial, has failed.
 add_needed() {
   while :; do
-    tried='' trial=$(simulate $wanted)
-    status=$? more=''
-    needed="$(lacking) $(versions "$trial" | sed 's/=.*//' | tr '\n' ' ')"
+    simulate $wanted
+    status=$? tried='' more='' needed=$(lacking)
+    for version in $installs; do needed="$needed ${version%%=*}"; done
     for version in $absent; do
       if among "${version%%=*}" "$needed" && ! among "$version" "$wanted"; then more="$more $version"; fi
     done
@@ -73,8 +73,8 @@ plan_like() {
     [ -z "$(lacking)" ] || stop unproved $(lacking)
     stop simulation "$(complaint "$trial")"
   fi
-  extra=$({ versions "$trial"; printf '%s\n' $wanted $wanted; } | sort | uniq -u)
+  extra=$(printf '%s\n' $installs $wanted $wanted | sort | uniq -u)
   [ -z "$extra" ] || stop unproved $extra
-  printf '%s\n' "$trial" | grep '^Inst ' | each plan
+  report_plan
   check_room 1 $wanted
 }

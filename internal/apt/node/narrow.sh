@@ -5,7 +5,7 @@
 fits() {
   wanted=$(printf '%s\n' "$@" | sort -u | tr '\n' ' ')
   add_needed || return
-  for version in $(versions "$trial"); do among "$version" "$wanted" || return; done
+  for version in $installs; do among "$version" "$wanted" || return; done
 }
 
 # Adds to $fitting those of its arguments that fit, and reports the others. Halving keeps the simulations few.
@@ -31,6 +31,6 @@ plan_like() {
   fit $wanted
   [ -n "$fitting" ] || return 0
   fits $fitting || stop simulation "$(complaint "$trial")"
-  printf '%s\n' "$trial" | grep '^Inst ' | each plan
+  report_plan
   check_room 1 $fitting
 }

@@ -9,12 +9,13 @@ never='' exclude='' only='' list_files='' restarted=/var/run/alsbot-restarted un
 
 # Prints "KIND NAME…" for what runs old code. A unit's line is "unit NAME SELF PIDS PROGRAM FILE…", and SELF is 1 if this script runs
 # in the unit. The line has no files if one of them is a program, or a library of the system. A line "own NAME" comes first for each
-# unit in which alsbot runs. Lines of the input that are paths are the wanted files.
+# unit in which alsbot runs. $1 has the paths of the wanted files, and the lines of list_processes. Call it in a subshell, as feed.
 group_processes() {
-  awk -v filtered="${only:+1}" -v list_files="$list_files" "$read_processes"'
-    function replaced(path) { if (!filtered || is_wanted(path)) old[pid] = old[pid] " " word(path) }
+  feed "$1" awk -v filtered="${only:+1}" -v list_files="$list_files" "$read_processes"'
+    function replaced(path) { if (!filtered || is_wanted(path)) { old[pid] = old[pid] " " word(path); any = 1 } }
     END {
       if (!complete || denied) print "unknown processes"
+      if (!any) exit
       own["alsbot.service"] = 1
       for (pid in command) if (command[pid] == "alsbot") own[unit_of(pid)] = 1
       for (unit in own) if (unit != "") print "own", unit
@@ -184,10 +185,18 @@ judge_user() {
   if [ -n "$user" ] && [ -e "/var/lib/systemd/linger/$user" ]; then echo "user $user/$1"; else echo sessions 1; fi
 }
 
-# Prints a line "CLASS NAME" for everything that runs old code. oldcode.go explains the classes.
-old_code() {
+# Sets $old to a line "CLASS NAME" for everything that runs old code. oldcode.go explains the classes.
+find_old_code() {
+  wanted_files=''
+  [ -z "$only" ] || wanted_files=$(dpkg-query -L $only 2>/dev/null)
+  old=$(group_processes "$wanted_files$newline$(list_processes)")
+  [ -z "$old" ] || old=$(printf '%s\n' "$old" | judge_groups | sort)
+}
+
+# Reads the lines of group_processes, and prints those of $old.
+judge_groups() {
   own_units=''
-  { [ -z "$only" ] || dpkg-query -L $only 2>/dev/null; list_processes; } | group_processes | while read -r class name rest; do
+  while read -r class name rest; do
     case $class in
       own) own_units="$own_units $name" ;;
       unit) judge_unit "$name" $rest ;;
@@ -195,10 +204,10 @@ old_code() {
       manager) if listed systemd.service; then echo never systemd; else echo restart systemd; fi ;;
       *) echo "$class $name" ;;
     esac
-  done | sort
+  done
 }
 
-# Prints the names in the answer $2 of old_code that have the class $1.
+# Prints the names in the lines $2, which are like those of $old, that have the class $1.
 of_class() { printf '%s\n' "$2" | sed -n "s/^$1 //p"; }
 
 # Prints the units that have failed since alsbot restarted them. A unit that somebody has stopped since doesn't count.
@@ -209,9 +218,8 @@ still_down() {
   done
 }
 
-# Reports the answer $1 of old_code to alsbot.
 report_old_code() {
-  printf '%s\n' "$1" | sed -n '/^unpacks /d; s/^./apt:old &/p'
-  for unit in $(still_down); do echo "apt:old down $unit"; done
-  echo apt:old looked
+  [ -z "$old" ] || printf '%s\n' "$old" | sed -n '/^unpacks /d; s/^./apt:old &/p'
+  [ ! -s "$restarted" ] || for unit in $(still_down); do say old down "$unit"; done
+  say old looked
 }

@@ -24,31 +24,51 @@ done
 named=$* tried=''
 
 # apt leaves the node's own architecture out of a package's name, and so does $named.
-if [ "$mode" != like ]; then named=$(echo " $named " | sed -E "s/:($native|all) / /g"); fi
+if [ "$mode" != like ]; then
+  named=''
+  for name; do
+    name=${name%:"$native"}
+    named="$named ${name%:all}"
+  done
+fi
+
+# Sets $release to the node's distribution and its version.
+find_release() {
+  system='' number='' file=/etc/os-release
+  [ -e $file ] || file=/etc/lsb-release
+  while IFS='=' read -r key value || [ -n "$key" ]; do
+    value=${value#\"}
+    case $key in
+      ID | DISTRIB_ID) system=${value%\"} ;;
+      VERSION_ID | DISTRIB_RELEASE) number=${value%\"} ;;
+    esac
+  done 2>/dev/null <$file
+  release="$system $number"
+}
 
 describe_node() {
-  release="$(sed -n 's/"//g; s/^ID=//p' /etc/os-release 2>/dev/null) $(sed -n 's/"//g; s/^VERSION_ID=//p' /etc/os-release 2>/dev/null)"
-  [ -e /etc/os-release ] || release=$(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
+  find_release
   say release $release
   say architecture "$native"
   list_files=1 replaced=''
-  stale=$(old_code)
-  case $newline$stale in *"${newline}file "*)
-    replaced=$(of_class file "$stale")
-    stale=$(printf '%s\n' "$stale" | grep -v '^file ') ;;
-  esac
-  report_old_code "$stale"
-  reboot=$(reboot_need "$stale")
-  say reboot "$reboot"
-  say boot "$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
-  holder=$(lock_holder)
+  find_old_code
+  if has_line_with 'file ' "$old"; then
+    replaced=$(of_class file "$old")
+    old=$(printf '%s\n' "$old" | grep -v '^file ')
+  fi
+  report_old_code
+  find_reboot_need
+  say reboot "$need"
+  read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id
+  say boot "$boot"
+  find_lock_holder
   list_packages
-  if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem $left; fi
+  if [ -n "$holder" ]; then say lock "$holder"; elif is_unfinished; then say problem $left; fi
   # The source of an installed package matters only if some code doesn't run yet, or if that source is named.
-  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " -v suspect=" $suspect " -v waits="${replaced:+yes}${reboot%% *}" '
+  (feed "$packages" awk -v mode="$mode" -v named=" $named " -v suspect=" $suspect " -v waits="${replaced:+yes}${need%% *}" '
     { matters = waits ~ /yes/ || index(named, " " ($5 ~ /^linux-(signed|meta)/ ? "linux" : $5) " ") }
     { asked = mode == "proof" || mode == "inventory" || index(named, " " $1 " ") || index(suspect, " " $1 "=") }
-    asked { print "apt:have", $1, $2, $3, $4 (matters ? " " $5 : "") }'
+    asked { print "apt:have", $1, $2, $3, $4 (matters ? " " $5 : "") }')
   report_stale_sources
   report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
@@ -67,8 +87,8 @@ report_stale_sources() {
   for file in $replaced; do set -- "$@" "*$file" "*$file.*" "*${file%.so}-[0-9]*.so*"; done
   owners=''
   [ $# = 0 ] || owners=$(dpkg-query -S "$@" 2>/dev/null | sed '/diversion /d; s/: .*//; s/,//g; s/:[^ ]*//g')
-  case $reboot in 'yes packages '*) owners="$owners ${reboot#yes packages }" ;; esac
-  case $reboot in yes*) owners="$owners $(new_microcode)" ;; esac
+  case $need in 'yes packages '*) owners="$owners ${need#yes packages }" ;; esac
+  case $need in yes*) find_new_microcode; owners="$owners$unloaded" ;; esac
   [ -n "$owners" ] || return 0
   printf '%s\n' "$packages" | awk -v owners=" $(echo $owners) " '
     { sub(/:.*/, "", $1) }
@@ -78,17 +98,18 @@ report_stale_sources() {
 # Reports the source of each update, unless it has the package's name and version.
 report_sources() {
   [ -n "$updates" ] || return 0
-  printf '%s\n' "$updates" - "$packages" | awk '
+  (feed "$updates$newline-$newline$packages" awk '
     $0 == "-" { installed = 1 }
     !installed { waits[$1] = 1; next }
-    ($1 in waits) && ($5 != $1 || $6 "" != $2) { print "apt:source", $1, $5, $6 }'
+    ($1 in waits) && ($5 != $1 || $6 "" != $2) { print "apt:source", $1, $5, $6 }')
 }
 
 # Prints "NAME INSTALLED CANDIDATE FIX MARK ARCHIVE" for each update. FIX is the newest version from a security source that the
 # candidate includes, or "-". ARCHIVE names where the candidate comes from, if none of its origins has a security source.
 # apt lists versions from the newest down. Versions are compared as text, because 1.10 and 1.1 are the same number.
+# $1 has a line "failed URL" for each source that has failed, the lines of secure_origins, and apt's policy. Call it in a subshell.
 read_policy() {
-  awk "$plain_source"'
+  feed "$1" awk "$plain_source"'
     function flush() {
       if (reached) print name, installed, candidate, fix, (fresh ? mark : "unrefreshed"), (sorted || fix != "-" ? "" : archive)
       else if (pinned != "") print name, installed, pinned, pinned, "pinned"
@@ -165,36 +186,38 @@ report_unmatched() {
 # Reports each update, and collects those that nothing holds back in $security and $other.
 sort_updates() {
   security='' other=''
-  held=$(printf '%s\n' "$packages" | awk '$3 == "hold" { printf "%s ", $1 }')
-  due=$(printf '%s\n' "$upgrade" | awk '$1 == "Inst" { printf "%s ", $2 }')
-  while read -r name old new fix mark archive; do
-    [ -n "$name" ] || continue
-    kind=security why=''
-    [ "$fix" != - ] || kind=other
-    if excluded "$name"; then why=excluded
-    elif among "$name" "$held"; then why=hold
-    elif among "$mark" 'pinned downgrade unrefreshed'; then why=$mark
-    elif among "$name" "$due"; then :
-    elif [ "$mark" = phased ] && [ $kind = security ]; then new=$fix
-    elif [ "$mark" != - ]; then why=$mark
-    else why=$(obstacle "$name=$new"); fi
-    [ -n "$why" ] || held_back "$name=$new"
-    say update "$name" "$old" "$new" $kind $why
-    [ -z "$archive" ] || say unsorted "$name" "$archive"
-    if [ -n "$why" ]; then :
-    elif [ $kind = security ]; then security="$security $name=$new"
-    else other="$other $name=$new"; fi
-  done <<END
-$updates
-END
+  held='' due=''
+  case $packages in *' hold '*) held=$(feed "$packages" awk '$3 == "hold" { printf "%s ", $1 }') ;; esac
+  for_lines note_due "$upgrade"
+  for_lines sort_update "$updates"
+}
+note_due() { [ "$1" != Inst ] || due="$due $2"; }
+sort_update() {
+  name=$1 from=$2 new=$3 fix=$4 mark=$5 kind=security why=''
+  shift 5
+  [ "$fix" != - ] || kind=other
+  if excluded "$name"; then why=excluded
+  elif among "$name" "$held"; then why=hold
+  elif among "$mark" 'pinned downgrade unrefreshed'; then why=$mark
+  elif among "$name" "$due"; then :
+  elif [ "$mark" = phased ] && [ $kind = security ]; then new=$fix
+  elif [ "$mark" != - ]; then why=$mark
+  else why=$(obstacle "$name=$new"); fi
+  [ -n "$why" ] || held_back "$name=$new"
+  say update "$name" "$from" "$new" $kind $why
+  [ $# = 0 ] || say unsorted "$name" "$@"
+  if [ -n "$why" ]; then :
+  elif [ $kind = security ]; then security="$security $name=$new"
+  else other="$other $name=$new"; fi
 }
 
 # Prints why apt doesn't install these versions. Each of apt's solvers has other words for that, so this tries what would help.
 # It asks the classic solver, because solver 3 never takes a package off hold.
 obstacle() {
   if trial=$(unlocked apt-get -s -o APT::Solver=internal -o APT::Ignore-Hold=true install "$@"); then
-    case $newline$trial in *"${newline}Remv "*) echo removal; return ;; esac
-    for version in $(versions "$trial"); do
+    read_trial
+    [ -z "$removes" ] || { echo removal; return; }
+    for version in $installs; do
       if among "${version%%=*}" "$held"; then echo needs-held; return; fi
     done
   fi
@@ -208,10 +231,10 @@ possible() {
   # The plan usually has the very versions that were tried last.
   if [ "$*" != "$tried" ]; then
     tried=''
-    trial=$(simulate "$@") || return 1
+    simulate "$@" || return 1
     tried=$*
   fi
-  for version in $(versions "$trial"); do
+  for version in $installs; do
     if excluded "${version%%=*}"; then why=needs-excluded; return 1; fi
     if held_back "$version"; then why=needs-$why; return 1; fi
   done
@@ -227,39 +250,49 @@ take() {
   fi
 }
 
+# Prints the line "secure", and the line with the origin, for each security source. apt doesn't list a source without packages, but it
+# keeps the source's Release file. Call it in a subshell.
+secure_origins() {
+  exec $sudo find "$own/lists" -maxdepth 1 -name '*Release' -exec awk -v mark="$security_release" '
+    /^Origin: / { origin[FILENAME] = $0 }
+    $0 ~ mark { secure[FILENAME] = 1 }
+    END { for (file in secure) print "secure\n" origin[file] }' {} + 2>/dev/null
+}
+
+# The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.
+require_in_policy() {
+  case "$1 $3" in 'Inst ['*)
+    [ "$3" = "[${4#?}]" ] || has_line_with "$2 " "$updates" || stop simulation "apt-cache policy doesn't show the update of $2" ;;
+  esac
+}
+
 read_updates() {
   # A plan needs new lists, or people would approve versions that have left the archive.
   # A plan of the security updates has names only if it repeats one that has just refreshed them.
   case $mode,$* in security, | all,* | named,* | like,*) fresh=0 ;; *) fresh=600 ;; esac
-  failure=$(refresh $fresh) || {
-    status=$?
-    say age "$(lists_age)"
-    [ $status != 75 ] || stop refreshing
-    stop refresh "$(printf '%s\n' "$failure" | head -n 1)"
-  }
-  printf '%s\n' "$failure" | each unrefreshed
-  say age "$(lists_age)"
+  refresh $fresh
+  status=$?
+  [ $status = 0 ] || find_age
+  say age "$age"
+  [ $status != 75 ] || stop refreshing
+  [ $status = 0 ] || stop refresh "${failure%%"$newline"*}"
+  if [ -n "$failure" ]; then
+    printf '%s\n' "$failure" | each unrefreshed
+    failure=$(printf '%s\n' "$failure" | sed 's/^/failed /')
+  fi
   upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
   sources=$(unlocked apt-cache policy) || stop simulation "$(complaint "$sources")"
-  policy=$(unlocked apt-cache policy $(printf '%s\n' "$packages" | cut -d ' ' -f 1)) || stop simulation "$(complaint "$policy")"
-  # apt doesn't list a source without packages, but it keeps the source's Release file.
-  secure=$(root find "$own/lists" -maxdepth 1 -name '*Release' -exec grep -qE "$security_release" {} \; \
-    -exec grep -hE '^(Origin|Suite|Codename):' {} + 2>/dev/null)
-  printf '%s\n' "$sources" "$secure" | grep -E -- '-security(,|$)|Debian-Security|o=UbuntuESM|^Suite:|^Codename:' >/dev/null &&
-    say security-source
-  updates=$({
-    printf '%s\n' "$failure" | sed -n 's/^./failed &/p'
-    printf '%s\n' "$secure" | grep '^Origin: '
-    printf '%s\n' "$sources" "$policy"
-  } | read_policy) || stop simulation
-  printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
-  printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9].*infra-legacy' && say esm-legacy
+  policy=$(unlocked apt-cache policy $(feed "$packages" cut -d ' ' -f 1)) || stop simulation "$(complaint "$policy")"
+  secure=$(secure_origins)
+  case $secure$sources$newline in secure* | *-security[,"$newline"]* | *Debian-Security* | *o=UbuntuESM*) say security-source ;; esac
+  updates=$(read_policy "$failure$newline$secure$newline$sources$newline$policy") || stop simulation
+  case $sources in *o=UbuntuESM,*)
+    printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
+    printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9].*infra-legacy' && say esm-legacy ;;
+  esac
   sort_updates
   report_sources
-  # The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.
-  for name in $(printf '%s\n' "$upgrade" | awk '$1 == "Inst" && $3 ~ /^\[/ && $3 != "[" substr($4, 2) "]" { print $2 }'); do
-    case $newline$updates in *"$newline$name "*) ;; *) stop simulation "apt-cache policy doesn't show the update of $name" ;; esac
-  done
+  for_lines require_in_policy "$upgrade"
   taken=$security$other
   if [ -n "$taken" ] && ! possible $taken; then
     taken=''
@@ -280,12 +313,10 @@ plan() {
   done
   [ $# != 0 ] || return 0
   possible "$@" || stop simulation "$(complaint "$trial")"
-  printf '%s\n' "$trial" | grep '^Inst ' | each plan
-  check_room 1 $(versions "$trial")
+  report_plan
+  check_room 1 $installs
 }
 
-newline='
-'
 describe_node
 say described
 among "$mode" 'state inventory' || read_updates "$@"

@@ -1,6 +1,10 @@
 # These functions keep alsbot's own package lists fresh.
 
-lists_age() { refreshed=$(stat -c %Y "$own/refreshed" 2>/dev/null) && echo $(($(date +%s) - refreshed)); }
+# Sets $age to the seconds since the last refresh. It fails if there was none.
+find_age() {
+  age=''
+  refreshed=$(stat -c %Y "$own/refreshed" 2>/dev/null) && age=$(($(date +%s) - refreshed))
+}
 
 # These lines of a Release file mark a security source.
 security_release='^(Suite|Codename): .*-security$|^Label: Debian-Security$|^Origin: UbuntuESM'
@@ -9,13 +13,14 @@ security_release='^(Suite|Codename): .*-security$|^Label: Debian-Security$|^Orig
 plain_source='function plain(s) { gsub("://[^/ ]*@", "://", s); gsub("/dists/", "/", s); gsub("[ /]+", "/", s); return s }'
 
 # Runs a command as root, and prints only why it has failed.
-quietly() { said=$(root "$@" 2>&1) || { complaint "$said"; return 1; }; }
+quietly() { said=$($sudo "$@" 2>&1) || { complaint "$said"; return 1; }; }
+
+has_lists() { [ -d "$own/cache/archives/partial" ] && [ -r "$own" ]; }
 
 # Each directory is named, because some versions of install give the parents the mode that the umask leaves.
-prepare_lists() {
-  [ -d "$own/cache/archives/partial" ] && [ -r "$own" ] ||
-    quietly install -d -m 755 "${own%/*}" "$own" "$own/lists" "$own/lists/partial" "$own/cache" "$own/cache/archives" \
-      "$own/cache/archives/partial"
+make_lists() {
+  quietly install -d -m 755 "${own%/*}" "$own" "$own/lists" "$own/lists/partial" "$own/cache" "$own/cache/archives" \
+    "$own/cache/archives/partial"
 }
 
 # This script runs its arguments, and ends them when alsbot no longer reads. Only a failed write shows that, so the script writes
@@ -37,8 +42,8 @@ while_read='
 # Updates the lists, and leaves apt's output in $out. apt-get may end with status 0 although a server didn't answer.
 update_lists() {
   out=$(root_env LC_ALL=C LANGUAGE= sh -c "$while_read" sh \
-    apt-get $unlocked_options -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) &&
-    ! printf '%s\n' "$out" | grep -Eq '^W: .*(Failed to fetch|GPG error|signature verification|index files failed)'
+    apt-get $unlocked_options -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) || return
+  ! has_line_with 'W: ' "$out" || ! printf '%s\n' "$out" | grep -Eq '^W: .*(Failed to fetch|GPG error|signature verification|index files failed)'
 }
 
 # Prints "PREFIX URL" for each of apt's sources. The source's lists have names that begin with PREFIX.
@@ -111,16 +116,11 @@ lacks_room() {
   cause=$(printf '%s\n' "$out" | grep -m 1 -oE 'No space left on device|Disk quota exceeded') && echo "$own: $cause"
 }
 
-# Refreshes alsbot's own lists, unless all were refreshed within $1 seconds. If it fails, it prints why. A source may fail as long
-# as a security source is fresh: it then prints "URL REASON" for each such source, and succeeds. apt's hooks are off, because they
-# would record the system's lists as fresh. The status 75 means that another refresh hasn't ended.
-refresh() (
-  prepare_lists || exit
-  exec 9<"$own"
-  flock -w 200 9 || exit 75
-  if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ] && [ ! -e "$own/incomplete" ]; then exit 0; fi
-  no_hooks=$(printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success)
-  [ "$(cat "$own/apt.conf" 2>/dev/null)" = "$no_hooks" ] || printf '%s\n' "$no_hooks" | quietly tee "$own/apt.conf" || exit
+# Updates alsbot's own lists. If it fails, it prints why. A source may fail as long as a security source is fresh: it then prints
+# "URL REASON" for each such source, and succeeds. apt's hooks are off, because they would record the system's lists as fresh.
+# Call it in a subshell.
+renew_lists() {
+  [ -s "$own/apt.conf" ] || printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success | quietly tee "$own/apt.conf" || exit
   if update_lists || { failed=$(failed_sources) && follow_system && update_lists; }; then
     [ ! -e "$own/incomplete" ] || quietly rm "$own/incomplete" || exit
     quietly touch "$own/refreshed"
@@ -134,4 +134,16 @@ refresh() (
   fi
   printf '%s\n' "$out" | grep -m 1 -E '^E: |^W: .*(Failed to fetch|GPG error|signature verification)' || complaint "$out"
   exit 1
-)
+}
+
+# Renews the lists, unless all are younger than $1 seconds. It sets $age, and $failure to what renew_lists has printed.
+# The status 75 means that another refresh hasn't ended.
+refresh() {
+  failure=''
+  has_lists || failure=$(make_lists) || return
+  {
+    flock -w 200 9 || return 75
+    if [ "$1" != 0 ] && find_age && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ] && [ ! -e "$own/incomplete" ]; then return 0; fi
+    failure=$(renew_lists) && age=0
+  } 9<"$own"
+}

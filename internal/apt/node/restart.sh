@@ -2,7 +2,7 @@
 never=$1 exclude=$2 only=$3 afresh=$4
 shift 4
 never="$never${*:+ $*}"
-old=$(old_code)
+find_old_code
 due=$(of_class restart "$old")
 units=$(printf '%s\n' "$due" | grep -vx systemd)
 down='' started=''
@@ -51,7 +51,7 @@ if [ -n "$due" ]; then
     is_back "$unit" || down="$down $unit"
   done
   note_unpackers
-  old=$(old_code)
+  find_old_code
 fi
 remaining=$(of_class restart "$old")
 for unit in $due; do
@@ -63,5 +63,5 @@ if [ -n "$down" ]; then
   exit 1
 fi
 [ ! -e "$restarted" ] || root rm -f "$restarted"
-report_old_code "$old"
+report_old_code
 echo apt:end

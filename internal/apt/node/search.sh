@@ -50,7 +50,7 @@ while read -r name own_version _ _ source version; do
 done <<END
 $packages
 END
-[ -z "$(newer_build "$running")" ] || running_version=$(running_build)
+if has_newer_build "$running"; then running_version=$built; fi
 report_kernel running "$running" "$running_version"
 if is_hardware; then say hardware; fi
 for one in $missing; do

@@ -79,9 +79,8 @@ try_undo() {
 # Stops if the simulation does anything but what is due.
 require_same_undo() {
   differing='' allowed=$(echo $due $(removals))
-  for action in $(versions "$trial") $(printf '%s\n' "$trial" | awk '$1 == "Remv" { print $2 "-" }'); do
-    among "$action" "$allowed" || differing="$differing $action"
-  done
+  for version in $installs; do among "$version" "$allowed" || differing="$differing $version"; done
+  for name in $removes; do among "$name-" "$allowed" || differing="$differing $name-"; done
   [ -z "$differing" ] || stop differs $differing
 }
 
@@ -99,7 +98,7 @@ complete_files() {
 
 put_back() {
   # apt refuses to run until dpkg has gone through the journal of an interrupted installation. This changes nothing else.
-  [ -z "$(unfinished)" ] || root dpkg --set-selections
+  ! is_unfinished || root dpkg --set-selections
   # apt takes such a package for installed.
   [ -z "$torn_debs" ] || unasked dpkg --force-confdef --force-confold --unpack $torn_debs
   [ -z "$failed_units" ] || root systemctl reset-failed -- $failed_units 2>/dev/null
@@ -122,7 +121,7 @@ pin_out() {
   [ "$* " = "$undone" ] || [ $# = 0 ] || write_pins "$@" || say unpinned
 }
 
-if [ "$mode" = undo ]; then wait_for_lock; else holder=$(lock_holder); fi
+if [ "$mode" = undo ]; then wait_for_lock; else find_lock_holder; fi
 [ -z "$holder" ] || say lock "$holder"
 list_packages
 find_due
@@ -133,9 +132,10 @@ if [ "$mode" = look ]; then
 elif [ -n "$due$added" ]; then
   prefer_old
   try_undo
+  read_trial
   if [ "$mode" = try ]; then
-    printf '%s\n' "$trial" | grep '^Inst ' | each plan
-    printf '%s\n' "$trial" | awk '$1 == "Remv" { print "apt:removes", $2 }'
+    report_plan
+    for name in $removes; do say removes "$name"; done
   else
     require_same_undo
   fi
@@ -145,7 +145,7 @@ fi
 if [ "$mode" = undo ]; then
   pin_out
   [ $status = 0 ] || stop install
-  if left=$(unfinished); then stop $left; fi
+  if is_unfinished; then stop $left; fi
   [ -z "$due$added" ] || stop missing $due $added
 fi
 say end

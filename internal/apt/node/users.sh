@@ -5,7 +5,7 @@
 # Adds to list_processes when each process began, which interpreters it has loaded, and whether it sees the node's /usr.
 # The kernel counts in hundredths of a second since its own boot, so a new process serves as the present.
 list_users() {
-  list_processes
+  (list_processes all)
   root sh -c 'cd /proc/ || exit
     LC_ALL=C
     export LC_ALL

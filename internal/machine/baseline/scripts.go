@@ -26,19 +26,23 @@ var (
 	//go:embed node/last_words.sh
 	quoting string
 
-	lookScript    = asRoot(listingContainers + looking + countingRules + "echo host:end\n")
-	foreseeScript = asRoot(listingContainers + looking + countingRules + findingOwners + foreseeing + "echo host:end\n")
+	lookScript    = needsSystemd + asRoot(listingContainers + looking + countingRules + "echo host:end\n")
+	foreseeScript = needsSystemd + asRoot(listingContainers + looking + countingRules + findingOwners + foreseeing + "echo host:end\n")
 	glanceScript  = withoutComments(listingContainers + glancing)
 	startScript   = asRoot(starting)
 	restartScript = asRoot(restarting)
 	journalScript = asRoot(quoting)
 )
 
+// needsSystemd ends a look before sudo is asked.
+const needsSystemd = "[ -d /run/systemd/system ] || { echo host:no-systemd; echo host:end; exit; }\n"
+
 // asRoot returns a script that runs another one as root, without its comments. The inner script travels on the input, because sudo
 // writes its arguments into the log.
 func asRoot(script string) string {
 	return `set -- sh -s -- "$@"
-[ "$(id -u)" = 0 ] || set -- sudo -n "$@"
+while read -r key _ uid _; do [ "$key" != Uid: ] || break; done </proc/self/status
+[ "$uid" = 0 ] || set -- sudo -n "$@"
 exec "$@" <<'SCRIPT'
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 {

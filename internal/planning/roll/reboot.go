@@ -25,7 +25,7 @@ var shutDown string
 const inhibited = 75
 
 const (
-	readBootID = `echo "boot=$(cat /proc/sys/kernel/random/boot_id)"`
+	readBootID = `read -r id </proc/sys/kernel/random/boot_id; echo "boot=$id"`
 	// A repeated order is harmless, because a node that has rebooted has another ID.
 	onlyInThisBoot = `[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0; shift; exec "$@"`
 )

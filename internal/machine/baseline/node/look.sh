@@ -1,8 +1,6 @@
 # Prints a host's units, containers, ports, sockets and mounts, each below a line "host:PART". It changes nothing.
 # An argument is a unit to show even if systemd hasn't loaded it, a file whose package is wanted, or "containers" to ask Docker.
 # The argument "active" leaves out the other units that are inactive, which take most of the time.
-[ -d /run/systemd/system ] || { echo host:no-systemd; echo host:end; exit; }
-
 echo host:owners
 asks_docker='' all=--all
 for word; do
