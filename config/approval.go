@@ -23,6 +23,13 @@ var effects = []string{"read", "change", "restart", "destroy"}
 // Names that lead to the same machine get the strictest of their rules, so that no name is a way around another's. A name that
 // the config doesn't have gets the general rules.
 func (c *Config) ApprovalOf(cluster string) Approval {
+	if _, known := c.index[cluster]; known && c.isSealed() {
+		return remembered(&c.machines.approvals, cluster, c.findApproval)
+	}
+	return c.findApproval(cluster)
+}
+
+func (c *Config) findApproval(cluster string) Approval {
 	cl, ok := c.Cluster(cluster)
 	if !ok {
 		return c.Approval

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"alsbot/config/internal/window"
 	"alsbot/internal/machine"
@@ -12,6 +13,29 @@ import (
 type resolved struct {
 	index *machine.Index
 	from  []placement
+
+	// sealed is the config that has promised not to change. The maps then keep the rules of each cluster that was asked for.
+	sealed             *Config
+	approvals, windows sync.Map
+}
+
+// Seal promises that nobody will change the clusters or the rules of approval any more. Questions about one cluster then take the
+// same time however many clusters there are. Call it before the config is in use. A copy of the config isn't sealed.
+func (c *Config) Seal() {
+	c.machines = c.resolveMachines()
+	c.machines.sealed = c
+}
+
+func (c *Config) isSealed() bool { return c.machines != nil && c.machines.sealed == c }
+
+// remembered returns the answer for a cluster, and finds it only the first time.
+func remembered[T any](answers *sync.Map, cluster string, find func(string) T) T {
+	answer, known := answers.Load(cluster)
+	if !known {
+		answer, _ = answers.LoadOrStore(cluster, find(cluster))
+	}
+	typed, _ := answer.(T) // A map has only one type of answer.
+	return typed
 }
 
 // placement has the keys of a cluster that say where its machines are.
@@ -67,7 +91,7 @@ func (r *resolved) fits(clusters []Cluster) bool {
 // Machines says which names in the config are one machine. Load resolves them once. For a Config that a program has built or
 // changed itself, each call resolves them again.
 func (c *Config) Machines() *machine.Index {
-	if c.loading || c.machines.fits(c.Clusters) {
+	if c.loading || c.isSealed() || c.machines.fits(c.Clusters) {
 		return c.machines.index
 	}
 	return c.resolveMachines().index
@@ -103,6 +127,13 @@ func (c Cluster) SharesMachine(other *Cluster) bool {
 // WindowsOf returns the maintenance windows that apply to a cluster. They are open only while the windows of all clusters that
 // share a machine with it are open too. Windows that would leave no time at all don't apply.
 func (c *Config) WindowsOf(cluster string) []Window {
+	if _, known := c.index[cluster]; known && c.isSealed() {
+		return remembered(&c.machines.windows, cluster, c.findWindows)
+	}
+	return c.findWindows(cluster)
+}
+
+func (c *Config) findWindows(cluster string) []Window {
 	cl, _ := c.Cluster(cluster)
 	windows, _ := c.commonWindows(cl)
 	return windows

@@ -74,3 +74,20 @@ func TestAMachineObeysTheWindowsOfAllItsNames(t *testing.T) {
 		}
 	}
 }
+
+func TestASealedConfigGivesTheSameRulesAndItsCopyIsFree(t *testing.T) {
+	text := minimal + hostsCluster("a", "approval: {quorum: 2}", "one:22") + hostsCluster("b", "", "one:22") + hostsCluster("c", "", "two:22")
+	c := load(t, text)
+	c.Seal()
+	for range 2 {
+		if b, other := c.ApprovalOf("b").Quorum, c.ApprovalOf("c").Quorum; b != 2 || other != 1 {
+			t.Errorf("the quorums are %d for the twin of a, and %d for the other cluster", b, other)
+		}
+	}
+	changed := *c
+	changed.Clusters = slices.Clone(c.Clusters)
+	changed.Clusters[3].Hosts = c.Clusters[1].Hosts
+	if got := changed.ApprovalOf("c").Quorum; got != 2 {
+		t.Errorf("in the copy, c has a's machine and the quorum %d", got)
+	}
+}

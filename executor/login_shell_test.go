@@ -58,6 +58,12 @@ func TestLoginShellNoBourne(t *testing.T) {
 				} else if err != nil || status != 5 || out.String() != odd+"\n\t~*?" {
 					t.Errorf("as %q: %d %v %q", as, status, err, &out)
 				}
+				// Without other bytes than those of ASCII, the line travels in another form.
+				plain := strings.ReplaceAll(odd, "äöü", "") + "\\\n\n\t#{a,b}\\'\n"
+				out.Reset()
+				if _, err := x.Exec(testContext(t), node, []string{"printf", "%s", plain}, &out); err != nil || out.String() != plain {
+					t.Errorf("as %q: %v %q", as, err, &out)
+				}
 				l := newSink()
 				if exit, err := x.Run(testContext(t), node, executor.Command{ID: "as-" + as + "-1", Argv: sh("read -r a; exit $a"), Input: "6"}, l); err != nil || exit.Status != 6 {
 					t.Errorf("as %q: run: %+v %v", as, exit, err)

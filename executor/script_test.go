@@ -53,6 +53,7 @@ type script struct {
 	shell []string
 	home  string
 	stdin string // of the calls
+	flock string // If it isn't empty, the scripts call this program in place of flock.
 }
 
 func newScript(t testing.TB, shell ...string) script {
@@ -63,6 +64,9 @@ func newScript(t testing.TB, shell ...string) script {
 
 // withShell makes every part of a run use this shell.
 func (s script) withShell(text string) string {
+	if s.flock != "" {
+		text = strings.ReplaceAll(text, "flock -", s.flock+" -")
+	}
 	return strings.ReplaceAll(text, "/bin/sh -c", strings.Join(s.shell, " ")+" -c")
 }
 
@@ -190,5 +194,25 @@ func TestScriptsUseOnlyOldTools(t *testing.T) {
 	}
 	if n := len(executor.NodeScript + executor.RunnerScript + executor.ChildScript); n > 20<<10 {
 		t.Errorf("%d bytes travel with each start", n)
+	}
+}
+
+// A runner of an earlier alsbot holds no lock, and some systems have no flock, or one without a time limit.
+func TestAPollNeedsNoLock(t *testing.T) {
+	t.Parallel()
+	for name, flock := range map[string]string{"missing": "no-such-flock", "not held": "true", "without -w": "ls"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newScript(t, "sh")
+			s.flock = flock
+			s.start(t, "a", "/bin/sh", "-c", "until [ -e go ]; do sleep 0.05; done; echo done")
+			if reply := s.call(t, "poll", "a", "0", "9", "0", "1"); !strings.Contains(reply, "state=running") || len(reply) > 200 {
+				t.Errorf("a poll of a silent command has answered %q", reply)
+			}
+			must(t, os.WriteFile(filepath.Join(s.home, "go"), nil, 0o600))
+			if state, out := s.finish(t, "a"); state != "finished 0" || out != "done\n" {
+				t.Errorf("the command is %s after %q", state, out)
+			}
+		})
 	}
 }

@@ -72,7 +72,7 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 // A freeze that holds under several names is listed once. One of a cluster that the viewers may not see has only its end.
 func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) ([]Freeze, error) {
 	all, err := FreezesAt(tx, cfg, c, at)
-	for _, name := range cfg.Machines().Sharing(c.Name) {
+	for _, name := range neighboursToAsk(tx, cfg, c.Name, at) {
 		other, _ := cfg.Cluster(name)
 		theirs, unread := FreezesAt(tx, cfg, other, at)
 		err = errors.Join(err, unread)
@@ -90,6 +90,27 @@ func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 	}
 	slices.SortStableFunc(all, func(a, b Freeze) int { return b.Until.Compare(a.Until) })
 	return all, err
+}
+
+// neighboursToAsk returns the clusters that share a machine with a cluster, without most of those that can't be frozen at a time.
+// A machine may have very many names, and usually few clusters have a freeze.
+func neighboursToAsk(tx store.Tx, cfg *config.Config, cluster string, at time.Time) []string {
+	const few = 16
+	var recorded []string
+	err := Freezes.Scan(tx, store.Range{}, func(key string, _ Freeze) bool {
+		name, _, _ := strings.Cut(key, "/")
+		recorded = append(recorded, name)
+		return len(recorded) <= few
+	})
+	// A freeze of the config begins and ends in each cluster's own zone, and no zone is a day away from UTC.
+	holdsSomewhere := func(entry config.Freeze) bool {
+		begin, _ := entry.Next(at.UTC().AddDate(0, 0, -1))
+		return !begin.IsZero() && begin.Before(at.AddDate(0, 0, 1))
+	}
+	if err != nil || len(recorded) > few || slices.ContainsFunc(cfg.Freezes, holdsSomewhere) {
+		return cfg.Machines().Sharing(cluster)
+	}
+	return cfg.Machines().SharingAmong(cluster, recorded)
 }
 
 func isKeyOf(cluster, key string) bool {

@@ -226,7 +226,11 @@ func answerUsage(cmd *cobra.Command) {
 
 func (c *configFile) load() (*config.Config, error) {
 	return c.loadBy(func(path string, environ []string) (*config.Config, error) {
-		return config.Load(path, environ, jobs.CheckCommands)
+		cfg, err := config.Load(path, environ, jobs.CheckCommands)
+		if err == nil {
+			cfg.Seal()
+		}
+		return cfg, err
 	})
 }
 

@@ -118,6 +118,18 @@ func (x *Index) Sharing(cluster string) (others []string) {
 	return others
 }
 
+// SharingAmong is Sharing for a few candidates. Its time doesn't depend on how many names the cluster's machines have.
+func (x *Index) SharingAmong(cluster string, candidates []string) (others []string) {
+	for _, other := range candidates {
+		isCommon := func(id ID) bool { return slices.Contains(x.shared[other], id) }
+		if other != cluster && x.Circle(other) == x.Circle(cluster) && slices.ContainsFunc(x.shared[cluster], isCommon) {
+			others = append(others, other)
+		}
+	}
+	slices.SortFunc(others, func(a, b string) int { return x.position[a] - x.position[b] })
+	return slices.Compact(others)
+}
+
 // Circle returns a key that is the same for all clusters which shared machines link, directly or through other clusters.
 // The order of changes matters only within a circle.
 func (x *Index) Circle(cluster string) string {

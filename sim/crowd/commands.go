@@ -46,11 +46,14 @@ func (c *Crowd) workOf(h *Host, argv []string) work {
 	case "deploy":
 		return work{takes: InstallTime, end: func() (string, int) { h.Deploys++; return "", 0 }}
 	case "apt-read":
+		h.Readings++
 		return prints(h.state() + holdingBack(packageList()[h.Patched], argv) + "apt:end\n")
 	case "apt-changelog":
 		return prints("apt:entry " + argv[1] + " 3.0.2-1~deb12u2 stable-security\napt:cve CVE-2026-1234\napt:reached\napt:end\n")
 	case "apt-install":
 		return c.install(h, argv[1], len(argv) > 2)
+	case "apt-stamp":
+		return prints(fmt.Sprintln(h.bootID(), h.Patched))
 	case "apt-expire":
 		return prints("")
 	case "alsbot-services", "alsbot-foresee", "alsbot-glance":

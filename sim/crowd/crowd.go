@@ -47,7 +47,7 @@ type Host struct {
 	Backups []string
 
 	// The remaining fields count what has happened.
-	Downloads, Installs, Reboots, Deploys, Checks int
+	Downloads, Installs, Reboots, Deploys, Checks, Readings int
 
 	number      int
 	booting     bool

@@ -59,7 +59,7 @@ func manyClusters(b *testing.B, f *figures) {
 		few, many := measure(100), measure(1000)
 		f.add("1,000 clusters, 5,000 schedules: start", seconds, many[0])("a tenth of both", few[0], nLogN(100))
 		for i, command := range commands {
-			f.add("… `"+command+"`", seconds, many[i+1])("a tenth of both", few[i+1], nLogN(100))
+			f.add("… `"+command+"`", seconds, many[i+1])("a tenth of both", few[i+1], goal{most: 12})
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -61,27 +62,36 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 	ansible := ansibleOn(b, bot.Bed)
 	path := filepath.Join(b.TempDir(), "patch.yaml")
 	must(b, os.WriteFile(path, []byte(playbook), 0o600))
-	compare := func(name, postinst string, most float64) (checks float64) {
+	compare := func(name, postinst string, most float64) (checks, started, startedByAnsible float64) {
 		bot.End(bot.Ask("status")) // Both programs begin with warm connections.
 		publish(postinst)
 		before := strings.Count(bot.Journal(), "check")
-		ours := timed(1, func() { patch("") })
+		var ours, theirs float64
+		started = processesOf(b, bot.Bed, func() { ours = timed(1, func() { patch("") }) })
 		allHaveIt()
 		checks = float64(strings.Count(bot.Journal(), "check")-before) / rollSize
 
 		publish(postinst)
 		timeOf(b, ansible("ansible", "all", "-m", "ping"))
-		theirs := timeOf(b, ansible("ansible-playbook", path))
+		startedByAnsible = processesOf(b, bot.Bed, func() { theirs = timeOf(b, ansible("ansible-playbook", path)) })
 		allHaveIt()
 		f.add(name, seconds, ours)("Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: most})
-		return checks
+		return checks, started, startedByAnsible
 	}
 
-	checks := compare("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", "sleep 10", 1)
+	checks, started, startedByAnsible := compare("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", "sleep 10", 1)
 	for i := 4; i < rollSize; i += 5 {
 		bot.Nodes[i].Write("/etc/slow", "")
 	}
-	compare("… with 30 s on every fifth host, and 5 s on the others", "if [ -e /etc/slow ]; then sleep 30; else sleep 5; fi", 0.6)
+	compare("… with 30 s on every fifth host, and 5 s on the others", "if [ -e /etc/slow ]; then sleep 30; else sleep 5; fi", 0.55)
+	beside := f.add("… processes on each host, with 10 s for each installation", count, started)
+	beside("the limit", 300, goal{most: 1})
+	beside("Ansible", startedByAnsible, goal{})
+	ping := processesOf(b, bot.Bed, func() { timeOf(b, ansible("ansible", "all", "-m", "ping")) })
+	f.add("… for `status`", count, processesOf(b, bot.Bed, func() { bot.End(bot.Ask("status")) }))("Ansible, module `ping`", ping, goal{})
+	check := processesOf(b, bot.Bed, func() { timeOf(b, ansible("ansible", "all", "-m", "apt", "-a", "upgrade=dist", "--check")) })
+	f.add("… for `os status`, fresh lists", count, processesOf(b, bot.Bed, func() { bot.End(bot.Ask("os status")) }))(
+		"Ansible, module `apt` in check mode", check, goal{})
 	count := func(value float64) string { return fmt.Sprintf("%.1f", value) }
 	f.add("… health checks for each host", count, checks)("the limit", 12, goal{most: 1})
 
@@ -94,6 +104,31 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 	patch(" --node " + first.Name)
 	f.add("… calls of apt and dpkg for each host", count, float64(len(strings.Fields(first.Run("cat /etc/calls")))))(
 		"the limit", 30, goal{most: 1})
+}
+
+// processesOf returns how many processes some work starts on each host, on average. Each host has process IDs of its own, which
+// count up. The count ends when the hosts have been quiet for a moment, so it includes a clean-up that follows the result.
+func processesOf(b *testing.B, bed *hostbed.Bed, work func()) float64 {
+	b.Helper()
+	asked := 0
+	total := func() (sum int) {
+		for _, n := range bed.Nodes {
+			last, err := strconv.Atoi(n.Run("echo $$"))
+			must(b, err)
+			sum += last
+		}
+		asked++
+		return sum - asked*len(bed.Nodes)
+	}
+	before := total()
+	work()
+	for last := -1; ; time.Sleep(time.Second) {
+		now := total()
+		if now == last {
+			return float64(now-before) / float64(len(bed.Nodes))
+		}
+		last = now
+	}
 }
 
 // countedCall stands in front of one of apt's or dpkg's programs. It counts the calls, apart from those that these programs make.

@@ -70,6 +70,10 @@ func restartSteps(c model.Cluster, name string, limits apt.Limits) []model.Step 
 	return []model.Step{restart}
 }
 
+// IsRestart reports whether a step restarts the services that run old code. It needn't be sent if the node has just said, in its
+// answer about a reboot, that there are none: see apt.HasNothingToRestart.
+func IsRestart(s model.Step) bool { return s.Key == stepRestart.Key }
+
 // awaitsRepair reports whether a run has left a node drained or unfinished, and nobody has accepted that.
 func awaitsRepair(c model.Cluster, name string) bool {
 	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {

@@ -105,16 +105,41 @@ func ChecklistOf(c model.Cluster, checks []model.Step) Checklist {
 	return list
 }
 
-// Probes returns the probes that show whether some nodes are healthy.
+// Of returns all probes about one node.
+func (list Checklist) Of(node string) []model.Step {
+	return slices.Concat(list.roles, list.ofNode[list.cluster.StepNode(node)])
+}
+
+// Probes returns the probes that show whether some nodes are healthy. A check that ends on a node proves the contact with it, so
+// such a node gets the probe of its contact only from FollowUps.
 func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
 	for _, node := range nodes {
-		probes = append(probes, list.ofNode[list.cluster.StepNode(node)]...)
+		checks := list.ofNode[list.cluster.StepNode(node)]
+		if slices.ContainsFunc(checks, isOwnCheck) {
+			checks = slices.DeleteFunc(slices.Clone(checks), isContact)
+		}
+		probes = append(probes, checks...)
 	}
 	if len(nodes) == 0 {
 		return nil
 	}
 	return slices.Concat(list.roles, probes)
 }
+
+// FollowUps returns the probes that tell a silent node from a failed check, given the results of Probes.
+func (list Checklist) FollowUps(rs model.Results) (probes []model.Step) {
+	for _, r := range rs {
+		if r.Trouble != "" && slices.ContainsFunc(list.ofNode[r.Node], func(s model.Step) bool { return isOwnCheck(s) && s.Key == r.Key }) {
+			probes = append(probes, BootProbe(r.Node))
+		}
+	}
+	return model.UniqueSteps(probes)
+}
+
+func isContact(s model.Step) bool { return s.Key == probeBoot.Key }
+
+// isOwnCheck reports whether a step is a check of the config that runs on the node which it is about.
+func isOwnCheck(s model.Step) bool { return !isContact(s) && s.Node == subjectOf(s) }
 
 // Read returns the health of some nodes, from the results of their Probes.
 func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health {
@@ -143,11 +168,11 @@ func (list Checklist) Unhealthy(rs model.Results, node string) string {
 // failedCheck says why the first of a node's checks has failed, and what to do.
 func failedCheck(checks []model.Step, rs model.Results) Health {
 	for _, s := range checks {
-		r, _ := rs.Find(s.Key, s.Node)
+		r, asked := rs.Find(s.Key, s.Node)
 		switch f, failed := failure.Why(r, failure.ExpectationOf(s)); {
-		case !failed:
+		case !failed, !asked && isContact(s) && slices.ContainsFunc(checks, isOwnCheck):
 		// This probe only tests the contact with the node, and is no check of the config that could be named.
-		case s.Key == probeBoot.Key:
+		case isContact(s):
 			return Health{Why: f.Reason, Fix: f.Fix, Silent: true}
 		default:
 			return Health{Why: "the check “" + s.Name + "” failed (" + f.Reason + ")", Fix: f.Fix, Unasked: r.Unreachable}

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
@@ -123,7 +124,7 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if moved := w.movedNode(*r, probes); moved != "" {
 		return "the config has changed: " + moved, false, nil
 	}
-	seen, err := w.Prober.Probe(probing, r.Cluster, probes)
+	seen, err := w.probeHealth(probing, r.Cluster, checklist, probes)
 	if err != nil {
 		return "", false, err
 	}
@@ -131,6 +132,16 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 		s.Cause = cause.Unhealthy
 	}
 	return why, true, nil
+}
+
+// probeHealth runs some probes, among them those of a checklist, and then the checklist's follow-ups.
+func (w *Worker) probeHealth(ctx context.Context, c model.Cluster, list roll.Checklist, probes []model.Step) (model.Results, error) {
+	seen, err := w.Prober.Probe(ctx, c, probes)
+	if err != nil {
+		return seen, err
+	}
+	more, err := w.Prober.Probe(ctx, c, list.FollowUps(seen))
+	return append(seen, more...), err
 }
 
 // readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.

@@ -4,14 +4,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"alsbot/executor"
+	"alsbot/internal/apt"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/starter"
 	"alsbot/runs"
@@ -40,6 +44,25 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 		return false, err
 	}
 	return false, w.withhold(ctx, r, i, notSent(ans))
+}
+
+// hasWork reports whether step i of a turn has anything to do. If its node has just said that no service runs old code, it ends the
+// step that would restart those services, without sending it.
+func (w *Worker) hasWork(ctx context.Context, r *runs.Run, i int) (bool, error) {
+	s := &r.Steps[i]
+	asked := i - 1
+	if asked >= 0 && r.Steps[asked].Reboot.State == turn.Needless {
+		asked--
+	}
+	if s.Sent || !ospatch.IsRestart(s.Step) || asked < 0 || !roll.IsRebootQuestion(r.Steps[asked].Result()) {
+		return true, nil
+	}
+	answers, err := w.results(ctx, runs.Run{Steps: r.Steps[asked : asked+1]})
+	if err != nil || !slices.ContainsFunc(answers, apt.HasNothingToRestart) {
+		return true, err
+	}
+	s.Started = time.Now().UTC().Round(0)
+	return false, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
 // withhold ends step i without sending it.

@@ -93,6 +93,9 @@ func (all *lanes) runStep(ctx context.Context, l *lane, i int) error {
 		begins, err = all.w.heedGuard(ctx, &l.run, i)
 	}
 	if begins && err == nil {
+		begins, err = all.w.hasWork(ctx, &l.run, i)
+	}
+	if begins && err == nil {
 		l.lost, err = all.w.carryOut(ctx, l.driver, &l.run, i)
 	}
 	if l.run.Steps[i].Bad() || l.lost != nil {

@@ -177,7 +177,7 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	}
 	var health map[string]roll.Health
 	_, err := await(waiting, checks[nodes[0]].Step.Patience, func() (string, bool, error) {
-		seen, err := ro.w.Prober.Probe(waiting, ro.run.Cluster, ro.checklist.Probes(nodes...))
+		seen, err := ro.w.probeHealth(waiting, ro.run.Cluster, ro.checklist, ro.checklist.Probes(nodes...))
 		health = ro.checklist.Read(seen, nodes...)
 		nodes = slices.DeleteFunc(nodes, func(node string) bool { return health[node].Why == "" || (health[node].Unasked && ro.halted.Load()) })
 		if len(nodes) == 0 {

@@ -31,7 +31,7 @@ const (
 	recentHosts = 3
 )
 
-// span is the place of a turn among the steps of its run: from first up to end.
+// span is the place of a turn, or of another part, among the steps of its run: from first up to end.
 type span struct{ first, end int }
 
 // rolling is a guarded roll that is under way.
@@ -59,7 +59,7 @@ type rolling struct {
 func isTurn(r *runs.Run, i int) bool { return r.Plan.Roll != nil && r.Steps[i].Step.Turn.Node != "" }
 
 // roll runs the turns that the steps from first up to end consist of. It returns when no turn is at work, and none can begin.
-func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
+func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int, ahead *readAhead) (*lostStep, error) {
 	ro := &rolling{
 		lanes: w.newLanes(d, r), fleet: roll.FleetOf(r.Cluster, *r.Plan), hostOf: map[int]int{},
 		checklist: roll.ChecklistOf(r.Cluster, r.Plan.Health), health: map[string]roll.Health{}, checkedAt: map[string]time.Time{},
@@ -90,6 +90,10 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 			}
 			return ro.lost, ro.err
 		}
+		// A few hosts are read as fast as one, and a step after the roll might change them.
+		if len(ro.finished) > model.FewHosts && end == len(r.Steps) && !ro.halted.Load() && !ro.hasWaitingHost() {
+			ahead.begin(ctx, w, r, ro.finished)
+		}
 		ro.awaitTurn()
 	}
 }
@@ -118,10 +122,13 @@ func (ro *rolling) resumeTurns(ctx context.Context) {
 	}
 }
 
+func (ro *rolling) hasWaitingHost() bool {
+	return slices.ContainsFunc(ro.fleet.Hosts, func(h roll.Host) bool { return h.Stage == roll.Waiting })
+}
+
 // awaitTurn waits until a turn has ended, and notes all that have.
 func (ro *rolling) awaitTurn() {
-	waits := func(h roll.Host) bool { return h.Stage == roll.Waiting }
-	if ro.halted.Load() || !slices.ContainsFunc(ro.fleet.Hosts, waits) {
+	if ro.halted.Load() || !ro.hasWaitingHost() {
 		ro.endPauses()
 	}
 	ro.noteEnd(ro.awaitEnd())
@@ -226,7 +233,7 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	}
 	began := time.Now()
 	probing, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
-	seen, err := ro.w.Prober.Probe(probing, ro.run.Cluster, probes)
+	seen, err := ro.w.probeHealth(probing, ro.run.Cluster, ro.checklist, probes)
 	decision := context.Cause(probing)
 	stop()
 	if errors.Is(decision, driver.ErrCancelled) {

@@ -22,7 +22,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	h.Stage = roll.AtWork
 	l := ro.newLane(ro.turns[host].first, ro.turns[host].end)
 	plan := *l.run.Plan
-	plan.Health = ro.checklist.Probes(h.Name)
+	plan.Health = ro.checklist.Of(h.Name)
 	l.run.Plan = &plan
 	l.survived = ro.survived
 	ro.start(l, func() error { return ro.runTurn(ctx, l) })

@@ -21,7 +21,7 @@ import (
 const verifyPause = 3 * time.Second
 
 // judge verifies the effect of a run on the cluster, and ends the run.
-func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation, r runs.Run) error {
+func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation, r runs.Run, ahead *readAhead) error {
 	results, err := w.results(ctx, r)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	}
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
 	defer stop()
-	verdict, err := w.verify(ctx, probing, op, r, results)
+	verdict, err := w.verify(ctx, probing, op, r, results, ahead)
 	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
 		err = w.Recheck.Planner.ReviewSuspects(ctx, r)
 	}
@@ -52,14 +52,15 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 // verify probes the cluster until the verdict is clear, the plan's patience is
 // over, or probing ends: then the last verdict stands. It returns no verdict
 // when ctx has ended.
-func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs.Run, results model.Results) (model.Verdict, error) {
+func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs.Run, results model.Results,
+	ahead *readAhead) (model.Verdict, error) {
 	if moved := w.resultsIfMoved(r); moved != nil {
 		return verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
 	results = append(results, w.Prober.SecondSources(probing, r.Cluster, r.Plan.Steps, results)...)
 	until := time.Now().Add(r.Plan.Patience)
 	for {
-		seen, err := w.Prober.Probe(probing, r.Cluster, tolerant(r.Plan.Verify))
+		seen, err := w.probeForVerdict(probing, r, ahead)
 		if err != nil || ctx.Err() != nil {
 			return model.Verdict{}, ignoreIfDone(ctx, err)
 		}

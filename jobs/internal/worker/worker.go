@@ -77,9 +77,11 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
 	resume(&r)
+	ahead := new(readAhead)
+	defer ahead.end()
 	for first := 0; first < len(r.Steps); {
 		end := endOfPart(&r, first)
-		lost, err := w.runPart(ctx, d, op, &r, first, end)
+		lost, err := w.runPart(ctx, d, op, &r, span{first, end}, ahead)
 		switch {
 		case ctx.Err() != nil, errors.Is(err, driver.ErrEnded):
 			return nil // The next start of alsbot attaches to the steps, unless a person has given up on them.
@@ -90,7 +92,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		}
 		first = end
 	}
-	return w.judge(ctx, d, op, r)
+	return w.judge(ctx, d, op, r, ahead)
 }
 
 // endOfPart returns the index after the part of a run that begins at step first. A part is all turns of a guarded roll, all
@@ -105,8 +107,10 @@ func endOfPart(r *runs.Run, first int) int {
 	return end
 }
 
-// runPart runs what is left of the steps from first up to end. It returns a step whose outcome is unknown, if there is one.
-func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, first, end int) (*lostStep, error) {
+// runPart runs what is left of a part of a run. It returns a step whose outcome is unknown, if there is one.
+func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, part span,
+	ahead *readAhead) (lost *lostStep, err error) {
+	first, end := part.first, part.end
 	if !isTurn(r, first) && !isDownload(r, first) {
 		if !r.Steps[first].Ended.IsZero() || !isLeft(r.Steps[first], r.Skips(first)) {
 			return nil, nil
@@ -122,11 +126,11 @@ func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operati
 			return nil, err
 		}
 	}
-	work := w.download
 	if isTurn(r, first) {
-		work = w.roll
+		lost, err = w.roll(ctx, d, r, first, end, ahead)
+	} else {
+		lost, err = w.download(ctx, d, r, first, end)
 	}
-	lost, err := work(ctx, d, r, first, end)
 	return lost, cmp.Or(err, w.refresh(ctx, r))
 }
 

@@ -1,0 +1,15 @@
+package ospatch
+
+import (
+	"alsbot/internal/apt"
+	"alsbot/internal/model"
+)
+
+var stepStamp = model.StepID{Key: "os-stamp", Label: "check that no package has changed"}
+
+// StampProbe returns a probe whose output changes whenever a host reboots, or dpkg changes anything there.
+func StampProbe(host string) model.Step { return stepStamp.Probe(host, apt.StampCommand()).Tolerated() }
+
+// HoldsWithStamp reports whether a probe of a verification may run soon after its host's turn. Its result then holds for a few
+// minutes, unless the host's stamp changes.
+func HoldsWithStamp(s model.Step) bool { return s.Key == stepAfter.Key || s.Key == stepModules.Key }
