@@ -324,7 +324,12 @@ func RollProgress(p Plan, rs Results) []NodeProgress { return roll.Progress(p, r
 //
 // Deprecated: It remains for programs that were built on an earlier release.
 func HealthProbes(c Cluster, p Plan, s Step) []Step {
-	return roll.ChecklistOf(c, p.Health).Probes(checkedBy(c, s)...)
+	var probes []Step
+	list := roll.ChecklistOf(c, p.Health)
+	for _, node := range checkedBy(c, s) {
+		probes = append(probes, list.Of(node)...)
+	}
+	return model.UniqueSteps(probes)
 }
 
 // checkedBy returns the nodes that have to be healthy in a roll with a budget of 1: the others before a turn, and the node itself after it.

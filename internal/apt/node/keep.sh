@@ -109,8 +109,6 @@ END
   tar -c -P -f "$work/control.tar" --format=gnu --transform='s,.*/[^/]*\.,./,' -C "$work" ./control ./conffiles $controls &&
     gzip -f "$work/control.tar" && print_deb >"$work/$stem.deb" && sha256sum - $scripts <"$work/$stem.deb" >"$dir/$stem.sums" &&
     mv "$work/$stem.list" "$work/$stem.deb" "$dir/" && result=kept
-  # A deb that has failed would take the room of the next ones.
-  [ $result = kept ] || rm -f "$work/$stem.deb"
 }
 
 # Prints "apt:owns UNIT PACKAGE" for the package that has a running service's unit, and "apt:loads UNIT PACKAGE…" for those whose
@@ -142,6 +140,8 @@ note_free() { free=${11}; }
 note_free $(df -Pk "$dir")
 for name; do
   if [ "${free:-0}" -ge $reserve ]; then keep "$name"; else result=full; fi
+  # What a failure has left would take the room of the next packages.
+  [ $result = kept ] || rm -f "$work/data.tar.gz" "$work/$stem.deb"
   echo "apt:keep $name $result"
 done
 [ ! -d /run/systemd/system ] || report_users

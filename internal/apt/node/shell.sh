@@ -34,6 +34,8 @@ find_files() {
 feed() {
   fed=$1
   shift
+  # bash would write the text to a file, which fails on a full disk, and is no place for a password.
+  [ -z "${BASH_VERSION-}" ] || { printf '%s\n' "$fed" | "$@"; exit; }
   exec "$@" <<END
 $fed
 END

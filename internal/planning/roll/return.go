@@ -9,7 +9,7 @@ import (
 
 // ChecksOf returns those of Checks that show whether one node is healthy.
 func ChecksOf(c model.Cluster, node string) []model.Step {
-	return append(ChecklistOf(c, healthProbes(c)).Probes(node), heldProbes(c, node)...)
+	return append(ChecklistOf(c, healthProbes(c)).Of(node), heldProbes(c, node)...)
 }
 
 // Unwell returns a finding that stops a plan if a node isn't healthy. rs must have the results of ChecksOf.
@@ -35,6 +35,6 @@ func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
 func PlanReturn(p *model.Plan, c model.Cluster, node string) {
 	const lastTurn = true
 	p.Roll = &turn.Roll{Drained: []string{node}}
-	p.Health = ChecklistOf(c, healthProbes(c)).Probes(node)
+	p.Health = ChecklistOf(c, healthProbes(c)).Of(node)
 	p.Steps = append(p.Steps, turnSteps(c, *p.Roll, Turn{Node: node}, lastTurn)...)
 }

@@ -56,12 +56,12 @@ func (a *readAhead) end() map[string]model.Results {
 	return a.seen.ByNode()
 }
 
-// probeForVerdict runs the verification of a run. A host's early results count if the run has gone well, if they are complete and
+// probeForVerdict runs the verification of a run. A host's early results count if the run has gone well, if they are settled and
 // no older than a health check may be, and if the host's stamp is still the same. All other hosts are read now.
 func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhead) (model.Results, error) {
 	probes := tolerant(r.Plan.Verify)
 	early := ahead.end()
-	isUseless := func(res model.Result) bool { return !res.OK() || time.Since(res.Began) > healthHolds }
+	isUseless := func(res model.Result) bool { return !ospatch.IsSettled(res) || time.Since(res.Began) > healthHolds }
 	if len(early) == 0 || r.Cancel != nil || slices.ContainsFunc(r.Steps, runs.StepRecord.Bad) {
 		return w.Prober.Probe(ctx, r.Cluster, probes)
 	}
