@@ -60,6 +60,5 @@ func ExampleOperation_plan() {
 	// Afterwards:
 	//  - dea on 10.0.0.12: running
 	//
-	// No time estimate yet.
 	// Checked: no other kato job is running on the core.
 }

@@ -77,7 +77,7 @@ func TestImpact(t *testing.T) {
 	if one := restartDEAs(t, manyDEAs(1)).Impact().Stops; len(one) != 1 || !strings.Contains(one[0].For, "all apps are down") {
 		t.Errorf("on one node: %+v", one)
 	}
-	if !strings.Contains(i.Last, "No time estimate") {
+	if i.Last != "" {
 		t.Errorf("last time: %q", i.Last)
 	}
 	c := manyDEAs(3)

@@ -114,7 +114,7 @@ func TestRetentionOfASuspectArchive(t *testing.T) {
 	converse(t, keeping(1), func(c talk) {
 		c.must(c.Nodes.Fault("export", "nofile"))
 		suspect := c.shows("export cluster", `export cluster[^\n]*  failed.*suspect`)
-		c.shows("backups", suspect+".*suspect +read .*suspect, no later one is verified")
+		c.shows("backups --all", suspect+".*suspect, on 10.*kept: suspect, no later one is verified")
 		c.shows("backups verify "+suspect, "Intact: .*it is unchanged since run "+suspect+" made it .suspect")
 		c.away(200 * time.Hour)
 		c.must(c.Nodes.Fault("export", ""))
@@ -134,7 +134,7 @@ func TestRetentionWhileTheNodeOfTheArchivesIsDown(t *testing.T) {
 		c.succeeds("export cluster")
 		c.Reload(keeping(1))
 		c.Nodes.SetDown(scene.Filesystem, true)
-		c.shows("backups", "2 archives of @prod")
+		c.shows("backups", one+".*out of reach on 10.0.0.11")
 		c.shows("backups verify "+one, `backups verify [^\n]*  running.*10.0.0.11 .*refused`)
 		c.shows("backups prune", `backups prune [^\n]*  (failed|succeeded)`)
 		c.seeNone("missing at|Damaged|Gone: |Removed [1-9]", scene.Prod)
@@ -153,10 +153,10 @@ func TestRetentionAfterAMishap(t *testing.T) {
 		before := c.succeeds("export cluster")
 		c.succeeds("export cluster")
 		c.shows("backups prune", "Nothing to do: retention .* removes none of 2 archives")
-		c.shows("backups", before+".*requested within a day")
+		c.shows("backups --all", before+".*requested within a day")
 		c.Ended(c.approved("import cluster "+before), runs.Succeeded)
 		c.away(2 * day)
-		c.shows("backups", before+".*needed by an open run, or to repeat or undo the last import")
+		c.shows("backups --all", before+".*needed by an open run, or to repeat or undo the last import")
 	})
 }
 

@@ -15,7 +15,9 @@ func TestAPersonIsAnsweredBeforeASlowCoreAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		answer := b.Say(scene.Ann, "version")
-		mustMatch(t, "the answer", answer.Text, "Run .*requested for @prod")
+		if answer.Text != "" || answer.Run == "" {
+			t.Errorf("besides the run's own message, Ann has got %+v", answer)
+		}
 		b.See(`(?is)checking the cluster.*version @prod|version @prod  running`)
 		b.Sleep(time.Minute)
 		b.Ended(answer.Run, runs.Succeeded)

@@ -92,6 +92,10 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		b.openFormFor(d, ack, a)
 		return
 	}
+	if a.Follows {
+		ack(nil)
+		return
+	}
 	b.answer(ctx, d, ack, a)
 }
 

@@ -61,6 +61,25 @@ func TestApproveComesWithTheFile(t *testing.T) {
 	checkWhole(t, s.files(approve, m[0].TS), r)
 }
 
+func TestAWorkspaceWithoutUploadsGetsThePlanAsMessages(t *testing.T) {
+	t.Parallel()
+	for _, code := range []string{"file_uploads_disabled", "file_uploads_except_images_disabled", "file_type_not_allowed"} {
+		t.Run(code, func(t *testing.T) {
+			t.Parallel()
+			s := newStage(t, nil)
+			s.ws.ForbidUploads(code)
+			r, a := bottest.BigRequest(t)
+			s.engine.setApproval(t, r, a)
+			s.untilApprovable(approve)
+			whole := s.ws.Transcript(approve)
+			if strings.Count(whole, ", part 1 of ") != 1 || !strings.Contains(whole, ", part 2 of ") {
+				t.Errorf("the thread doesn't have each part once:\n%.2000s", whole)
+			}
+			checkWhole(t, whole, r)
+		})
+	}
+}
+
 // A modal has no thread, so the file with the whole plan isn't in it.
 func TestAModalSaysWhereTheWholePlanIs(t *testing.T) {
 	t.Parallel()
@@ -71,7 +90,7 @@ func TestAModalSaysWhereTheWholePlanIs(t *testing.T) {
 	s.waitAllSent()
 	view, err := s.bot.Review(s.ctx, "r1")
 	text, bad := json.Marshal(view)
-	if err != nil || bad != nil || !strings.Contains(string(text), "file in the request's thread") || !strings.Contains(string(text), `"channel_id":"`+approve) { // too long for `run r1`
+	if err != nil || bad != nil || !strings.Contains(string(text), "plan is in the request's thread") || !strings.Contains(string(text), `"channel_id":"`+approve) { // too long for `run r1`
 		t.Errorf("%v, %v: %s", err, bad, text)
 	}
 }

@@ -105,7 +105,8 @@ func kindOf(err error) Kind {
 // dialError explains why TCP could not reach addr from a bastion, or from alsbot's
 // host if that is "".
 func dialError(addr, bastion string, err error) *Error {
-	e := &Error{Kind: Unreachable, Doing: "connecting to " + addr, Cause: err.Error(), Err: err}
+	e := &Error{Kind: Unreachable, Doing: "connecting to " + addr, Cause: err.Error(), Err: err,
+		Next: "check the network between the alsbot host and that address"}
 	var dns *net.DNSError
 	var timeout net.Error
 	var refused *ssh.OpenChannelError
@@ -121,6 +122,10 @@ func dialError(addr, bastion string, err error) *Error {
 		e.Cause = "connection refused"
 		e.symptom = "refuses connections"
 		e.Next = "check that sshd is running there"
+	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.ECONNABORTED):
+		e.Cause = "the other side reset the connection"
+		e.symptom = closesEarly
+		e.Next = "check that sshd is running there, and that no firewall rejects this host"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		e.Cause = "no route to that network"
 		e.symptom = "has no route from the alsbot host"
@@ -145,7 +150,8 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		e.Cause = fmt.Sprintf("the SSH handshake didn't finish within %v", handshakeTimeout)
 		e.symptom = "accepts connections, but its sshd doesn't answer"
 		e.Next = "check that the port is sshd's and the node isn't overloaded"
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	// The library may pass on only the text of a failed read or write.
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.EPIPE), strings.Contains(err.Error(), syscall.ECONNRESET.Error()):
 		e.Cause = "the other side closed the connection during the SSH handshake"
 		e.symptom = closesEarly
 		e.Next = "check that the port is sshd's, and that the node lets this host in " +

@@ -34,12 +34,24 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	ask.Text = e.withClusterOfRun(ctx, ask)
 	commands := e.commandsFor(ctx, ask, ask.Text)
 	req, op, err := planner.Parse(commands, ask.Text)
+	guess := e.guess(ctx, ask, err, err == nil && grammar.IsMisread(ask.Text, req, commands))
+	if guess.Command != "" { // The text isn't a command, but clearly means one that only reads.
+		defer func() {
+			answer.Small = strings.TrimSpace("alsbot has read that as `" + guess.Command + "`. " + answer.Small)
+		}()
+		ask.Text = guess.Command
+		commands = e.commandsFor(ctx, ask, ask.Text)
+		req, op, err = planner.Parse(commands, ask.Text)
+	}
 	chosen := req.Cluster
 	// A refused command goes into the audit log, with the request as far as it was understood by then.
 	defer func() {
 		e.builtins.RecordRefused(ctx, ask, req, answer)
 		answer.Private = e.mayNameHidden(ctx, ask, chosen, answer)
 	}()
+	if guess.Refusal != nil {
+		return reply.Refused(guess.Refusal)
+	}
 	if err != nil {
 		return e.notUnderstood(ctx, ask, commands, &req, err)
 	}
@@ -83,7 +95,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 
 	// Find the run's cluster or group, and check the requester's access there.
 	run := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: ask.By, Origin: ask.Origin, State: runs.Planned, Asked: askedAt,
-		Shown: ask.Shown.Digest, Retry: isRetry}
+		Shown: ask.Shown.Digest, Retry: isRetry, ForSchedule: schedule}
 	if isRetry {
 		err = e.addressRetry(ctx, &run, op, retriedRun)
 	} else {
@@ -222,7 +234,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	needsApproval := e.rules.NeedsApproval(r) && !r.Request.Dry
 	stopsAllRoles := als.OperationOf(r.Request).RoleAction == model.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
 	switch {
-	case r.Private && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
+	case (r.Private || policy.ReadOnly(r) && r.At.IsZero()) && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
 		text = "Checking " + where + "…"
 	case stopsAllRoles && !r.Request.Dry:
 		text = run + r.Text + ". This will stop all roles on " + where
@@ -238,7 +250,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if !r.At.IsZero() && !r.Request.Dry {
 		text += " Start: " + r.Request.Flag(model.FlagAt) + "."
 	}
-	return reply.Answer{Text: text, Run: r.ID, Forms: forms}
+	return reply.Answer{Text: text, Run: r.ID, Forms: forms, Follows: policy.ReadOnly(r) && !r.Private && r.At.IsZero()}
 }
 
 // Visible returns a run and its approval to a person who may see its cluster. Others are told that there is no such run.

@@ -38,7 +38,7 @@ type Approval struct {
 	// Unshown is a clause that says why approvers can't read the whole plan, or "" if they can. While it is set, nobody can
 	// approve. It describes the Slack message and is not a decision, so the audit log doesn't cover it.
 	Unshown string `json:"unshown,omitempty"`
-	// Filed is true if the whole plan is a file in the request's thread.
+	// Filed is true if the whole plan is in the request's thread, as a file or as messages.
 	Filed bool `json:"filed,omitempty"`
 	// Outdated is true while the request in Slack, and the file in its thread, show an earlier plan that differs.
 	Outdated bool `json:"outdated,omitempty"`

@@ -101,6 +101,8 @@ type Run struct {
 	Cancel *Decision `json:"cancel,omitempty"`
 	// Settled records who acknowledged a lost run, or gave up on a run whose node is unreachable.
 	Settled *Decision `json:"settled,omitempty"`
+	// ForSchedule is the name of the schedule whose command a person has requested with `schedule run`, or "".
+	ForSchedule string `json:"for_schedule,omitempty"`
 	// Shown is the digest of the plan that a form showed to the requester, or "" without a form. A run that needs no approval must
 	// still match this plan.
 	Shown string `json:"shown,omitempty"`

@@ -109,7 +109,7 @@ func TestGivingUpBringsNoNodeBack(t *testing.T) {
 		back(h, id)
 		h.Restart()
 		h.Eventually("outbox", "the end of it", func(store.Tx) (bool, error) {
-			return strings.Contains(strings.Join(h.Posted(), "\n"), "✅ Solved on @prod: the node of run "), nil
+			return strings.Contains(strings.Join(h.Posted(), "\n"), "✅ Solved on @prod: no run waits for a silent node"), nil
 		})
 	})
 }

@@ -64,6 +64,15 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 	return about, errors.Join(err, bad)
 }
 
+// solvedWords says what is true once a kind of concern has ended. The concern's own text would say the opposite.
+var solvedWords = map[string]string{
+	report.Backup: "no backup is overdue any more", report.Change: "no change is unfinished any more",
+	report.Drained: "nothing is drained any more", report.Node: "no run waits for a silent node any more",
+	report.Maintenance: "maintenance is off", "export": "the last backups are good", "archives": "no backup's file is missing any more",
+	"copies": "the backups have their copies", "size": "the size of the backups is normal", "duration": "backups take their usual time",
+	"rehearsal": "no rehearsal has failed or is overdue any more", "old-code": "no role runs old code any more",
+}
+
 // observe records a concern, and posts its beginning and its end in the cluster's channel. A concern without a text has ended. In
 // between, the daily report lists it. Without a daily report, the channel gets a reminder once a day.
 func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, now time.Time) error {
@@ -74,7 +83,7 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 	}
 	if about.Text == "" {
 		if !about.Quiet() { // A quiet concern was reported by a run's own message, and its end isn't posted.
-			err = u.tellOf(tx, c, about, "✅ ", fmt.Sprintf("Solved on @%s: %s.", c.Name, was.Text))
+			err = u.tellOf(tx, c, about, "✅ ", fmt.Sprintf("Solved on @%s: %s.", c.Name, solvedWords[about.Kind]))
 		}
 		return errors.Join(err, report.Watches.Delete(tx, key))
 	}

@@ -47,7 +47,7 @@ func TestAnOldBackupIsSaidOnceAndItsEndToo(t *testing.T) {
 		h.Pass(time.Hour)
 		watched(h, false)
 		says := h.Posted()
-		if len(says) != 2 || !strings.Contains(says[0], "30 h old, the limit is 26 h. Next, type `export cluster @prod`") || !strings.Contains(says[1], "Solved on @prod: its last backup is ") {
+		if len(says) != 2 || !strings.Contains(says[0], "30 h old, the limit is 26 h. Next, type `export cluster @prod`") || !strings.Contains(says[1], "Solved on @prod: no backup is overdue") {
 			t.Errorf("the channel hears %q", says)
 		}
 		var beyond []string

@@ -8,12 +8,15 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/present/changes"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -131,8 +134,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 		}
 		end = follow(ctx, l, ans.Run, accepted, out, cmd.ErrOrStderr())
 	} else {
-		l.advisor.say(out, said)
-		showReport(out, l.advisor.withExample(out, ans.Pre), ans.Table)
+		l.showAnswer(out, said, ans, grammar.NamedCluster(text))
 	}
 	if ans.Bad {
 		return exitError(1)
@@ -150,6 +152,41 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 		}
 	}
 	return errors.Join(end, printJSON(cmd.OutOrStdout(), d))
+}
+
+// showAnswer prints an answer that is complete. A terminal gets its times in the zone of a cluster.
+func (l *local) showAnswer(out io.Writer, said string, ans jobs.Answer, cluster string) {
+	if isTerminal(out) && l.cfg != nil {
+		zone := zoneOf(l.cfg, cluster)
+		if len(ans.Screen) > 0 {
+			showScreen(out, l.advisor, ans.Screen, zone)
+			return
+		}
+		said = prose.InZone(said, zone)
+		before, rows, after := prose.CutTable(ans.Pre+"\n", ans.Table)
+		ans.Table = nil
+		for _, row := range rows {
+			row = slices.Clone(row)
+			for i := range row {
+				row[i] = prose.InZone(row[i], zone)
+			}
+			ans.Table = append(ans.Table, row)
+		}
+		ans.Pre = prose.InZone(before, zone) + prose.Table(ans.Table) + prose.InZone(after, zone)
+	}
+	l.advisor.say(out, said)
+	showReport(out, l.advisor.withExample(out, ans.Pre), ans.Table)
+}
+
+// zoneOf returns the zone of a cluster. For any other name, it returns the zone that all clusters have, or else UTC.
+func zoneOf(cfg *config.Config, cluster string) string {
+	if c, known := cfg.Cluster(cluster); known {
+		return c.Zone
+	}
+	if len(cfg.Clusters) == 0 || slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Zone != cfg.Clusters[0].Zone }) {
+		return "UTC"
+	}
+	return cfg.Clusters[0].Zone
 }
 
 func jsonFlag(cmd *cobra.Command, asJSON *bool) {

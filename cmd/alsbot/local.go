@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"alsbot/app"
+	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/jobs"
 )
@@ -24,6 +25,7 @@ type local struct {
 	http *http.Client
 	path string
 
+	cfg     *config.Config // cfg may be nil. It says in which zone a terminal gets times.
 	advisor advisor
 	verbose bool // verbose makes a terminal get all output of a run.
 }
@@ -107,6 +109,7 @@ func (c *cli) local() (*local, error) {
 		return nil, err
 	}
 	l := newLocal(cfg.Admin.Socket)
+	l.cfg = cfg
 	l.advisor = c.advisor()
 	l.advisor.commands = sync.OnceValue(func() model.Catalogue {
 		all, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.

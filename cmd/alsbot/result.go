@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -11,6 +13,8 @@ import (
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
@@ -21,7 +25,9 @@ const unconfirmedStatus = 5
 const (
 	maxResultRows = 12 // The result of a roll on more hosts counts those that are alike.
 	failureLines  = 12 // So many of the last lines of a failed step are shown.
-	outputMark    = "| "
+	// maxStrippedLine is the longest line that loses its escape sequences in one piece.
+	maxStrippedLine = 64 << 10
+	outputMark      = "| "
 )
 
 // ended prints the result of a run that has ended, and returns the command's exit status as an error.
@@ -53,12 +59,34 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 	}
 	show(out, said.Trouble.Recorded)
 	if reportLacksOutput(r) {
-		if err := printOutput(ctx, l, r.ID, out, outputMark); err != nil {
+		if err := printOutputForPipe(ctx, l, r, out); err != nil {
 			return err
 		}
 	}
 	show(out, said.Next.Text)
 	return nil
+}
+
+// printOutputForPipe prints the output below a result. That of a failed installation loses its escape sequences, because it is for
+// people, who get it from cron or from a CI job. `alsbot output` has every byte.
+func printOutputForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+	if r.State == runs.Succeeded || !als.InstallsSoftware(r.Request) {
+		return printOutput(ctx, l, r.ID, out, outputMark)
+	}
+	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/output?plain", nil)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	for lines := bufio.NewReaderSize(body, maxStrippedLine); ; {
+		text, unread := lines.ReadSlice('\n')
+		if _, err := io.WriteString(out, printed.StripANSI(string(text))); err != nil || errors.Is(unread, io.EOF) {
+			return err
+		}
+		if unread != nil && !errors.Is(unread, bufio.ErrBufferFull) {
+			return unread
+		}
+	}
 }
 
 func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.Whole }
@@ -67,6 +95,11 @@ func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.
 func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if hasSections(r) && !l.verbose {
 		showSections(out, l.advisor, r)
+		return nil
+	}
+	if lines := runview.ScreenOf(r); lines != nil && !l.verbose && r.Verdict.Sheet == "" {
+		showScreen(out, l.advisor, lines, r.Cluster.Zone)
+		showNext(out, l.advisor, r)
 		return nil
 	}
 	s := screenOf(out)
@@ -93,18 +126,22 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 		_, _ = io.WriteString(out, strings.Join(s.rows(hosts, r.Ended), "\n")+"\n\n")
 	}
 	showVerdict(out, r, l.verbose)
+	showNext(out, l.advisor, r)
+	return nil
+}
+
+func showNext(out io.Writer, a advisor, r runs.Run) {
 	if next := runview.Of(r).Next; next.Text != "" {
 		_, _ = io.WriteString(out, "\n")
-		l.advisor.advise(out, next)
+		a.advise(out, next)
 	}
-	return nil
 }
 
 // showVerdict lays out on a terminal how a run went: the sentences of its result, and its report.
 func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	s := screenOf(out)
 	said := runview.Of(r)
-	result := strings.TrimSpace(said.Summary.Sentence + " " + said.Trouble.Sentence)
+	result := prose.InZone(strings.TrimSpace(said.Summary.Sentence+" "+said.Trouble.Sentence), r.Cluster.Zone)
 	if said.Headline == "" && !r.Request.Dry {
 		result = strings.TrimSpace(said.Label + ". " + result)
 	}
@@ -124,7 +161,7 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 		report = model.ReportForPeople(*r.Verdict)
 	}
 	if r.Request.Dry { // A plan has commands for the nodes, which people may copy.
-		showRaw(out, report)
+		showRaw(out, prose.InZone(report, r.Cluster.Zone))
 		return
 	}
 	showReport(out, report, r.Verdict.Table)

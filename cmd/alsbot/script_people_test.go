@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -38,14 +39,15 @@ func cmdSay(ts *testscript.TestScript, _ bool, args []string) {
 	st.seenBefore = len(st.scene.Workspace.Ephemerals(st.speaker, st.channel))
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
+	typed := time.Now()
 	var err error
 	st.last, err = st.scene.Workspace.Say(ctx, st.speaker, st.channel, strings.Join(args[1:], " "))
 	ts.Check(err)
 	st.run = ""
 	if m := runID.FindStringSubmatch(st.last.Text); m != nil {
 		st.run = m[1]
-	} else if strings.HasPrefix(st.last.Text, "Checking ") {
-		st.run = st.privateRead(ts)
+	} else if st.last.Text == "" && strings.HasPrefix(args[1], "/") || strings.HasPrefix(st.last.Text, "Checking ") {
+		st.run = st.readSince(ts, typed)
 	}
 	ts.Setenv("RUN", st.run)
 	ts.Logf("answer: %s", st.last.Text)

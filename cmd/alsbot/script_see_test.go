@@ -6,10 +6,12 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -161,11 +163,15 @@ func (st *stage) get(ts *testscript.TestScript, path string) []byte {
 	return text
 }
 
-// privateRead returns the ID of the last read of the speaker, whose acknowledgement
-// has none.
-func (st *stage) privateRead(ts *testscript.TestScript) string {
+// readSince returns the ID of the read that the speaker has requested since a time, or "". The acknowledgement of a read has no ID.
+func (st *stage) readSince(ts *testscript.TestScript, since time.Time) string {
+	if _, err := os.Stat(filepath.Join(st.dir, "alsbot.sock")); err != nil { // Replicas have sockets of their own.
+		return ""
+	}
 	var all []runs.Run
 	ts.Check(json.Unmarshal(st.get(ts, "/runs?n=20"), &all))
-	i := slices.IndexFunc(all, func(r runs.Run) bool { return r.By.ID == st.speaker && r.Private })
-	return all[i].ID
+	if i := slices.IndexFunc(all, func(r runs.Run) bool { return r.By.ID == st.speaker && r.Asked.After(since) }); i >= 0 {
+		return all[i].ID
+	}
+	return ""
 }

@@ -111,6 +111,8 @@ func (d *director) hostControls() []workspace.Control {
 		{Name: "replace-library", Label: "Replace a library",
 			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
 			Do:   func(context.Context) error { return d.replaceLibrary() }},
+		{Name: "copies", Label: "Leave web3 without a copy", Do: d.leaveOutACopy,
+			Help: "Gives @web a directory for copies, and backs up only the other hosts. /als backups shows the gap."},
 		{Name: "patch-night", Label: "Skip to the patch night", Do: d.skipToPatchNight,
 			Help: "Offers two updates, of which staging runs one. The weekly schedule of @web asks at once, and is due in 2 to 3 minutes."},
 		{Name: "fleet", Label: "Add 40 hosts", State: d.fleetState, Do: d.addFleet,

@@ -137,14 +137,8 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 			return op, nil, nil
 		}
 	}
-	for n := min(len(words), 4); n > 0; n-- {
-		var name []string
-		for _, w := range words[:n] {
-			name = append(name, strings.ToLower(w.text))
-		}
-		if op, ok := p.catalogue.Find(strings.Join(name, " ")); ok {
-			return op, words[n:], p.absentSubcommand(op, words[n:])
-		}
+	if op, rest, ok := findByName(p.catalogue, words); ok {
+		return op, rest, p.absentSubcommand(op, rest)
 	}
 	if op, ok := byAlias(p.catalogue, words); ok {
 		return op, words[1:], nil
@@ -161,6 +155,20 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 		return model.Operation{}, nil, err
 	}
 	return model.Operation{}, nil, p.unknown(words)
+}
+
+// findByName returns the operation with the longest name that some words begin with, and the other words.
+func findByName(c model.Catalogue, words []word) (op model.Operation, rest []word, found bool) {
+	for n := min(len(words), 4); n > 0; n-- {
+		var name []string
+		for _, w := range words[:n] {
+			name = append(name, strings.ToLower(w.text))
+		}
+		if op, ok := c.Find(strings.Join(name, " ")); ok {
+			return op, words[n:], true
+		}
+	}
+	return op, nil, false
 }
 
 // fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command.

@@ -26,8 +26,9 @@ func (p *parser) unknown(words []word) error {
 			return model.Refuse(model.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
 		}
 	}
-	if err := p.outOfHabit(words); err != nil {
-		return err
+	// The nearest spelling would mislead: `os revert` is no `os reboot`.
+	if g, found := p.guess(words, Surroundings{}); found && (p.catalogue.IsForHosts() || isAmong(strings.ToLower(first), "os apt apt-get cve")) {
+		return g.asRefusal(firstTwo(words))
 	}
 	var family []string
 	for _, op := range p.catalogue {
@@ -38,10 +39,9 @@ func (p *parser) unknown(words []word) error {
 	if len(family) > 0 && len(words) == 1 {
 		return model.Refuse(p.corrections("Type one of: %s.", family, words), "%q needs a second word", first)
 	}
-	typed := first
+	typed := firstTwo(words)
 	second := ""
 	if len(words) > 1 {
-		typed = first + " " + words[1].text
 		second = words[1].text
 	}
 	meant := meantCommands(p.catalogue, typed)
@@ -57,6 +57,14 @@ func (p *parser) unknown(words []word) error {
 		return model.Refuse(model.Advise("To see all commands, type %s.", model.Typed("help")), "there is no command %q", typed)
 	}
 	return model.Refuse(p.corrections("Did you mean %s?", meant, words), "there is no command %q", typed)
+}
+
+// firstTwo returns the first two of some words, or the only one.
+func firstTwo(words []word) string {
+	if len(words) == 1 {
+		return words[0].text
+	}
+	return words[0].text + " " + words[1].text
 }
 
 // corrections advises the operations that the words may mean. A button never does more than what was typed: its

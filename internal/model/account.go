@@ -69,6 +69,9 @@ func (v *Verdict) AddRemark(text string, next Advice) {
 
 // WithFinding returns a successful verdict with a warning of the checks added to its summary.
 func (v Verdict) WithFinding(f Finding) Verdict {
+	if v.Screen != nil && !slices.Contains(v.Said, f.Text) {
+		v.Screen = append(slices.Clip(v.Screen), Line{Icon: IconWarn, Text: prose.Sentence(f.Text)})
+	}
 	v.Account = Account{Result: v.Summary}
 	v.Said = append(v.Said, f.Text)
 	v.Next = f.Fix.Or(v.Next)

@@ -3,6 +3,7 @@ package model
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,18 +41,18 @@ func TestADurationIsOfTheSameAmountOfWork(t *testing.T) {
 		want         string
 	}{
 		{"the same roll", patchRoll(2, 3).Scope(), patchRoll(2, 3), known},
-		{"more hosts", patchRoll(2, 3).Scope(), patchRoll(6, 1), DurationUnknown},
-		{"more packages", patchRoll(2, 3).Scope(), patchRoll(2, 40), DurationUnknown},
-		{"a reboot", patchRoll(1, 3).Scope(), with(patchRoll(1, 3), Step{Node: "web0", Conduct: Conduct{Reboots: true}}), DurationUnknown},
-		{"a procedure on more hosts", procedure.Scope(), with(procedure, Step{Key: "step-1", Node: "web2"}), DurationUnknown},
+		{"more hosts", patchRoll(2, 3).Scope(), patchRoll(6, 1), ""},
+		{"more packages", patchRoll(2, 3).Scope(), patchRoll(2, 40), ""},
+		{"a reboot", patchRoll(1, 3).Scope(), with(patchRoll(1, 3), Step{Node: "web0", Conduct: Conduct{Reboots: true}}), ""},
+		{"a procedure on more hosts", procedure.Scope(), with(procedure, Step{Key: "step-1", Node: "web2"}), ""},
 		{"a procedure before its drain is added", with(procedure, drain).Scope(), procedure, known},
 		{"a stored restart", storedRestart, restart, known},
 		{"a stored export", storedWithoutRoles, export, known},
-		{"a stored roll of unknown size", storedWithoutRoles, patchRoll(1, 1), DurationUnknown},
+		{"a stored roll of unknown size", storedWithoutRoles, patchRoll(1, 1), ""},
 	} {
 		var c Cluster
 		c.History.Took = map[string]time.Duration{tt.stored: 23 * time.Second}
-		if got := tt.plan.DurationNote(c)[0]; got != tt.want {
+		if got := strings.Join(tt.plan.DurationNote(c), ""); got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 		}
 	}

@@ -41,12 +41,7 @@ type Outage struct {
 // DurationNoteOf returns the plan's note on how long it took last time, "" if it
 // has none.
 func DurationNoteOf(p Plan) string {
-	if slices.Contains(p.Notes, durationUnknownBefore) {
-		return DurationUnknown
-	}
-	i := slices.IndexFunc(p.Notes, func(n string) bool {
-		return n == DurationUnknown || strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter)
-	})
+	i := slices.IndexFunc(p.Notes, func(n string) bool { return strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter) })
 	if i < 0 {
 		return ""
 	}
@@ -54,13 +49,8 @@ func DurationNoteOf(p Plan) string {
 }
 
 const (
-	// DurationUnknown is the note of a plan whose work has not been done on this cluster before.
-	DurationUnknown = "No time estimate yet."
-	tookBefore      = "It took "
-	tookAfter       = " last time."
-
-	// durationUnknownBefore is DurationUnknown in the plans that release 1.0.0 has stored.
-	durationUnknownBefore = "Duration unknown (first time here)."
+	tookBefore = "It took "
+	tookAfter  = " last time."
 )
 
 // DurationNote returns the note on how long the same work took last time. Call it after the plan's steps, wants, roles and
@@ -74,7 +64,7 @@ func (p Plan) DurationNote(c Cluster) []string {
 	// A procedure's plan may still have the nodes that its retry will leave out.
 	continuesRoll := len(c.History.Rolls.Nodes) > 0
 	if last <= 0 || continuesRoll {
-		return []string{DurationUnknown}
+		return nil
 	}
 	return []string{tookBefore + prose.Duration(last) + tookAfter}
 }

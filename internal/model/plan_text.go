@@ -241,7 +241,7 @@ func (p Plan) Text() string {
 	}
 	b.WriteString(prose.Table(rows))
 	for i, s := range p.Steps {
-		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, s.Line())
+		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, LineInLists(s))
 		if s.If != "" {
 			b.WriteString("   only if the node needs a reboot\n")
 		}

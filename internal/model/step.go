@@ -177,6 +177,14 @@ func (s Step) Line() string {
 	return strings.Join(words, " ")
 }
 
+// LineInLists is Step.Line without the empty arguments of a script, which only keep a place. The whole plan still has them.
+func LineInLists(s Step) string {
+	if s.IsScript() {
+		s.Argv = slices.Concat(s.Argv[:4], slices.DeleteFunc(slices.Clone(s.Argv[4:]), func(arg string) bool { return arg == "" }))
+	}
+	return s.Line()
+}
+
 // IsScript reports whether the step is `sh -c TEXT NAME ARG…`.
 func (s Step) IsScript() bool { return len(s.Argv) > 3 && s.Argv[0] == "sh" && s.Argv[1] == "-c" }
 

@@ -68,6 +68,9 @@ type Verdict struct {
 	File *File `json:"file,omitempty"`
 	// Lines are a message of their own, which begins with its title; nil if Summary and Report are the answer.
 	Lines []Line `json:"lines,omitempty"`
+	// Screen is what people get in the place of Summary and Report: a headline, a row for each thing with its name as Head, and
+	// notes. Programs and pipes get Summary and Report. It is nil if those serve people too.
+	Screen []Line `json:"screen,omitempty"`
 	// Charts are shown below the report.
 	Charts []Chart `json:"charts,omitempty"`
 	// Untouched are the roles that a patch run was to restart, and that still run as they did before.
@@ -76,6 +79,14 @@ type Verdict struct {
 	// Account is the data from which Summary is written. It is never stored.
 	Account Account `json:"-"`
 }
+
+// The icons of the rows of a Screen.
+const (
+	IconGood = "✅"
+	IconWarn = "⚠️"
+	IconBad  = "❌"
+	IconBusy = "⏳"
+)
 
 // ReportForPeople returns a verdict's report as messages and terminals show it.
 func ReportForPeople(v Verdict) string {

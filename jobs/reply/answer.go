@@ -39,8 +39,10 @@ type Answer struct {
 	Pre      string   // several lines, monospace, plain text; may be empty
 	// Table has the rows of Pre if Pre is a table. The first row has the headings.
 	Table [][]string `json:",omitempty"`
-	Run   string     // ID of the run that the command created, if any
-	Bad   bool       // the command was refused
+	// Screen is what people get in the place of Text and Pre, as in a verdict.
+	Screen []model.Line `json:",omitempty"`
+	Run    string       // ID of the run that the command created, if any
+	Bad    bool         // the command was refused
 	// Why and Next are the parts of a refusal's Text that give its cause, and say what to do. Not every refusal has them.
 	Why  string `json:",omitempty"`
 	Next string `json:",omitempty"`
@@ -58,6 +60,8 @@ type Answer struct {
 	Form *model.Request `json:",omitempty"`
 	// Changes is the request for a list of changes, which the command line then fetches, because it may be too long for an answer.
 	Changes *model.Request `json:",omitempty"`
+	// Follows is true if the run's own message follows at once where the command was typed, so that Slack needs no answer.
+	Follows bool `json:"-"`
 	// Public is true when the channel should see the answer, not only the person who asked.
 	Public bool
 	// Private is true when only the person who asked may see the answer, even to a mention.

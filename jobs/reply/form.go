@@ -20,7 +20,10 @@ type Form struct {
 	Clusters   []string        // the clusters that the person may see
 	Groups     []Choice        // the groups that can take the operation; Request.Cluster may name one of them
 	Several    bool            // more than one cluster is configured, so a command has to name one
-	NeedReason bool            // a request that needs approval must give a reason
+	// Common has the names of the operations that people request most on the cluster, the most frequent first. It is set only
+	// while no operation is chosen.
+	Common     []string
+	NeedReason bool // a request that needs approval must give a reason
 	Names
 }
 

@@ -25,11 +25,22 @@ var runID = regexp.MustCompile(`Run ([0-9a-z]{10}):`)
 // Say has a person type a command in #prod, after "/als ". person is a user ID, such as scene.Ann.
 func (b *Bubble) Say(person, command string) Answer {
 	b.t.Helper()
+	now := time.Now()
+	var before []runs.Run
+	if b.Running() {
+		before = b.RunsSince(now)
+	}
 	answer := b.answer(person, scene.Prod, func() (workspace.Ack, error) {
 		return b.Slack.Say(b.t.Context(), person, scene.Prod, "/als "+command)
 	})
 	if m := runID.FindStringSubmatch(answer.Text); m != nil {
 		answer.Run = m[1]
+	} else if answer.Text == "" && b.Running() { // A read in the channel has no answer but its own message.
+		for _, r := range b.RunsSince(now) {
+			if r.By.ID == person && !slices.ContainsFunc(before, func(old runs.Run) bool { return old.ID == r.ID }) {
+				answer.Run = r.ID
+			}
+		}
 	}
 	return answer
 }

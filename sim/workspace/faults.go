@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
@@ -43,6 +44,15 @@ type fault struct {
 	Fault
 	method string
 	left   int
+}
+
+// ForbidUploads makes the workspace refuse all files with one of Slack's codes for that. Slack knows a file's type only at its end.
+func (w *Workspace) ForbidUploads(code string) (allow func()) {
+	method := "files.getUploadURLExternal"
+	if code == "file_type_not_allowed" {
+		method = "files.completeUploadExternal"
+	}
+	return w.Fail(method, math.MaxInt, Refused(code))
 }
 
 // Fail makes the next calls of a method fail; an empty method means any.

@@ -119,9 +119,10 @@ type channelQueue struct {
 
 // attemptCounts counts what has happened in the attempts to send one message.
 type attemptCounts struct {
-	pieces           int // the pieces of output that Slack has accepted
-	unread           int // the failed attempts to read the output
-	failed, deferred int // the failed uploads or calls of a response URL, and the uploads that Slack has put off
+	pieces           int    // the pieces of output that Slack has accepted
+	piecesOf         string // what the pieces belong to, if that is a plan
+	unread           int    // the failed attempts to read the output
+	failed, deferred int    // the failed uploads or calls of a response URL, and the uploads that Slack has put off
 }
 
 // message is one message to send, with the outbox rows that are deleted once it is sent.

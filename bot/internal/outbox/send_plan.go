@@ -16,7 +16,8 @@ import (
 )
 
 // sendPlan uploads the whole plan of a request into the request's thread. The request gets its Approve button only after Slack
-// has confirmed the upload. Until then the message says why it has no button, and the upload is tried again for as long as the
+// has confirmed the upload, or the messages in its place.
+// Until then the message says why it has no button, and the upload is tried again for as long as the
 // request is open.
 func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	// Unshown is empty if approvers can already read the whole plan.
@@ -42,6 +43,9 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 		InitialComment: view.Escape(wholePlanOf + r.ID + ", plan " + action.DigestPrefix(a.Digest) + advice),
 		FileSize:       len(text),
 	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
+	if slackapi.Classify(err).ForbidsUploads() {
+		err = s.postPlan(ctx, at, wholePlanOf+r.ID+", plan "+action.DigestPrefix(a.Digest), text)
+	}
 	if err == nil {
 		s.msg.inTx = func(tx store.Tx) error { return recordFiled(tx, r.ID, a.Digest, at) }
 		return nil
@@ -50,6 +54,22 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 		return err
 	}
 	return s.planRefused(s.graceCtx, r, err)
+}
+
+// postPlan posts a whole plan into a thread as messages, for a workspace that forbids uploads. A further attempt goes on with the
+// first part that Slack hasn't accepted, unless the plan or the thread has changed.
+func (s *attempt) postPlan(ctx context.Context, at slackapi.MessageRef, title, text string) error {
+	if what := at.TS + title; s.counts.piecesOf != what {
+		s.counts.piecesOf = what
+		s.counts.pieces = 0
+	}
+	parts := s.render.PlanParts(title, text)
+	for ; s.counts.pieces < len(parts); s.counts.pieces++ {
+		if _, err := s.post(ctx, at, parts[s.counts.pieces]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // planRefused records why the file is missing, and returns an error that makes the sender try again. The error doesn't wrap

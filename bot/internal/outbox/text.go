@@ -4,7 +4,7 @@ import "fmt"
 
 // Texts about approval requests and the file with the whole plan.
 const (
-	textPlanRefused     = "the plan is too long for the request, and alsbot couldn't post its file in the request's thread: %s"
+	textPlanRefused     = "the plan is too long for the request, and alsbot couldn't post it in the request's thread: %s"
 	wholePlanOf         = "The whole plan of run "
 	readBeforeApproving = ". Read it before you approve."
 	replacesEarlierFile = " It replaces any earlier file in this thread."

@@ -1,5 +1,7 @@
 package slackapi
 
+import "slices"
+
 // Scope says what an error of Slack is about, and so what alsbot can do about it.
 type Scope int
 
@@ -31,6 +33,10 @@ const (
 // errorMeanings explains the error codes of Slack. A code that isn't listed has ScopeMessage.
 var errorMeanings = map[string]errorMeaning{
 	"missing_scope": {ScopeMessage, "the Slack app lacks a permission. To see which one, your alsbot admin can run `alsbot check --connect`"},
+
+	"file_uploads_disabled":               {ScopeMessage, noUploads},
+	"file_uploads_except_images_disabled": {ScopeMessage, noUploads},
+	"file_type_not_allowed":               {ScopeMessage, noUploads},
 
 	"invalid_blocks":          {scope: ScopeLayout},
 	"invalid_blocks_format":   {scope: ScopeLayout},
@@ -97,4 +103,11 @@ func (c Scope) class() Class {
 	case ScopeMessage, ScopeLayout, ScopeTarget, ScopeChannel:
 	}
 	return Refused
+}
+
+const noUploads = "this workspace forbids such uploads. A Slack admin can allow text files"
+
+// ForbidsUploads reports whether the workspace accepts no file of alsbot's, however often it is sent.
+func (t Failure) ForbidsUploads() bool {
+	return slices.Contains([]string{"file_uploads_disabled", "file_uploads_except_images_disabled", "file_type_not_allowed"}, t.Code)
 }

@@ -35,6 +35,9 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		icon = "⚠️ "
 		a.Text = prose.Sentence(a.Text)
 	}
+	if len(a.Screen) > 0 {
+		a.Text = a.Screen[0].Text
+	}
 	var lines []span
 	pasted := ""
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
@@ -60,7 +63,9 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		lines = append(lines, richText(" ", nil), channel(id))
 	}
 	card.line(lines...)
-	if len(a.Clusters) > 0 {
+	if len(a.Screen) > 0 {
+		addScreenRows(card, a.Screen[1:])
+	} else if len(a.Clusters) > 0 {
 		addClusterRows(card, a.Clusters, maxRowsInAnswer)
 	} else if !card.table(a.Table) && !card.rowList(a.Table) {
 		card.pre(pasted+a.Pre, max)

@@ -70,11 +70,14 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	command := card.Cleaner.Line(r.Offers()[position])
 	label := command
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
+	hasScreen := runview.ScreenOf(r) != nil
 	switch isWayBack := openitem.IsUndo(r.Offers()[0]); {
 	case strings.HasPrefix(label, "logs ") && isWayBack:
 		label = "Log"
 	case label == "output "+r.ID:
 		label = buttonOutput
+	case strings.HasPrefix(label, "backups fetch ") && hasScreen:
+		label = "Make the copy"
 	case strings.HasPrefix(label, "run ") || inShortReport || isWayBack:
 		label = action.Label(label)
 	}
@@ -83,6 +86,9 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	}
 	n := strconv.Itoa(position)
 	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
+	if hasScreen && position == 0 {
+		b.Style = slack.StylePrimary
+	}
 	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
 	return b
 }

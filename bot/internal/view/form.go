@@ -20,13 +20,16 @@ import (
 // operation's name. Slack keeps what was typed into a block with the same ID, so each operation needs IDs of its own.
 const (
 	blockOperation = "operation"
-	blockCluster   = "cluster"
-	blockReason    = "reason"
-	partArg        = "arg"   // an argument that is chosen from a list
-	partTyped      = "typed" // an argument that is typed
-	partFlag       = "flag"  // a flag with a value
-	partGroup      = "group" // a group of flags without values
-	ungrouped      = "options"
+	// Until an operation is chosen, these two blocks stand in for blockOperation. Slack would keep its empty value otherwise.
+	blockCommon  = "operation common"
+	blockOther   = "operation other"
+	blockCluster = "cluster"
+	blockReason  = "reason"
+	partArg      = "arg"   // an argument that is chosen from a list
+	partTyped    = "typed" // an argument that is typed
+	partFlag     = "flag"  // a flag with a value
+	partGroup    = "group" // a group of flags without values
+	ungrouped    = "options"
 )
 
 // maxOptions is how many options Slack accepts in a list. For a longer list, Slack asks alsbot for the options that match what
@@ -49,8 +52,13 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		card.line(card.text(wordCluster+" "), card.bold("@"+f.Clusters[0]))
 		v.Blocks.BlockSet = card.blocks
 	}
-	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockOperation, wordCommand, "", false, operationSelect(f))))
 	op, chosen := f.Operations.Find(f.Request.Operation)
+	if !chosen && len(f.Common) > 0 {
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCommon, mostUsed, "", true, commonChoice(f))),
+			rebuildsForm(inputBlock(blockOther, wordCommand, "", true, operationSelect(f))))
+		return v
+	}
+	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockOperation, wordCommand, "", false, operationSelect(f))))
 	if !chosen {
 		return v
 	}
@@ -101,6 +109,17 @@ func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *sl
 func rebuildsForm(b *slack.InputBlock) *slack.InputBlock {
 	b.DispatchAction = true
 	return b
+}
+
+// commonChoice returns the operations that people request most, each with its description.
+func commonChoice(f reply.Form) slack.BlockElement {
+	var options []*slack.OptionBlockObject
+	for _, name := range f.Common {
+		op, _ := f.Operations.Find(name)
+		does := cmp.Or(op.Listing.Text, op.Summary)
+		options = append(options, slack.NewOptionBlockObject(name, plainText(name, maxButton), plainText(prose.Capitalized(does), maxButton)))
+	}
+	return slack.NewRadioButtonsBlockElement("common", options...)
 }
 
 func operationSelect(f reply.Form) slack.BlockElement {

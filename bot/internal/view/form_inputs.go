@@ -17,7 +17,8 @@ import (
 // FormRequest returns the request that the inputs of a form stand for. It checks nothing: the caller parses the request's text
 // like a typed command.
 func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request {
-	req := model.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
+	req := model.Request{Cluster: values.First(blockCluster), Reason: values.First(blockReason),
+		Operation: cmp.Or(values.First(blockOperation), values.First(blockCommon), values.First(blockOther))}
 	op, ok := catalogue.Find(req.Operation)
 	if !ok {
 		return req
@@ -59,6 +60,9 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 // FormErrors attaches the reason for a refusal to an input of the form: the first argument if there is one, else the operation.
 func FormErrors(values action.Inputs, why string) map[string]string {
 	wrong := blockOperation
+	if _, isFirstPage := values[blockOther]; isFirstPage {
+		wrong = blockOther
+	}
 	for id := range values {
 		if strings.HasPrefix(id, partArg+" 0 ") || strings.HasPrefix(id, partTyped+" 0 ") && wrong == blockOperation {
 			wrong = id

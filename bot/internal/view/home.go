@@ -40,8 +40,12 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 		for _, r := range h.Mine {
 			icon, words := runLabel(r)
 			card.line(card.text(icon+" "+words+": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
-			if !isUnreachable(h, r.Request.Cluster) && !h.Forbidden[r.Text] {
-				card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", buttonRunAgain, false)))
+			label := buttonRunAgain
+			if r.Started.IsZero() && r.State != runs.Succeeded {
+				label = buttonAskAgain
+			}
+			if !isUnreachable(h, r.Request.Cluster) && !h.Forbidden[r.Text] && !r.Mistyped() {
+				card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", label, false)))
 			}
 		}
 	}

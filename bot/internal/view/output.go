@@ -47,6 +47,28 @@ func (rd Renderer) Output(title, piece string) Message {
 // FileTitle shortens a text to the length of a file's title.
 func FileTitle(s string) string { return phrase.Shorten(s, maxHeader) }
 
+// PlanParts returns the text of PlanFile as messages. They have all of it, and each ends with a whole line if it can.
+func (rd Renderer) PlanParts(title, text string) (parts []Message) {
+	const partLength = 10_000
+	var pieces []string
+	for text != "" {
+		piece := phrase.FirstRunes(text, partLength)
+		if end := strings.LastIndexByte(piece, '\n'); end > 0 && len(piece) < len(text) {
+			piece = piece[:end+1]
+		}
+		pieces = append(pieces, piece)
+		text = text[len(piece):]
+	}
+	for i, piece := range pieces {
+		card := rd.newCard()
+		heading := fmt.Sprintf("%s, part %d of %d", title, i+1, len(pieces))
+		card.line(card.text(heading))
+		card.add(preformatted(piece)) // PlanFile has cleaned the text.
+		parts = append(parts, card.finish(heading))
+	}
+	return parts
+}
+
 // PlanFile returns the text of the file with everything that an approval of the run covers.
 func (rd Renderer) PlanFile(r runs.Run, a runs.Approval) string {
 	var b strings.Builder

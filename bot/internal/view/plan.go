@@ -140,7 +140,7 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 
 // stepText returns what a step runs, and where.
 func stepText(c *card, i int, s model.Step) string {
-	command := strings.ReplaceAll(c.Cleaner.Command(s.Line()), "\n", "⏎")
+	command := strings.ReplaceAll(c.Cleaner.Command(model.LineInLists(s)), "\n", "⏎")
 	text := fmt.Sprintf("%d. %s\n   %s", i+1, c.oneLine(fmt.Sprintf("%s, on %s", s.Name, s.Node)), command)
 	if s.Always {
 		text += evenAfterFailure

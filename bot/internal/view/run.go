@@ -65,6 +65,9 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if r.State == runs.Succeeded && hasShortReport {
 		return shortReport(card, r)
 	}
+	if screen := runview.ScreenOf(r); screen != nil {
+		return screenMessage(card, r, screen)
+	}
 	addHeadline(card, r)
 	addRequester(card, r, v.Approval)
 	addSharedNote(card, r)
@@ -132,7 +135,11 @@ func addPlanChange(card *card, r runs.Run) {
 func addRequester(card *card, r runs.Run, a *runs.Approval) {
 	var line []span
 	if said := runview.Of(r); said.Headline != "" {
-		line = []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  "), card.text(said.State + " · ")}
+		line = []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  ")}
+		// Below bad news, "succeeded" would seem to be about the cluster.
+		if isBadNews := r.Effect == model.Read && r.State == runs.Succeeded && r.Verdict != nil && isBad(*r.Verdict); !isBadNews {
+			line = append(line, card.text(said.State+" · "))
+		}
 	}
 	line = append(append(line, principal(card, r.By)...), card.text(" asked "), date(r.Asked))
 	last := r.Asked
@@ -147,6 +154,11 @@ func addRequester(card *card, r runs.Run, a *runs.Approval) {
 		line = append(line, card.text(", started "), dateAfter(last, r.Started))
 	}
 	card.line(line...)
+}
+
+// isBad reports whether a verdict, or the headline of its screen, has found something that needs attention.
+func isBad(v model.Verdict) bool {
+	return v.Concern || len(v.Screen) > 0 && v.Screen[0].Icon != ""
 }
 
 // smallPrint returns the last line of a run's message.
@@ -212,6 +224,9 @@ func addOutcome(card *card, r runs.Run) {
 			card.line(card.text(said.Summary.Sentence))
 		}
 		report = model.ReportForPeople(*v)
+		if r.Request.Dry { // Slack converts no time in a block of code.
+			report = prose.InZone(report, r.Cluster.Zone)
+		}
 		rows = v.Table
 	}
 	if problem := said.Trouble.Sentence; problem != said.Headline {

@@ -26,8 +26,8 @@ var (
 	//go:embed node/last_words.sh
 	quoting string
 
-	lookScript    = needsSystemd + asRoot(listingContainers + looking + countingRules + "echo host:end\n")
-	foreseeScript = needsSystemd + asRoot(listingContainers + looking + countingRules + findingOwners + foreseeing + "echo host:end\n")
+	lookScript    = needsSystemd + asRoot(listingContainers+looking+countingRules+"echo host:end\n")
+	foreseeScript = needsSystemd + asRoot(listingContainers+looking+countingRules+findingOwners+foreseeing+"echo host:end\n")
 	glanceScript  = withoutComments(listingContainers + glancing)
 	startScript   = asRoot(starting)
 	restartScript = asRoot(restarting)

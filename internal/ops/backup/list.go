@@ -20,22 +20,20 @@ var probeArchivesAfter = model.StepID{Key: "archives-after", Label: "look for th
 var List = model.Both(listOnALS, listOnHosts)
 
 var listOnALS = model.Operation{
-	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
+	Name: listName, Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
 	Purpose: model.KeepsBackups,
 	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
-	Detail: "The column PLACES shows where each archive is: on the node that made it, on the alsbot host, or in S3. " +
-		"A question mark means that the location didn't answer.\n" +
-		"The column PROOF shows how the backup was last tested, and when:\n" +
-		"- `restored`: `backups rehearse` restored it into a scratch cluster or a throw-away server\n" +
-		"- `read`: it was read in full, which `backups verify ID` does again\n" +
-		"- `listed`: alsbot only has a record of it\n" +
-		"A second table shows why each archive is kept. " +
-		"Either a rule in backup.keep applies, or it is the last verified backup, or a person chose its file name.",
+	Detail: "Each row says how old a backup is, whether it was verified or rehearsed, and where its files are. " +
+		"To read one again in full, type `backups verify ID`.\n" + inPipes,
+	Flags:   []model.Flag{{Name: flagAllFiles, Help: "also list the older backups, and why each is kept"}},
 	Example: "backups @prod",
 	Plan:    planList,
 	Judge:   judgeList,
 }
+
+const inPipes = "A pipe gets a table. Its column PLACES has the locations, with a question mark if one didn't answer. " +
+	"PROOF is `restored` after a rehearsal, `read` after a full reading, and otherwise `listed`. A second table says why each backup is kept."
 
 func planList(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	return model.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
@@ -50,7 +48,7 @@ func retainable(all []backups.Archive, states map[string]string) []backups.Archi
 // maxListed limits the archives in a list, since a message is limited too.
 const maxListed = 30
 
-func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	all := archives.Listed(c)
 	if len(all) == 0 {
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
@@ -73,6 +71,10 @@ func judgeList(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
 	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
+	if !r.Has(flagAllFiles) {
+		shown = shown[:min(len(shown), fewFiles)]
+	}
+	v.Screen = screenOfFiles(r, c, archives.LastBackup(c)+archives.FailedSince(c), shown, states, len(all)-len(shown)+c.History.Older)
 	return withConcerns(v, c, all)
 }
 

@@ -12,18 +12,18 @@ import (
 )
 
 var listOnHosts = model.Operation{
-	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
+	Name: listName, Also: "exports archives", Family: archives.Family, Effect: model.FixedEffect(model.Read), Archives: true, Relies: true,
 	Purpose: model.KeepsBackups,
 	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "A backup is a file of one of backup.sources, or a file that a step declares with `produces`.\n" +
-		"The column PLACES shows where each backup is: on the host that made it (`node`), with `alsbot`, or in `s3`. " +
-		"A question mark means that the location didn't answer.\n" +
-		"To check a backup again, type `backups verify ID`. A second table shows why each backup is kept.",
+		"Each thing that is backed up has one row, with the age of its last good backup and its copies. " +
+		"With a flag, each file has a row, with its ID.\n" + inPipes,
 	Example: "backups @prod",
 	Flags: []model.Flag{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups that this host has made"},
 		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "only the backups of this database or directory"},
+		{Name: flagAllFiles, Help: "list the files, and why each is kept"},
 	},
 	Plan:  planList,
 	Judge: judgeListOfHosts,
@@ -62,7 +62,14 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		v.Report += fmt.Sprintf("and %d older: choose with --node HOST and --of NAME\n", n)
 	}
 	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
-	noteSeries(&v, c)
+	headline := prose.Count(len(chosen), "backup") + ", the newest first."
+	if len(chosen) == 0 {
+		headline = "No backup of @" + c.Name + " fits."
+	}
+	v.Screen = screenOfFiles(r, c, headline, shown, states, len(chosen)-len(shown)+c.History.Older)
+	if silent := noteSeries(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
+		v.Screen = silent
+	}
 	return withConcerns(v.WithSummary(), c, all)
 }
 
@@ -97,8 +104,9 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	return rows
 }
 
-// noteSeries names the series whose last backup isn't good, and the hosts that couldn't be asked.
-func noteSeries(v *model.Verdict, c model.Cluster) {
+// noteSeries names the series whose last backup isn't good, and the hosts that couldn't be asked. It returns a screen's note
+// about those hosts.
+func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
 	var bad, silent, gone []string
 	for _, a := range archives.LastRound(c.History.Archives) {
 		if a.Verdict != backups.Verified && !archives.HasLeft(c, a) {
@@ -130,9 +138,12 @@ func noteSeries(v *model.Verdict, c model.Cluster) {
 		v.AddRemark("The last backup lacks data: "+prose.UpToThree(lacking), model.Advice{})
 	}
 	if len(silent) > 0 {
-		v.AddRemark("The files on "+prose.NameOrCount(prose.Unique(silent), "host")+" can't be reached", model.Advice{})
+		clause := "The files on " + prose.NameOrCount(prose.Unique(silent), "host") + " can't be reached"
+		v.AddRemark(clause, model.Advice{})
+		notes = []model.Line{{Icon: model.IconWarn, Text: clause + "."}}
 	}
 	if len(gone) > 0 {
 		v.Account.Remarks = append(v.Account.Remarks, "No longer in the config: "+prose.UpToThree(prose.Unique(gone)))
 	}
+	return notes
 }

@@ -44,7 +44,7 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 		}
 	}
 	if more := len(statements) - maxItemSentences; more > 0 {
-		after = append(after, "There "+prose.IsOrAre(more)+" "+prose.Count(more, "more open item")+".")
+		after = append(after, moreToDo(more))
 	}
 	v.Summary = strings.Join(slices.Concat(before, slices.DeleteFunc([]string{v.Summary}, isEmpty), after), " ")
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
@@ -90,9 +90,10 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 // listedHost is a host with what a table says about its open items.
 type listedHost struct {
 	hostState
-	open string // open has the labels of its items.
-	next model.Typed
-	rank rank
+	items openitem.List
+	open  string // open has the labels of its items.
+	next  model.Typed
+	rank  rank
 }
 
 // rank orders the hosts of a table.
@@ -117,6 +118,7 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 	for i, h := range hosts {
 		all[i] = listedHost{hostState: h, rank: healthy}
 		items.Items = itemsOf[h.name]
+		all[i].items = items
 		if statements := items.Statements(); len(statements) > 0 {
 			all[i].open = labels(statements)
 			all[i].next = statements[0].Do
@@ -141,9 +143,14 @@ func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 
 // hostTable has the columns of an answer about plain hosts.
 type hostTable struct {
-	heads   []string
-	rowsOf  func(hostState) [][]string
-	listAll bool // The healthy hosts are listed however many they are.
+	heads    []string
+	rowsOf   func(hostState) [][]string
+	listAll  bool // The healthy hosts are listed however many they are.
+	hasRoles bool // The rows of the screen name each host's roles.
+}
+
+func (t hostTable) listsAll(hosts int) bool {
+	return hosts <= maxListedHosts || t.listAll && hosts <= maxListedOnRequest
 }
 
 // fill sets the table and the report of a verdict. If there are open items, each host's first row has them, with the next step.
@@ -156,7 +163,7 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 	v.Table = [][]string{heads}
 	listed := 1
 	var counted []listedHost
-	listsAll := len(hosts) <= maxListedHosts || t.listAll && len(hosts) <= maxListedOnRequest
+	listsAll := t.listsAll(len(hosts))
 	for nth, h := range worstFirst(hosts, items) {
 		for i, row := range t.rowsOf(h.hostState) {
 			if i == 0 && h.open != "" {

@@ -12,9 +12,9 @@ const flagAllHosts = "all"
 
 var nodesOnHosts = model.Operation{
 	Name: "nodes", Alias: "hosts", Shell: []string{"node list"}, Family: family, Effect: model.FixedEffect(model.Read),
-	Summary: "list the hosts with their roles and their open items",
+	Summary: "list the hosts with their roles, and what they need",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 50, Text: "hosts and what they need"},
-	Detail:  "Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted.",
+	Detail:  "The worst host comes first. The healthy hosts of a large cluster are counted.",
 	Example: "nodes @prod",
 	Flags:   []model.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}},
 	Plan:    planHostStatus,
@@ -33,5 +33,6 @@ func judgeHostList(r model.Request, c model.Cluster, _ model.Plan, rs model.Resu
 		}
 		return [][]string{{h.name, strings.Join(node.Roles, " "), state}}
 	}
-	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "ROLES", "CHECKS"}, rowsOf: rowsOf, listAll: r.Has(flagAllHosts)})
+	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "ROLES", "CHECKS"}, rowsOf: rowsOf, listAll: r.Has(flagAllHosts),
+		hasRoles: true})
 }

@@ -66,11 +66,16 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	if v.Concern && onlyReboots(c, status) {
 		v.Data.Roles.Doubt = "a node rebooted during the last check"
 	}
+	var notes []model.Line
 	if nodes, unread := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID)); unread == nil {
 		if more := probe.UnlistedNodes(nodes, status); len(more) > 0 {
 			v.Concern = true
-			v.Summary += " In kato's status but not in its list of nodes: " + prose.List(more) + "."
+			notes = []model.Line{{Text: "In kato's status but not in its list of nodes: " + prose.List(more) + "."}}
+			v.Summary += " " + notes[0].Text
 		}
+	}
+	if v.Whole { // With --all, people want kato's own list.
+		v.Screen = slices.Concat(screenOfRoles(status, *v.Data.Roles), notes, notesOf(itemsOf(c)))
 	}
 	return withItems(v, itemsOf(c))
 }
@@ -149,6 +154,7 @@ var nodesOnALS = model.Operation{
 	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		nodes, err := probe.NodeListIn(rs, probe.NodesID)
 		rows := [][]string{{"NODE", "CORE", "ROLES"}}
+		var screen []model.Line
 		core := 0
 		for _, n := range nodes {
 			mark := ""
@@ -157,6 +163,7 @@ var nodesOnALS = model.Operation{
 				core++
 			}
 			rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
+			screen = append(screen, model.Line{Head: strings.TrimSpace(n.IP + " " + mark), Text: roleList(n.Roles)})
 		}
 		v := model.Verdict{Outcome: model.Succeeded, Summary: prose.Count(len(nodes), "node") + ".", Report: prose.Table(rows),
 			Table: rows, Whole: true}
@@ -168,6 +175,7 @@ var nodesOnALS = model.Operation{
 			v.Concern = true
 			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
 		}
+		v.Screen = slices.Concat([]model.Line{{Text: v.Summary}}, screen, notesOf(itemsOf(c)))
 		return withItems(v, itemsOf(c))
 	},
 }

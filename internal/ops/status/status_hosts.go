@@ -29,7 +29,7 @@ var statusOnHosts = model.Operation{
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which hosts are healthy"},
 	Detail: "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
 		"A service or container that has failed since alsbot saw it running is a warning, and so is one that keeps restarting.\n" +
-		"Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted.",
+		"Each host has one row with its worst problem, and the worst host comes first. The healthy hosts of a large cluster are counted.",
 	Example: "status @prod",
 	Plan:    planHostStatus,
 	Judge:   judgeHostStatus,
@@ -164,6 +164,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	}
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
 	table.fill(&v, hosts, items)
+	v.Screen = table.screen(c, hosts, items, count.Text)
 	if count.Doubt != "" {
 		v.Concern = true
 		v.Next = model.Advise("Check that %s answers there. Then type %s.", check, c.Command("status"))

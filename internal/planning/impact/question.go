@@ -126,8 +126,7 @@ func Extent(p model.Plan) string {
 	if dea := p.FactByKey(FactFirstDEA).Value; dea != "" {
 		sentences = append(sentences, dea+" goes first, the others only if it is well.")
 	}
-	// Restore is how long the last test restore took. It takes the place of the note that there is no estimate.
-	if p.Restore == 0 || impact.Last != model.DurationUnknown {
+	if impact.Last != "" {
 		sentences = append(sentences, impact.Last)
 	}
 	if p.Restore > 0 {

@@ -74,6 +74,14 @@ func Of(r runs.Run) View {
 	return v
 }
 
+// ScreenOf returns the screen that takes the place of a run's result, or nil.
+func ScreenOf(r runs.Run) []model.Line {
+	if r.State != runs.Succeeded || r.Verdict == nil || len(r.Verdict.Screen) == 0 {
+		return nil
+	}
+	return r.Verdict.Screen
+}
+
 // about returns a statement in which the name of one of the run's hosts keeps its spelling.
 func about(r runs.Run, text string) Statement {
 	if text == "" {
@@ -98,6 +106,8 @@ func labelOf(r runs.Run) (icon, label string) {
 		return "🔎", "Approved, checking the cluster again"
 	case r.Request.Dry && r.State == runs.Succeeded:
 		return "📋", "Plan only: nothing ran"
+	case r.Request.Dry && r.State == runs.Failed:
+		return "⛔", "Plan only: it wouldn't start"
 	case r.MayHaveRun: // The store was restored, so the record of a start may be lost.
 		return words.Icon, words.Label
 	case r.State == runs.Succeeded && hasConcern:

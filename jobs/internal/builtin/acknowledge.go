@@ -29,8 +29,8 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: model.Chang
 func acknowledgeOperation(detail string) model.Operation {
 	return model.Operation{
 		Name:    "acknowledge",
-		Summary: "accept a run's unknown outcome, so the next run can start",
-		Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
+		Summary: "say that you have dealt with a run: its unknown outcome, its failure, or its warnings",
+		Listing: model.Listing{Topic: model.TopicRuns, Rank: 80, Text: "close what a run has left open"},
 		Detail:  detail,
 		Example: "acknowledge k3v9t2",
 		Params:  runParam,

@@ -11,6 +11,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/reply"
@@ -64,13 +65,14 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	}
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
 	var coming []report.Event
+	var rows []model.Line
 	var todo []string // advice about schedules that didn't run the last time
 	err = c.Store.View(ctx, func(tx store.Tx) error {
 		if coming, err = c.Queues.Coming(tx, c.Rights.Showing(seen)); err != nil {
 			return err
 		}
 		coming = slices.DeleteFunc(coming, func(e report.Event) bool { return e.Schedule == "" })
-		todo, err = c.scheduleRows(tx, t, coming)
+		rows, todo, err = c.scheduleRows(tx, t, coming)
 		return err
 	})
 	for _, s := range c.Config.Broken { // These schedules have a mistake in the config, so the table lacks them.
@@ -82,31 +84,67 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{Text: "No schedules are configured for " + c.scope(seen) +
 			". To add one, edit `schedules:` in alsbot's config."}, err
 	}
-	return t.answer(strings.Join(slices.Concat(nextSchedule(coming), todo, skippedSchedules(coming)), "\n")), err
+	todo = append(todo, skippedSchedules(coming)...)
+	ans := t.answer(strings.Join(append(nextSchedule(coming), todo...), "\n"))
+	headline := strings.Join(append([]string{prose.Count(len(rows), "schedule") + ", the next first."}, todo...), "\n")
+	ans.Screen = append([]model.Line{{Text: headline}}, rows[:min(len(rows), maxScheduleRows)]...)
+	if more := len(rows) - maxScheduleRows; more > 0 {
+		ans.Screen = append(ans.Screen, model.Line{Text: fmt.Sprintf("… and %d more. To see fewer, add a cluster.", more)})
+	}
+	return ans, err
 }
 
+// maxScheduleRows is how many schedules people get. A pipe gets all.
+const maxScheduleRows = 60
+
 // scheduleRows adds a row for each coming schedule to a table. The clusters of a schedule on a group share a row if their next time
-// is the same. It returns what to do about the schedules that didn't run the last time.
-func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (todo []string, err error) {
+// is the same. It returns the rows for people, and what to do about the schedules that didn't run the last time.
+func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (rows []model.Line, todo []string, err error) {
 	for _, line := range report.Fold(coming) {
 		s := h.Config.Schedules[h.Config.ScheduleOn(line.Schedule, line.Cluster)]
 		var last lastResult
 		command := schedule.CommandOf(s)
 		if len(line.Clusters) > 1 {
-			last.cell, last.complaint, err = h.lastTimes(tx, line)
+			last, err = h.lastTimes(tx, line)
 			command = s.Command + " " + report.NamePart(h.Config, s.Group, line.Clusters)
 		} else {
 			last, err = h.lastTime(tx, s, line.At.Location())
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if last.complaint != "" && !line.Paused {
 			todo = append(todo, last.complaint)
 		}
 		t.row(s.Name, s.Cron+" "+s.Timezone, nextCell(line.Event), last.cell, command)
+		rows = append(rows, scheduleRow(s.Name, command, line.Event, last))
 	}
-	return todo, nil
+	return rows, todo, nil
+}
+
+// scheduleRow says what a schedule does, when it runs next, and how it has last ended.
+func scheduleRow(name, command string, next report.Event, last lastResult) model.Line {
+	row := model.Line{Head: name, Icon: model.IconGood}
+	switch {
+	case next.Paused:
+		row.Icon = "⏸️"
+	case last.result == resultNever && next.Skipped == "":
+		row.Icon = model.IconBusy
+	case last.result == string(runs.Failed):
+		row.Icon = model.IconBad
+	case last.result != resultGood || next.Skipped != "":
+		row.Icon = model.IconWarn
+	}
+	next.At, next.Resumes = next.At.UTC(), next.Resumes.UTC()
+	coming := nextCell(next)
+	if !next.Paused {
+		coming = "next " + coming
+	}
+	row.Text = command + ": " + coming
+	if last.result != resultNever {
+		row.Text += "; " + last.words
+	}
+	return row
 }
 
 // nextCell says when a schedule really runs next, in its own zone.
@@ -148,6 +186,7 @@ func skippedSchedules(coming []report.Event) (lines []string) {
 type lastResult struct {
 	result    string // the state of the run, or the outcome of a slot without one
 	cell      string // the result with its time and its run
+	words     string // the same for people
 	complaint string // what to do, if the slot didn't run
 }
 
@@ -165,6 +204,7 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 	if r, found, err := h.lastByHand(tx, s, row.At); found || err != nil {
 		last.result = strings.ReplaceAll(string(r.State), "_", " ")
 		last.cell = fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), last.result, r.ID, r.By.Name())
+		last.words = fmt.Sprintf("%s at %s, by %s (run %s)", last.result, prose.Written(r.Asked), r.By.Name(), r.ID)
 		return last, err
 	}
 	if !ok {
@@ -182,6 +222,10 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 		last.complaint = schedule.MissedText(row, s.Key(), zone, 0)
 	}
 	last.cell = fmt.Sprintf("%s %s %s", row.At.In(zone).Format(reply.TimeLayout), last.result, row.Run)
+	last.words = last.result + " at " + prose.Written(row.At)
+	if row.Run != "" {
+		last.words += " (run " + row.Run + ")"
+	}
 	return last, err
 }
 
@@ -206,7 +250,9 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 			r.Request, _ = grammar.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
 		r.Request.Reason = ""
-		found = r.By.Source != runs.FromSchedule && model.Command(r.Request) == model.Command(own.Request)
+		// Only the schedule's own report goes to its targets, so a typed `daily` doesn't take its place.
+		standsForIt := !s.Daily() || r.ForSchedule == s.Name
+		found = r.By.Source != runs.FromSchedule && standsForIt && model.Command(r.Request) == model.Command(own.Request)
 		return !found
 	})
 	return last, found, err

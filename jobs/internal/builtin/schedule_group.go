@@ -23,13 +23,14 @@ func clustersOfSchedules(some []config.Schedule) (names []string) {
 
 // lastTimes is lastTime for several clusters of a schedule on a group. It counts the results, and names the clusters of each but
 // the good one.
-func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (cell, complaint string, err error) {
+func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (lastResult, error) {
+	var complaint string
 	var results, idle []string
 	on := map[string][]string{}
 	for _, cluster := range line.Clusters {
 		last, err := h.lastTime(tx, h.Config.Schedules[h.Config.ScheduleOn(line.Schedule, cluster)], line.At.Location())
 		if err != nil {
-			return "", "", err
+			return lastResult{}, err
 		}
 		if on[last.result] == nil {
 			results = append(results, last.result)
@@ -48,14 +49,19 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (cell, complaint st
 	for _, result := range results {
 		switch {
 		case len(results) == 1 && result == resultNever:
-			return result, complaint, nil
+			return lastResult{result: result, cell: result, complaint: complaint}, nil
 		case len(results) == 1 || result == resultGood:
 			good = append(good, fmt.Sprintf("%s on %s", result, prose.Count(len(on[result]), "cluster")))
 		default:
 			bad = append(bad, result+" on "+report.NameClusters(on[result]))
 		}
 	}
-	return strings.Join(append(bad, good...), "; "), complaint, nil
+	cell := strings.Join(append(bad, good...), "; ")
+	worst := results[max(0, slices.IndexFunc(results, func(result string) bool { return result != resultGood && result != resultNever }))]
+	if worst == resultNever { // Only some clusters have had their first run.
+		worst = resultGood
+	}
+	return lastResult{result: worst, cell: cell, words: "last " + cell, complaint: complaint}, nil
 }
 
 // groupToRun returns the group on which `schedule run` requests the command of several members. A request takes one group, so the

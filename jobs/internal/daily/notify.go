@@ -24,9 +24,9 @@ const maxNotifiedBytes = 128 << 10
 type notifications []runs.Notification
 
 // notificationsOf returns a scheduled report as each target gets it that lists the event daily. A report that a person has
-// requested goes to no target.
+// requested goes to no target, unless they have typed `schedule run`.
 func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access.Clusters, day report.Daily) (notifications, error) {
-	if r.By.Source != runs.FromSchedule || r.Request.Dry {
+	if r.By.Source != runs.FromSchedule && r.ForSchedule == "" || r.Request.Dry {
 		return nil, nil
 	}
 	var all notifications

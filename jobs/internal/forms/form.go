@@ -83,7 +83,10 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 		b.fitToGroup(&f, within)
 	}
 	b.offerGroups(&f, groups)
-	return f, b.Store.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.Config, b.Rights, seen) })
+	err = b.Store.View(ctx, func(tx store.Tx) error {
+		return errors.Join(fillForm(&f, tx, b.Config, b.Rights, seen), addCommon(&f, tx))
+	})
+	return f, err
 }
 
 // rulesOf returns the rules that shape the form of a cluster. Until a cluster is chosen, the form demands only what all clusters

@@ -14,6 +14,9 @@ import (
 	"alsbot/store"
 )
 
+// FindingOverdue is the key of the warning that a host should have a newer backup.
+const FindingOverdue = "backup-overdue"
+
 // warnOfOverdue tells the approvers of a roll which of its hosts should have a newer backup. `backups` says that of all hosts.
 func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
@@ -36,7 +39,7 @@ func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error
 	if len(late) > 1 {
 		text += " (and " + prose.Count(len(late)-1, "other backup") + ")"
 	}
-	plan.Findings.Add(model.Finding{Level: model.Warn, Key: "backup-overdue", Volatile: true, Text: text,
+	plan.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOverdue, Volatile: true, Text: text,
 		Fix: model.Advise("To take one, type %s.", model.Typed(cmp.Or(late[0].Command, "backups")+" @"+c.Name))})
 	return err
 }

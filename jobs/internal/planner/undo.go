@@ -26,12 +26,17 @@ const maxRunsSearched = 2000
 
 // OfferLastUndo offers the undo of a cluster's last update. The advice is empty if there is none.
 func (p *Planner) OfferLastUndo(ctx context.Context, cluster string) (offer model.Advice, err error) {
-	err = p.Store.View(ctx, func(tx store.Tx) error {
-		last, err := lastUpdate(tx, cluster)
-		offer = ospatch.OfferUndo(cluster, last)
+	last, err := p.LastUpdate(ctx, cluster)
+	return ospatch.OfferUndo(cluster, last), err
+}
+
+// LastUpdate returns the ID of the run that an undo on a cluster usually means, or "".
+func (p *Planner) LastUpdate(ctx context.Context, cluster string) (id string, err error) {
+	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
+		id, err = lastUpdate(tx, cluster)
 		return err
 	})
-	return offer, err
+	return id, err
 }
 
 // lastUpdate returns the ID of a cluster's last run that has sent an installation of packages, or "".

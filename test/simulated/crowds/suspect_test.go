@@ -70,7 +70,7 @@ func TestASuspicionEndsWithTheVersionOnAHealthyVictim(t *testing.T) {
 		s.Reload(config)
 		first := s.breakWeb1()
 		s.Sleep(3 * time.Hour)
-		s.ends(s.ask("status"), runs.Succeeded, "are held back as suspect")
+		s.ends(s.ask("status"), runs.Succeeded, "Updates that are held back: library0")
 		s.holdsBack()
 		s.Ended(first, runs.Failed) // Retention has kept it, so that it can be undone.
 		s.Change("web1", isRepaired)

@@ -1,0 +1,57 @@
+package view
+
+import (
+	"cmp"
+
+	"alsbot/bot/internal/phrase"
+	"alsbot/internal/model"
+	"alsbot/internal/present/runview"
+	"alsbot/runs"
+)
+
+// screenMessage renders the result of a read that has a screen: a headline, a few rows, and the next step.
+func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
+	said := runview.Of(r)
+	first, rest := phrase.FirstSentence(screen[0].Text)
+	card.line(card.text(cmp.Or(screen[0].Icon, said.Icon)+" "), card.boldText(first), card.text(rest))
+	small := addScreenRows(card, screen[1:])
+	addFindings(card, r, false)
+	if !said.Next.Empty() {
+		card.line(card.bold(wordNext), card.text(" "+said.Next.Text))
+	}
+	addEndButtons(card, r)
+	addRequester(card, r, nil)
+	addSharedNote(card, r)
+	if r.Request.Reason != "" {
+		card.line(card.text("Why: "), card.quote(r.Request.Reason))
+	}
+	addPlace(card, r)
+	card.context(append(small, "run "+r.ID)...)
+	return card.finish(fallbackText(r))
+}
+
+// addScreenRows adds the rows and notes of a screen, as far as there is room. It returns the small print.
+func addScreenRows(card *card, screen []model.Line) (small []string) {
+	var lines [][]span
+	for i, l := range screen {
+		if card.remaining < len(l.Head)+len(l.Text)+roomForOmission {
+			lines = append(lines, []span{card.text("… and " + phrase.Plural(len(screen)-i, "more row", "more rows"))})
+			card.truncated = true
+			break
+		}
+		var line []span
+		if l.Icon != "" {
+			line = append(line, card.text(l.Icon+" "))
+		}
+		if l.Head != "" {
+			line = append(line, card.bold(l.Head), card.text("  "))
+		}
+		if l.Small {
+			small = append(small, l.Text)
+		} else {
+			lines = append(lines, append(line, card.text(l.Text)))
+		}
+	}
+	card.lines(lines...)
+	return small
+}

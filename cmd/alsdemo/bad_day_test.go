@@ -1,0 +1,55 @@
+//go:build full
+
+package main
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+// ownWords matches the words that only alsbot's developers know.
+var ownWords = regexp.MustCompile(`(?i)\b(series|victim|unseen|open item|verdict|proof|places|contact|succeeded|ok)\b`)
+
+// On a day with a broken host and a backup without a copy, each overview fits a phone, and says in plain words what is wrong.
+func TestTheScreensOfABadDay(t *testing.T) {
+	sweep.Slow(t)
+	f := shoot(t)
+	f.do(chromedp.EmulateViewport(390, 700))
+	f.become(scene.Ann, inWeb)
+	f.control("Leave web3 without a copy")
+	f.newestWith("backups take --skip web3", "bad day, copies")
+	f.control("Publish a bad update")
+	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
+	f.say("/als os patch")
+	f.become(scene.Bob, inApprove)
+	f.approve("@web")
+	f.become(scene.Ann, inWeb)
+	f.newestWith("Undo on web1", "bad day, failure")
+
+	for _, screen := range []struct {
+		command, mark string
+		has           []string
+	}{
+		{"status", "needs you", []string{"1 of 3 hosts", "nginx failed after the update", "still drained", "works", "Undo on web1"}},
+		{"nodes", "(web)", []string{"nginx failed after the update", "Undo on web1"}},
+		{"backups", "has no copy", []string{"1 of 3 backups", "/srv/shop on web3", "1 copy", "backups fetch"}},
+		{"schedule list", "the next first", []string{"weekly", "if approved"}},
+	} {
+		f.say("/als " + screen.command)
+		text := f.fitsOneScreen(screen.mark, "bad day, "+screen.command)
+		f.has(text, screen.has...)
+		if word := ownWords.FindString(text); word != "" {
+			t.Errorf("%s says %q:\n%s", screen.command, word, text)
+		}
+	}
+
+	f.say("/als")
+	f.sees("Most used here")
+	f.sees("Install security updates")
+	f.snap("bad day, bare command")
+}

@@ -1,0 +1,241 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+	"alsbot/internal/text/statewords"
+)
+
+// This file writes what people read of `status` and `nodes`: one row for each node, with its worst problem.
+
+const (
+	maxCause     = 160 // A row has this many bytes of what a host or a check has said.
+	maxSmallNeed = 2   // A host that works names this many things that it still needs.
+)
+
+// screen returns the screen of plain hosts. allWell is the headline if no host needs a person.
+func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.List, allWell string) []model.Line {
+	var rows, counted []model.Line
+	listsAll := t.listsAll(len(hosts))
+	needy, busy := 0, 0
+	for nth, h := range worstFirst(hosts, items) {
+		row := h.row(c)
+		switch {
+		case row.Wrong:
+			needy++
+		case row.Icon == model.IconBusy:
+			busy++
+		}
+		if !listsAll && (h.rank > rareItems || nth >= maxOddHosts) {
+			counted = append(counted, row)
+			continue
+		}
+		if node, _ := c.Node(h.name); t.hasRoles && len(node.Roles) > 0 {
+			row.Text = "(" + strings.Join(node.Roles, ", ") + ") " + row.Text
+		}
+		rows = append(rows, row)
+	}
+	headline := allWell
+	switch {
+	case needy > 0 && len(hosts) == 1:
+		headline = "The host needs you."
+	case needy == 1:
+		headline = fmt.Sprintf("1 of %d hosts needs you.", len(hosts))
+	case needy > 1:
+		headline = fmt.Sprintf("%d of %d hosts need you.", needy, len(hosts))
+	case busy > 0:
+		headline = "A run is at work on " + prose.Count(busy, "host") + "."
+	}
+	first := model.Line{Text: headline}
+	if slices.ContainsFunc(rows, func(row model.Line) bool { return row.Icon == model.IconBad }) {
+		first.Icon = model.IconBad
+	}
+	return slices.Concat([]model.Line{first}, rows, countRows(counted), notesOnHosts(items))
+}
+
+// countRows returns a row for each of the most urgent kinds of some rows, and one for the rest.
+func countRows(rows []model.Line) (kinds []model.Line) {
+	var counts []int
+	for _, row := range rows {
+		row.Head = ""
+		if !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts && row.Icon != model.IconGood {
+			row = model.Line{Icon: row.Icon, Text: "something else"}
+		}
+		i := slices.Index(kinds, row)
+		if i < 0 {
+			i = len(kinds)
+			kinds = append(kinds, row)
+			counts = append(counts, 0)
+		}
+		counts[i]++
+	}
+	for i := range kinds {
+		kinds[i].Head = prose.Count(counts[i], "host")
+		if counts[i] > 1 {
+			kinds[i].Head = "each of " + kinds[i].Head
+		}
+	}
+	return kinds
+}
+
+// row returns a host's row. It is Wrong if the host needs a person.
+func (h listedHost) row(c model.Cluster) model.Line {
+	row := model.Line{Icon: model.IconBad, Head: h.name, Wrong: true}
+	statements := h.items.Statements()
+	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.AtWork }); i >= 0 && (h.rebooting || !h.silent) {
+		return model.Line{Icon: model.IconBusy, Head: h.name, Text: statements[i].Label + " (" + string(statements[i].Do) + ")"}
+	}
+	row.Text = h.outage(statements)
+	if row.Text == "" {
+		row.Icon = model.IconWarn
+		row.Text = h.doubt()
+	}
+	if _, isDrained := h.item(machine.Drained); isDrained && row.Text == "" {
+		row.Text = h.works(c) + ", but is still drained"
+	} else if isDrained {
+		row.Text += "; still drained"
+	}
+	if row.Text != "" {
+		return row
+	}
+	var needs []string
+	for _, s := range statements {
+		if s.Kind != machine.Suspect { // A note below the rows has the updates that are held back.
+			needs = append(needs, s.Label)
+		}
+	}
+	needs = slices.Concat(needs[:min(len(needs), maxSmallNeed)], h.remarks[:min(len(h.remarks), maxSmallNeed)])
+	if len(needs) == 0 {
+		return model.Line{Icon: model.IconGood, Head: h.name, Text: h.works(c)}
+	}
+	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", ")}
+}
+
+// works says that a host works, as far as anything was checked.
+func (h hostState) works(c model.Cluster) string {
+	if len(c.Roll.Healthy) == 0 && h.services == nil {
+		return "answers"
+	}
+	return "works"
+}
+
+func (h listedHost) item(kind machine.Kind) (machine.Shown, bool) {
+	i := slices.IndexFunc(h.items.Items, func(item machine.Shown) bool { return item.Kind == kind })
+	if i < 0 {
+		return machine.Shown{}, false
+	}
+	return h.items.Items[i], true
+}
+
+// outage says what doesn't work on a host, and whether an update came before. It returns "" for a host that works.
+func (h listedHost) outage(statements []openitem.Statement) string {
+	afterUpdate := ""
+	if update, found := h.item(machine.Suspect); found && !update.Undone && h.rank == outOfService {
+		afterUpdate = " after the update of " + prose.Written(update.Since)
+	}
+	cause := printed.Printable(h.cause, maxCause)
+	failsCheck := fmt.Sprintf("fails the check %q", h.failed)
+	i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Kind == machine.FailedService })
+	switch {
+	case h.silent:
+		return "unreachable" + afterUpdate + ": " + cause
+	case i >= 0 && h.failsOtherwise:
+		return statements[i].Label + afterUpdate + "; " + failsCheck
+	case i >= 0:
+		return statements[i].Label + afterUpdate
+	case h.failed != "":
+		return failsCheck + afterUpdate + ": " + cause
+	}
+	return ""
+}
+
+// doubt says why a host that shows no outage can't be called healthy, or returns "".
+func (h listedHost) doubt() string {
+	change, isUnfinished := h.item(machine.Unfinished)
+	switch {
+	case h.isUnknown:
+		return "its services can't be read"
+	case h.lacksDocker:
+		return "Docker doesn't answer, so its containers are unknown"
+	case isUnfinished:
+		what := "run " + change.Run
+		if change.Command != "" {
+			what = printed.Printable(change.Command, maxCause)
+		}
+		return what + " " + statewords.Of(change.RunState).Halfway + " here at " + prose.Written(change.Since)
+	}
+	return ""
+}
+
+// notesOnHosts returns what is about no single host: the updates that are held back, and changes of the whole cluster.
+func notesOnHosts(items openitem.List) (notes []model.Line) {
+	var held []string
+	for _, item := range items.Items {
+		if item.Kind == machine.Suspect {
+			held = append(held, item.Subjects...)
+		}
+	}
+	if held = prose.Unique(held); len(held) > 1 {
+		held = prose.Unique(machine.PackagesOf(held))
+	}
+	if len(held) > 0 {
+		notes = append(notes, model.Line{Text: "Updates that are held back: " + prose.UpToThree(held) + "."})
+	}
+	return append(notes, notesOf(items.Where(func(item machine.Shown) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
+}
+
+// notesOf returns a line for each of the most urgent statements about some items.
+func notesOf(items openitem.List) (notes []model.Line) {
+	statements := items.Statements()
+	for _, s := range statements[:min(len(statements), maxItemSentences)] {
+		notes = append(notes, model.Line{Text: s.Sentence()})
+	}
+	if more := len(statements) - len(notes); more > 0 {
+		notes = append(notes, model.Line{Text: moreToDo(more)})
+	}
+	return notes
+}
+
+func moreToDo(count int) string {
+	return "There " + prose.IsOrAre(count) + " " + prose.Count(count, "more thing") + " to do."
+}
+
+// screenOfRoles returns the headline and the rows of an ALS cluster.
+func screenOfRoles(status kato.Status, count model.RoleCount) []model.Line {
+	var bad, good []model.Line
+	all := 0
+	for _, node := range status.Nodes("") {
+		var down, running []string
+		for _, role := range status.Roles(node) {
+			all++
+			if state := status.Of(node, role); state.Healthy() {
+				running = append(running, role)
+			} else {
+				down = append(down, role+" is "+string(state))
+			}
+		}
+		if len(down) > 0 {
+			bad = append(bad, model.Line{Icon: model.IconBad, Head: model.NodeName(node), Text: prose.JoinAll(down), Wrong: true})
+		} else {
+			good = append(good, model.Line{Icon: model.IconGood, Head: model.NodeName(node), Text: strings.Join(running, ", ")})
+		}
+	}
+	headline := count.Text
+	if count.Down > 0 {
+		headline = fmt.Sprintf("%d of %s %sn't running.", count.Down, prose.Count(all, "role"), prose.IsOrAre(count.Down))
+	}
+	rows := slices.Concat(bad, good)
+	listed := len(rows)
+	if listed > maxListedHosts {
+		listed = min(len(bad), maxOddHosts)
+	}
+	return slices.Concat([]model.Line{{Text: headline}}, rows[:listed], countRows(rows[listed:]))
+}

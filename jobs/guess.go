@@ -1,0 +1,83 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/model"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/reply"
+)
+
+// guess returns what a person probably means with a text that the parser has refused, or has misread.
+// It uses only names that the person may see. Without an idea, it returns the zero Guess.
+func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bool) (g grammar.Guess) {
+	no, isRefusal := errors.AsType[*model.Refusal](why)
+	if !isMisread && (!isRefusal || no.Lacks) || isDecisionOrCrontab(a.Text) {
+		return g
+	}
+	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
+	if err != nil {
+		return g // The refusal reports that.
+	}
+	text := e.withMeantCluster(ctx, a, seen)
+	var around grammar.Surroundings
+	if name, err := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(text), a.Origin.Channel); err == nil && seen.Has(name) {
+		c, _ := e.cfg.Cluster(name)
+		around.Hosts = c.HostNames()
+		around.LastUpdate = func() string {
+			id, _ := e.planner.LastUpdate(ctx, name) // Without it, the offer opens a form that asks for the run.
+			return id
+		}
+	}
+	for _, s := range e.cfg.Schedules {
+		if e.cfg.ScheduleWithin(s, e.rights.Showing(seen)) {
+			around.Schedules = append(around.Schedules, s.Name)
+		}
+	}
+	g, _ = grammar.GuessFrom(text, seen.Catalogue(e.commandsFor(ctx, a, text)), around)
+	return g
+}
+
+// isDecisionOrCrontab reports whether a text has an answer of its own.
+func isDecisionOrCrontab(text string) bool {
+	first, _, _ := strings.Cut(strings.ToLower(strings.Trim(text, " `")), " ")
+	_, line := grammar.Crontab(text)
+	return line != "" || slices.Contains([]string{"approve", "reject", "deny"}, first)
+}
+
+// withMeantCluster returns a text with its cluster after an @, if it has the cluster's bare name, or a host of only one cluster.
+func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.Clusters) string {
+	if grammar.NamedCluster(a.Text) != "" {
+		return a.Text
+	}
+	words := grammar.LooseWords(a.Text)
+	hasHost := func(c config.Cluster) bool {
+		return slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return slices.Contains(words, strings.ToLower(h.Name)) })
+	}
+	usual, _ := e.rights.ResolveCluster(ctx, a.By, "", a.Origin.Channel) // It is "" if the channel has no cluster.
+	var withHost []string
+	for _, c := range seen {
+		if hasHost(c) {
+			withHost = append(withHost, c.Name)
+		}
+	}
+	switch {
+	case slices.Contains(withHost, usual):
+		return a.Text
+	case len(withHost) == 1:
+		return a.Text + " @" + withHost[0]
+	}
+	typed := strings.Fields(a.Text)
+	for i, text := range typed {
+		if name := strings.TrimRight(text, "?!."); i > 0 && seen.Has(name) && !strings.HasPrefix(typed[i-1], "-") {
+			typed[i] = "@" + name
+			return strings.Join(typed, " ")
+		}
+	}
+	return a.Text
+}

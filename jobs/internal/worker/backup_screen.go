@@ -1,0 +1,62 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/backup"
+	"alsbot/internal/present/series"
+	"alsbot/internal/records/backupstore"
+	"alsbot/jobs/internal/planner"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// addSeries gives a list of backups its row for each thing that is backed up. The rows have the standing that health has too,
+// with the files that this run has found missing.
+func (w *Worker) addSeries(ctx context.Context, r runs.Run, v *model.Verdict) error {
+	in, configured := w.Config.Cluster(r.Request.Cluster)
+	if !configured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Table == nil {
+		return nil
+	}
+	now := time.Now()
+	var known report.Cluster
+	if err := w.Store.View(ctx, func(tx store.Tx) (err error) {
+		all, unread := backupstore.Current(tx, in.Name, now)
+		for _, found := range v.Archives {
+			if i := slices.IndexFunc(all, func(a backups.Archive) bool { return a.Run == found.Run }); i >= 0 {
+				all[i] = all[i].With(found)
+			}
+		}
+		if known, err = report.Read(tx, w.Config, in, now); err == nil {
+			known.Series, err = series.Read(tx, w.Config, in, all, now)
+		}
+		return errors.Join(err, unread)
+	}); err != nil {
+		return err
+	}
+	if len(known.Series) == 0 { // The config makes no backups any more, so only the files can be listed.
+		v.Screen = nil
+		return nil
+	}
+	rows, hasFault := known.Standing(now).Screen()
+	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: "`backups --all` lists the files"}})
+	v.Concern = v.Concern || hasFault
+	for _, f := range r.Plan.Findings {
+		if f.Key == planner.FindingOverdue {
+			v.Said = append(v.Said, f.Text)
+		}
+	}
+	if concerns := known.Health(now).Backup.Concerns; len(concerns) > 0 && v.Next.Empty() {
+		v.Next = model.Offer("Type %s.", concerns[0].Do)
+	}
+	if i := slices.IndexFunc(rows, func(row model.Line) bool { return row.Do != "" }); i >= 0 && v.Next.Empty() {
+		v.Next = model.Offer("To make the missing copy, type %s.", r.Cluster.Command(string(rows[i].Do)))
+	}
+	return nil
+}
