@@ -230,7 +230,7 @@ func TestAnotherPlanNeedsItsOwnFile(t *testing.T) {
 			s.waitAllSent()
 			thread := s.ws.Thread(approve, s.roots(approve)[0].TS)
 			last := thread[len(thread)-1]
-			if len(s.roots(approve)) != 1 || len(last.Files) != 1 || !strings.Contains(last.Text(), "replaces any earlier file") {
+			if len(s.roots(approve)) != 1 || len(last.Files) != 1 || !strings.Contains(last.Text(), "replaces any earlier plan") {
 				t.Fatalf("the channel reads\n%s", s.ws.Transcript(approve))
 			}
 			checkWhole(t, string(last.Files[0].Content), r)

@@ -2,9 +2,14 @@ package executor_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 
 	"alsbot/executor"
@@ -77,4 +82,17 @@ func TestServerThatCloses(t *testing.T) {
 	_, err = newExecutor(t).HostKeys(testContext(t), node)
 	checkRefused(t, err, executor.Unreachable, "closed the connection during the SSH handshake")
 	checkRefused(t, err, executor.Unreachable, "check that the port is sshd's")
+}
+
+func TestAResetConnectionIsToldInPlainWords(t *testing.T) {
+	t.Parallel()
+	x := newExecutor(t)
+	executor.DialWith(x, func(context.Context, string) (net.Conn, error) {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ECONNRESET)}
+	})
+	_, err := x.Exec(testContext(t), newServer(t).target(), []string{"true"}, io.Discard)
+	failure, _ := errors.AsType[*executor.Error](err)
+	if failure == nil || failure.Cause != "the other side reset the connection" || !strings.Contains(failure.Next, "sshd") {
+		t.Errorf("got %#v", err)
+	}
 }

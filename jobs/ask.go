@@ -35,15 +35,18 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	commands := e.commandsFor(ctx, ask, ask.Text)
 	req, op, err := planner.Parse(commands, ask.Text)
 	guess := e.guess(ctx, ask, err, err == nil && grammar.IsMisread(ask.Text, req, commands))
+	chosen := req.Cluster    // chosen is the cluster that the person has named. A guess or a schedule may add another.
 	if guess.Command != "" { // The text isn't a command, but clearly means one that only reads.
+		chosen = grammar.NamedCluster(ask.Text)
 		defer func() {
+			answer.Follows = false
 			answer.Small = strings.TrimSpace("alsbot has read that as `" + guess.Command + "`. " + answer.Small)
 		}()
 		ask.Text = guess.Command
 		commands = e.commandsFor(ctx, ask, ask.Text)
 		req, op, err = planner.Parse(commands, ask.Text)
 	}
-	chosen := req.Cluster
+	isClusterGuessed := chosen != req.Cluster
 	// A refused command goes into the audit log, with the request as far as it was understood by then.
 	defer func() {
 		e.builtins.RecordRefused(ctx, ask, req, answer)
@@ -107,7 +110,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	}
 	run.Text = model.Command(req)
 	run = e.planner.WithEffectOfBackup(ctx, run)
-	e.chooseReaders(ctx, ask, &run, schedule != "" && chosen != req.Cluster)
+	e.chooseReaders(ctx, ask, &run, isClusterGuessed || schedule != "" && chosen != req.Cluster)
 
 	answer, err = e.accept(ctx, run)
 	note := grammar.ReasonNote(ask.Text, commands)

@@ -11,16 +11,16 @@ import (
 
 // This file keeps hidden clusters out of the channel in which a command was typed.
 
-// chooseReaders decides who sees the messages of a new run. viaSchedule is true if the person has named only a schedule, and not
-// its cluster. A change of a hidden cluster then goes to that cluster's own channel.
-func (e *Engine) chooseReaders(ctx context.Context, ask reply.Ask, r *runs.Run, viaSchedule bool) {
+// chooseReaders decides who sees the messages of a new run. isUnnamed is true if the person has named only a schedule or a host, and
+// not its cluster. A change of a hidden cluster then goes to that cluster's own channel.
+func (e *Engine) chooseReaders(ctx context.Context, ask reply.Ask, r *runs.Run, isUnnamed bool) {
 	r.Private = e.rules.AnswersPrivately(ask, r.Request, r.Effect)
 	switch {
 	case r.OnGroup():
 		r.Private = e.rules.GroupAnswersPrivately(*r)
 	case reply.ForAllClusters(r.Request):
 		r.Private = r.Private || e.rights.SeesMoreThan(ctx, ask.By, ask.Origin.Channel)
-	case !viaSchedule, ask.By.Source != runs.FromSlack, audience.OfChannel(e.cfg, ask.Origin.Channel).MaySee(r.Request.Cluster):
+	case !isUnnamed, ask.By.Source != runs.FromSlack, audience.OfChannel(e.cfg, ask.Origin.Channel).MaySee(r.Request.Cluster):
 	case policy.ReadOnly(*r):
 		r.Private = true
 	default:

@@ -55,6 +55,13 @@ func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.
 	if grammar.NamedCluster(a.Text) != "" {
 		return a.Text
 	}
+	typed := strings.Fields(a.Text)
+	for i, text := range typed {
+		if name := strings.TrimRight(text, "?!."); i > 0 && seen.Has(name) && !strings.HasPrefix(typed[i-1], "-") {
+			typed[i] = "@" + name
+			return strings.Join(typed, " ")
+		}
+	}
 	words := grammar.LooseWords(a.Text)
 	hasHost := func(c config.Cluster) bool {
 		return slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return slices.Contains(words, strings.ToLower(h.Name)) })
@@ -66,18 +73,8 @@ func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.
 			withHost = append(withHost, c.Name)
 		}
 	}
-	switch {
-	case slices.Contains(withHost, usual):
-		return a.Text
-	case len(withHost) == 1:
+	if len(withHost) == 1 && withHost[0] != usual {
 		return a.Text + " @" + withHost[0]
-	}
-	typed := strings.Fields(a.Text)
-	for i, text := range typed {
-		if name := strings.TrimRight(text, "?!."); i > 0 && seen.Has(name) && !strings.HasPrefix(typed[i-1], "-") {
-			typed[i] = "@" + name
-			return strings.Join(typed, " ")
-		}
 	}
 	return a.Text
 }

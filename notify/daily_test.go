@@ -77,6 +77,12 @@ notify:
 				t.Errorf("the report on @web is:\n%s", some[day])
 			}
 		}
+
+		b.Ended(b.Do("schedule run morning").Run, runs.Succeeded)
+		b.Sleep(time.Minute)
+		if mails := server.mailsTo(t, "all@"); len(mails) != 3 {
+			t.Errorf("after `schedule run`, there are %d mails", len(mails))
+		}
 	})
 }
 

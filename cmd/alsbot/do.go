@@ -125,6 +125,9 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	if asJSON {
 		out = io.Discard
 	}
+	if ans.Run != "" && ans.Small != "" && !asJSON { // It says how a guess was read.
+		show(cmd.ErrOrStderr(), ans.Small)
+	}
 	var end error
 	if ans.Run != "" && wait && !ans.Bad {
 		accepted := said

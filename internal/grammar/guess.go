@@ -1,6 +1,7 @@
 package grammar
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -29,7 +30,8 @@ type Surroundings struct {
 // refusal of the command with which it begins says more.
 func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool) {
 	var p parser
-	words, err := split(apostrophe.ReplaceAllString(text, "$1$2"))
+	beforeFlags, _, _ := strings.Cut(text, " --") // The values of flags stay as they are.
+	words, err := split(apostrophe.ReplaceAllString(beforeFlags, "$1$2") + text[len(beforeFlags):])
 	if err == nil {
 		words, err = p.takeClusters(words)
 	}
@@ -110,26 +112,37 @@ type sentence struct {
 	words           []string // words has all but the flags, in lower case. A host's name is there as the constant host.
 	hosts           []string
 	schedule, runID string
-	flags           []word // flags has the first flag and all that follows it.
+	flags           []word            // flags has the first flag and all that follows it.
+	spellings       map[string]string // spellings has each word as it was typed.
+	// hasLostWords is true if a number or a short option was left out of words.
+	hasLostWords bool
 }
 
 var (
 	cveID     = regexp.MustCompile(`^cve-\d{4}-\d{4,}$`)
 	address   = regexp.MustCompile(`^\d+(\.\d+){3}$`)
+	likeHost  = regexp.MustCompile(`^\pL[\pL.-]*\d+$`)
 	clockTime = regexp.MustCompile(`^\d+(:\d\d|[ap]m)`)
 )
 
 func readSentence(words []word, around Surroundings) (s sentence) {
 	line := " "
+	s.spellings = map[string]string{}
 	for i, w := range words {
 		if strings.HasPrefix(w.text, "--") && !w.quoted {
 			s.flags = words[i:]
 			break
 		}
-		if text := strings.ToLower(w.text); text == "?" {
-			line += text + " "
-		} else if !strings.HasPrefix(text, "-") { // Other tools have such options, as in `apt upgrade -y`.
-			line += strings.Trim(strings.ReplaceAll(text, ",", " "), punctuation) + " "
+		switch {
+		case w.text == "?":
+			line += "? "
+		case strings.HasPrefix(w.text, "-"): // Other tools have such options. Only the one of `apt upgrade -y` limits nothing.
+			s.hasLostWords = s.hasLostWords || w.text != "-y"
+		default:
+			for text := range strings.FieldsSeq(strings.Trim(strings.ReplaceAll(w.text, ",", " "), punctuation)) {
+				s.spellings[strings.ToLower(text)] = text
+				line += strings.ToLower(text) + " "
+			}
 		}
 	}
 	for _, text := range strings.Fields(phrases.Replace(line)) {
@@ -146,6 +159,7 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 			s.runID = text
 			continue
 		} else if strings.Trim(text, digits) == "" { // A count, as in `tail -n 100`, is no name.
+			s.hasLostWords = true
 			continue
 		}
 		s.words = append(s.words, text)
@@ -175,6 +189,9 @@ var vocabulary = sync.OnceValue(func() string {
 	return strings.Join(all, " ")
 })
 
+// spelled returns a word of the sentence as it was typed.
+func (s sentence) spelled(text string) string { return cmp.Or(s.spellings[text], text) }
+
 // besides returns the words that aren't in a list.
 func (s sentence) besides(list string) []string {
 	return slices.DeleteFunc(slices.Clone(s.words), func(text string) bool { return text == host || isAmong(text, list) })
@@ -199,7 +216,9 @@ func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 func (s sentence) wish(c model.Catalogue) (wish, bool) {
 	for _, w := range wishes {
 		lacksOne := slices.ContainsFunc(strings.Split(w.words, " + "), func(list string) bool { return !s.has(list) })
-		if !lacksOne && w.commandIn(c) != "" {
+		// `disable nginx` and `continue RUN` are about no schedule.
+		isAboutOther := w.names == asSchedule && !s.has(timers+" "+schedule) && (s.has(named) || s.runID != "")
+		if !lacksOne && !isAboutOther && w.commandIn(c) != "" {
 			return w, true
 		}
 	}
@@ -242,11 +261,20 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 	}
 	if w.names == asSchedule {
 		names = nil
+	} else if w.names == asArgument && s.has(cron) && !slices.Contains(names, cron) {
+		names = append(names, cron)
 	}
 	if p.saysMore(typed, op, s, names) || w.names == asSeries && s.runID != "" { // No guess puts another backup in the place of an ID.
 		return Guess{}, false
 	}
+	if i := slices.IndexFunc(names, likeHost.MatchString); i >= 0 && op.Name == "status" && len(around.Hosts) > 0 {
+		return Guess{Refusal: &model.Refusal{Text: "There is no host " + model.Code(s.spelled(names[i])),
+			Next: model.Offer("To see how all hosts are, type %s.", model.Typed(model.Command(model.Request{Operation: op.Name,
+				Cluster: p.req.Cluster})))}}, true
+	}
 	flags, isDry, knowsAll := flagsFor(op, s.flags)
+	lacksPlan := op.Builtin && (isDry || p.req.Dry) // The button would do what was only to be tried.
+	knowsAll = knowsAll && !s.hasLostWords && !lacksPlan
 	isDry = (isDry || p.req.Dry) && !op.Builtin
 	reads = reads || isDry
 	whole := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry}}
@@ -262,7 +290,7 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 	case !isComplete && !mayAsk, op.Builtin && !fits: // `stop nginx` is about no run.
 		return Guess{}, false
 	}
-	return Guess{Refusal: w.offer(s, whole.req, reads || fits && knowsAll && !w.doesMore)}, true
+	return Guess{Refusal: w.offer(s, whole.req, reads, fits && knowsAll && !w.doesMore)}, true
 }
 
 // flagsFor returns the typed flags that an operation has, with their values. isDry is true if another one asks for a plan, as it
@@ -292,7 +320,8 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 	isSlip := func(other model.Operation) bool {
 		return strings.Contains(other.Name, " ") && prose.Nearest(firstTwo(typed), []string{other.Name}) != nil
 	}
-	if !found && len(names) > 0 && slices.ContainsFunc(slices.Concat(p.catalogue, model.Registered()), isSlip) {
+	beginsUnknown := slices.ContainsFunc(typed[:min(2, len(typed))], func(w word) bool { return slices.Contains(names, strings.ToLower(w.text)) })
+	if !found && beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, model.Registered()), isSlip) {
 		return true
 	}
 	// A command of the other kind of cluster is no guess if it has several words.
@@ -334,27 +363,33 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 	case w.names == asArgument:
 		for _, name := range names {
 			if cveID.MatchString(name) {
-				name = strings.ToUpper(name)
+				add(strings.ToUpper(name))
+			} else {
+				add(s.spelled(name))
 			}
-			add(name)
 		}
 	case w.names == asSeries && len(names) == 1 && takes("of"):
-		add("--of", names[0])
+		add("--of", s.spelled(names[0]))
 	case w.names == asSchedule && s.schedule != "":
 		add(s.schedule)
 	default:
 		fits = len(names) == 0 || w.names == harmless
 	}
-	if len(s.hosts) > 0 && takes(model.FlagNode) {
-		add("--"+model.FlagNode, strings.Join(s.hosts, ","))
+	hostsFlag := model.FlagNode
+	if s.has(exceptions) {
+		hostsFlag = model.FlagSkip
+	}
+	if len(s.hosts) > 0 && takes(hostsFlag) {
+		add("--"+hostsFlag, strings.Join(s.hosts, ","))
 	} else if len(s.hosts) > 0 && !op.Builtin {
 		fits = false
 	}
-	return words, fits
+	// In `patch the db server`, a word that is a filler elsewhere names some hosts.
+	return words, fits && (w.names == asSeries || w.names == harmless || !s.has(databases))
 }
 
 // offer returns the refusal that names the command of a wish. It has a button only if the command does no more than was typed.
-func (w wish) offer(s sentence, req model.Request, fits bool) *model.Refusal {
+func (w wish) offer(s sentence, req model.Request, reads, fits bool) *model.Refusal {
 	command := model.Typed(model.Command(req))
 	advice := w.advice
 	if advice == "" {
@@ -362,6 +397,7 @@ func (w wish) offer(s sentence, req model.Request, fits bool) *model.Refusal {
 	}
 	next := model.Advise(advice, command)
 	isLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
+	limitsTime := w.names != asSchedule && s.has(earlier)
 	switch {
 	case w.names == asSeries && s.has(earlier):
 		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: req.Flags}
@@ -372,9 +408,11 @@ func (w wish) offer(s sentence, req model.Request, fits bool) *model.Refusal {
 			list.Flags = map[string][]string{"all": {""}}
 		}
 		next = model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(model.Command(list)))
+	case reads:
+		next = next.WithOffers(command)
 	case isLater && w.names != asSchedule:
 		next = next.And(model.Advise("For a later time, add --at and the time."))
-	case fits && !s.has(negations):
+	case fits && !limitsTime && !s.has(negations):
 		next = next.WithOffers(command)
 	}
 	return &model.Refusal{Text: "Nothing started", Next: next}

@@ -39,7 +39,9 @@ const (
 	fixes     = "cve security vulnerability vulnerabilities vulnerable vuln outdated uptodate package"
 	rebooting = "reboot rebooting rebooted"
 	undoing   = "undo rollback revert downgrade unpatch"
-	timers    = "schedule scheduled cron crontab cronjob timer nightly weekly"
+	databases = "database db"
+	cron      = "cron" // This word may also name the service.
+	timers    = cron + " schedule scheduled crontab cronjob timer nightly weekly"
 	pausing   = "pause suspend disable snooze skip"
 	resuming  = "resume unpause enable reenable continue"
 	stopping  = "cancel stop abort kill halt"
@@ -51,14 +53,16 @@ const (
 // fillers mean nothing for a command. Those of a shell are among them.
 const fillers = "a an the to of on in for from with and or at it its this that these those my me our us we i you your please pls plz can " +
 	"could would should will want let lets how there be been just hey hi all every right asap again everything everywhere " +
-	"os apt apt-get sudo systemctl service unit database db about up " +
-	"still currently current am im going one each by time line hour minute past since"
+	"os apt apt-get sudo systemctl service unit about up " + databases + " " +
+	"still currently current am im going one each by time line past since"
 
 // A change that is meant for later, or not for everything, gets no button.
 const (
-	later     = "later tonight tomorrow morning evening weekend after before until monday tuesday wednesday thursday friday saturday sunday"
-	earlier   = "today yesterday night week month ago old older previous before"
-	negations = "not no dont never except but without only"
+	later = "later tonight tomorrow morning evening weekend after before until hour minute " +
+		"monday tuesday wednesday thursday friday saturday sunday"
+	earlier    = "today yesterday night week month ago old older previous before"
+	exceptions = "except but without skip"
+	negations  = "not no dont never only " + exceptions
 )
 
 const (
@@ -70,14 +74,19 @@ const (
 var wishes = []wish{
 	{words: "approval approve request", onHosts: "approvals", onALS: "approvals"},
 
+	{words: "log journal journalctl tail + " + cron, onHosts: "logs", names: asArgument},
+	{words: "restart bounce + " + cron, onHosts: "restart", names: asArgument},
+
 	{words: resuming, onHosts: "schedule resume", onALS: "schedule resume", names: asSchedule},
 	{words: pausing, onHosts: "schedule pause", onALS: "schedule pause", names: asSchedule},
 	{words: timers + " + " + stopping, onHosts: "schedule pause", onALS: "schedule pause", names: asSchedule},
 	{words: "run trigger start + " + schedule, onHosts: "schedule run", onALS: "schedule run", names: asSchedule},
 	{words: timers + " next upcoming planned", onHosts: "schedule list", onALS: "schedule list"},
 
+	{words: "restore + test try verify check", onHosts: "backups rehearse latest", names: asSeries},
+	{words: "restore + list ls show status history restores", onHosts: "runs"},
 	{words: "restore recover", onHosts: "backups restore latest", names: asSeries},
-	{words: undoing + " + " + backingUp + " database db", onHosts: "backups restore latest", names: asSeries},
+	{words: undoing + " + " + backingUp + " " + databases, onHosts: "backups restore latest", names: asSeries},
 	{words: undoing, onHosts: "os undo", names: asArgument, advice: "To take an update back, type %s."},
 	{words: "os + restore reset", onHosts: "os undo", onALS: "os undo", advice: "To take an update back, type %s."},
 	{words: "os + " + undoing, onALS: "os undo", advice: "To take an update back, type %s."},

@@ -32,19 +32,20 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 		return err // The request will ask for the file again once it is posted.
 	}
 	text := s.render.PlanFile(r, *a)
+	title := wholePlanOf + r.ID + ", plan " + action.DigestPrefix(a.Digest)
 	advice := readBeforeApproving
 	planHasChanged := r.Changed != ""
 	if planHasChanged {
-		advice += replacesEarlierFile
+		advice += replacesEarlierPlan
 	}
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
 		Filename:       "plan-" + r.ID + ".txt",
 		Title:          view.FileTitle(wholePlanOf + r.ID),
-		InitialComment: view.Escape(wholePlanOf + r.ID + ", plan " + action.DigestPrefix(a.Digest) + advice),
+		InitialComment: view.Escape(title + advice),
 		FileSize:       len(text),
 	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
-	if slackapi.Classify(err).ForbidsUploads() {
-		err = s.postPlan(ctx, at, wholePlanOf+r.ID+", plan "+action.DigestPrefix(a.Digest), text)
+	if slackapi.Classify(err).ForbidsUploads() && len(text) <= maxPostedPlan {
+		err = s.postPlan(ctx, at, title, advice, text)
 	}
 	if err == nil {
 		s.msg.inTx = func(tx store.Tx) error { return recordFiled(tx, r.ID, a.Digest, at) }
@@ -56,14 +57,17 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	return s.planRefused(s.graceCtx, r, err)
 }
 
+// maxPostedPlan is the size in bytes of the longest plan that is posted as messages. They share the channel's rate limit.
+const maxPostedPlan = 400_000
+
 // postPlan posts a whole plan into a thread as messages, for a workspace that forbids uploads. A further attempt goes on with the
 // first part that Slack hasn't accepted, unless the plan or the thread has changed.
-func (s *attempt) postPlan(ctx context.Context, at slackapi.MessageRef, title, text string) error {
+func (s *attempt) postPlan(ctx context.Context, at slackapi.MessageRef, title, advice, text string) error {
 	if what := at.TS + title; s.counts.piecesOf != what {
 		s.counts.piecesOf = what
 		s.counts.pieces = 0
 	}
-	parts := s.render.PlanParts(title, text)
+	parts := s.render.PlanParts(title, advice, text)
 	for ; s.counts.pieces < len(parts); s.counts.pieces++ {
 		if _, err := s.post(ctx, at, parts[s.counts.pieces]); err != nil {
 			return err

@@ -7,7 +7,7 @@ const (
 	textPlanRefused     = "the plan is too long for the request, and alsbot couldn't post it in the request's thread: %s"
 	wholePlanOf         = "The whole plan of run "
 	readBeforeApproving = ". Read it before you approve."
-	replacesEarlierFile = " It replaces any earlier file in this thread."
+	replacesEarlierPlan = " It replaces any earlier plan in this thread."
 	slackSilent         = "Slack didn't answer"
 	noApprovalChannel   = "no channel is configured for approvals"
 )

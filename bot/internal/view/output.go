@@ -48,7 +48,8 @@ func (rd Renderer) Output(title, piece string) Message {
 func FileTitle(s string) string { return phrase.Shorten(s, maxHeader) }
 
 // PlanParts returns the text of PlanFile as messages. They have all of it, and each ends with a whole line if it can.
-func (rd Renderer) PlanParts(title, text string) (parts []Message) {
+// The advice follows the heading of the first.
+func (rd Renderer) PlanParts(title, advice, text string) (parts []Message) {
 	const partLength = 10_000
 	var pieces []string
 	for text != "" {
@@ -62,6 +63,9 @@ func (rd Renderer) PlanParts(title, text string) (parts []Message) {
 	for i, piece := range pieces {
 		card := rd.newCard()
 		heading := fmt.Sprintf("%s, part %d of %d", title, i+1, len(pieces))
+		if i == 0 {
+			heading += advice
+		}
 		card.line(card.text(heading))
 		card.add(preformatted(piece)) // PlanFile has cleaned the text.
 		parts = append(parts, card.finish(heading))

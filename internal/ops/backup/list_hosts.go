@@ -69,6 +69,10 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	v.Screen = screenOfFiles(r, c, headline, shown, states, len(chosen)-len(shown)+c.History.Older)
 	if silent := noteSeries(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
 		v.Screen = silent
+	} else {
+		for _, remark := range v.Account.Remarks {
+			v.Screen = append(v.Screen, model.Line{Icon: model.IconWarn, Text: prose.Sentence(remark)})
+		}
 	}
 	return withConcerns(v.WithSummary(), c, all)
 }

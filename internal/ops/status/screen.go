@@ -26,7 +26,7 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 	var rows, counted []model.Line
 	listsAll := t.listsAll(len(hosts))
 	needy, busy := 0, 0
-	for nth, h := range worstFirst(hosts, items) {
+	for _, h := range worstFirst(hosts, items) {
 		row := h.row(c)
 		switch {
 		case row.Wrong:
@@ -34,7 +34,8 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		case row.Icon == model.IconBusy:
 			busy++
 		}
-		if !listsAll && (h.rank > rareItems || nth >= maxOddHosts) {
+		isOdd := h.rank <= rareItems || h.isUnknown || len(h.remarks) > 0
+		if !listsAll && (!isOdd || len(rows) >= maxOddHosts) {
 			counted = append(counted, row)
 			continue
 		}
@@ -64,9 +65,11 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 // countRows returns a row for each of the most urgent kinds of some rows, and one for the rest.
 func countRows(rows []model.Line) (kinds []model.Line) {
 	var counts []int
-	for _, row := range rows {
+	isGood := func(row model.Line) bool { return row.Icon == model.IconGood }
+	good := slices.DeleteFunc(slices.Clone(rows), func(row model.Line) bool { return !isGood(row) })
+	for _, row := range append(slices.DeleteFunc(rows, isGood), good...) {
 		row.Head = ""
-		if !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts && row.Icon != model.IconGood {
+		if !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts && !isGood(row) {
 			row = model.Line{Icon: row.Icon, Text: "something else"}
 		}
 		i := slices.Index(kinds, row)
@@ -103,7 +106,9 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	} else if isDrained {
 		row.Text += "; still drained"
 	}
-	if row.Text != "" {
+	remarks := h.remarks[:min(len(h.remarks), maxSmallNeed)]
+	if row.Text != "" { // A remark, such as a full disk, may be the cause.
+		row.Text = strings.Join(append([]string{row.Text}, remarks...), "; ")
 		return row
 	}
 	var needs []string
@@ -112,11 +117,12 @@ func (h listedHost) row(c model.Cluster) model.Line {
 			needs = append(needs, s.Label)
 		}
 	}
-	needs = slices.Concat(needs[:min(len(needs), maxSmallNeed)], h.remarks[:min(len(h.remarks), maxSmallNeed)])
+	needs = slices.Concat(needs[:min(len(needs), maxSmallNeed)], remarks)
 	if len(needs) == 0 {
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: h.works(c)}
 	}
-	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", ")}
+	_, isLeftOut := h.item(machine.LeftOut)
+	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "), Wrong: isLeftOut}
 }
 
 // works says that a host works, as far as anything was checked.

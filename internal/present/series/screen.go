@@ -74,7 +74,7 @@ func (st Standing) row(s State) model.Line {
 	switch {
 	case has(Failed, Suspect, Unloadable, None, Overdue), s.Good == nil, hasLostTheNewest:
 		row.Icon = model.IconBad
-	case row.Wrong, s.Copies() < len(s.Locations):
+	case row.Wrong, s.Copies() < len(s.Locations), s.Good.Unseen() != "":
 		row.Icon = model.IconWarn
 	}
 	var facts []string
@@ -100,10 +100,11 @@ func (st Standing) row(s State) model.Line {
 			facts = append(facts, words)
 		}
 	}
+	add(s.Good.Unseen() != "", "out of reach")
 	add(has(Overdue), "overdue")
 	add(has(Incomplete), "lacks data")
 	facts = append(facts, st.copyWords(s))
-	if s.Copies() < len(s.Locations) && s.Good.OnNode() {
+	if s.Copies() < len(s.Locations) && s.Good.OnNode() && s.Good.Away.IsZero() {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)
 	}
 	add(has(Doubtful), "an older one didn't load in a rehearsal")

@@ -86,7 +86,11 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	}
 	todo = append(todo, skippedSchedules(coming)...)
 	ans := t.answer(strings.Join(append(nextSchedule(coming), todo...), "\n"))
-	headline := strings.Join(append([]string{prose.Count(len(rows), "schedule") + ", the next first."}, todo...), "\n")
+	headline := "There is one schedule."
+	if len(rows) > 1 {
+		headline = prose.Count(len(rows), "schedule") + ", the next first."
+	}
+	headline = strings.Join(append([]string{headline}, todo...), "\n")
 	ans.Screen = append([]model.Line{{Text: headline}}, rows[:min(len(rows), maxScheduleRows)]...)
 	if more := len(rows) - maxScheduleRows; more > 0 {
 		ans.Screen = append(ans.Screen, model.Line{Text: fmt.Sprintf("… and %d more. To see fewer, add a cluster.", more)})
@@ -110,6 +114,9 @@ func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (ro
 		} else {
 			last, err = h.lastTime(tx, s, line.At.Location())
 		}
+		if err == nil && last.result == resultGood && last.run != "" && len(rows) < maxScheduleRows {
+			last, err = last.withConcern(tx)
+		}
 		if err != nil {
 			return nil, nil, err
 		}
@@ -132,7 +139,7 @@ func scheduleRow(name, command string, next report.Event, last lastResult) model
 		row.Icon = model.IconBusy
 	case last.result == string(runs.Failed):
 		row.Icon = model.IconBad
-	case last.result != resultGood || next.Skipped != "":
+	case last.result != resultGood || last.hasConcern || next.Skipped != "":
 		row.Icon = model.IconWarn
 	}
 	next.At, next.Resumes = next.At.UTC(), next.Resumes.UTC()
@@ -184,10 +191,21 @@ func skippedSchedules(coming []report.Event) (lines []string) {
 
 // lastResult is what became of a schedule's last slot, or of a later run by hand.
 type lastResult struct {
-	result    string // the state of the run, or the outcome of a slot without one
-	cell      string // the result with its time and its run
-	words     string // the same for people
-	complaint string // what to do, if the slot didn't run
+	result     string // the state of the run, or the outcome of a slot without one
+	cell       string // the result with its time and its run
+	words      string // the same for people
+	complaint  string // what to do, if the slot didn't run
+	run        string // the run's ID, or ""
+	hasConcern bool   // The run has succeeded, but its result has a warning.
+}
+
+// withConcern adds whether the run has found something wrong. It reads the whole run.
+func (last lastResult) withConcern(tx store.Tx) (lastResult, error) {
+	r, _, err := runs.Get(tx, last.run)
+	if last.hasConcern = r.Verdict != nil && r.Verdict.Concern; last.hasConcern {
+		last.words += ", with a warning"
+	}
+	return last, err
 }
 
 const (
@@ -205,12 +223,14 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 		last.result = strings.ReplaceAll(string(r.State), "_", " ")
 		last.cell = fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), last.result, r.ID, r.By.Name())
 		last.words = fmt.Sprintf("%s at %s, by %s (run %s)", last.result, prose.Written(r.Asked), r.By.Name(), r.ID)
+		last.run = r.ID
 		return last, err
 	}
 	if !ok {
 		return lastResult{result: resultNever, cell: resultNever}, nil
 	}
 	last.result = string(row.Outcome)
+	last.run = row.Run
 	if row.Run != "" {
 		var r runs.Run
 		r, ok, err = runs.Head(tx, row.Run)

@@ -9,6 +9,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
 	"alsbot/jobs/internal/planner"
@@ -18,23 +19,20 @@ import (
 )
 
 // addSeries gives a list of backups its row for each thing that is backed up. The rows have the standing that health has too,
-// with the files that this run has found missing.
-func (w *Worker) addSeries(ctx context.Context, r runs.Run, v *model.Verdict) error {
+// with the files that this run has found missing or out of reach.
+func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
 	in, configured := w.Config.Cluster(r.Request.Cluster)
 	if !configured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Table == nil {
 		return nil
 	}
 	now := time.Now()
+	states := archives.States(results, archives.ListID, backups.OnNodes(archives.Listed(r.Cluster)))
 	var known report.Cluster
 	if err := w.Store.View(ctx, func(tx store.Tx) (err error) {
 		all, unread := backupstore.Current(tx, in.Name, now)
-		for _, found := range v.Archives {
-			if i := slices.IndexFunc(all, func(a backups.Archive) bool { return a.Run == found.Run }); i >= 0 {
-				all[i] = all[i].With(found)
-			}
-		}
+		seen, _ := archives.WithStates(model.Cluster{Asked: now, History: model.History{Archives: all}}, states)
 		if known, err = report.Read(tx, w.Config, in, now); err == nil {
-			known.Series, err = series.Read(tx, w.Config, in, all, now)
+			known.Series, err = series.Read(tx, w.Config, in, seen.History.Archives, now)
 		}
 		return errors.Join(err, unread)
 	}); err != nil {

@@ -33,7 +33,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	defer stop()
 	verdict, err := w.verify(ctx, probing, op, r, results, ahead)
 	if err == nil && ctx.Err() == nil {
-		err = w.addSeries(ctx, r, &verdict)
+		err = w.addSeries(ctx, r, results, &verdict)
 	}
 	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
 		err = w.Recheck.Planner.ReviewSuspects(ctx, r)

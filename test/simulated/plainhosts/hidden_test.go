@@ -101,6 +101,16 @@ func TestNoCommandNamesAHiddenALSClusterInPublic(t *testing.T) {
 	})
 }
 
+// Ann names only a host, which belongs to a cluster that her channel may not see.
+func TestAGuessShowsNoHiddenClusterInPublic(t *testing.T) {
+	clusters := func(b *bubble.Bubble) string { return strings.Replace(withVault(b), "name: web1", "name: safe1", 1) }
+	options := bubble.Options{Nodes: node.Options{Hosts: true}, Config: bubble.Config{Clusters: clusters}}
+	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
+		matches(t, b.Say(scene.Ann, "is safe1 up").Text, "status @vault")
+		staysSecret(t, b, "is safe1 up")
+	})
+}
+
 var secret = regexp.MustCompile(`.*(vault|unseal|their patches \(.?patch install).*`)
 
 // everyCommand returns an example of each command: alone, on a cluster and on @all. Changes come last, because they may end a situation.

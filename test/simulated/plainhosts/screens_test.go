@@ -14,7 +14,7 @@ func TestEachHostHasOneRowWithItsWorstProblem(t *testing.T) {
 	bubble.Test(t, onlyHosts(""), func(t *testing.T, b *bubble.Bubble) {
 		b.Ended(b.Say(scene.Ann, "status").Run, runs.Succeeded)
 		b.Nodes.SetDown("web2", true)
-		answer := b.Say(scene.Ann, "ping")
+		answer := b.Say(scene.Ann, "status")
 		r := b.Ended(answer.Run, runs.Succeeded)
 		text := b.See("1 of 3 hosts needs you").Text()
 		matches(t, text, `❌ web2  unreachable: [^\n]*\n✅ web1  \w+\n✅ web3  \w+\n`)
@@ -54,5 +54,28 @@ func TestOnlyScheduleRunStandsForTheDailyReport(t *testing.T) {
 		}
 		b.Ended(b.Say(scene.Ann, "schedule run morning").Run, runs.Succeeded)
 		matches(t, b.Say(scene.Ann, "schedule list").Text, "succeeded at .*, by @ann")
+	})
+}
+
+func TestAScheduledCheckWithBadNewsIsNotListedAsGood(t *testing.T) {
+	o := onlyHosts(`schedules: [{name: check, cluster: web, cron: "0 8 * * *", command: status}]`)
+	bubble.Test(t, o, func(t *testing.T, b *bubble.Bubble) {
+		b.Nodes.SetDown("web2", true)
+		b.Ended(b.Say(scene.Ann, "schedule run check").Run, runs.Succeeded)
+		matches(t, b.Say(scene.Ann, "schedule list").Text, "⚠️ check .*with a warning")
+	})
+}
+
+func TestAListOfFilesNamesTheBackupThatHasFailed(t *testing.T) {
+	o := onlyHosts("")
+	o.Config.Cluster = "backup: {sources: [{paths: [/srv/shop]}]}"
+	bubble.Test(t, o, func(t *testing.T, b *bubble.Bubble) {
+		b.Ended(b.Say(scene.Ann, "backup").Run, runs.Succeeded)
+		if err := os.RemoveAll(b.Nodes.Path("web3", "/srv/shop")); err != nil {
+			t.Fatal(err)
+		}
+		b.Ended(b.Say(scene.Ann, "backup").Run, runs.Failed)
+		b.Ended(b.Say(scene.Ann, "backups --node web3").Run, runs.Succeeded)
+		b.See(`(?s)the newest first.*Failed or suspect last time: /srv/shop on web3`)
 	})
 }
