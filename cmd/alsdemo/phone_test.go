@@ -43,9 +43,19 @@ func (p phone) must(err error) {
 // ask types a command and returns its run, which has to end or wait in a state.
 func (p phone) ask(command, state string) (run string, ok bool) {
 	p.t.Helper()
+	earlier := p.Workspace.Messages(scene.Prod)
 	ack, err := p.Workspace.Say(p.ctx, scene.Ann, scene.Prod, "/als "+command)
 	p.must(err)
-	id := regexp.MustCompile(`[Rr]un \W?(\w{10})\b`).FindStringSubmatch(ack.Text)
+	runID := regexp.MustCompile(`[Rr]un \W?(\w{10})\b`)
+	if ack.Text == "" { // A read has no answer but its own message.
+		m, err := p.Workspace.WaitMessage(p.ctx, scene.Prod, func(m workspace.Message) bool {
+			isEarlier := slices.ContainsFunc(earlier, func(old workspace.Message) bool { return old.TS == m.TS })
+			return !isEarlier && strings.Contains(m.Fallback, command) && runID.MatchString(m.Fallback)
+		})
+		p.must(err)
+		ack.Text = m.Fallback
+	}
+	id := runID.FindStringSubmatch(ack.Text)
 	if id == nil {
 		p.t.Errorf("%s: %s", command, ack.Text)
 		return "", false

@@ -285,7 +285,8 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 	switch {
 	case (isDry || reads && w.advice == "") && isComplete:
 		return Guess{Command: model.Command(whole.req)}, true
-	case reads && !isComplete && !mayAsk && len(arguments) > 0 && len(s.flags) == 0: // The further words are no names after all.
+	// The further words are no names after all. Behind the command's own name, they are wrong arguments.
+	case reads && !isDry && !isComplete && !mayAsk && len(arguments) > 0 && len(s.flags) == 0 && !begins(typed, op.Name):
 		return p.fulfil(wish{words: w.words, onHosts: w.onHosts, onALS: w.onALS, advice: w.advice}, sentence{}, typed, around)
 	case !isComplete && !mayAsk, op.Builtin && !fits: // `stop nginx` is about no run.
 		return Guess{}, false
@@ -335,7 +336,10 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 		return true
 	}
 	hasOwnChoices := len(own.Params) > 0 && len(own.Params[0].OneOf) > 0
-	return len(names) > 0 && (own.Name != op.Name || hasOwnChoices)
+	if hasOwnChoices && own.Name == op.Name {
+		return len(s.besides(strings.Join([]string{own.Name, fillers, asking, earlier}, " "))) > 0
+	}
+	return len(names) > 0 && own.Name != op.Name
 }
 
 // arguments returns the words that give a command its names and hosts. fits is false if something that was typed has no place there.

@@ -80,13 +80,15 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"restore shop from yesterday":  "offers backups --of shop",
 		"restore k3v9t2abcd please":    "",
 		// The refusal of the command itself says more.
-		"os status --node": "",
-		"runs bogus":       "",
-		"disable nginx":    "",
-		"stop nginx":       "",
-		"export cluster":   "",
-		"pathc status":     "",
-		"xyzzy":            "",
+		"os status --node":   "",
+		"runs broken":        "",
+		"plan restart ngin*": "",
+		"runs bogus":         "",
+		"disable nginx":      "",
+		"stop nginx":         "",
+		"export cluster":     "",
+		"pathc status":       "",
+		"xyzzy":              "",
 	} {
 		if got := outcome(text, jobs.Operations.For(model.HostsCluster)); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)

@@ -40,7 +40,7 @@ unasked() {
 change_packages() {
   approved_versions=$1 forbidden=$2 before=$packages
   shift 2
-  automatic=$($sudo apt-mark $architectures showauto) || stop dpkg
+  automatic=$($sudo apt-mark showauto $architectures) || stop dpkg
   root touch "$own/installing"
   unasked "ALSBOT_APPROVED=$approved_versions" "ALSBOT_HOOK=$hook_beginning$forbidden$hook_ending" \
     apt-get -q $dirs -o DPkg::Lock::Timeout=60 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \

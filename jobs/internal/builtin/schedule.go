@@ -134,7 +134,7 @@ func scheduleRow(name, command string, next report.Event, last lastResult) model
 	row := model.Line{Head: name, Icon: model.IconGood}
 	switch {
 	case next.Paused:
-		row.Icon = "⏸️"
+		row.Icon = "🚫"
 	case last.result == resultNever && next.Skipped == "":
 		row.Icon = model.IconBusy
 	case last.result == string(runs.Failed):

@@ -24,7 +24,7 @@ func TestAHostOfAnotherClusterDrainsOneHostAtATime(t *testing.T) {
 			t.Errorf("%d steps ran on lb1 at once", most)
 		}
 		s.Change("web3", isSick)
-		s.ends(s.ask("status"), runs.Succeeded, `web3 fails the check "it serves"`)
+		s.ends(s.ask("status"), runs.Succeeded, `web3  fails the check "it serves"`)
 	})
 }
 
