@@ -325,7 +325,12 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 	if !found && beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, model.Registered()), isSlip) {
 		return true
 	}
-	// A command of the other kind of cluster is no guess if it has several words.
+	// A command of the other kind of cluster is no guess if it has several words, or a first word that the table doesn't know.
+	first := strings.ToLower(typed[0].text)
+	beginsSo := func(other model.Operation) bool { return strings.HasPrefix(other.Name+" ", first+" ") }
+	if !found && slices.Contains(names, first) && slices.ContainsFunc(model.Registered(), beginsSo) {
+		return true
+	}
 	if other, _, exists := findByName(model.Registered(), typed); exists && strings.Contains(other.Name, " ") && other.Name != own.Name {
 		return true
 	}

@@ -83,6 +83,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"os status --node":   "",
 		"runs broken":        "",
 		"plan restart ngin*": "",
+		"quota list":         "",
 		"runs bogus":         "",
 		"disable nginx":      "",
 		"stop nginx":         "",

@@ -59,7 +59,10 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 	if slices.ContainsFunc(rows, func(row model.Line) bool { return row.Icon == model.IconBad }) {
 		first.Icon = model.IconBad
 	}
-	return slices.Concat([]model.Line{first}, rows, countRows(counted), notesOnHosts(items))
+	if rows = append(rows, countRows(counted)...); !listsAll && len(rows) == 1 && rows[0].Icon == model.IconGood {
+		rows = nil // The row would repeat the headline.
+	}
+	return slices.Concat([]model.Line{first}, rows, notesOnHosts(items))
 }
 
 // countRows returns a row for each of the most urgent kinds of some rows, and one for the rest.

@@ -27,7 +27,7 @@ schedules: [{name: hourly, cluster: web, cron: "10 * * * *", command: backup}]
 	onSite(t, setup{hosts: crowd.New().Add(hosts, "web"), more: more}, func(s site) {
 		s.Sleep(time.Duration(kept+1) * time.Hour)
 		s.only("with too many or too few backups", "", func(h crowd.Host) bool { return len(h.Backups) != kept*seriesOfAHost })
-		s.ends(s.ask("backups --node web7 --of b"), runs.Succeeded, fmt.Sprintf("%d backups of @web, and %d of them fit", all*kept, kept))
+		s.ends(s.ask("backups --node web7 --of b"), runs.Succeeded, fmt.Sprintf("%d backups, the newest first", kept))
 
 		id := s.ask("backup")
 		s.Sleep(crowd.DumpTime * 5 / 2)

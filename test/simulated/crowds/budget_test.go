@@ -89,7 +89,7 @@ func TestAFailureStopsNewTurnsAndTheOthersFinish(t *testing.T) {
 		s.ends(id, runs.Failed, "web3", "The turn has failed on web5 too", "web3 wasn't rebooted and is still drained",
 			"web5 was rebooted and is still drained", "and 6 others are done", "web12, web13, web14 and 26 others are untouched")
 		s.only("still drained", "web3 web5", func(h crowd.Host) bool { return h.Drained })
-		s.ends(s.ask("status"), runs.Succeeded, "2 of 40 hosts need you", "; still drained\n❌ web5", "”; still drained")
+		s.ends(s.ask("status"), runs.Succeeded, "2 of 40 hosts need you", "; still drained ❌ web5", "”; still drained")
 
 		s.ends(s.ask("retry "+id), runs.Failed, "web5 isn't healthy")
 		s.Change("web3", func(h *crowd.Host) { h.FailsToInstall = false })
@@ -171,7 +171,7 @@ func TestNoNewTurnBeginsAfterAFreezeOrACancel(t *testing.T) {
 		if patched := s.Where(func(h crowd.Host) bool { return h.Patched }); len(patched) != 11 || len(s.drains()) != 11 {
 			t.Errorf("dpkg has finished on %q, and %q were drained", patched, s.drains())
 		}
-		s.ends(s.ask("status"), runs.Succeeded, "web2, web3, web4 and 7 others are still drained")
+		s.ends(s.ask("status"), runs.Succeeded, "10 of 40 hosts need you", "still drained ⚠️ each of 2 hosts")
 	})
 }
 

@@ -23,10 +23,10 @@ func TestADeadHostIsLeftOutAndStaysVisibleUntilItIsPatched(t *testing.T) {
 		s.says(r.Verdict.Sheet, "web7   left out", "web40  done")
 
 		s.Change("web7", isUp)
-		s.ends(s.ask("status"), runs.Succeeded, "web7 may lack security updates")
+		s.ends(s.ask("status"), runs.Succeeded, "web7  works; left out of os patch")
 		s.says(s.Home(scene.Ann), "web7 may lack security updates")
 		s.ends(s.ask("os status"), runs.Succeeded, "20 security updates are waiting on web7")
-		s.ends(s.ask("status"), runs.Succeeded, "20 security updates missing on web7")
+		s.ends(s.ask("status"), runs.Succeeded, "web7  works; 20 security updates missing")
 		s.ends(s.start("os patch --node web7"), runs.Succeeded)
 		s.ends(s.ask("status"), runs.Succeeded, "✅ All 40 hosts are healthy")
 	})

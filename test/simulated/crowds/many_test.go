@@ -92,7 +92,7 @@ func TestEveryMessageAboutManyHostsFitsAPhone(t *testing.T) {
 		}
 		read("os status", runs.Failed, "web7", "web9", fmt.Sprint(*manyHosts-2, " hosts"), "The file has each host")
 		read("os status library3", runs.Failed, "web9", fmt.Sprint(*manyHosts-2, " hosts"))
-		read("status", runs.Succeeded, "web7 is unreachable")
+		read("status", runs.Succeeded, "web7  unreachable")
 
 		id := s.ask("os patch")
 		s.fitsPhone("the request", s.message(scene.Approve, id))

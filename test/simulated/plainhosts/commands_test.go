@@ -122,7 +122,7 @@ hooks: [{around: bounce node, before: [{name: warn, on: all, run: ["true"]}]}]`,
 		}
 		reads := []string{"status", "uptime", "logs nginx", "patch status", "backups", "backups verify latest", "plan backups prune",
 			"plan patch install", "plan os reboot --all", "plan dump web", "daily", "clusters", "runs", "audit", "schedule list"}
-		say("help", "whoami", "version", "restart", "logs", "dump", "dump X", "dump db", "logs a --node 10.0.0.1")
+		say("help", "whoami", "version", "quota list", "restart", "logs", "dump", "dump X", "dump db", "logs a --node 10.0.0.1")
 		say(reads...)
 		say("dump web")
 		b.Press(scene.Bob, "Approve", say("bounce node"))
