@@ -116,7 +116,10 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	}
 	var needs []string
 	for _, s := range statements {
-		if s.Kind != machine.Suspect { // A note below the rows has the updates that are held back.
+		switch reboot, _ := h.item(machine.NeedsReboot); {
+		case s.Kind == machine.NeedsReboot && len(reboot.Blockers) > 0:
+			needs = append(needs, "needs a reboot, but "+prose.Series(reboot.Blockers)+" wouldn't start again")
+		case s.Kind != machine.Suspect: // A note below the rows has the updates that are held back.
 			needs = append(needs, s.Label)
 		}
 	}

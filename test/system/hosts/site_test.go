@@ -59,7 +59,7 @@ func (s site) ends(id string, state runs.State, patterns ...string) runs.Run {
 // result returns what Slack shows about a run that has ended.
 func (s site) result(r runs.Run) string {
 	s.t.Helper()
-	text := s.Shown(r.ID, `  (succeeded|failed|cancelled|unconfirmed|no longer valid|outcome unknown)`)
+	text := s.Shown(r.ID, `  (succeeded|failed|cancelled|unconfirmed|no longer valid|outcome unknown|@\w+ asked)`)
 	if misspelt := regexp.MustCompile(`\b(Web\d|Apt|Dpkg|Sudo|Unattended-upgr)\b`).FindString(text); misspelt != "" {
 		s.t.Errorf("the name %s has got a capital letter", misspelt)
 	}

@@ -18,7 +18,7 @@ func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
 	const crash = "systemctl kill --signal KILL nginx; until systemctl -q is-failed nginx; do sleep 0.1; done"
 
 	s.web1.Run(crash)
-	s.warns(s.ask("status"), "nginx failed on web1", "logs nginx --node web1")
+	s.warns(s.ask("status"), "web1  nginx failed", "logs nginx --node web1")
 	s.says(s.Shown(s.Ask("daily"), "Daily report"), "@web: nginx failed on web1")
 	s.green(s.patch("restart nginx"))
 	s.green(s.ask("status"))
@@ -26,7 +26,7 @@ func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
 	s.web1.Run("systemctl stop nginx")
 	s.green(s.ask("status"))
 	s.web1.Run("systemctl start nginx; " + crash)
-	s.warns(s.ask("status"), "nginx failed on web1")
+	s.warns(s.ask("status"), "web1  nginx failed")
 	s.ignore("nginx")
 	s.green(s.ask("status"))
 }
@@ -43,7 +43,7 @@ func TestACrashLoopBetweenRollsIsAWarningAndAWorkerIsNone(t *testing.T) {
 	s.web1.Run(`for crash in 1 2; do systemctl kill --signal KILL shop; set -- shop $crash; ` + restarts + `
 		until systemctl -q is-active shop; do sleep 0.1; done; done`)
 	text := s.ask("status")
-	s.warns(text, "shop keeps restarting on web1")
+	s.warns(text, "web1  shop keeps restarting")
 	if strings.Contains(text, "worker") {
 		t.Errorf("the worker is a finding:\n%s", text)
 	}

@@ -163,11 +163,11 @@ func TestAContainerThatDiesBetweenRollsRaisesAnAlert(t *testing.T) {
 	s.green(s.ask("status"))
 
 	s.web1.Run("docker kill nginx; docker run -d --name loop --restart always box sh -c 'echo out of memory; exit 3'; sleep 3")
-	s.warns(s.ask("status"), "the containers nginx and loop failed on web1", "logs nginx.container --node web1")
+	s.warns(s.ask("status"), "web1  the containers nginx and loop failed", "logs nginx.container --node web1")
 	s.says(s.ask("logs nginx.container"), "from the container")
 	s.says(s.ask("logs nginx"), "systemd")
 	s.web1.Run("docker rm nginx")
-	s.warns(s.ask("status"), "container loop keeps restarting on web1")
+	s.warns(s.ask("status"), "web1  the container loop keeps restarting")
 	s.Await("the alert", func() bool { return len(s.alerts()) == 1 })
 	s.says(s.alerts()[0], "container loop keeps restarting on web1", "logs loop.container")
 	s.web1.Run("docker rm -f loop")
@@ -186,7 +186,7 @@ func TestDockerIsAskedWithFewCallsAndMayHang(t *testing.T) {
 	}
 	s.publishDoing("2", "pkill -STOP dockerd")
 	id := s.fails("os patch", "Docker doesn't answer on web1", "roll.observe")
-	s.warns(s.ask("status"), "Docker doesn't answer on web1")
+	s.warns(s.ask("status"), "web1  .*Docker doesn't answer")
 	s.Say("acknowledge " + id)
 	s.publishDoing("3", "true")
 	const named = "Containers can't be read on web1: Docker didn't answer"

@@ -22,7 +22,7 @@ func TestNginxWithABadConfigGetsNoUpdateRestartOrReboot(t *testing.T) {
 
 	finding := []string{"config of nginx fails its test on web1 and web2", "host not found in upstream", "Repair the config, or add nginx"}
 	s.warns(s.ends(s.request("os patch", finding...), runs.Succeeded), finding...)
-	s.says(s.ask("status"), "reboot is needed .*nginx wouldn't start again", "Next: .*os patch")
+	s.says(s.ask("status"), "needs a reboot, but nginx wouldn't start again", "Next: .*os patch")
 	s.warns(s.ask("os patch"), finding...)
 	s.rebooted()
 	s.have("nginx", old, old)

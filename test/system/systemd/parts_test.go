@@ -186,7 +186,7 @@ func TestAServiceThatFailsOnAWaitingHostStopsTheRoll(t *testing.T) {
 
 	s.warns(s.ends(id, runs.Failed), "app failed on web2 while the roll was at work", "the database has gone", "web1 is done")
 	s.have("libshop", "2", "1")
-	s.warns(s.ask("status"), "app failed on web2")
+	s.warns(s.ask("status"), "web2  app failed")
 	s.says(s.patch(s.firstOffer(id)), "Restarted app on web2")
 	s.green(s.patch("retry " + id))
 	s.have("libshop", "2", "2")

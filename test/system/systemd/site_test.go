@@ -149,7 +149,7 @@ func (s site) ends(id string, state runs.State) string {
 	for _, host := range s.Nodes {
 		s.Await("the end of the boot of "+host.Name, host.Up) // alsbot needs only sshd, and may be quicker than the other units.
 	}
-	text := s.Shown(r.ID, `  (succeeded|failed)`)
+	text := s.Shown(r.ID, `  (succeeded|failed|@\w+ asked)`) // Below bad news, a read has no state.
 	s.t.Logf("%s:\n%s", r.Text, text)
 	return text
 }
@@ -177,16 +177,20 @@ func (s site) says(text string, patterns ...string) {
 
 var checkMark = regexp.MustCompile(`✅|:white_check_mark:`)
 
+// rowOfHost matches the beginning of a row in `status`, whose mark is only about that host.
+var rowOfHost = regexp.MustCompile(`(?m)^\S+ web\d  `)
+
 // green checks that a message has a check mark, and says these things.
 func (s site) green(text string, patterns ...string) {
 	s.t.Helper()
-	s.says(text, append(patterns, checkMark.String())...)
+	s.says(rowOfHost.ReplaceAllString(text, ""), checkMark.String())
+	s.says(text, patterns...)
 }
 
 // warns checks that a message has no check mark, and says these things.
 func (s site) warns(text string, patterns ...string) {
 	s.t.Helper()
-	if checkMark.MatchString(text) {
+	if checkMark.MatchString(rowOfHost.ReplaceAllString(text, "")) {
 		s.t.Errorf("this has a check mark that it hasn't earned:\n%s", text)
 	}
 	s.says(text, patterns...)

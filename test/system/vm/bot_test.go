@@ -120,7 +120,7 @@ func (c command) find(fits func(workspace.Message) bool) (workspace.Message, boo
 	return workspace.Message{}, false
 }
 
-var lastLine = regexp.MustCompile(`  (succeeded|failed|cancelled|unconfirmed|no longer valid|outcome unknown)`)
+var lastLine = regexp.MustCompile(`  (succeeded|failed|cancelled|unconfirmed|no longer valid|outcome unknown|@\w+ asked)`)
 
 func isResult(m workspace.Message) bool  { return lastLine.MatchString(m.Text()) }
 func isRequest(m workspace.Message) bool { return slices.Contains(m.Buttons(), "Approve") }
