@@ -45,9 +45,11 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 
 // isDecisionOrCrontab reports whether a text has an answer of its own.
 func isDecisionOrCrontab(text string) bool {
-	first, _, _ := strings.Cut(strings.ToLower(strings.Trim(text, " `")), " ")
+	words := grammar.LooseWords(strings.Trim(text, " `"))
 	_, line := grammar.Crontab(text)
-	return line != "" || slices.Contains([]string{"approve", "reject", "deny"}, first)
+	return line != "" || slices.ContainsFunc(words[:min(2, len(words))], func(word string) bool {
+		return word == "approve" || word == "reject" || word == "deny"
+	})
 }
 
 // withMeantCluster returns a text with its cluster after an @, if it has the cluster's bare name, or a host of only one cluster.

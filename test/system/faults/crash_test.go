@@ -59,7 +59,8 @@ func crashed(t *testing.T, r *report) {
 	var mu sync.Mutex
 	died, repeats := map[string]int{}, 0
 	for range 4 {
-		h := newTestbed(t, options{binary: binary, oracle: oracle{Min: 150 * time.Millisecond, Max: 400 * time.Millisecond, Bytes: 8 << 10}})
+		// A poll gathers half a second of output. Only a longer run passes the places of output twice.
+		h := newTestbed(t, options{binary: binary, oracle: oracle{Min: 2 * time.Second, Max: 2500 * time.Millisecond, Bytes: 8 << 10}})
 		wg.Go(func() {
 			for p := range work {
 				dead, again, err := h.crashAt(p)

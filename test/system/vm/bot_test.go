@@ -3,6 +3,7 @@
 package vm
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -120,7 +121,8 @@ func (c command) find(fits func(workspace.Message) bool) (workspace.Message, boo
 	return workspace.Message{}, false
 }
 
-var lastLine = regexp.MustCompile(`  (succeeded|failed|cancelled|unconfirmed|no longer valid|outcome unknown|@\w+ asked)`)
+// lastLine matches the state of a result. A read that has succeeded names none below bad news.
+var lastLine = regexp.MustCompile(`  (?:(succeeded|failed|cancelled|unconfirmed|no longer valid|outcome unknown)|@\w+ asked)`)
 
 func isResult(m workspace.Message) bool  { return lastLine.MatchString(m.Text()) }
 func isRequest(m workspace.Message) bool { return slices.Contains(m.Buttons(), "Approve") }
@@ -161,7 +163,7 @@ func (c command) ends(t *testing.T, state string, patterns ...string) string {
 		return found
 	})
 	shows(t, result, patterns)
-	if got := lastLine.FindStringSubmatch(result.Text())[1]; got != state {
+	if got := cmp.Or(lastLine.FindStringSubmatch(result.Text())[1], "succeeded"); got != state {
 		t.Fatalf("the state of %s is %q, and should be %q", c.text, got, state)
 	}
 	return result.Text()
