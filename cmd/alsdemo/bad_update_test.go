@@ -36,5 +36,5 @@ func TestABadUpdateIsUndone(t *testing.T) {
 	f.has(f.newestWith("web1 is back in service", "bad update, undone"), "back on web1")
 
 	f.say("/als status")
-	f.has(f.newestWith("held back as suspect", "bad update, status"), "nginx")
+	f.has(f.newestWith("Updates that are held back", "bad update, status"), "nginx")
 }

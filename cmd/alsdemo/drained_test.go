@@ -54,15 +54,15 @@ func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
 	f.say("/als acknowledge " + regexp.MustCompile(`retry (\w{10})`).FindStringSubmatch(failure)[1])
 	f.newestWith("is acknowledged", "acknowledged")
 	f.say("/als status")
-	status := f.newestWith("NEXT", "status unhealthy")
-	if !strings.Contains(status, "nginx failed on web2") || strings.Contains(status, "fails the check") {
+	status := f.newestWith("hosts needs you", "status unhealthy")
+	if !strings.Contains(status, "nginx failed") || strings.Contains(status, "fails the check") {
 		t.Errorf("status doesn't say once that nginx has failed:\n%s", status)
 	}
 
 	f.control("Repair web2")
-	for _, screen := range [][2]string{{"hosts", "ROLES"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "Daily report"}} {
+	for _, screen := range [][2]string{{"hosts", "but is still"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "Daily report"}} {
 		f.say("/als " + screen[0])
-		if text := f.newestWith(screen[1], screen[0]); !strings.Contains(text, drained) {
+		if text := f.newestWith(screen[1], screen[0]); !regexp.MustCompile(`web2\s.*still drained`).MatchString(text) {
 			t.Errorf("%s says:\n%s", screen[0], text)
 		}
 	}

@@ -19,7 +19,7 @@ func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
 	f.until("document.body.textContent.includes('@fleet is there')")
 	f.become(scene.Ann, inWeb)
 	f.say("/als status @fleet")
-	if text := f.newestWith("39 other hosts", "fleet status"); !strings.Contains(text, scene.DeadHost+" is unreachable") {
+	if text := f.newestWith("1 of 40 hosts needs you", "fleet status"); !strings.Contains(text, scene.DeadHost) {
 		t.Errorf("status says:\n%s", text)
 	}
 	f.say("/als os status @fleet")
