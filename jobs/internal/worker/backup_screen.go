@@ -43,7 +43,7 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 		return nil
 	}
 	rows, hasFault := known.Standing(now).Screen()
-	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: "`backups --all` lists the files"}})
+	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: "For the files, add --all"}})
 	v.Concern = v.Concern || hasFault
 	for _, f := range r.Plan.Findings {
 		if f.Key == planner.FindingOverdue {
