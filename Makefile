@@ -88,7 +88,7 @@ test-all: simnode ## as root: what check runs and what it leaves out, with whole
 lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
 	@scripts/lint
 
-bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/performance.md; BENCH=-short only prints a few rows
+bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/reference/performance.md; BENCH=-short only prints a few rows
 	$(if $(filter -short,$(BENCH)),,@scripts/setup peers)
 	go test -tags full ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 
@@ -111,8 +111,8 @@ test-vm: ## as root: alsbot's deb patches and reboots real Debian machines under
 fuzz: ## every fuzz target for 20 seconds
 	scripts/fuzz 20s
 
-generate: ## write docs/commands.md from the catalogue
-	go run ./cmd/alsdemo commands > docs/commands.md
+generate: ## write docs/reference/commands.md from the catalogue
+	go run ./cmd/alsdemo commands > docs/reference/commands.md
 
 pictures: tools ## take the pictures in docs anew, from the demo in a browser
 	@go test -tags full ./cmd/alsdemo -run TestTheConversationInPictures -count 1 -update

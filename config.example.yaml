@@ -5,7 +5,7 @@
 #     alsbot serve --config config.yaml
 #
 # `alsbot check` reports all mistakes at once. A mistake in a schedule stops only that schedule.
-# docs/concepts.md explains the terms. The "alsbot host" is the machine on which alsbot runs.
+# docs/reference/concepts.md explains the terms. The "alsbot host" is the machine on which alsbot runs.
 #
 # Values
 #   Durations need a unit: 90s, 15m, 26h, 30d. Sizes need a unit too: 500GiB, 1.5TiB.
@@ -149,15 +149,15 @@ approval:
 
 # Settings that every cluster inherits. Any key of a cluster is allowed, except name, formerly,
 # core, hosts, addresses, nodes and os.never_reboot. Plain hosts don't inherit kato, generation and
-# scratch. Default: none. See docs/several-clusters.md.
+# scratch. Default: none. See docs/reference/several-clusters.md.
 defaults: {}
 
 # Groups of clusters. People type a group like a cluster: @production. A change on a group goes
 # through its clusters in the listed order. The group @all always exists. As a variable, write
-# ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us. Default: none. See docs/several-clusters.md.
+# ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us. Default: none. See docs/reference/several-clusters.md.
 groups: {}                  # e.g. {production: [prod-eu, prod-us]}
 
-# The clusters that alsbot operates. See docs/cluster.md for ALS, and docs/hosts.md for plain hosts.
+# The clusters that alsbot operates. See docs/cluster.md for ALS, and docs/reference/hosts.md for plain hosts.
 clusters:
   # The cluster's name, which people type as @prod. Use lower-case letters, digits, dots, - and _.
   # Required.
@@ -168,7 +168,7 @@ clusters:
     kind: als
     # The machines of a cluster with `kind: hosts`. Such a cluster has no keys core, kato,
     # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order.
-    # docs/hosts.md has all forms. Example:
+    # docs/reference/hosts.md has all forms. Example:
     #   hosts:
     #     - web[01:20]
     #     - deploy@db1.example.com:2222
@@ -216,7 +216,7 @@ clusters:
     access: {}              # e.g. {operator: [U123]}
     # The rules of approval on this cluster. A key without a value comes from the top-level
     # `approval`. If two clusters share a core or a host, the stricter rules apply to both.
-    # See docs/several-clusters.md.
+    # See docs/reference/several-clusters.md.
     approval:
       effects:              # e.g. [] for no approvals
       expires_after:
@@ -265,7 +265,7 @@ clusters:
       pause: 0s
       # After `os patch`, `os reboot` and `restart`, a plain host's services, containers, ports, sockets,
       # firewall tables and mounts must be back. This key lists those that needn't be, as names or patterns
-      # with * and ?. ["*"] turns the comparison off. Default: none. See docs/services.md.
+      # with * and ?. ["*"] turns the comparison off. Default: none. See docs/reference/services.md.
       ignore: []            # e.g. ["worker*", 8080, /mnt/usb]
       # How long restarted services must keep running on the first host, from 1s to 1h. What is
       # missing on any host gets twice this time to return. Default: 30s.
@@ -346,7 +346,7 @@ notices:
   # A channel's ID, or "*" for every channel that has no entry of its own.
   - channel: "*"
     # Mention the requester when the run ends in one of these states. The choices are succeeded,
-    # unconfirmed, failed, cancelled, lost, rejected, expired and void. docs/concepts.md explains
+    # unconfirmed, failed, cancelled, lost, rejected, expired and void. docs/reference/concepts.md explains
     # them.
     mention: [rejected, expired, void, failed, lost, unconfirmed]
     # Also mention the requester when the run ends more than this long after the request. 0s turns
@@ -404,7 +404,7 @@ log:
   # debug, info, warn or error. Default: info.
   level: info
 
-# Monitoring agents that alsbot can install on the nodes. See docs/commands.md.
+# Monitoring agents that alsbot can install on the nodes. See docs/reference/commands.md.
 monitoring:
   # Settings for `monitor newrelic install`, which installs New Relic's agent on every node. The
   # values below are the defaults, and follow the ALS handbook. New Relic has retired this agent, so

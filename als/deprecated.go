@@ -101,7 +101,7 @@ func Usage(op Operation) string { return grammar.Usage(op) }
 // Deprecated: It remains for programs that were built on an earlier release.
 func Help(c Catalogue, topic string) (string, error) { return grammar.Help(c, topic) }
 
-// Markdown returns the text of docs/commands.md: every command of the catalogue.
+// Markdown returns the text of docs/reference/commands.md: every command of the catalogue.
 //
 // Deprecated: It remains for programs that were built on an earlier release.
 func Markdown(c Catalogue) string { return grammar.Markdown(c) }

@@ -18,15 +18,10 @@ import (
 
 func documents(t *testing.T) []string {
 	t.Helper()
-	top, err := filepath.Glob("*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	below, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return append(top, below...)
+	top, _ := filepath.Glob("*.md") // Glob fails only for a wrong pattern.
+	guide, _ := filepath.Glob("docs/*.md")
+	reference, _ := filepath.Glob("docs/reference/*.md")
+	return slices.Concat(top, guide, reference)
 }
 
 var (

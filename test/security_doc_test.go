@@ -17,10 +17,10 @@ var (
 	threatForm = regexp.MustCompile(`(?s)^\s*\S.*\.\n\nTests: (.*)`)
 )
 
-// Every test, fault and script that docs/security.md lists exists. Each threat
+// Every test, fault and script that docs/reference/security.md lists exists. Each threat
 // says how it is met, and has at least one of them.
 func TestSecurityDocument(t *testing.T) {
-	doc := read(t, "docs/security.md")
+	doc := read(t, "docs/reference/security.md")
 	tests := map[string]string{} // the tests of a package, as source
 	for _, m := range namedTest.FindAllStringSubmatch(doc, -1) {
 		dir, name := m[1], m[2]

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,12 +17,10 @@ import (
 // the path, the tokens are in the environment, and a directory
 // of the test's own stands for the service's directories and is the working directory.
 func TestBlocksOfDocuments(t *testing.T) {
-	docs, err := filepath.Glob("../../docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	guide, _ := filepath.Glob("../../docs/*.md") // Glob fails only for a wrong pattern.
+	reference, _ := filepath.Glob("../../docs/reference/*.md")
 	blocks := 0
-	for _, doc := range append(docs, "../../README.md") {
+	for _, doc := range slices.Concat(guide, reference) {
 		raw, err := os.ReadFile(doc)
 		if err != nil {
 			t.Fatal(err)

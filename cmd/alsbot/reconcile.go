@@ -14,7 +14,7 @@ import (
 	"alsbot/upkeep"
 )
 
-// reconcile compares the nodes with the store; see docs/operating.md.
+// reconcile compares the nodes with the store; see docs/reference/operating.md.
 func (c *cli) reconcile() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{

@@ -17,7 +17,7 @@ var referenceIntro string
 // pageWidth is the longest line of running text in the documents.
 const pageWidth = 140
 
-// reference builds docs/commands.md.
+// reference builds docs/reference/commands.md.
 type reference struct {
 	strings.Builder
 
@@ -26,7 +26,7 @@ type reference struct {
 	first map[string]string
 }
 
-// Markdown returns the text of docs/commands.md: an introduction, a table of contents, and a section for each command.
+// Markdown returns the text of docs/reference/commands.md: an introduction, a table of contents, and a section for each command.
 // Only commands have headings of the third level, because the record of a release takes its list of commands from them.
 func Markdown(c model.Catalogue) string {
 	r := &reference{onHosts: c.For(model.HostsCluster), first: map[string]string{}}

@@ -21,7 +21,7 @@ const Version = 1
 // MaxRecord is the most bytes that a record may have.
 const MaxRecord = 256 << 10
 
-// Record describes one file of a location. docs/recovery.md has its format.
+// Record describes one file of a location. docs/reference/recovery.md has its format.
 type Record struct {
 	Version int    `json:"version"`
 	File    string `json:"file"`

@@ -2,7 +2,7 @@
 
 // Package bench_test measures alsbot beside other tools and baselines. A baseline is the same
 // work in a minimal Go program, in the same run, on the same disk.
-// `make bench` writes the tables of docs/performance.md, which explains them.
+// `make bench` writes the tables of docs/reference/performance.md, which explains them.
 package bench_test
 
 import (
@@ -57,7 +57,7 @@ func BenchmarkFigures(b *testing.B) {
 	table := f.table()
 	fmt.Print(table)
 	if whole && !b.Failed() {
-		const path, mark = "../../docs/performance.md", "<!-- make bench -->\n"
+		const path, mark = "../../docs/reference/performance.md", "<!-- make bench -->\n"
 		text, err := os.ReadFile(path)
 		must(b, err)
 		parts := strings.Split(string(text), mark)

@@ -138,7 +138,7 @@ func documentedStatuses(t *testing.T) map[string]string {
 	for _, status := range find(t, `(?m)^\| (\d+) \|`, section(t, "../../docs/command-line.md", "Exit statuses")) {
 		all["exit status "+status] = "exit .*: " + status
 	}
-	for _, status := range find(t, `(\d)\s(?:OK|WARNING|CRITICAL|UNKNOWN)`, section(t, "../../docs/operating.md", "Monitor alsbot")) {
+	for _, status := range find(t, `(\d)\s(?:OK|WARNING|CRITICAL|UNKNOWN)`, section(t, "../../docs/reference/operating.md", "Monitor alsbot")) {
 		all["exit status "+status+" of nagios"] = "nagios .* ends with " + status
 	}
 	return all
@@ -147,7 +147,7 @@ func documentedStatuses(t *testing.T) map[string]string {
 func documentedRoutes(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, path := range find(t, "`(/[a-z]+)`", section(t, "../../docs/operating.md", "Monitor alsbot")) {
+	for _, path := range find(t, "`(/[a-z]+)`", section(t, "../../docs/reference/operating.md", "Monitor alsbot")) {
 		all["the route "+path] = "route GET " + path + " on admin.listen answers 200"
 	}
 	for _, path := range find(t, `(/slack/\w+)`, text(t, "../../config.example.yaml")) {

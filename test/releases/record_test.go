@@ -73,7 +73,7 @@ func TestRecord(t *testing.T) {
 		s.program = old
 		s.start()
 		f := s.outside()
-		for _, section := range strings.Split(string(committed(t, "docs/commands.md")), "\n### ")[1:] {
+		for _, section := range strings.Split(string(committed(t, "docs/reference/commands.md")), "\n### ")[1:] {
 			name, _, _ := strings.Cut(section, "\n")
 			help, _ := s.cli("do", "help "+name) // the reference prints what commands share only once
 			f.catalogue(name, section+help)

@@ -51,7 +51,7 @@ func Run(cfg *config.Config, file string, out io.Writer) (good bool, err error) 
 	dec := yaml.NewDecoder(bytes.NewReader(raw))
 	dec.KnownFields(true)
 	if err := dec.Decode(&trials); err != nil {
-		return false, fmt.Errorf("reading the trials in %s: %w. Write a list of {command, answers, want}, as docs/procedures.md shows", file, err)
+		return false, fmt.Errorf("reading the trials in %s: %w. Write a list of {command, answers, want}, as docs/reference/procedures.md shows", file, err)
 	}
 	good = len(trials) > 0
 	for _, t := range trials {

@@ -62,7 +62,7 @@ func TestProceduresToStartFrom(t *testing.T) {
 	if good, said := try("- {command: customers dump, want: succeeded}"); good || !strings.HasPrefix(said, "WRONG  customers dump: failed: ") {
 		t.Error(said)
 	}
-	if good, said := try("- {comand: customers dump}"); good || !strings.Contains(said, "docs/procedures.md") {
+	if good, said := try("- {comand: customers dump}"); good || !strings.Contains(said, "docs/reference/procedures.md") {
 		t.Error(said)
 	}
 }

@@ -137,7 +137,7 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 	if all := slices.Concat(state.subscriptions, state.idle); len(all) > 0 {
 		warn("subscriptions", "The subscription "+names(all)+" stays with the old database, and new rows go there",
 			model.Advise("To move it, drop it in the old database. Then empty its tables in the restored one, and create it again. "+
-				"docs/host-backups.md has the statements."))
+				"docs/reference/restores.md has the statements."))
 	}
 	if len(state.slots) > 0 {
 		warn("slots", "The replication slot "+names(state.slots)+" stays with the old database, so its subscriber gets no new rows",
