@@ -3,6 +3,7 @@ package app_test
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -40,7 +41,10 @@ func TestAMonthOfBackups(t *testing.T) {
 			c.away(36 * time.Hour)
 		}
 		c.seeNone("no answer from", scene.Prod)
-		c.shows("backups @prod", `\b[3-7] archives of @prod`)
+		listed := c.Run(c.shows("backups --all @prod", "kept: the last verified")).Verdict.Summary
+		if !regexp.MustCompile(`\b[3-7] archives of @prod`).MatchString(listed) {
+			t.Errorf("after a month, the list says: %s", listed)
+		}
 		c.shows("backups verify "+last+" --copy s3 @prod", "Intact: .*s3://als/prod/")
 
 		for ip := range c.Nodes.Addresses() {

@@ -48,7 +48,7 @@ func TestRetentionOverDays(t *testing.T) {
 		// With retention on, nothing is older than it keeps, and `backups` says why.
 		c.Reload(keeping(1))
 		c.shows("backups prune", "Nothing to do: retention .1 daily. removes none of 3 archives")
-		c.shows("backups", "3 archives.*someone named it")
+		c.shows("backups --all", "kept: someone named it")
 
 		two := c.pruneByHand(one)
 
@@ -88,7 +88,7 @@ func (c talk) pruneByHand(one string) (two string) {
 	c.Nodes.Takes(0, "sh")
 	c.away(0)
 	c.about(prune, `backups prune[^\n]*  succeeded.*Removed 1 archive.*`+one+`.*removed`, scene.Prod)
-	c.shows("backups", "3 archives.*"+two+".*the last verified, daily")
+	c.shows("backups --all", two+"[^✅]*kept: the last verified, daily")
 	c.shows("backups verify "+one, "no longer on its node: it was removed by retention")
 	c.shows("backups prune", "Nothing to do: retention .* removes none of 3 archives")
 	if len(c.archives("named.tgz")) != 1 {

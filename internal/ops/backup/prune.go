@@ -33,7 +33,7 @@ var Prune = model.Operation{
 	LeavesPartialChange: model.NoStep,
 	Automatic:           true,
 	Detail: "alsbot runs this automatically after every verified backup. " +
-		"`plan backups prune` shows what would be removed, and `backups` shows why the other archives stay.\n" +
+		"`plan backups prune` shows what would be removed, and `backups --all` shows why the other archives stay.\n" +
 		"backup.keep in the config sets which verified archives stay. " +
 		"It can keep the last few, all within a period, and the newest of each hour, day, week, month or year.\n" +
 		"A suspect archive stays for at least a week, and until a later archive is verified.\n" +
@@ -77,7 +77,7 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 			Fix:  model.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
 	}
 	if len(going) == 0 && len(p.Steps) == 0 {
-		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep,
+		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups --all` shows why each one stays", c.Keep,
 			prose.Count(len(there), "archive"))
 		return p, nil
 	}
