@@ -71,7 +71,8 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	label := command
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
 	hasScreen := runview.ScreenOf(r) != nil
-	switch isWayBack := openitem.IsUndo(r.Offers()[0]); {
+	isWayBack := openitem.IsUndo(r.Offers()[0])
+	switch {
 	case strings.HasPrefix(label, "logs ") && isWayBack:
 		label = "Log"
 	case label == "output "+r.ID:
@@ -86,7 +87,7 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	}
 	n := strconv.Itoa(position)
 	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
-	if hasScreen && position == 0 {
+	if position == 0 && (hasScreen || isWayBack && r.State == runs.Failed) {
 		b.Style = slack.StylePrimary
 	}
 	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
