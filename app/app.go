@@ -1,5 +1,7 @@
 // Package app builds the parts of alsbot in one straight function, runs them
 // as one group and stops them in reverse.
+//
+// Without Slack, the outbox is still written. The type noSlack takes the bot's place, and empties it into the log.
 package app
 
 import (

@@ -10,7 +10,7 @@
 //   - slackapi calls Slack and classifies its errors.
 //   - view renders messages, modals and the Home tab.
 //   - action has the IDs of buttons and modals, and the commands behind the buttons.
-//   - mask hides secrets and control characters.
+//   - phrase cuts text to the room that Slack has for it.
 //   - grace lets goroutines wait and finish their work during a shutdown.
 package bot
 

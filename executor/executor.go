@@ -2,6 +2,9 @@
 // lost connections and restarts of alsbot (Run), and plain reads (Exec). It
 // knows nothing of kato: it takes an argv. A durable command runs at most once;
 // calling Run again attaches to it.
+//
+// x/crypto/ssh has the protocol. This package keeps the connections, and makes commands outlive them. Reads may share the answer of one
+// command, if that command began after they were requested (shared.go). Changes never do.
 package executor
 
 import (

@@ -1,6 +1,8 @@
 // Package notify tells people and monitors beyond Slack: by webhooks, by mail,
 // and by the pings of schedules. It sends what the store has committed, at
 // least once, and gives up after a day. No target waits for another one.
+//
+// The package sends webhooks and mail itself, because shoutrrr follows redirects and puts secret URLs into its errors.
 package notify
 
 import (

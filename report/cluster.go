@@ -1,5 +1,11 @@
 // Package report judges the health of a cluster. The daily report, the Home tab, `clusters`, Nagios, the metrics and the alerts in
 // the cluster's channel all print the same Health.
+//
+// Health reads no history. A run that reads, fails to read or changes a subject updates that subject's one reading. Health reads only
+// those readings, the runs that are open or lost, and the runs that an item names.
+//
+// What other clusters have installed is no part of a plan. installed.go records it, and each message reads those records again. A message
+// mentions another cluster only if package audience finds that all its readers may see that cluster.
 package report
 
 import (

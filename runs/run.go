@@ -2,6 +2,26 @@
 // schedules and their slots, the queue of each cluster, the outbox, the audit
 // log and the list of archives. It takes a store, and knows no node and no
 // Slack. Each transaction also records what its run has read, and has left open.
+//
+// Every change of state is one transaction, Ledger.Transition, with its audit entry and its outbox row. A row of the outbox identifies a
+// message, and has no copy of it. The message is rendered from the present state, so it can be sent again.
+//
+// A run on more than ten plain hosts is stored in parts, with one record for each host's steps (large.go). Code that runs for each step
+// uses Ledger.LoadOutline and Ledger.PutStep, and never reads the whole run. The records of ALS runs and of alerts still grow with their
+// cluster. A record holds 1 MiB, and Ledger.EndTooLarge ends a run whose record fills up. A run that has ended is compressed if it
+// doesn't fit otherwise.
+//
+// A machine's state changes in the transaction of the step or the read (machines.go, readings.go). A read that a run has overtaken on a
+// machine changes nothing there. Queues take the IDs of machines from the store, because a run may be at work under a name that has left
+// the config.
+//
+// A run's end makes versions suspect (suspects.go). Those items belong to the cluster, so they outlast their victims, and follow a
+// machine that gets another name. Only releaseNamed, the planner's ReviewSuspects and the upkeep release a version. `acknowledge`
+// releases ALS patches itself, and only marks packages for the next review. A failed undo is noted, so that it isn't offered again
+// (undo.go).
+//
+// Each backup records every series of its hosts, also those that fail (failed_files.go). So the last run says which series exist, and no
+// other list does.
 package runs
 
 import (

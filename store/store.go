@@ -1,6 +1,12 @@
 // Package store keeps records on disk: typed buckets over one small
 // transactional interface, and blobs for long output. It doesn't know what the
 // records mean. Every engine passes the suite in storetest.
+//
+// Long output is kept in files beside the database, which would otherwise open slowly and never give space back. One writer commits all
+// that is queued, because bbolt's DB.Batch waits on a timer. A child process checks the file, because bbolt crashes on a damaged one.
+//
+// bbolt's mapped pages count as the process's memory. So code that reads much of the store uses short transactions, and calls
+// ReleasePages. bbolt's own check of a file can't do that, so for a temporary copy, Sparing checks only the records.
 package store
 
 import (

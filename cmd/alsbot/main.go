@@ -1,5 +1,8 @@
-// Command alsbot is a Slack bot and scheduler that operates ALS and Stackato
+// Command alsbot is a Slack bot and scheduler that patches and backs up servers and ALS
 // clusters. See README.md.
+//
+// charmbracelet/x/ansi measures and cuts text for a terminal. wrap.go wraps lines itself, because that library also breaks at hyphens and
+// inside commands. Keep go-runewidth at 0.0.31 or later: 0.0.27 fills a large table at every start.
 package main
 
 import (

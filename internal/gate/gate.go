@@ -1,6 +1,9 @@
 // Package gate decides whether a run may start. Decide is a pure function of
 // the run, the time and the facts. Every place that starts a run, or says what
 // is coming, asks it and adds no check of its own.
+//
+// The bucket runs.nights lists the runs with one --at or one scheduled time. night.go keeps a run outside its queue until the earlier
+// commands of its night are ahead of it. one_at_a_time uses the same wait, so each cluster keeps its own schedule record.
 package gate
 
 import (

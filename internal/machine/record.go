@@ -1,6 +1,10 @@
 // Package machine says what a machine is, and what it still needs. A machine may have several names in the config, and has one
 // State, with what runs have left there and what readings have seen. State.Record derives the open items from that.
 // The package is pure: package machinestore keeps the states.
+//
+// Items makes a cluster's open items from its present nodes and their states, to which the changelogs have been applied. An item whose
+// run is still open is work in progress, and plans ignore it. WayOf derives the way back from a victim's items, and package openitem
+// words it for every screen.
 package machine
 
 import (

@@ -2,6 +2,16 @@
 // and Advice.
 //
 // It knows no operation by name. What differs between operations is a field of Operation.
+//
+// A plan is data. Its digest covers keys and commands but no labels, so texts can be reworded. A stored plan records which formula its
+// digest has, so that approvals survive an upgrade. A person has seen only the warnings of a request's first plan: see IsSeen.
+//
+// Operation.Kinds says on which kinds of cluster a command exists, and Node.Name returns a plain host's name or an ALS node's address.
+// Each kind has its own form of an operation. A form is a whole value, and inherits nothing. The planner's OperationOf chooses the form,
+// so no operation begins by asking for the kind.
+//
+// Register is the one place where a package calls upwards. A stored plan has no functions, so it finds its operation through that
+// registry. The registry's functions serve only other programs.
 package model
 
 import (

@@ -1,5 +1,7 @@
 // Package offsite makes the copies in a location describe themselves. Each has a small record in the folder .alsbot there, from
 // which `alsbot recover` learns what the copy is. Whoever can write to a location can write records too, so none is trusted.
+//
+// check.go checks each field of a record.
 package offsite
 
 import (

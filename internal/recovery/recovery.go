@@ -2,6 +2,8 @@
 //
 // It first only reads: the store, the nodes, the locations and a snapshot. Then it restores that snapshot, adopts the backups that the
 // store doesn't know, and takes over the nodes. Each of those steps finds out by itself what is left to do.
+//
+// A snapshot isn't trusted, so restore.go ends all work that it has.
 package recovery
 
 import (

@@ -1,5 +1,7 @@
 // Package timetable computes the times of a cron line in a time zone, so that a change of the clocks neither loses nor doubles a
 // time.
+//
+// gocron's own computation has both faults.
 package timetable
 
 import (

@@ -1,5 +1,7 @@
 // Package inbox receives what Slack delivers, over Socket Mode or HTTP. It verifies and parses each payload into a Delivery,
 // and passes that on together with a function that acknowledges it. What a delivery means is decided by the caller.
+//
+// socket.go serves the sockets itself, because slack-go's client drops a socket without closing it, which loses presses.
 package inbox
 
 import (

@@ -2,6 +2,8 @@
 // each channel, retries until Slack has a message or refuses it for good, and records where each message is.
 //
 // kinds.go lists the kinds of rows, and the send_*.go files have the code for each kind.
+//
+// For `changes`, a row has only the query, and the list is computed when the message is sent.
 package outbox
 
 import (

@@ -3,6 +3,8 @@
 // A host prints facts, which Read turns into a Look. Before the change, Take keeps the lasting part of a look as the host's Baseline.
 // Afterwards, a Watch compares further looks with it. Look.Hazards says beforehand which restart or reboot would fail.
 // Each part of a baseline is one row of the table in parts.go. The package is pure.
+//
+// A container is a unit with the suffix .container, so that the rules for services hold for it.
 package baseline
 
 import (

@@ -1,5 +1,9 @@
 // Package hostbackup backs up, rehearses and restores the sources of plain hosts: the databases and paths of package source.
 // Each database is a series of its own. The package backup lists, copies and prunes the files.
+//
+// A rehearsal runs the code of a restore: the script's `load` works beside the live data, and only `switch` touches that. The name of the
+// old data has the run's ID, so --undo works after a run whose outcome is unknown. MySQL is a dialect of MariaDB's script. Scripts print
+// typed notes, which package source weighs and words.
 package hostbackup
 
 import (

@@ -1,4 +1,6 @@
 // Package katopatch has the operations that list, install and revert patches, and those that maintain kato's record of them.
+//
+// A run's first plan is an upper bound. A later plan may drop patches (tested.go), and the approval still holds.
 package katopatch
 
 import (

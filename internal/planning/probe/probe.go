@@ -1,5 +1,8 @@
 // Package probe has the steps that read a cluster through kato, and the functions that read their results. An answer that is
 // missing or unreadable never counts as good news.
+//
+// The operating system, and kato's output of which we have real samples, count more than formats that our simulator has invented. The
+// simulator prints each invented format in two styles, and the tests use both.
 package probe
 
 import (

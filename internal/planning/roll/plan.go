@@ -5,6 +5,9 @@
 //
 // An operation takes its nodes from ChooseForWork, adds Checks to its own checks, calls Plan with a Turn for each node in Order, and
 // passes its verdict through Conclude. Fleet.Next says whose turn may begin.
+//
+// A plan takes what is left to do from the machines' records (left.go). Only work that leaves no trace on a machine uses the progress of
+// the run that a retry names. A later plan may leave out further hosts (fit.go), and the approval still holds.
 package roll
 
 import (

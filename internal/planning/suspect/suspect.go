@@ -1,6 +1,8 @@
 // Package suspect keeps a bad update from spreading. The versions or ALS patches that a machine got are suspect if that machine,
 // the victim, has failed in the same run. Runs leave suspect versions out. A run that nobody has seen stops at a suspect patch.
 // The package is pure.
+//
+// A suspect version is one more reason to hold an update back: Hold lists the versions, and apt plans without them.
 package suspect
 
 import (

@@ -1,5 +1,8 @@
 // Package series says which series of backups a cluster has, and how each stands. Nothing else judges that. A series is one database
 // or the paths of one source on one host, what one step of a procedure or hook produces there, or the exports of an ALS cluster.
+//
+// Standing gives each series its faults, and screens only word those. Health reads only the few records that package backupstore has
+// indexed, so a new fault may need a new role in its choice.go.
 package series
 
 import (

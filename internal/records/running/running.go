@@ -1,5 +1,8 @@
 // Package running keeps since when each package version or patch has been running on the nodes of a cluster, and says for how long it
 // was seen working there. A version's time begins with the first reading that finds it at work on a node whose turn has ended well.
+//
+// That time is computed, and never counted up. The store has when each version came, and each machine's outages and faults. Try derives
+// the rest, for the present or for a run's time.
 package running
 
 import (

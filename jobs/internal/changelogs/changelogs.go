@@ -1,5 +1,8 @@
 // Package changelogs tells operations what the changelogs of their updates name. It takes the answers from the store, and has one
 // node download each changelog that the store lacks. A download belongs to no run, so its failure fails nothing.
+//
+// An operation says which changelogs it needs, and finds them in its cluster's History. No digest covers a changelog, because it may
+// arrive at any moment.
 package changelogs
 
 import (

@@ -1,5 +1,12 @@
 // Package planner turns a request into a plan. It reads the cluster and the store, and lets the operation choose the steps. It
 // changes nothing on a cluster.
+//
+// A survey reads a cluster's version and nodes. The planner starts the checks that the stored survey suggests, and makes a new survey at
+// the same time. The results count only if the new survey leads to the same checks (survey.go).
+//
+// The planner stops a plan whose results can't fit a record (size.go), and guards the adopted backups (adopted.go). It finds the nodes
+// that earlier members of a sequence have done, so that each machine is changed once (covered.go). An undo takes its versions from the
+// plans of earlier runs, and asks each host which kept debs are whole (undo.go). The store lists the kept debs only so that they expire.
 package planner
 
 import (

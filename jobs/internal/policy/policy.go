@@ -1,4 +1,7 @@
 // Package policy reads from the config which runs need approval and when they may start. It knows no person: see package access.
+//
+// Rules.ApprovalFor returns the rules of a run, which are never weaker than at its request. Without Slack, CheckApprovable refuses what
+// nobody could approve.
 package policy
 
 import (

@@ -1,5 +1,8 @@
 // Package schedule starts the runs of the config's schedules. Each time of a schedule is a slot, and is recorded once: as run,
 // skipped or missed.
+//
+// gocron only wakes the scheduler. It forgets everything at a restart and can't catch up, so the slots are in the store. members.go moves
+// a schedule's record when its key changes, and report.Fold joins the schedules of a group again for display.
 package schedule
 
 import (

@@ -3,6 +3,10 @@
 // The run on the group is only the record of the sequence. It is running from its request to its end, and has no plan, approval or
 // place in a queue. Its field Started stays zero, because it sends nothing to a node. That keeps it out of the records of changes,
 // the daily report and the notifications, which all report the runs of its members.
+//
+// A member's run has an ID that is derived from the sequence's ID. That run and its entry in the sequence are written in one transaction.
+// With --at, a run that needs approval or brings service back is requested at once, and the gate holds it until the sequence has moved on
+// to it.
 package sequence
 
 import (

@@ -1,4 +1,17 @@
 // Package worker runs the steps of a started run on their nodes, stores their output, transfers archives, and gets the verdict.
+//
+// A command starts once, and a run with an unknown outcome waits for a person. The exception is a Harmless step, which changes no live
+// data, and then simply fails. A reboot is ordered once, and only a new boot ID proves it. Success is judged by the cluster's state, and
+// not by an exit status. If that state can't be read, the run is unconfirmed.
+//
+// The steps of a read run in parallel. A change runs only its downloads, its backups and the turns of a roll in parallel. Each host at
+// work has a lane, which is a copy of the run with only its own steps (lanes.go). The budget isn't stored: a step is on record before it
+// is sent, so after a crash the steps say which turns have begun.
+//
+// No approval depends on a baseline or a guard. A baseline is stored with the step that takes it, and is in the machine's record from the
+// first change until the host passes. If a later look finds a loss, that host's comparison fails after all (relapse.go). A plan only
+// notes the names of the services that run, for waiting.go. A step with a Guard gets a look at its host just before it is sent, and that
+// look can only leave something out.
 package worker
 
 import (
