@@ -61,7 +61,7 @@ OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% interna
 SUITES = test test/bench test/releases test/system/hosts $(addprefix test/simulated/,crowds truth week)
 PLAIN = $(call only,als als/% config deploy report $(SUITES) $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
-RACED = $(filter-out $(PLAIN) $(LONG) $(addprefix $(MODULE)/test/system/,faults systemd databases),$(ALL))
+RACED = $(filter-out $(PLAIN) $(LONG) $(addprefix $(MODULE)/test/system/,faults systemd databases guide),$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 quick test race check test-all: export GOGC = 400

@@ -45,7 +45,7 @@ slack:
   # The slash command that people type. It must match the Slack app's manifest. Default: /als.
   command: /als
 
-# Used only with `slack.mode: http`. See docs/slack.md.
+# Used only with `slack.mode: http`. See docs/reference/slack.md.
 http:
   # The address at which alsbot serves /slack/commands, /slack/interactions and /slack/events. Put a
   # TLS proxy in front of this address. Default: 127.0.0.1:8080.
@@ -65,7 +65,8 @@ admin:
   # approver can approve their own request in Slack. The request shows a warning about this.
   users: {}
 
-# The store is alsbot's database of runs, backups and audit entries. See docs/operating.md.
+# The store is alsbot's database of runs, backups and audit entries.
+# See docs/reference/operating.md.
 store:
   # bolt: one alsbot keeps the store in one file.
   # etcd: several replicas of alsbot share the store. One replica is active, and the others stand
@@ -96,7 +97,7 @@ store:
   # which is 90 days.
   keep_runs: 2160h
   # A daily snapshot of the store, from which `alsbot recover` brings alsbot back on a new machine.
-  # It has the records of all clusters. See docs/recovery.md.
+  # It has the records of all clusters. See docs/reference/recovery.md.
   snapshots:
     # Directories or s3://bucket/prefix that outlast this machine. Default: [], which writes none.
     to: []
@@ -107,7 +108,7 @@ store:
     # How many snapshots stay in each location. Default: 14.
     keep: 14
 
-# The object storage for all s3:// locations in this file. See docs/backups.md.
+# The object storage for all s3:// locations in this file. See docs/reference/copies.md.
 s3:
   # The https://host:port of an S3-compatible storage. Default: "", which is Amazon S3.
   endpoint: ""
@@ -124,13 +125,14 @@ s3:
 
 # Who can do what. Each list takes Slack user IDs (U…, W…), user group IDs (S…), or "*" for every
 # full member of your workspace. Guests, bots and people from other organizations never get access.
-# Default: nobody has access. See docs/slack.md.
+# Default: nobody has access. See docs/reference/slack.md.
 access:
   viewer: ["*"]             # can run commands that only read
   operator: [S0OPS, U123]   # can read, and request changes
   approver: [S0LEADS]       # can read, and approve or reject requests
 
-# The rules of approval for all clusters. A cluster can override each key. See docs/daily-use.md.
+# The rules of approval for all clusters. A cluster can override each key.
+# See docs/reference/requests.md.
 approval:
   # Every command has an effect: read, change, restart or destroy. Commands with an effect in this
   # list need approval. The list takes change, restart and destroy. Default: [restart, destroy].
@@ -144,7 +146,7 @@ approval:
   # With true, a request for approval must have a reason: --reason "…". Default: false.
   reason: false
   # For emergencies. An operator may start commands with these effects without approval, by adding
-  # --break-glass and a reason. Example: [restart]. Default: none. See docs/planning.md.
+  # --break-glass and a reason. Example: [restart]. Default: none. See docs/reference/planning.md.
   break_glass: []
 
 # Settings that every cluster inherits. Any key of a cluster is allowed, except name, formerly,
@@ -162,7 +164,7 @@ clusters:
   # The cluster's name, which people type as @prod. Use lower-case letters, digits, dots, - and _.
   # Required.
   - name: prod
-    # The cluster's previous name, after a rename. Default: none. See docs/operating.md.
+    # The cluster's previous name, after a rename. Default: none. See docs/reference/operating.md.
     formerly: ""            # e.g. production
     # als: an ALS or Stackato cluster. hosts: plain Debian or Ubuntu machines. Default: als.
     kind: als
@@ -188,7 +190,7 @@ clusters:
     # The file with the nodes' host keys. alsbot refuses a node whose key isn't in this file.
     # `alsbot trust prod` shows the keys, and adds them if you give --yes. Required.
     known_hosts: /etc/alsbot/known_hosts
-    # Runs commands as this user, with `su -`. Default: the login user. See docs/cluster.md.
+    # Runs commands as this user, with `su -`. Default: the login user. See docs/reference/als.md.
     run_as: ""
     # How to call kato, the administration tool of ALS, on the nodes. Write a command that the login
     # shell finds, or an absolute path. Default: kato.
@@ -230,7 +232,7 @@ clusters:
     # The ID of the channel for approval requests. Default: the cluster's channel.
     approvals: C0APPROVE
     # Maintenance windows: the times at which approved restarts may start. Default: any time.
-    # See docs/planning.md.
+    # See docs/reference/planning.md.
     windows: []             # e.g. ["Sat 02:00-05:00 Europe/Berlin", "Mon-Fri 22:00-02:00"]
     # The time zone of the times that people read and type. Windows and schedules without their own
     # time zone use it too. Default: UTC.
@@ -240,11 +242,11 @@ clusters:
     reads: private
     # true marks a cluster for test restores. `backups rehearse` may then WIPE this cluster without
     # approval, even on a schedule. List the `nodes` of such a cluster. Default: false.
-    # See docs/backups.md.
+    # See docs/reference/als-backups.md.
     scratch: false
     # `os patch`, `os reboot`, `restart` on plain hosts and procedures with `roll: true` are rolls:
     # they work on one node, or on a few hosts, at a time. Write the steps below like those of a
-    # procedure. docs/os-updates.md explains their `on`, `for`, {NODE} and {ADDRESS}.
+    # procedure. docs/reference/rolls.md explains their `on`, `for`, {NODE} and {ADDRESS}.
     # Default: no steps.
     roll:
       # How many plain hosts may be out of service at once, as a number or a percentage such as 25%.
@@ -270,7 +272,7 @@ clusters:
       # How long restarted services must keep running on the first host, from 1s to 1h. What is
       # missing on any host gets twice this time to return. Default: 30s.
       observe: 30s
-    # Updates of the operating system. See docs/os-updates.md.
+    # Updates of the operating system. See docs/reference/updates.md.
     os:
       # Packages that `os patch` doesn't update: names, or patterns with * and ?. Default: none.
       exclude: []           # e.g. ["postgresql*"]
@@ -292,9 +294,9 @@ clusters:
       # How long plain hosts keep the packages that `os patch` has replaced, for `os undo`. They
       # stay longer while their update is suspect. 0 keeps none. Default: 7d.
       undo_within: 7d
-    # Where backups go, and how long they stay. See docs/backups.md.
+    # Where backups go, and how long they stay. See docs/reference/copies.md.
     backup:
-      # What `backup` saves on a cluster with `kind: hosts`. Default: none. docs/host-backups.md
+      # What `backup` saves on a cluster with `kind: hosts`. Default: none. docs/reference/host-backups.md
       # explains the keys. Example:
       #   sources:
       #     - {postgresql: all, on: db1}
@@ -341,7 +343,7 @@ clusters:
       band: 0.5
 
 # When alsbot mentions the person who requested a run. Slack notifies nobody of an edited message.
-# Default: the entry below. See docs/daily-use.md.
+# Default: the entry below. See docs/reference/reports.md.
 notices:
   # A channel's ID, or "*" for every channel that has no entry of its own.
   - channel: "*"
@@ -357,7 +359,7 @@ notices:
     owners_of: []
 
 # A freeze is a period in which no change starts. Its days follow each cluster's time zone.
-# Default: none. See docs/planning.md.
+# Default: none. See docs/reference/planning.md.
 freezes:
   # `from` is the first day, and `to` is the last day. Write a date that has only one meaning, such
   # as 2026-12-20, 20 Dec 2026 or 20.12.2026. alsbot refuses 03/01/2027, which could be in March or
@@ -372,7 +374,7 @@ freezes:
     allow_backups: false
 
 # alsbot runs `status` on each cluster at an interval, and alerts the cluster's channel if something
-# is down. See docs/daily-use.md.
+# is down. See docs/reference/reports.md.
 watch:
   # The time between two checks. 0 turns the checks off. Default: 5m.
   every: 5m
@@ -436,7 +438,7 @@ monitoring:
 # A directory with more procedures. Each *.yaml file there has one procedure or a list of
 # procedures. Default: none.
 procedures_dir: ""
-# Procedures are your own commands. Default: none. docs/procedures.md explains every key.
+# Procedures are your own commands. Default: none. docs/reference/procedures.md explains every key.
 procedures:
   - name: db dump
     summary: dump the external customers database
@@ -480,7 +482,7 @@ procedures:
         patience: 0s
 
 # Hooks are your own steps before and after another command. The example below is active, so remove
-# it if you don't need it. Default: none. docs/procedures.md explains every key.
+# it if you don't need it. Default: none. docs/reference/procedures.md explains every key.
 hooks:
   - around: export cluster
     clusters: []
@@ -497,7 +499,7 @@ hooks:
       - {name: say so, on: core, run: [logger, "alsbot exported {CLUSTER}"], limit: 1m, always: false, tolerate: false, secret: "", produces: ""}
     on_failure: stop
 
-# A schedule runs a command at set times. Default: none. See docs/planning.md.
+# A schedule runs a command at set times. Default: none. See docs/reference/planning.md.
 schedules:
   # This schedule posts the daily report. Without `cluster`, the report covers all clusters.
   - name: morning
@@ -540,7 +542,8 @@ schedules:
     # Default: false.
     ping_private: false
     # How long before each time the schedule asks the approvers, such as 24h. Without approval,
-    # nothing runs. It needs Slack and a command that changes something: see docs/patch-week.md.
+    # nothing runs. It needs Slack and a command that changes something.
+    # See docs/reference/patch-week.md.
     # Default: 0s, which runs without approval.
     ask: 0s
   - name: patch-check

@@ -116,6 +116,23 @@ func TestLinksOfEarlierAlertRules(t *testing.T) {
 	}
 }
 
+// Every page that the program, its packages or its examples name exists. So does every page that a release's messages have named.
+func TestPagesThatAreNamedExist(t *testing.T) {
+	const released = `docs/cluster.md docs/command-line.md docs/host-backups.md docs/install.md docs/metrics.md docs/notices.md
+		docs/operating.md docs/procedures.md docs/recovery.md docs/replicas.md docs/slack.md docs/ssh.md docs/troubleshooting.md
+		docs/tutorial.md`
+	named := strings.Fields(sh(t, `grep -rhoE 'docs/[a-z/-]+\.md' --exclude='*.md' --exclude='*_test.go' \
+		als app bot cmd config deploy internal jobs scripts store config.example.yaml Makefile`))
+	if len(named) < 50 {
+		t.Errorf("only %d pages are named", len(named))
+	}
+	for _, page := range append(named, strings.Fields(released)...) {
+		if _, err := os.Stat(page); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // sentences returns the strings of the product's source; those joined by + are
 // one.
 func sentences(t *testing.T) (all []string) {

@@ -237,19 +237,45 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.picture("home", home)
 }
 
-// The README's picture of hosts shows the demo's packages at a site where @web is the only cluster of plain hosts.
-func TestTheConversationInPicturesOfHosts(t *testing.T) {
-	sweep.Slow(t)
+// filmOfHosts opens a site where @web is the only cluster of plain hosts, and has some packages.
+func filmOfHosts(t *testing.T, packages []node.Package) film {
+	t.Helper()
 	d := &director{dir: t.TempDir()}
 	p := phone{film: film{t: t}}
 	var err error
 	d.scene, err = scene.Start(scene.Options{Dir: d.dir, Web: true, Pace: pace, Patience: patience})
 	p.must(err)
 	t.Cleanup(func() { d.kill(); p.must(d.scene.Close()) })
-	p.must(stock(d.scene.Web, hostPackages))
+	p.must(stock(d.scene.Web, packages))
+	for host := range d.scene.Web.Addresses() {
+		p.must(d.scene.Web.FurnishConfigTests(host))
+	}
 	p.must(d.start(t.Context()))
 	f := browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))
 	f.become(scene.Ann, inWeb)
+	return f
+}
+
+// The README's picture shows a failed update, and the result of its first button.
+func TestTheConversationInPicturesOfAnUndo(t *testing.T) {
+	sweep.Slow(t)
+	const bad = firstNginx + ".1"
+	f := filmOfHosts(t, []node.Package{{Name: "nginx", Installed: firstNginx, Candidate: bad, Security: true, Bad: bad, Harm: "breaks=nginx"}})
+	f.say("/als os patch @web")
+	f.approve("on @web?")
+	f.become(scene.Ann, inWeb)
+	failed := f.message("didn't come back", "Undo on web1")
+	f.until("[...document.querySelectorAll('button.primary')].some((b) => b.innerText === 'Undo on web1')")
+	f.press("Undo on web1")
+	f.approve("Undo the update")
+	f.become(scene.Ann, inWeb)
+	f.picture("undo", failed, f.message("nginx runs again", "succeeded"))
+}
+
+// The tutorial's picture of hosts shows the demo's packages.
+func TestTheConversationInPicturesOfHosts(t *testing.T) {
+	sweep.Slow(t)
+	f := filmOfHosts(t, hostPackages)
 	f.say("/als os status CVE-2026-1234 @web")
 	f.sees("the fix is waiting")
 	f.say(`/als os patch @web --reason "CVE-2026-1234 is in the news"`)

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/sim/example"
 	"alsbot/sim/faraway"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -281,7 +282,7 @@ func (r *reader) enter(_ context.Context, text string) error {
 }
 
 func (r *reader) shell(ctx context.Context, command string) error {
-	words := strings.Fields(regexp.MustCompile(demoDirectory).ReplaceAllLiteralString(command, r.demo.dir))
+	words := strings.Fields(regexp.MustCompile(example.DemoDirectory).ReplaceAllLiteralString(command, r.demo.dir))
 	if words[0] != "alsbot" {
 		return errors.New("the test runs only alsbot")
 	}
@@ -293,7 +294,7 @@ func (r *reader) shell(ctx context.Context, command string) error {
 }
 
 func (r *reader) seeTerminal(_ context.Context, block string) error {
-	if !shows(block, r.terminal) {
+	if !example.Shows(block, r.terminal) {
 		return fmt.Errorf("the terminal shows:\n%s", r.terminal)
 	}
 	r.t.Log("\n" + r.terminal)
@@ -304,7 +305,7 @@ func (r *reader) seeMessage(ctx context.Context, block string) error {
 	return r.see(ctx, block, func() (texts []string) {
 		for _, m := range r.visible(r.channel) {
 			if text := m.Text(); text != r.old[m.TS] {
-				if texts = append(texts, text); shows(block, text) {
+				if texts = append(texts, text); example.Shows(block, text) {
 					r.shown = m.TS
 				}
 			}
@@ -328,7 +329,7 @@ func (r *reader) see(ctx context.Context, block string, look func() []string) er
 	found := -1
 	err := r.slack.Wait(ctx, func() bool {
 		texts = look()
-		found = slices.IndexFunc(texts, func(text string) bool { return shows(block, text) })
+		found = slices.IndexFunc(texts, func(text string) bool { return example.Shows(block, text) })
 		return found >= 0
 	})
 	if err != nil {

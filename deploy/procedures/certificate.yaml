@@ -1,4 +1,4 @@
-# Replaces the TLS certificate and key on every router of an ALS cluster. See docs/procedures.md.
+# Replaces the TLS certificate and key on every router of an ALS cluster. See docs/reference/procedures.md.
 #
 # Before you type `certificate rotate`, put two files on each router:
 #   /etc/ssl/new/tls.key   the new key, without a passphrase

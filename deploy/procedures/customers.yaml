@@ -1,5 +1,5 @@
 # Dumps and restores a PostgreSQL database that runs outside ALS. `export cluster` doesn't include
-# such a database. See docs/procedures.md.
+# such a database. See docs/reference/procedures.md.
 #
 # In this example, the database server is db1. The commands run on the node with the role
 # filesystem, which has the network storage (NAS) mounted.

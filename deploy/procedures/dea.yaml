@@ -1,4 +1,4 @@
-# Reboots one DEA, which is an ALS node that runs applications. See docs/procedures.md.
+# Reboots one DEA, which is an ALS node that runs applications. See docs/reference/procedures.md.
 # The node needs sudo without a password.
 #
 # Because of `roll: true`, the procedure starts only if the other nodes are healthy. It succeeds

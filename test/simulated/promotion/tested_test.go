@@ -78,20 +78,21 @@ func TestATestThatCannotWorkIsRefused(t *testing.T) {
 	})
 }
 
-// configOfTheManual returns the config of docs/patch-week.md, from its clusters on, for the simulated hosts.
+// configOfTheManual returns the README's config, from its defaults on, for the simulated hosts. Those have files and no database.
 func configOfTheManual(t *testing.T) bubble.Config {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/patch-week.md")
+	page, err := os.ReadFile("../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	parts := regexp.MustCompile("(?s)(defaults:.*)clusters:\n(.*?)```").FindStringSubmatch(string(page))
 	return bubble.Config{More: "watch: {every: 0}", Clusters: func(b *bubble.Bubble) string {
 		b.Web.ReplayApt()
-		text := regexp.MustCompile(`web\d`).ReplaceAllStringFunc(parts[2]+parts[1], func(host string) string {
-			return fmt.Sprintf("{name: %s, address: %q}", host, b.Web.Addr(host))
-		})
-		return strings.NewReplacer("deploy", b.Web.User, "id_ed25519", b.Web.IdentityFile, ": known_hosts", ": "+b.Web.KnownHosts).Replace(text)
+		host := func(name string) string { return fmt.Sprintf("{name: %s, address: %q}", name, b.Web.Addr(name)) }
+		return strings.NewReplacer("stage1", host("web1"), "web1, web2, db1", host("web2")+", "+host("web3"),
+			"{postgresql: all, on: db1}, {paths: [/etc]}", "{paths: [/srv/shop]}", "/mnt/nas/alsbot", t.TempDir(),
+			"deploy", b.Web.User, "/etc/alsbot/id_ecdsa", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
+			"C0OPS", scene.Prod).Replace(parts[2] + parts[1])
 	}}
 }
 

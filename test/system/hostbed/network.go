@@ -27,12 +27,20 @@ func (n *Node) connect() {
 		return within(network, func() (net.Conn, error) { return dial(n.Address) })
 	})
 
-	inside, err := within(network, func() (net.Listener, error) {
-		return new(net.ListenConfig).Listen(context.Background(), "tcp", n.bed.address)
+	n.Forward(n.bed.address, func() string { return n.bed.address })
+}
+
+// Forward lets a node with systemd reach one address of the test, such as another node's sshd.
+// It carries each connection to the loopback address inside to the address that outside returns at that moment.
+func (n *Node) Forward(inside string, outside func() string) {
+	t := n.bed.t
+	t.Helper()
+	listener, err := within(n.disk.handles["net"], func() (net.Listener, error) {
+		return new(net.ListenConfig).Listen(context.Background(), "tcp", inside)
 	})
 	must(t, err)
-	t.Cleanup(func() { _ = inside.Close() })
-	go carry(inside, func() (net.Conn, error) { return dial(n.bed.address) })
+	t.Cleanup(func() { _ = listener.Close() })
+	go carry(listener, func() (net.Conn, error) { return dial(outside()) })
 }
 
 func dial(address string) (net.Conn, error) {

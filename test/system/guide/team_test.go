@@ -1,0 +1,234 @@
+//go:build full
+
+package guide
+
+import (
+	"flag"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"alsbot/sim/workspace"
+	"alsbot/test/system/hostbed"
+)
+
+var builtDeb = flag.String("deb", "", "alsbot's package, if it is already built")
+
+// These are the IDs that the team finds in its Slack.
+const (
+	ann       = "U024BE7LH"
+	bob       = "U024BF3KT"
+	operators = "S0614TZR7"
+	approvers = "S0615G0KT"
+	channel   = "C024BE91L"
+
+	botToken = "xoxb-1-2-team"
+	appToken = "xapp-1-A024BE91L-team"
+)
+
+// serverNames are the hosts of the README's config.
+var serverNames = []string{"stage1", "web1", "web2", "db1"}
+
+// team is what the guide's reader has before the first chapter: servers, an empty machine for alsbot, and a Slack workspace.
+type team struct {
+	*hostbed.Bed
+	t     *testing.T
+	slack *workspace.Workspace
+	// machine is the alsbot host. Ann has an account there, and reaches each server by its name.
+	machine *hostbed.Node
+	// servers has the node that answers under each name. spare is a node that can take the place of one.
+	servers map[string]*atomic.Pointer[hostbed.Node]
+	spare   *hostbed.Node
+	// hasAddedKeys says that the config has more than the README shows.
+	hasAddedKeys bool
+}
+
+func newTeam(t *testing.T) *team {
+	t.Helper()
+	deb := debOfAlsbot(t)
+	bed := hostbed.NewServers(t, "bookworm", append([]string{"ops", "spare"}, serverNames...)...)
+	m := &team{Bed: bed, t: t, machine: bed.Nodes[0], spare: bed.Nodes[1], servers: map[string]*atomic.Pointer[hostbed.Node]{}}
+	for i, name := range serverNames {
+		server := new(atomic.Pointer[hostbed.Node])
+		server.Store(bed.Nodes[2+i])
+		m.servers[name] = server
+		address := fmt.Sprint("127.0.1.", 10+i)
+		m.machine.Run(`echo "$1 $2" >>/etc/hosts`, address, name)
+		m.machine.Forward(address+":22", func() string { return server.Load().Address })
+	}
+	m.startSlack()
+	m.furnishServers()
+	m.furnishMachine(deb)
+	return m
+}
+
+func (m *team) must(err error) {
+	m.t.Helper()
+	if err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func (m *team) server(name string) *hostbed.Node { return m.servers[name].Load() }
+
+func (m *team) await(what string, holds func() bool) {
+	m.t.Helper()
+	for began := time.Now(); !holds(); time.Sleep(100 * time.Millisecond) {
+		if time.Since(began) > longestStep {
+			m.t.Fatalf("waited in vain for %s:\n%s", what, m.machine.Run("journalctl -u alsbot -n 30"))
+		}
+	}
+}
+
+// awaitService returns when alsbot takes commands from Slack. A person types slowly enough not to need that.
+func (m *team) awaitService() {
+	m.t.Helper()
+	m.await("alsbot to be ready", func() bool {
+		_, err := m.machine.Try("curl -fs http://127.0.0.1:9464/readyz")
+		return err == nil && m.slack.Sockets() > 0
+	})
+}
+
+func debOfAlsbot(t *testing.T) string {
+	t.Helper()
+	if *builtDeb != "" {
+		return *builtDeb
+	}
+	dist := t.TempDir()
+	if output, err := exec.CommandContext(t.Context(), "make", "-C", root, "package", "DIST="+dist).CombinedOutput(); err != nil {
+		t.Fatalf("make package: %v\n%s", err, output)
+	}
+	debs, err := filepath.Glob(dist + "/*.deb")
+	if err != nil || len(debs) != 1 {
+		t.Fatalf("make package has built %q: %v", debs, err)
+	}
+	return debs[0]
+}
+
+func (m *team) startSlack() {
+	m.slack = workspace.New(workspace.Options{
+		Users:    []workspace.User{{ID: ann, Name: "ann"}, {ID: bob, Name: "bob"}},
+		Groups:   []workspace.Group{{ID: operators, Handle: "ops", Members: []string{ann}}, {ID: approvers, Handle: "leads", Members: []string{bob}}},
+		Channels: []workspace.Channel{{ID: channel, Name: "ops"}},
+		BotToken: botToken, AppToken: appToken,
+		AckTimeout: time.Minute, TriggerLife: time.Minute, // A busy machine may need more than Slack's three seconds.
+	})
+	m.must(m.slack.Start("127.0.0.1:0"))
+	m.t.Cleanup(func() { _ = m.slack.Close() })
+	api, err := url.Parse(m.slack.APIURL())
+	m.must(err)
+	m.machine.Forward(api.Host, func() string { return api.Host })
+}
+
+// shop returns the package of the team's own service.
+func shop(version, script string) hostbed.Package {
+	return hostbed.Package{Name: "shop", Version: version,
+		Changelog: hostbed.Entry("shop", version, hostbed.Security, 0, "New release."),
+		Postinst:  "systemctl daemon-reload; systemctl enable shop; systemctl restart shop || true",
+		Contents: map[string]string{
+			"/usr/lib/shop/serve": script + "\n",
+			"/usr/lib/systemd/system/shop.service": "[Service]\nUser=nobody\nSyslogIdentifier=shop\n" +
+				"ExecStart=/bin/sh /usr/lib/shop/serve\n[Install]\nWantedBy=multi-user.target\n",
+		}}
+}
+
+const serves = "exec sleep infinity"
+
+// rsync returns a package without a service, whose changelog has some entries.
+func rsync(version string, entries ...string) hostbed.Package {
+	first := hostbed.Entry("rsync", "3.2.7-1", hostbed.Main, 400, "New release.")
+	return hostbed.Package{Name: "rsync", Version: version, File: "/usr/lib/librsync.so.1", Changelog: strings.Join(entries, "") + first}
+}
+
+func fixedRsync() hostbed.Package {
+	return rsync("3.2.7-2", hostbed.Entry("rsync", "3.2.7-2", hostbed.Security, 3, "Fix a buffer overflow (CVE-2026-1234)."))
+}
+
+// furnishServers gives db1 a database, the others the service shop, and all of them one waiting security update.
+func (m *team) furnishServers() {
+	for _, n := range m.Nodes {
+		n.Run(`chown -R "$1:" "/home/$1/.ssh"`, hostbed.User)
+		if n != m.server("db1") && n != m.spare {
+			n.Run(`systemctl disable --now postgresql`)
+		}
+	}
+	m.Install(rsync("3.2.7-1"))
+	working := shop("1.4", serves)
+	m.Publish(hostbed.Main, working)
+	for _, name := range []string{"stage1", "web1", "web2"} {
+		m.server(name).Install(working)
+	}
+	m.Publish(hostbed.Security, fixedRsync())
+	m.sql("postgres", `create database shop`)
+	m.sql("shop", `create table customers as select n id, 'customer ' || n name from generate_series(1, 200) n;
+		create table orders as select n id, n % 200 customer from generate_series(1, 1000) n`)
+}
+
+func (m *team) sql(database, statements string) string {
+	m.t.Helper()
+	return m.server("db1").Run(`cd /; runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1 -d "$1" -c "$2"`, database, statements)
+}
+
+// furnishMachine gives Ann her account, her login to the servers, and alsbot's package. /mnt/nas stands for a file server.
+func (m *team) furnishMachine(deb string) {
+	needed := hostbed.Package{Name: "ca-certificates", Version: "1"} // The simulated Slack has no TLS, so this package may be empty.
+	m.Publish(hostbed.Main, needed)
+	m.machine.Install(needed)
+	key, err := os.ReadFile(m.IdentityFile)
+	m.must(err)
+	file, err := os.Open(deb)
+	m.must(err)
+	defer func() { _ = file.Close() }()
+	upload := m.machine.Command("sh", "-c", "cat >/var/tmp/alsbot.deb")
+	upload.Stdin = file
+	m.must(upload.Run())
+	m.machine.Run(`useradd --create-home --shell /bin/bash ann; echo 'ann ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ann
+		mkdir /mnt/nas /home/ann/.ssh; cd /home/ann; mv /var/tmp/alsbot.deb "$1"
+		echo "$2" >.ssh/id_ed25519; echo "User $3" >.ssh/config; ssh-keyscan -t ed25519 $4 >.ssh/known_hosts
+		chown -R ann: .; chmod -R go= .ssh`, filepath.Base(deb), string(key), hostbed.User, strings.Join(serverNames, " "))
+}
+
+// events are what happens to the team between two steps of the guide. A page names each of them in a comment.
+var events = map[string]func(*team){
+	"Ann presses Ctrl-C": func(m *team) {
+		m.machine.Run(`pkill -u ann -x alsbot; while pgrep -u ann -x alsbot >/dev/null; do sleep 0.1; done`)
+	},
+	"Ann pastes the config": func(m *team) { m.writeConfig(m.configOfReadme()) },
+	"a bad version of shop is published": func(m *team) {
+		m.Publish(hostbed.Security, shop("1.5", `echo "ModuleNotFoundError: No module named 'cart'"; exit 1`))
+	},
+	"web1 runs the old shop": func(m *team) {
+		m.server("web1").Run(`systemctl is-active shop; dpkg -s shop | grep -x 'Version: 1.4'`)
+	},
+	"a corrected version of shop is published": func(m *team) { m.Publish(hostbed.Security, shop("1.6", serves)) },
+	"somebody drops the table orders": func(m *team) {
+		m.sql("shop", `drop table orders; insert into customers values (201, 'after the backup')`)
+	},
+	"orders is back, and the newer rows have stayed": func(m *team) { m.hasRows("1000|201") },
+	"db1 is lost, and an empty server gets its name": func(m *team) {
+		lost := m.servers["db1"].Swap(m.spare)
+		lost.Run(`systemctl stop ssh postgresql; pkill -x sshd || true`)
+		m.spare.Install(fixedRsync())
+		m.machine.Run(`ssh-keyscan -t ed25519 "$@" >/home/ann/.ssh/known_hosts`, serverNames...)
+	},
+	"shop has the rows of the backup": func(m *team) { m.hasRows("1000|200") },
+	// Before that, Ann has saved the keys again, and alsbot has written the next day's snapshot.
+	"the alsbot host is lost, and Ann has a new one": func(m *team) {
+		m.machine.Run(`tar -czf /home/ann/alsbot-keys.tgz -C / etc/alsbot etc/systemd/system/alsbot.service.d; alsbot snapshot
+			systemctl kill --signal KILL alsbot; systemctl stop alsbot; dpkg --purge alsbot; userdel alsbot; useradd --system other
+			rm -rf /etc/alsbot /var/lib/alsbot /etc/systemd/system/alsbot.service.d; systemctl daemon-reload`)
+	},
+}
+
+func (m *team) hasRows(want string) {
+	m.t.Helper()
+	if got := m.sql("shop", `select (select count(*) from orders), (select count(*) from customers)`); got != want {
+		m.t.Fatalf("orders and customers have %s rows, and should have %s", got, want)
+	}
+}
