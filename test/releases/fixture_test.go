@@ -207,7 +207,7 @@ func rejuvenate(t *testing.T, file string, by time.Duration) {
 
 // messages returns everything that people see in the workspace, without files.
 func (s *stage) messages() (all []workspace.Message) {
-	channels := []string{scene.Prod, scene.Approve, scene.Elsewhere, scene.Fresh}
+	channels := []string{scene.Prod, scene.Approve, scene.Elsewhere, scene.Fresh, scene.Web}
 	for _, person := range scene.People {
 		if person != scene.Gus && person != scene.Sue {
 			channels = append(channels, s.Workspace.Direct(person))
@@ -275,12 +275,18 @@ func avoidWindow() {
 	}
 }
 
+// hasHosts reports whether a fixture has the plain hosts of @web, as those from 1.4.0 on do.
+func hasHosts(t *testing.T, release string) bool {
+	t.Helper()
+	return strings.Contains(text(t, filepath.Join(release, "config.yaml")), "kind: hosts")
+}
+
 // set starts the cluster and the workspace of an installation that is in its place.
 func set(t *testing.T, release string) *stage {
 	t.Helper()
 	s := &stage{t: t, program: program}
 	var err error
-	s.Scene, err = scene.Start(scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true})
+	s.Scene, err = scene.Start(scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true, Web: hasHosts(t, release)})
 	s.check(err)
 	t.Cleanup(s.close)
 	config, err := os.ReadFile(filepath.Join(release, "config.yaml"))

@@ -62,7 +62,7 @@ func states(all []record) (states []string) {
 
 // inTurn orders requests so that none changes what another one is about.
 func inTurn(r record) int {
-	for i, text := range []string{"patch install --no-restart", "export ", "maintenance on", "patch update @all"} {
+	for i, text := range []string{"patch install --no-restart", "export ", "maintenance on", "patch update @"} {
 		if strings.HasPrefix(r.Text, text) {
 			return i + 1
 		}

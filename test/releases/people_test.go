@@ -132,7 +132,7 @@ func buttons(m workspace.Message) (all []button) {
 
 // offering returns the newest message whose button of this action belongs to a run.
 func (s *stage) offering(id, action string) (found workspace.Message, ok bool) {
-	for _, channel := range []string{scene.Approve, scene.Prod, scene.Fresh} {
+	for _, channel := range []string{scene.Approve, scene.Prod, scene.Fresh, scene.Web} {
 		for _, m := range slices.Backward(s.Workspace.Messages(channel)) {
 			if slices.ContainsFunc(buttons(m), func(b button) bool { return b.ActionID == action && strings.HasPrefix(b.Value+" ", id+" ") }) {
 				return m, true
@@ -160,11 +160,8 @@ func (s *stage) approve(id string) {
 				s.check(err)
 			}
 		}
-		if v, open := s.Workspace.Modal(approver); open && !named {
-			cluster := "prod"
-			if strings.Contains(v.Text(), "@fresh") {
-				cluster = "fresh"
-			}
+		if _, open := s.Workspace.Modal(approver); open && !named {
+			_, cluster, _ := strings.Cut(s.run(id).Text, " @")
 			_, err := s.Workspace.Submit(ctx, approver, map[string][]string{"name": {cluster}})
 			s.check(err)
 			named = true

@@ -51,13 +51,14 @@ func TestRecord(t *testing.T) {
 		takePlace(t)
 		s := &stage{t: t, program: old}
 		var err error
-		s.Scene, err = scene.Start(scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true})
+		s.Scene, err = scene.Start(scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true,
+			Web: true, Sources: true})
 		s.check(err)
 		t.Cleanup(s.close)
 		for _, c := range []*node.Cluster{s.Cluster, s.Fresh} {
 			s.check(c.Update(func(st *node.State) { st.ExportSize = 2 << 10 }))
 		}
-		s.live(bytes.Contains(committed(t, "config.example.yaml"), []byte("\ngroups:")))
+		s.live()
 		messages, err := json.MarshalIndent(s.messages(), "", "\t")
 		s.check(err)
 		s.check(os.WriteFile(s.path("messages.json"), messages, 0o600))
@@ -202,12 +203,14 @@ func build(t *testing.T, commit string) string {
 func (s *stage) configure(scene, prod, keep, all string) {
 	text := strings.Replace(scene, "  - name: prod\n", "  - name: prod\n"+prod, 1)
 	text = strings.Replace(text, "/mnt/nas}", "/mnt/nas, fetch: "+s.path("copies")+", keep: {daily: "+keep+", weekly: 0, monthly: 0}}", 1)
+	text = strings.Replace(text, "[/srv/shop]}]", "[/srv/shop]}], fetch: "+s.path("copies"), 1)
 	text = strings.ReplaceAll(text, "    reads: channel\n", "") // a key that the first release doesn't have
 	s.check(os.WriteFile(s.Config, []byte(text+all), 0o600))
 }
 
 // more has what a release may find in its config besides the cluster. The licence key is invented.
 var more = fmt.Sprintf(`
+groups: {als: [prod, fresh]}
 monitoring: {newrelic: {license_key: 0123456789abcdef0123456789abcdef01234567}}
 schedules:
   - {name: pulse, cluster: prod, cron: "*/10 * * * * *", timezone: Europe/Berlin, command: version}
@@ -216,23 +219,20 @@ schedules:
 `, faraway.Hour())
 
 // live is the life of a release until its last moment.
-func (s *stage) live(hasGroups bool) {
+func (s *stage) live() {
 	plain, err := os.ReadFile(s.Config)
 	s.check(err)
 	s.check(os.Mkdir(s.path("copies"), 0o700))
 	s.configure(string(plain), "", "0", more)
 	s.start()
 	s.past()
-	if hasGroups {
-		s.pastOnGroups()
-	}
+	s.pastOnGroups()
+	s.pastOnHosts()
 	s.kill()
 	s.configure(string(plain), "    windows: [\"Sun 04:00-04:01\"]\n", "1", "approval: {effects: [change, restart, destroy], expires_after: 24h}\n"+more)
 	s.start()
 	s.requests()
-	if hasGroups {
-		s.reaches(s.firstMember(s.ann(scene.Prod, "patch update @all")), "awaiting_approval")
-	}
+	s.reaches(s.firstMember(s.ann(scene.Prod, "patch update @als")), "awaiting_approval")
 	s.lastMoment()
 }
 
@@ -277,12 +277,37 @@ func (s *stage) past() {
 
 // pastOnGroups makes a read on a group, sequences that succeed, and a sequence that stops.
 func (s *stage) pastOnGroups() {
-	for _, text := range []string{"patch status @all", "maintenance on @all", "maintenance off @all"} {
+	for _, text := range []string{"patch status @als", "maintenance on @als", "maintenance off @als"} {
 		s.reaches(s.ann(scene.Prod, text), "succeeded")
 	}
-	stopped := s.ann(scene.Prod, "restart controller @all")
+	stopped := s.ann(scene.Prod, "restart controller @als")
 	s.reject(s.firstMember(stopped))
 	s.reaches(stopped, "failed")
+}
+
+// pastOnHosts backs up @web, and installs a good update there. Then a bad one leaves web1 drained, with its nginx down.
+func (s *stage) pastOnHosts() {
+	offer := func(packages ...node.Package) {
+		for host := range s.Web.Addresses() {
+			s.check(s.Web.SetPackages(host, packages))
+		}
+	}
+	patch := func(state string) {
+		id := s.ann(scene.Web, "os patch")
+		s.approve(id)
+		s.reaches(id, state)
+	}
+	backup := s.ann(scene.Web, "backup")
+	s.reaches(backup, "succeeded")
+	s.await("the copies of the backup", func() bool {
+		return slices.ContainsFunc(s.runs(), func(r record) bool { return strings.Contains(r.Text, "fetch "+backup) && r.ended() })
+	})
+	offer(node.Package{Name: "nginx", Installed: "1", Candidate: "1"},
+		node.Package{Name: "openssl", Installed: "1", Candidate: "2", Security: true, CVEs: []string{"CVE-2026-1234"}})
+	patch("succeeded")
+	offer(node.Package{Name: "nginx", Installed: "1", Candidate: "2", Security: true, Bad: "2", Harm: "breaks=nginx"},
+		node.Package{Name: "openssl", Installed: "2", Candidate: "2"})
+	patch("failed")
 }
 
 // firstMember waits for the first run of a sequence, and returns its ID.
