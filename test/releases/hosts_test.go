@@ -1,0 +1,89 @@
+package releases
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"alsbot/internal/machine"
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+// A release has left a host broken by an update. Today's alsbot knows what that host has lost, which version is suspect, where the old
+// packages are, and which backups exist.
+func TestTheWayBackOutlastsAnUpgrade(t *testing.T) {
+	sweep.Slow(t)
+	withHosts := slices.DeleteFunc(allReleases(t), func(release string) bool { return !hasHosts(t, release) })
+	if len(withHosts) == 0 {
+		t.Fatal("no fixture has plain hosts")
+	}
+	for _, release := range withHosts {
+		t.Run(release, func(t *testing.T) {
+			s := play(t, release)
+			s.hasBaselineAndKeptPackages()
+			s.start()
+			status, _ := s.cli("do", "status @web")
+			undo := regexp.MustCompile(`os undo \w+ (nginx )?--node web1 @web`).FindString(status)
+			if undo == "" {
+				t.Fatalf("status offers no undo:\n%s", status)
+			}
+			s.onWeb(undo, "succeeded", "nginx runs again")
+			s.onWeb("os patch", "succeeded", "nginx 2 is held back")
+			s.onWeb("os undo "+s.runThat("os patch @web", "succeeded")+" openssl --node web2", "succeeded", "openssl 1 back on web2")
+			s.hasVersions("web1", "nginx 1, openssl 2")
+			s.hasVersions("web2", "nginx 1, openssl 1")
+
+			backups, _ := s.cli("do", "backups @web")
+			for host := range s.Web.Addresses() {
+				if !regexp.MustCompile(host + ` +/srv/shop .*verified`).MatchString(backups) {
+					t.Errorf("the series of %s is missing:\n%s", host, backups)
+				}
+			}
+			s.onWeb("restore latest --node web3", "succeeded", "/srv/shop")
+		})
+	}
+}
+
+// hasBaselineAndKeptPackages looks for the broken host's state in the store, with today's migrations and types.
+func (s *stage) hasBaselineAndKeptPackages() {
+	s.t.Helper()
+	for _, raw := range s.migrated(s.path("alsbot.db"))["machines.states"] {
+		var state machine.State
+		s.check(json.Unmarshal(raw, &state))
+		if state.Left.Baseline != nil && strings.Contains(fmt.Sprint(*state.Left.Baseline), "nginx") && len(state.Kept) == 2 {
+			return
+		}
+	}
+	s.t.Error("no host has a baseline with nginx, and the packages that two updates have kept")
+}
+
+// onWeb runs a command on @web, with approval if it needs one. It has to end in a state, and with some words.
+func (s *stage) onWeb(command, state, words string) {
+	s.t.Helper()
+	id := s.say(scene.Ann, scene.Web, "/als "+command)
+	if s.reaches(id, "awaiting_approval", state).State != state {
+		s.approve(id)
+	}
+	if r := s.reaches(id, state); !strings.Contains(r.Trouble+r.Verdict.Summary, words) {
+		s.t.Errorf("%s doesn't say %q: %s%s", command, words, r.Trouble, r.Verdict.Summary)
+	}
+}
+
+func (s *stage) hasVersions(host, want string) {
+	s.t.Helper()
+	packages, err := s.Web.Packages(host)
+	s.check(err)
+	slices.SortFunc(packages, func(a, b node.Package) int { return strings.Compare(a.Name, b.Name) })
+	var versions []string
+	for _, p := range packages {
+		versions = append(versions, p.Name+" "+p.Installed)
+	}
+	if got := strings.Join(versions, ", "); got != want {
+		s.t.Errorf("%s has %s, and should have %s", host, got, want)
+	}
+}
