@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -153,6 +154,9 @@ func (s *stage) compareRuns(old map[string][]byte) {
 		if !(record{State: was.State}).ended() {
 			continue
 		}
+		for i := range was.Steps {
+			was.Steps[i].Step.Argv = s.unpacked(raw, was.Steps[i].Step.Argv)
+		}
 		status, answer, err := s.request("GET", "/runs/"+id, "")
 		s.check(err)
 		if err := json.Unmarshal(answer, &is); status != 200 || err != nil || !reflect.DeepEqual(was, is) {
@@ -176,6 +180,23 @@ func (s *stage) compareRuns(old map[string][]byte) {
 			s.compareSteps(id, steps)
 		}
 	}
+}
+
+// unpacked returns the words of a stored command. In a run with long commands, each is a list of indexes into the run's argv_words.
+func (s *stage) unpacked(run []byte, argv []string) (words []string) {
+	var shared struct {
+		Words []string `json:"argv_words"`
+	}
+	s.check(json.Unmarshal(run, &shared))
+	if shared.Words == nil {
+		return argv
+	}
+	for index := range strings.FieldsSeq(strings.Join(argv, " ")) {
+		i, err := strconv.Atoi(index)
+		s.check(err)
+		words = append(words, shared.Words[i])
+	}
+	return words
 }
 
 // printedStep is a step as `output --json` prints it.
