@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"alsbot/als"
@@ -24,6 +25,13 @@ import (
 	"alsbot/runs"
 	"alsbot/store"
 )
+
+// patchSchedule returns the schedule that patches a cluster. Finding it parses all schedules of the cluster, which mustn't happen for
+// each of their runs.
+func (p *Planner) patchSchedule(c config.Cluster) string {
+	find, _ := p.patchSchedules.LoadOrStore(c.Name, sync.OnceValue(func() string { return configured.PatchSchedule(p.Config, c) }))
+	return find.(func() string)()
+}
 
 // clusterOf returns what the config and the store know of a run's cluster.
 func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run) (cluster model.Cluster, err error) {
@@ -50,7 +58,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		cluster.Kato = ""
 	}
 	if cluster.Scheduled && !als.InstallsSoftware(r.Request) {
-		cluster.PatchedBy = configured.PatchSchedule(p.Config, c)
+		cluster.PatchedBy = p.patchSchedule(c)
 	}
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)

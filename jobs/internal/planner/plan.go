@@ -63,8 +63,9 @@ type Planner struct {
 
 	Changelogs *changelogs.Library
 
-	disks   singleflight.Group // reads of directories on the alsbot host, by path
-	surveys sync.Map           // the result of each cluster's last survey, by the cluster's name
+	disks          singleflight.Group // reads of directories on the alsbot host, by path
+	surveys        sync.Map           // the result of each cluster's last survey, by the cluster's name
+	patchSchedules sync.Map           // a function that finds the schedule which patches a cluster, by the cluster's name
 }
 
 // OperationOf returns the operation of a stored request, as a kind of cluster has it. It returns a refusal if this version of alsbot or
