@@ -21,6 +21,7 @@ var (
 // filledIn returns a piece of config with the team's own tokens and IDs, and with times that don't come during the test.
 func (m *team) filledIn(config string) string {
 	config = strings.NewReplacer("C0OPS", channel, "S0OPS", operators, "S0LEADS", approvers, "U0ANN", ann,
+		"Thu 03:00-06:00", faraway.Weekday()+" 00:00-24:00", // The weekly schedule has to stay within its window.
 		"xapp-example", appToken, "xoxb-example", fmt.Sprintf("%s, api_url: %q", botToken, m.slack.APIURL())).Replace(config)
 	return cronLine.ReplaceAllStringFunc(config, func(line string) string {
 		fields := cronLine.FindStringSubmatch(line)

@@ -67,7 +67,7 @@ func (m *team) console(r *reader, block string) (differences error) {
 		if c.output != "" && !r.shows(c.output, output) {
 			differences = errors.Join(differences, fmt.Errorf("%w. %s prints:\n%s", errDiffers, c.line, output))
 		}
-		if c.line == "sudo systemctl enable --now alsbot" {
+		if c.line == "sudo systemctl enable --now alsbot" || c.line == "sudo alsbot reload" {
 			m.awaitService()
 		}
 	}
