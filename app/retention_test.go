@@ -45,7 +45,7 @@ func TestRetentionOverDays(t *testing.T) {
 		ofNode := c.succeeds("export node --node 10.0.0.11")
 		c.seeNone(`backups prune @prod  succeeded.*Removed`, scene.Prod)
 
-		// With retention on, nothing is older than it keeps, and `backups` says why.
+		// With retention on, nothing is older than it keeps, and `backups --all` says why.
 		c.Reload(keeping(1))
 		c.shows("backups prune", "Nothing to do: retention .1 daily. removes none of 3 archives")
 		c.shows("backups --all", "kept: someone named it")

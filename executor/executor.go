@@ -3,7 +3,7 @@
 // knows nothing of kato: it takes an argv. A durable command runs at most once;
 // calling Run again attaches to it.
 //
-// x/crypto/ssh has the protocol. This package keeps the connections, and makes commands outlive them. Reads may share the answer of one
+// x/crypto/ssh speaks SSH. This package keeps the connections, and makes commands outlive them. Reads may share the answer of one
 // command, if that command began after they were requested (shared.go). Changes never do.
 package executor
 

@@ -13,7 +13,7 @@ import (
 
 // This file needs the program ssh-keygen, which a base system lacks.
 
-// What README.md and docs have readers paste works, in this order: alsbot is in
+// What the pages in docs have readers paste works, in this order: alsbot is in
 // the path, the tokens are in the environment, and a directory
 // of the test's own stands for the service's directories and is the working directory.
 func TestBlocksOfDocuments(t *testing.T) {

@@ -29,7 +29,7 @@ var kinds = []string{
 	`\d+ (?:s|min)(?: \d+ s)?\b`,
 	`\d+(?:\.\d)? (?:B|KiB|MiB)\b`,
 	`SHA256:[\w+/]{43}`,
-	`\w+\[\d+\]:`, // a process in a journal
+	`\w+\[\d+\]:`, // A line of a journal begins with a process and its ID.
 	`\d+ (?:entries|checks)\b`,
 	anyID,
 }

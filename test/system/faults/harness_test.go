@@ -43,7 +43,7 @@ func chosen() (profile, error) {
 
 // fault is one row of the list.
 type fault struct {
-	id     string // as in docs/reference/security.md
+	id     string // id names the row, such as F01. docs/reference/security.md refers to rows by it.
 	what   string
 	limit  string // the accepted limit
 	trials [3]int // by profile; 0: the profile doesn't have the row

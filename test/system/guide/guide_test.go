@@ -98,7 +98,7 @@ func TestTheChapterOnALS(t *testing.T) {
 	if err := serve.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = serve.Wait() }) // The end of the test kills it.
+	t.Cleanup(func() { _ = serve.Wait() }) // The test's context kills alsbot, so its exit status says nothing.
 	r := &reader{t: t, slack: s.Workspace, ann: scene.Ann, bob: scene.Bob, channels: []string{scene.Prod, scene.Approve},
 		ids: map[string]string{}}
 	if !r.await(func() bool { return s.Workspace.Sockets() > 0 }) {

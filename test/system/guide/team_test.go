@@ -218,7 +218,7 @@ var events = map[string]func(*team){
 		m.machine.Run(`ssh-keyscan -t ed25519 "$@" >/home/ann/.ssh/known_hosts`, serverNames...)
 	},
 	"shop has the rows of the backup": func(m *team) { m.hasRows("1000|200") },
-	// Before that, Ann has saved the keys again, and alsbot has written the next day's snapshot.
+	// Before the alsbot host is lost, Ann saves the keys again, and alsbot writes the next day's snapshot.
 	"the alsbot host is lost, and Ann has a new one": func(m *team) {
 		m.machine.Run(`tar -czf /home/ann/alsbot-keys.tgz -C / etc/alsbot etc/systemd/system/alsbot.service.d; alsbot snapshot
 			systemctl kill --signal KILL alsbot; systemctl stop alsbot; dpkg --purge alsbot; userdel alsbot; useradd --system other
