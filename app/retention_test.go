@@ -103,9 +103,9 @@ func (c talk) keepWhatHasChanged(old, ofNode string) {
 	newest := c.succeeds("export cluster")
 	c.see("backups prune @prod, which alsbot started after run " + newest + ", didn.t succeed .failed.: Removed 0 of 1 archive")
 	c.see(old + ".*STAYS.*which has to stay, is not as it was")
-	c.shows("backups", ofNode+".*altered.*NONE")
+	c.shows("backups", "❌ "+ofNode+`[^\n]*altered on 10.0.0.11`)
 	c.shows("backups prune", "Removed 0 of 1 archive.*"+old+".*STAYS.*it has changed since it was made, so it stays")
-	c.shows("backups", old+".*altered.*NONE")
+	c.shows("backups", "❌ "+old+`[^\n]*altered on 10.0.0.11`)
 	c.shows("backups prune", "Nothing to do")
 }
 
