@@ -1,7 +1,8 @@
 // Package truth plays random weeks on a whole alsbot in a bubble (see package bubble), and compares what alsbot says with the
 // simulated machines. It never compares alsbot with its own records. After every event it holds that
 //
-//  1. a run that has succeeded has had its effect on every machine that it doesn't name as left out (results_test.go);
+//  1. a run that has succeeded has had its effect on every machine that it doesn't name as left out. It may hold an
+//     update back, with a warning, if a machine was broken with that version (results_test.go);
 //  2. nothing is green that alsbot's last contact could have shown to be otherwise (screens_test.go);
 //  3. no machine is changed against a rule of any of its names, or by two runs at once (rules_test.go);
 //  4. alsbot accepts a valid config, and does what it has advised once the machines are repaired (episodes_test.go).

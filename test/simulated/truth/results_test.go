@@ -6,8 +6,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/bubble"
+	"alsbot/sim/node"
 )
 
 // This file holds that a run which has succeeded has had its effect.
@@ -57,6 +60,7 @@ type outcome struct {
 	named    bool
 	warned   bool
 	noReboot bool // The command has --no-reboot.
+	result   string
 	week     *week
 }
 
@@ -97,7 +101,7 @@ func (w *week) checkResult(r *request) {
 			machine: m, layout: r.layout, week: w, changes: w.changesOf(r.job, m, r.end.Ended),
 			before: w.wire.stateAt(m, r.job.began), after: w.wire.stateAt(m, r.end.Ended),
 			named: strings.Contains(result, c.nameOf(m)), warned: r.end.Verdict != nil && r.end.Verdict.Concern,
-			noReboot: strings.Contains(r.job.command.text, "--no-reboot"),
+			noReboot: strings.Contains(r.job.command.text, "--no-reboot"), result: result,
 		}
 		for _, lacks := range r.job.command.effects {
 			if lack := lacks(o); lack != "" {
@@ -177,12 +181,24 @@ func updated(only string) effect {
 	return func(o outcome) string {
 		for _, name := range o.after.updates() {
 			wanted := slices.Contains(o.before.updates(), name) && (only == "" || only == name)
-			if wanted && !o.layout.excludes(o.machine, name) {
+			if wanted && !o.layout.excludes(o.machine, name) && (only == name || !o.holdsBackWithReason(name)) {
 				return "lacks the update of " + name
 			}
 		}
 		return ""
 	}
+}
+
+// holdsBackWithReason reports whether the result warns that an update is suspect, and a machine really was broken with that version.
+func (o outcome) holdsBackWithReason(name string) bool {
+	if !o.warned || !strings.Contains(o.result, "back as suspect") || !strings.Contains(o.result, name) {
+		return false
+	}
+	update := o.after.packages[slices.IndexFunc(o.after.packages, func(p node.Package) bool { return p.Name == name })]
+	isBrokenWithIt := func(s state) bool { return s.version(name) == update.Candidate && (s.sick || len(s.ended) > 0) }
+	return slices.ContainsFunc(o.week.machines, func(m *machine) bool {
+		return o.week.wire.wasEver(m, bubble.Monday, time.Now(), isBrokenWithIt)
+	})
 }
 
 // runsNewLibraries holds that no service runs the replaced library of a package that the job has updated, or any replaced library
