@@ -23,7 +23,7 @@ import (
 const (
 	stepsBack   = 3 // So many steps have to bring a victim back.
 	nightsToFix = 2 // So many nights without a victim have to bring the innocent fixes to production.
-	kernel      = "linux-image"
+	kernel      = "linux-image-generic"
 )
 
 const (
