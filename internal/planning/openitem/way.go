@@ -103,10 +103,14 @@ func WayBack(w machine.Way) model.Advice {
 		if w.Service != "" {
 			first = model.Offer(readLog, FirstStep(w))
 		}
-		if w.FailedUndo != "" || w.Silent {
+		obstacle := "alsbot can't undo this"
+		switch {
+		case w.Silent, w.FailedUndo != "" && len(w.Versions) == 0:
 			return first
+		case w.FailedUndo != "":
+			obstacle = prose.Capitalized(suspects(w.Versions)) + " still installed"
 		}
-		return first.And(model.Advise("alsbot can't undo this. To see the way back by hand, type %s.", "plan "+undoCommand(w)))
+		return first.And(model.Advise("%s. To see the way back by hand, type %s.", obstacle, "plan "+undoCommand(w)))
 	}
 	purpose := "To put the old versions back"
 	if w.FailedUndo != "" {

@@ -60,6 +60,33 @@ func TestAnUndoThatDoesNotHelpOffersTheRest(t *testing.T) {
 	})
 }
 
+// The first undo is for openssl, which nginx loads. With curl, a second one follows for all packages.
+func TestAnUndoThatDoesNotHelpNamesTheKernel(t *testing.T) {
+	sweep.Slow(t)
+	for _, innocent := range [][]string{{"openssl"}, {"openssl", "curl"}} {
+		t.Run(strings.Join(innocent, ","), func(t *testing.T) {
+			play(t, pool, func(m team) {
+				all, err := m.Web.Packages("web1")
+				m.must(err)
+				m.must(m.Web.SetPackages("web1", append(all, node.Package{Name: "linux-image-generic", Installed: "1", Candidate: "2",
+					Security: true, Reboot: true, Bad: "2", Harm: "breaks=nginx"})))
+				m.publish("2", innocent...)
+				bad := m.do("os patch", runs.Failed, "nginx didn't come back on web1")
+				last := bad
+				for range innocent {
+					last = m.do(m.first(last), runs.Failed, "didn't help")
+				}
+				byHand := "plan os undo " + bad.ID + " --node web1 @web"
+				for _, r := range []runs.Run{last, m.do("status", runs.Succeeded)} {
+					m.says(r.Next.Text, "linux-image-generic 2 is still installed.*`"+byHand+"`")
+				}
+				m.request(byHand)
+				m.See("Plan only.*can't go back on web1: it is a kernel.*Start the old kernel from the boot loader's menu")
+			})
+		})
+	}
+}
+
 func TestAnUndoGoesBackBeforeBothBadVersions(t *testing.T) {
 	sweep.Slow(t)
 	play(t, twoClusters, func(m team) {
