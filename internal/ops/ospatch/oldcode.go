@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/omit"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
@@ -304,13 +305,23 @@ func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 }
 
-// warnOfOldCode tells of old code in a plan that has nothing to do. The answer to such a plan has room for only one warning.
+// FindingOldCode is the key of the warning about old code in a plan that has nothing to do.
+const FindingOldCode = "os-old-code"
+
+// warnOfOldCode tells of old code in a plan that has nothing to do. The answer to such a plan has room for only one warning, unless
+// updates are waiting. A node whose updates were all dropped has lost its restarts and its reboot with its turn.
 func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
-	for _, clause := range oldCodeClauses(c, nodes) {
-		if len(p.Warnings()) > 0 {
-			p.Nothing += ". " + clause
-			continue
-		}
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-old-code", Volatile: true, Text: clause, Fix: oldCodeAdvice(r, c, nodes)})
+	clauses, fix := oldCodeClauses(c, nodes), oldCodeAdvice(r, c, nodes)
+	waits := omit.Waits(*p)
+	if due := namesOf(nodes, func(n node) bool { return rebootHelps(c, n) }); waits && len(due) > 0 {
+		clauses = append(clauses, "A reboot is due on "+prose.NameOrCount(due, "node"))
+		fix = fix.Or(rebootAdvice(r, c, nodes))
+	}
+	switch {
+	case len(clauses) == 0:
+	case len(p.Warnings()) > 0 && !waits:
+		p.Nothing += ". " + strings.Join(clauses, ". ")
+	default:
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOldCode, Volatile: true, Text: strings.Join(clauses, ". "), Fix: fix})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/omit"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
@@ -113,7 +114,7 @@ func installedNothing(p model.Plan) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true}
 	sentences := []string{"Nothing was installed, although updates are waiting.", prose.Sentence(p.Nothing)}
 	for i, f := range p.WorstFirst() {
-		if i == 0 || omit.IsKey(f.Key) {
+		if i == 0 || omit.IsKey(f.Key) || f.Key == ospatch.FindingOldCode {
 			sentences = append(sentences, prose.Sentence(f.Text))
 			v.Said = append(v.Said, f.Text)
 			v.Next = v.Next.And(f.Fix)

@@ -201,9 +201,15 @@ func (o outcome) holdsBackWithReason(name string) bool {
 	})
 }
 
+// hasLostItsTurn reports whether the job has left the machine alone, because all its updates are held back.
+func (o outcome) hasLostItsTurn() bool {
+	updates := o.after.updates()
+	return len(o.changes) == 0 && len(updates) > 0 && !slices.ContainsFunc(updates, func(name string) bool { return !o.holdsBackWithReason(name) })
+}
+
 // runsNewLibraries holds that no service runs the replaced library of a package that the job has updated, or any replaced library
-// for the name "". It excuses a service that alsbot must not restart, if the result warns of the machine. Such a service must still
-// have its old process, unless the machine has booted.
+// for the name "". If the result warns of the machine, it excuses one that has lost its turn, and a service that alsbot must not
+// restart. Such a service must still have its old process, unless the machine has booted.
 func runsNewLibraries(only string) effect {
 	return func(o outcome) string {
 		spared := func(service string) bool { return o.layout.neverRestarts(o.machine, service) }
@@ -212,7 +218,7 @@ func runsNewLibraries(only string) effect {
 			ofThisJob := slices.Contains(o.after.oldCode[service], only) && o.after.version(only) != o.before.version(only) && o.did(install)
 			switch {
 			case only != "" && !ofThisJob:
-			case !spared(service) && (service != "dbus" || !mayNotReboot):
+			case !spared(service) && (service != "dbus" || !mayNotReboot) && !o.hasLostItsTurn():
 				return "runs old code in " + service
 			case !o.named || !o.warned:
 				return "runs old code in " + service + " without a warning"

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -107,6 +108,22 @@ func TestAnEarlierApprovalDropsTheSuspectVersion(t *testing.T) {
 		m.ended(m.Run(later.ID), runs.Succeeded, "Installed curl on web3", "Held back.*nginx 2")
 		m.has("web2", "1 1 1")
 		m.has("web3", "2 1 1")
+	})
+}
+
+func TestARunThatDropsAllItsUpdatesSaysWhatIsStillDue(t *testing.T) {
+	sweep.Slow(t)
+	play(t, strings.Replace(twoClusters, "<web2>", "<web2>, <web3>", 1), func(m team) {
+		m.publish("2", "nginx")
+		m.must(m.Web.ReplaceLibrary("web2", "zlib1g"))
+		m.must(os.WriteFile(m.Web.Path("web3", "/var/run/reboot-required"), nil, 0o644))
+		later := m.finish(m.request("os patch @production --at 14:00"))
+		m.breakStaging()
+		m.Sleep(6 * time.Hour)
+		r := m.ended(m.Run(later.ID), runs.Succeeded,
+			"^Nothing was installed.*nginx 2 is held back.*Old code still runs in nginx on web2. A reboot is due on web3")
+		m.do(r.Offers()[0], runs.Succeeded, "Restarted nginx on web2", "Rebooted web3")
+		m.has("web2", "1 1 1")
 	})
 }
 
