@@ -89,7 +89,11 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 		faults["now"] = time.Now().Format(time.DateTime)
 	}
 	machine := state.Nodes[cmd.Node]
-	key := sha256.Sum256(fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, before, faults, machine.Sudo, machine.DiskFree))
+	exists := make([]bool, len(before)) // An empty file prints like a missing one.
+	for i, content := range before {
+		exists[i] = content != nil
+	}
+	key := sha256.Sum256(fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, before, exists, faults, machine.Sudo, machine.DiskFree))
 	stored, _ := recordings.Load(key)
 	if known, found := stored.(recording); found {
 		_, _ = cmd.Out.Write(known.output) // A reader that fails has stopped the command.
