@@ -101,11 +101,12 @@ func TestAnEarlierApprovalDropsTheSuspectVersion(t *testing.T) {
 	play(t, strings.Replace(twoClusters, "<web2>", "<web2>, <web3>", 1), func(m team) {
 		m.publish("2", "nginx")
 		m.edit("curl", func(p *node.Package) { p.Candidate = "2" }, "web3")
+		m.must(m.Web.ReplaceLibrary("web2", "zlib1g"))
 		later := m.finish(m.request("os patch @production --at 14:00"))
 		m.breakStaging()
 		m.publish("2", "openssl") // Nobody has approved this one.
 		m.Sleep(6 * time.Hour)
-		m.ended(m.Run(later.ID), runs.Succeeded, "Installed curl on web3", "Held back.*nginx 2")
+		m.ended(m.Run(later.ID), runs.Succeeded, "Installed curl on web3", "Held back.*nginx 2", "Old code still runs in nginx on web2")
 		m.has("web2", "1 1 1")
 		m.has("web3", "2 1 1")
 	})
