@@ -145,6 +145,18 @@ func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	return nil
 }
 
+// remarkOnLostTurns reports the reboots that are due on nodes without a turn, if the plan has left out updates.
+func remarkOnLostTurns(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, after []node) {
+	w := workOf(p)
+	untouched := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
+		_, hasTurn := w[n.listedName]
+		return hasTurn
+	})
+	if clause, fix := dueReboot(r, c, untouched); omit.Waits(p) && clause != "" {
+		v.AddRemark(clause, fix)
+	}
+}
+
 // restate gives a plan whose work was narrowed the packages and the facts of that work.
 func restate(p *model.Plan, c model.Cluster, w work, old purges) {
 	p.Updates = p.Updates.Only(func(node, name string) bool {

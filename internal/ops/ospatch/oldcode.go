@@ -288,12 +288,11 @@ func processes(count int) string { return prose.Count(count, "process") }
 func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	v.Report += restartList(c, p, rs)
 	if _, stopped := roll.StoppedAt(p, rs); !stopped {
-		var next model.Advice
-		// Any other `os patch` has just tried the restart.
-		if len(restartsOf(p)) == 0 || choosesPackages(r, c) {
-			next = oldCodeAdvice(r, c, after)
+		untried := slices.Clone(after)
+		if tried := restartsOf(p); !choosesPackages(r, c) { // A run that chooses packages restarts only what uses those.
+			untried = slices.DeleteFunc(untried, func(n node) bool { return slices.Contains(tried, n.listedName) })
 		}
-		next = next.And(userRestart(after))
+		next := oldCodeAdvice(r, c, untried).And(userRestart(after))
 		for _, clause := range oldCodeClauses(c, after) {
 			v.AddRemark(clause, next)
 			next = model.Advice{}
@@ -313,9 +312,9 @@ const FindingOldCode = "os-old-code"
 func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	clauses, fix := oldCodeClauses(c, nodes), oldCodeAdvice(r, c, nodes)
 	waits := omit.Waits(*p)
-	if due := namesOf(nodes, func(n node) bool { return rebootHelps(c, n) }); waits && len(due) > 0 {
-		clauses = append(clauses, "A reboot is due on "+prose.NameOrCount(due, "node"))
-		fix = fix.Or(rebootAdvice(r, c, nodes))
+	if clause, reboot := dueReboot(r, c, nodes); waits && clause != "" {
+		clauses = append(clauses, clause)
+		fix = fix.Or(reboot)
 	}
 	switch {
 	case len(clauses) == 0:

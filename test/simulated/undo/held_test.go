@@ -102,13 +102,18 @@ func TestAnEarlierApprovalDropsTheSuspectVersion(t *testing.T) {
 		m.publish("2", "nginx")
 		m.edit("curl", func(p *node.Package) { p.Candidate = "2" }, "web3")
 		m.must(m.Web.ReplaceLibrary("web2", "zlib1g"))
+		m.must(os.WriteFile(m.Web.Path("web2", "/var/run/reboot-required"), nil, 0o644))
 		later := m.finish(m.request("os patch @production --at 14:00"))
 		m.breakStaging()
 		m.publish("2", "openssl") // Nobody has approved this one.
 		m.Sleep(6 * time.Hour)
-		m.ended(m.Run(later.ID), runs.Succeeded, "Installed curl on web3", "Held back.*nginx 2", "Old code still runs in nginx on web2")
+		r := m.ended(m.Run(later.ID), runs.Succeeded,
+			"Installed curl on web3", "Held back.*nginx 2", "Old code still runs in nginx on web2", "A reboot is due on web2")
 		m.has("web2", "1 1 1")
 		m.has("web3", "2 1 1")
+		m.says(m.first(r), "^os patch")
+		m.do(m.first(r), runs.Succeeded, "Rebooted web2")
+		m.has("web2", "1 1 2")
 	})
 }
 
