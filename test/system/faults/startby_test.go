@@ -17,9 +17,13 @@ const startLimit = 10 * time.Minute
 
 // startBy tests requests approved so long ago that an engine that starts now
 // comes just in time or just too late. A trial is a request.
+//
+// The deadlines of a batch are spread over a span after the engine's start. How long the engine needs depends on the machine, so the
+// span grows after a batch in which most runs were late, and shrinks after any other.
 func startBy(t *testing.T, r *report) {
 	d := newEngineBed(t, nil)
 	started, expired := 0, 0
+	span := time.Second
 	for done := 0; done < r.n; {
 		var ids []string
 		for i := range min(40, r.n-done) {
@@ -31,20 +35,28 @@ func startBy(t *testing.T, r *report) {
 		d.halt()
 		open := time.Now().Add(150 * time.Millisecond)
 		for _, id := range ids {
-			must(t, d.approvedAt(id, open.Add(-startLimit).Add(time.Duration(rand.Int64N(int64(100*time.Millisecond))))))
+			must(t, d.approvedAt(id, open.Add(-startLimit).Add(rand.N(span))))
 		}
 		d.stop()
 		time.Sleep(time.Until(open))
 		d.open()
+		missed := 0
 		for _, id := range ids {
 			late, err := d.startedOrExpired(id)
 			r.trial(err)
 			if late {
-				expired++
-			} else {
-				started++
+				missed++
 			}
 		}
+		started, expired = started+len(ids)-missed, expired+missed
+		if missed > len(ids)/2 {
+			span = min(span*2, startLimit)
+		} else {
+			span /= 2
+		}
+	}
+	if measures() && (started == 0 || expired == 0) {
+		t.Error("all trials were on one side of the deadline, so the race wasn't tested")
 	}
 	r.trial(d.checkAllNamed(started + expired))
 	r.figure("%d started in time, %d expired", started, expired)
