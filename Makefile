@@ -73,7 +73,7 @@ QUICK = $(call only,als als/% backups bot bot/% config config/% internal/% jobs 
 quick: simnode ## while you work: the quick tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
 	go test -vet=off $(or $(ONLY),$(QUICK))
 
-race: tools simnode ## the race detector on every package with goroutines, without the slowest tests
+race: tools simnode ## the race detector on every package with goroutines, without the slowest tests (allow an hour on two cores)
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 	$(RACE) scripts/test ./test/simulated/week -race -args -weeks 2
@@ -82,7 +82,7 @@ race: tools simnode ## the race detector on every package with goroutines, witho
 check: simnode ## as root, what CI runs: the quick tests, a fixed part of the others, and the linters; installs what they need
 	@scripts/check
 
-test-all: simnode ## as root: what check runs and what it leaves out, with whole sweeps (allow two hours on two cores)
+test-all: simnode ## as root: what check runs and what it leaves out, with whole sweeps (allow three hours on two cores)
 	@scripts/check all
 
 lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
