@@ -74,7 +74,9 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	remarkOnRepeatedNeed(&v, c, rs, after, rebooted)
 	remarkOnOldCode(&v, r, c, p, rs, after)
 	if _, stopped := roll.StoppedAt(p, rs); !stopped { // A run that has stopped has a more urgent result.
-		remarkOnLostTurns(&v, r, c, p, after)
+		if clause, fix := missedReboots(r, c, p, after); clause != "" {
+			v.AddRemark(clause, fix)
+		}
 		remarkOnModules(&v, c, rs, patched)
 	}
 	v = conclude(v, r, c, p, rs)

@@ -145,16 +145,18 @@ func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	return nil
 }
 
-// remarkOnLostTurns reports the reboots that are due on nodes without a turn, if the plan has left out updates.
-func remarkOnLostTurns(v *model.Verdict, r model.Request, c model.Cluster, p model.Plan, after []node) {
+// missedReboots names the nodes that need a reboot and get no turn, in a plan that leaves out updates. The clause is "" if there are none.
+// It doesn't name the nodes that alsbot must not reboot if the roll already reports them.
+func missedReboots(r model.Request, c model.Cluster, p model.Plan, nodes []node) (clause string, fix model.Advice) {
 	w := workOf(p)
-	untouched := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
-		_, hasTurn := w[n.listedName]
-		return hasTurn
+	due := slices.DeleteFunc(slices.Clone(nodes), func(n node) bool {
+		_, inRoll := w[n.listedName]
+		return inRoll || !rebootHelps(c, n)
 	})
-	if clause, fix := dueReboot(r, c, untouched); omit.Waits(p) && clause != "" {
-		v.AddRemark(clause, fix)
+	if len(due) == 0 || !omit.Waits(p) {
+		return "", fix
 	}
+	return "A reboot is due on " + prose.NameOrCount(namesOf(due, needsReboot), "node"), rebootAdvice(r, c, due)
 }
 
 // restate gives a plan whose work was narrowed the packages and the facts of that work.

@@ -311,14 +311,13 @@ const FindingOldCode = "os-old-code"
 // updates are waiting. A node whose updates were all dropped has lost its restarts and its reboot with its turn.
 func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	clauses, fix := oldCodeClauses(c, nodes), oldCodeAdvice(r, c, nodes)
-	waits := omit.Waits(*p)
-	if clause, reboot := dueReboot(r, c, nodes); waits && clause != "" {
+	if clause, reboot := missedReboots(r, c, *p, nodes); clause != "" {
 		clauses = append(clauses, clause)
 		fix = fix.Or(reboot)
 	}
 	switch {
 	case len(clauses) == 0:
-	case len(p.Warnings()) > 0 && !waits:
+	case len(p.Warnings()) > 0 && !omit.Waits(*p):
 		p.Nothing += ". " + strings.Join(clauses, ". ")
 	default:
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: FindingOldCode, Volatile: true, Text: strings.Join(clauses, ". "), Fix: fix})

@@ -120,15 +120,6 @@ func undecided(r model.Request, c model.Cluster, nodes []node) (text string, fix
 		byHand(c, nodes, isUndecided).Or(model.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all")))
 }
 
-// dueReboot says which of some nodes need a reboot that would help, and how to get it. The clause is "" if none does.
-func dueReboot(r model.Request, c model.Cluster, nodes []node) (clause string, fix model.Advice) {
-	due := namesOf(nodes, func(n node) bool { return rebootHelps(c, n) })
-	if len(due) == 0 {
-		return "", fix
-	}
-	return "A reboot is due on " + prose.NameOrCount(due, "node"), rebootAdvice(r, c, nodes)
-}
-
 // rebootAdvice says how to reboot those of some nodes that need it.
 func rebootAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	return byHand(c, nodes, needsReboot).Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))

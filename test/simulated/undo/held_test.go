@@ -133,6 +133,18 @@ func TestARunThatDropsAllItsUpdatesSaysWhatIsStillDue(t *testing.T) {
 	})
 }
 
+func TestARebootByHandIsNamedOnceWhileUpdatesAreHeldBack(t *testing.T) {
+	sweep.Slow(t)
+	play(t, strings.Replace(twoClusters, "name: production,", "name: production, os: {never_reboot: [web2]},", 1), func(m team) {
+		m.must(os.WriteFile(m.Web.Path("web2", "/var/run/reboot-required"), nil, 0o644))
+		m.breakStaging()
+		r := m.do("os patch @production", runs.Succeeded, "nginx 2 is held back", "web2 needs a reboot by hand")
+		if said := r.Verdict.Summary + " " + r.Next.Text; strings.Count(said, "web2") != 1 {
+			t.Errorf("the result repeats itself: %s", said)
+		}
+	})
+}
+
 func TestNoRetryInstallsWhatItsVictimNoLongerHas(t *testing.T) {
 	sweep.Slow(t)
 	play(t, pool, func(m team) {
