@@ -32,7 +32,7 @@ func TestSSHScriptTriesAllNodesAtOnce(t *testing.T) {
 	}
 	for name, shell := range shells(t) {
 		must(t, os.WriteFile(filepath.Join(dir, "tries"), nil, 0o600))
-		step := model.Step{Argv: model.Script(precheck.SSHScript, "alsbot-ssh", nodes...)}
+		step := model.Step{Argv: precheck.SSHScript.Command(nodes...)}
 		if r := run(t, shell, step); string(r.Output) != "bad= 10.0.0.3 10.0.0.31\ndown=\n" {
 			t.Errorf("%s: %q", name, r.Output)
 		}

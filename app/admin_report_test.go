@@ -37,7 +37,7 @@ func TestProgramsGetTheScriptsOfAllButHugeRolls(t *testing.T) {
 	} {
 		plan := &model.Plan{Roll: tt.roll}
 		for i := range tt.hosts {
-			plan.Steps = append(plan.Steps, model.Step{Node: "web" + strconv.Itoa(i), Argv: model.Script("uptime", "uptime")})
+			plan.Steps = append(plan.Steps, model.Step{Node: "web" + strconv.Itoa(i), Argv: []string{"sh", "-c", "uptime", "uptime"}})
 		}
 		sent := withoutScriptsIfHuge(runs.Run{Plan: plan}, tt.brief)
 		if script := sent.Plan.Steps[0].Argv[2]; (script != "") != tt.whole {

@@ -1,7 +1,6 @@
 package apt
 
 import (
-	_ "embed"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,19 +8,13 @@ import (
 
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
 )
 
 // This file reads the changelog of an update.
 
-var (
-	//go:embed node/entries.sh
-	listingEntries string
-	//go:embed node/changelog.sh
-	fetchingChangelog string
-
-	changelogScript = script(beginning, listingEntries, fetchingChangelog)
-)
+var changelogScript = nodescript.Load("apt/changelog.sh")
 
 // Origin is the source package of an installed package.
 type Origin struct{ Source, Version string }
@@ -66,7 +59,7 @@ func namesKernel(reason string) bool {
 
 // ChangelogCommand returns the command that reads a span on a node whose lists ReadCommand has refreshed.
 func ChangelogCommand(order changelog.Order) []string {
-	return model.Script(changelogScript, "apt-changelog", append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
+	return changelogScript.Command(append([]string{order.Source, order.From, order.Old}, order.Packages...)...)
 }
 
 // entry is what the script prints of one entry of a changelog.

@@ -1,26 +1,18 @@
 package apt
 
 import (
-	_ "embed"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
-	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 )
 
 // This file finds and purges old kernels. A kernel is old if apt's autoremove lists it, it isn't running, a newer one of its flavour
 // is installed, none of its packages is on hold, and no other package would go with it.
 
-var (
-	//go:embed node/kernels.sh
-	purging string
-
-	kernelScript = script(beginning, comparingKernels, purging)
-	// The second definition of check_room replaces the first.
-	earlyDownloadScript = script(beginning, refreshing, "check_room() { :; }\n", pinning, changing, installing)
-)
+var kernelScript = nodescript.Load("apt/kernels.sh")
 
 // OldKernel is a kernel that can be purged.
 type OldKernel struct {
@@ -44,7 +36,7 @@ func kernelCommand(mode string, kernels []OldKernel) []string {
 			args = append(args, k.Release+"/"+p.Name+"="+p.Version)
 		}
 	}
-	return model.Script(kernelScript, "apt-kernels", args...)
+	return kernelScript.Command(args...)
 }
 
 // KernelsOf returns the kernels of a command that PurgeCommand has made.
@@ -59,7 +51,7 @@ func KernelsOf(argv []string) []OldKernel {
 // DownloadBeforePurge is the stage Download for a node that may have the room for its installation only after a purge. It doesn't
 // ask for that room. apt itself refuses a download that doesn't fit.
 func DownloadBeforePurge(packages []Package) []string {
-	return installCommand(earlyDownloadScript, Download, packages)
+	return installCommand(Download, packages, "--no-room-check")
 }
 
 var kernelLine = regexp.MustCompile(`^(` + versionPattern + `)/(` + namePattern + `)=(` + versionPattern + `)$`)

@@ -1,22 +1,11 @@
 package apt
 
 import (
-	_ "embed"
 	"maps"
 	"slices"
 	"strings"
 
 	"alsbot/internal/model"
-)
-
-var (
-	//go:embed node/like.sh
-	planningLike string
-	//go:embed node/narrow.sh
-	narrowing string
-
-	likeScript   = script(beginning, refreshing, pinning, rebootNeed, planningLike, reading)
-	narrowScript = script(beginning, refreshing, pinning, rebootNeed, planningLike, narrowing, reading)
 )
 
 // These are the values of Reading.Proved, besides those for which HeldWords has a reason.
@@ -47,15 +36,15 @@ func LikeCommand(proof model.Proof, exclude []string) []string {
 			args = append(args, strings.ToLower(strings.ReplaceAll(release, " ", "-"))+"/"+name+"="+newest[name])
 		}
 	}
-	return model.Script(likeScript, "apt-read", args...)
+	return readScript.Command(args...)
 }
 
 // NarrowCommand returns the command that reads a node, and plans those of some approved versions that can still be installed.
 // Reading.Proved says what becomes of each.
 func NarrowCommand(approved []Package, exclude []string) []string {
-	args := []string{"like", strings.Join(exclude, " ")}
+	args := []string{"like", strings.Join(exclude, " "), "--narrow"}
 	for _, p := range approved {
 		args = append(args, "approved/"+p.Name+"="+p.Version)
 	}
-	return model.Script(narrowScript, "apt-read", args...)
+	return readScript.Command(args...)
 }

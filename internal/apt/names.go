@@ -24,7 +24,7 @@ func (r Reading) Has(typed string) bool {
 	return installed
 }
 
-// Excludes reports whether a pattern of os.exclude matches a package of the node. It has the rules of `matches` in node/read.sh.
+// Excludes reports whether a pattern of os.exclude matches a package of the node. It has the rules of `matches` in updates.sh.
 func (r Reading) Excludes(patterns []string, name string) bool {
 	bare, _, foreign := strings.Cut(name, ":")
 	return slices.ContainsFunc(patterns, func(pattern string) bool {

@@ -1,34 +1,20 @@
 package apt
 
 import (
-	_ "embed"
 	"slices"
 	"strconv"
 	"strings"
 
-	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
 )
 
 // This file finds the processes that still run files which an update has replaced, and restarts their services.
 
 var (
-	//go:embed node/processes.sh
-	listingProcesses string
-	//go:embed node/oldcode.sh
-	oldCodeTemplate string
-	//go:embed node/reboot.sh
-	comparingKernels string
-	//go:embed node/ask.sh
-	asking string
-	//go:embed node/restart.sh
-	restarting string
-
-	findingOldCode = listingProcesses + strings.Replace(oldCodeTemplate, "UNSAFE_SERVICES", strings.Join(baseline.Unsafe, "|"), 1)
-	rebootNeed     = findingOldCode + comparingKernels
-	askScript      = script(shell, rebootNeed, asking)
-	restartScript  = script(shell, findingOldCode, restarting)
+	askScript     = nodescript.Load("apt/ask.sh")
+	restartScript = nodescript.Load("apt/restart.sh")
 )
 
 // Class says what can be done about something that runs old code.
@@ -161,13 +147,13 @@ func RestartCommand(limits Limits) []string {
 	if limits.Afresh {
 		afresh = "afresh"
 	}
-	return model.Script(restartScript, "apt-restart", append(limits.args(), afresh)...)
+	return restartScript.Command(append(limits.args(), afresh)...)
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
 // It prints reboot=known if the node gives known as its Reading.RebootReason.
 func RebootNeedCommand(limits Limits, known ...string) []string {
-	return model.Script(askScript, "reboot-needed", append(limits.args(), strings.Join(known, " "))...)
+	return askScript.Command(append(limits.args(), strings.Join(known, " "))...)
 }
 
 // RebootReasonOf returns why the result of RebootNeedCommand asks for a reboot: packages, a kernel, or old code in services.

@@ -1,48 +1,22 @@
-// Package apt has the scripts that read and install the updates of a Debian or Ubuntu node, and the readers of their output.
+// Package apt has the commands that read and install the updates of a Debian or Ubuntu node, and the readers of their output.
 //
-// The scripts keep package lists and downloads of their own below /var/cache/alsbot/apt, so a read never takes apt's locks.
+// Their scripts are in internal/nodescript/apt. They keep package lists and downloads of their own below
+// /var/cache/alsbot/apt, so a read never takes apt's locks.
 package apt
 
 import (
-	_ "embed"
 	"slices"
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 )
 
 var (
-	//go:embed node/shell.sh
-	shell string
-	//go:embed node/apt.sh
-	usingApt string
-	//go:embed node/refresh.sh
-	refreshing string
-	//go:embed node/read.sh
-	reading string
-	//go:embed node/install.sh
-	installing string
-	//go:embed node/change.sh
-	changing string
-	//go:embed node/pins.sh
-	pinning string
-
-	beginning     = shell + usingApt
-	readScript    = script(beginning, refreshing, pinning, rebootNeed, reading)
-	installScript = script(beginning, refreshing, pinning, changing, installing)
+	readScript    = nodescript.Load("apt/read.sh")
+	installScript = nodescript.Load("apt/install.sh")
+	stampScript   = nodescript.Load("apt/stamp.sh")
 )
-
-// script joins the parts of a script without comments and indentation, because a plan stores the text once for each step.
-func script(parts ...string) string {
-	var b strings.Builder
-	for line := range strings.Lines(strings.Join(parts, "")) {
-		line = strings.TrimLeft(line, " ")
-		if line != "\n" && !strings.HasPrefix(line, "#") {
-			b.WriteString(line)
-		}
-	}
-	return b.String()
-}
 
 // Scope says how much ReadCommand reads.
 type Scope string
@@ -60,7 +34,7 @@ const (
 
 // ReadCommand returns the command that reads a node. exclude has the patterns of packages that must stay as they are.
 func ReadCommand(scope Scope, exclude []string, names ...string) []string {
-	return model.Script(readScript, "apt-read", slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
+	return readScript.Command(slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
 }
 
 // OnlyTested returns a command of ReadCommand whose plan has no other versions than these.
@@ -106,28 +80,28 @@ const (
 // InstallCommand returns the command that installs exactly these versions, or nothing. It leaves out a package that already has
 // its version, or a newer one. Without packages, it only makes sure that dpkg is neither running nor interrupted.
 func InstallCommand(stage Stage, packages []Package) []string {
-	return installCommand(installScript, stage, packages)
+	return installCommand(stage, packages)
 }
 
 // FreshCheckCommand is InstallCommand with the stage Check, which refreshes the lists however new they are.
 func FreshCheckCommand(packages []Package) []string {
-	return slices.Insert(InstallCommand(Check, packages), len(InstallCommand(Check, nil)), "--fresh")
+	return installCommand(Check, packages, "--fresh")
 }
 
-func installCommand(text string, stage Stage, packages []Package) []string {
-	args := []string{string(stage)}
+func installCommand(stage Stage, packages []Package, options ...string) []string {
+	args := append([]string{string(stage)}, options...)
 	for _, p := range packages {
 		if p.New {
 			p.Name = "+" + p.Name
 		}
 		args = append(args, p.Name+"="+p.Version)
 	}
-	return model.Script(text, "apt-install", args...)
+	return installScript.Command(args...)
 }
 
 // PackagesOf returns the packages of a command that InstallCommand has made.
 func PackagesOf(argv []string) (packages []Package) {
-	for _, arg := range argv[min(len(argv), len(InstallCommand(Check, nil))):] {
+	for _, arg := range versionsIn(argv) {
 		arg, added := strings.CutPrefix(arg, "+")
 		name, version, _ := strings.Cut(arg, "=")
 		packages = append(packages, Package{Name: name, Version: version, New: added})
@@ -135,8 +109,14 @@ func PackagesOf(argv []string) (packages []Package) {
 	return packages
 }
 
-// Each change by dpkg gives its file status, or its directory updates, a new time.
-const stampScript = `read -r boot </proc/sys/kernel/random/boot_id && exec find /var/lib/dpkg/ -maxdepth 1 -printf "$boot %T@ %f\n"`
+// versionsIn returns the arguments of install.sh that follow its stage and its options.
+func versionsIn(argv []string) []string {
+	args := argv[min(len(argv), len(InstallCommand(Check, nil))):]
+	for len(args) > 0 && strings.HasPrefix(args[0], "--") {
+		args = args[1:]
+	}
+	return args
+}
 
 // StampCommand returns a cheap command whose output changes with each reboot, and with each change of the node's packages.
-func StampCommand() []string { return model.Script(stampScript, "apt-stamp") }
+func StampCommand() []string { return stampScript.Command() }

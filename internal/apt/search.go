@@ -1,7 +1,6 @@
 package apt
 
 import (
-	_ "embed"
 	"regexp"
 	"strconv"
 	"strings"
@@ -9,44 +8,35 @@ import (
 
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
 )
 
 // This file searches the changelogs of the installed packages for a CVE ID, and reads the facts that package evidence judges.
 
 var (
-	//go:embed node/users.sh
-	findingUsers string
-	//go:embed node/search.sh
-	searching string
-	//go:embed node/use.sh
-	reportingUse string
-	//go:embed node/has_modules.sh
-	findingModules string
-	//go:embed node/modules.sh
-	reportingModules string
+	searchScript  = nodescript.Load("apt/search.sh")
+	useScript     = nodescript.Load("apt/use.sh")
+	modulesScript = nodescript.Load("apt/modules.sh")
 
-	searchScript  = script(beginning, comparingKernels, listingEntries, findingOldCode, findingUsers, searching)
-	useScript     = script(beginning, comparingKernels, findingOldCode, findingUsers, reportingUse)
-	modulesScript = script(shell, findingModules, usingApt, findingOldCode, findingUsers, reportingModules)
-	namesLine     = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `)$`)
-	kernelSeries  = regexp.MustCompile(`^[0-9]+\.[0-9]+`)
+	namesLine    = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `)$`)
+	kernelSeries = regexp.MustCompile(`^[0-9]+\.[0-9]+`)
 )
 
 // SearchCommand returns the command that searches the changelogs of a node's installed packages for a CVE ID.
 func SearchCommand(id string) []string {
-	return model.Script(searchScript, "apt-search", id, interpreterPattern())
+	return searchScript.Command(id, interpreterPattern())
 }
 
 // UseCommand returns a command whose result has a hit for each of some source packages, without a version. It is not for kernels.
 func UseCommand(sources []string) []string {
-	return model.Script(useScript, "apt-search", append([]string{interpreterPattern()}, sources...)...)
+	return useScript.Command(append([]string{interpreterPattern()}, sources...)...)
 }
 
 // ModulesCommand is UseCommand for the sources of some packages. It has hits only for those that have modules of a language, and
 // is quick if there is none.
 func ModulesCommand(packages []string) []string {
-	return model.Script(modulesScript, "apt-modules", append([]string{interpreterPattern(), modulePattern()}, packages...)...)
+	return modulesScript.Command(append([]string{interpreterPattern(), modulePattern()}, packages...)...)
 }
 
 // Search is what SearchCommand has found.

@@ -2,41 +2,21 @@ package apt
 
 import (
 	"crypto/sha256"
-	_ "embed"
 	"encoding/hex"
 	"regexp"
 	"slices"
 	"strings"
 
-	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 )
 
 // This file keeps the installed versions of packages before an update, and puts them back. The debs of one installation are a set,
 // which is one directory on the node.
 
-const keptSets = "/var/cache/alsbot/kept"
-
 var (
-	//go:embed node/package.sh
-	findingPackage string
-	//go:embed node/keep.sh
-	rebuilding string
-	//go:embed node/inspect.sh
-	inspecting string
-	//go:embed node/undo.sh
-	undoing string
-
-	keepFunction = script(asRoot("keep_debs", rebuilding))
-	undoScript   = script(beginning, pinning, changing, asRoot("inspect_debs", inspecting), undoing)
-	expireScript = script(shell, `for set; do root rm -rf "`+keptSets+`/$set" || exit; done`+"\n")
+	undoScript   = nodescript.Load("apt/undo.sh")
+	expireScript = nodescript.Load("apt/expire.sh")
 )
-
-// asRoot returns a shell function that runs a script about the kept debs as root. The script travels on the input, because sudo writes
-// its arguments into the log. The function replaces the shell, so it needs a subshell.
-func asRoot(function, body string) string {
-	return "kept_sets=" + keptSets + "\n" +
-		function + "() {\nexec $sudo sh -s -- \"$@\" <<'SCRIPT'\n{\n" + findingPackage + body + "} </dev/null\nSCRIPT\n}\n"
-}
 
 // keepOption begins the argument of a download that has the name of the set, and the packages to keep.
 const keepOption = "--keep="
@@ -48,10 +28,8 @@ func Keeping(download, names []string) []string {
 		return download
 	}
 	afterStage := len(InstallCommand(Download, nil))
-	sum := sha256.Sum256([]byte(strings.Join(download[afterStage:], " ")))
-	argv := slices.Insert(slices.Clone(download), afterStage, keepOption+hex.EncodeToString(sum[:6])+" "+strings.Join(names, " "))
-	argv[2] = keepFunction + argv[2]
-	return argv
+	sum := sha256.Sum256([]byte(strings.Join(versionsIn(download), " ")))
+	return slices.Insert(slices.Clone(download), afterStage, keepOption+hex.EncodeToString(sum[:6])+" "+strings.Join(names, " "))
 }
 
 // KeptBy returns the set and the packages of a command that Keeping has made. The set is "" for any other command.
@@ -65,7 +43,7 @@ func KeptBy(argv []string) (set string, names []string) {
 }
 
 // ExpireCommand returns the command that removes some sets from a node.
-func ExpireCommand(sets []string) []string { return model.Script(expireScript, "apt-expire", sets...) }
+func ExpireCommand(sets []string) []string { return expireScript.Command(sets...) }
 
 // UndoStage says how far UndoCommand goes.
 type UndoStage string
@@ -84,7 +62,7 @@ func UndoCommand(stage UndoStage, failed []string, packages []Package) []string 
 	for _, p := range packages {
 		args = append(args, p.Name+"="+p.Old+"="+p.Version)
 	}
-	return model.Script(undoScript, "apt-undo", args...)
+	return undoScript.Command(args...)
 }
 
 // UndoneBy returns the packages of a command that UndoCommand has made.

@@ -9,16 +9,10 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// Scripts are embedded from the directory node/ of the package that uses them. They run on nodes and print key=value lines.
+// This file reads what the scripts of package nodescript print.
 
 // ProbeLimit is the time limit of a script that only probes or cleans up.
 const ProbeLimit = 2 * time.Minute
-
-// Script returns an argv that runs a POSIX sh script with arguments. Arguments
-// never become part of the script.
-func Script(text, name string, args ...string) []string {
-	return append([]string{"sh", "-c", text, name}, args...)
-}
 
 // KeyValues reads the key=value lines of a script. If a key comes twice the
 // last one counts, since a login shell may print first.

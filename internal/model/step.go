@@ -206,7 +206,7 @@ func (s Save) Place() string { return strings.TrimSuffix(s.Dir, "/") + "/" + s.N
 
 // Load is an archive that a step writes to its node. What arrives must have this
 // size and SHA-256. The step runs several times, each time with one or two more
-// arguments: see node/backups_put.sh.
+// arguments: see backups_put.sh.
 type Load struct {
 	Archive string         `json:"archive"`          // the ID of the run that made the archive
 	Cluster string         `json:"cluster"`          // the cluster that exported the archive

@@ -18,20 +18,18 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/offsite"
 	"alsbot/internal/records/installation"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )
 
-//go:embed node/owner.sh
-var ownerScript string
+var ownerScript = nodescript.Load("recover/owner.sh")
 
-//go:embed node/list.sh
-var listScript string
+var listScript = nodescript.Load("recover/list.sh")
 
-//go:embed node/read.sh
-var readScript string
+var readScript = nodescript.Load("recover/read.sh")
 
 // node is one node of a cluster.
 type node struct {
@@ -72,12 +70,12 @@ func (a *answer) Write(p []byte) (int, error) {
 }
 
 // call runs a script on a node, and returns what it has printed.
-func (r *recovery) call(ctx context.Context, n *node, limit time.Duration, script string, args ...string) ([]byte, error) {
-	const begins = "alsbot-recover-begins\n" // A login shell may print before the script does.
+func (r *recovery) call(ctx context.Context, n *node, limit time.Duration, script nodescript.Script, args ...string) ([]byte, error) {
+	const begins = "alsbot-recover-begins\n" // Each script prints this first. A login shell may print before it.
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var out answer
-	status, err := r.exec.Exec(ctx, n.target, model.Script("echo "+begins+script, "alsbot-recover", args...), &out)
+	status, err := r.exec.Exec(ctx, n.target, script.Command(args...), &out)
 	_, printed, _ := bytes.Cut(out.text.Bytes(), []byte(begins))
 	if err == nil && status != 0 {
 		err = fmt.Errorf("%s: the command ended with status %d: %.200s", n.target.Name, status, bytes.TrimSpace(printed))

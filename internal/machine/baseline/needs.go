@@ -1,19 +1,17 @@
 package baseline
 
 import (
-	_ "embed"
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/nodescript"
 )
 
 // This file finds the packages that a service belongs to or loads, also while that service is down.
 
 var (
-	//go:embed node/needs.sh
-	findingNeeds string
-
-	needsScript = asRoot(findingNeeds)
+	needsScript = nodescript.Load("baseline/needs.sh")
 	// ownersLine matches a line of `dpkg-query -S`. Its group has the packages.
 	ownersLine = regexp.MustCompile(`^([a-z0-9][a-z0-9+.:-]*(?:, [a-z0-9][a-z0-9+.:-]*)*): /`)
 )
@@ -23,7 +21,7 @@ const maxNeeds = 300
 
 // NeedsCommand returns the command whose output ReadNeeds takes.
 func NeedsCommand(services ...string) []string {
-	return command(needsScript, "alsbot-needs", services...)
+	return needsScript.Command(services...)
 }
 
 // ReadNeeds returns the packages of each service that could be read, sorted and without their architectures.

@@ -5,19 +5,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/internal/nodescript"
 )
 
 // Patterns are names of units, containers, ports, paths and tables, in which * and ? stand for any characters.
 type Patterns []string
 
 // Unsafe has the services whose restart could cut a host off, or end sessions, containers or virtual machines.
-var Unsafe = Patterns(strings.Fields(`
-	dbus dbus-broker systemd-logind elogind rc-local emergency rescue debug-shell user@* cloud-init* cloud-config cloud-final
-	display-manager gdm* greetd kdm lightdm lxdm nodm sddm slim wdm xdm xrdp* bacula-* bluetooth mythtv-backend usbguard zfs-fuse
-	networking ifup@* systemd-networkd NetworkManager ModemManager connman wpa_supplicant* dhcpcd* frr quagga bird* qrtr-ns rmtfs
-	openvpn* wg-quick@* strongswan* openswan freeswan libreswan ipsec tinc* tailscaled openvswitch* ovs* iscsid open-iscsi multipathd
-	docker containerd crio podman kubelet k3s* lxc* lxd* incus* snap.lxd.* snap.docker.* systemd-nspawn@*
-	libvirt* virt*d qemu-server cloud-hypervisor* xen* pve*`))
+var Unsafe = Patterns(strings.Fields(nodescript.Text("baseline/unsafe_services.txt")))
 
 // HasAll reports whether the patterns match everything.
 func (all Patterns) HasAll() bool { return slices.Contains(all, "*") }

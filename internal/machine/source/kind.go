@@ -13,7 +13,7 @@ const (
 
 // Traits is all that alsbot knows of a kind of source outside its script.
 type Traits struct {
-	// Script names the kind's folder in internal/ops/hostbackup/node. Kinds with one script stand for each other in the config.
+	// Script names the kind's folder in internal/nodescript/backup. Kinds with one script stand for each other in the config.
 	Script string
 	// Title is the name of the server's product. A kind without a title has no servers and no databases.
 	Title string

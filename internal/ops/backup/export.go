@@ -4,7 +4,6 @@ package backup
 
 import (
 	"cmp"
-	_ "embed" // the scripts that run on a node
 	"path"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/precheck"
@@ -28,16 +28,9 @@ var (
 	stepKeep         = model.StepID{Key: "keep", Label: "give the archive its name"}
 )
 
-//go:embed node/export_keep.sh
-var exportKeep string
+var exportKeep = nodescript.Load("archive/export_keep.sh")
 
-//go:embed node/export_settle.sh
-var exportSettle string
-
-// stamp has the shell function that tells whether somebody wrote to a file.
-//
-//go:embed node/stamp.sh
-var stamp string
+var exportSettle = nodescript.Load("archive/export_settle.sh")
 
 const exportDetail = "kato writes the archive to a private directory next to FILE, and the node reads it back in full. " +
 	"The archive is then verified, suspect or failed.\n" +
@@ -251,19 +244,19 @@ func (dest destination) replaces(seen map[string]string) string {
 func exportSteps(r model.Request, c model.Cluster, dest destination) []model.Step {
 	private := path.Join(dest.dir, dest.temp)
 	archive := path.Join(private, "archive.tgz")
-	prepare := model.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", dest.dir, dest.temp,
+	prepare := archives.PrepareScript.Command(dest.dir, dest.temp,
 		archives.MountLines(dest.mount))
 	return []model.Step{
 		model.StepPrepare.Step(dest.node, prepare).WithLimit(model.ProbeLimit),
 		model.StepExport.Step(dest.node, append(exportArgv(r, c), archive)).Tolerated(),
 		{Key: stepSettle.Key, Name: stepSettle.Label, Node: dest.node,
-			Argv:    model.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
+			Argv:    exportSettle.Command(archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
 		// With Weigh, this step's figures are computed from the reading, and tell the script which name the archive gets.
 		{Key: stepKeep.Key, Name: stepKeep.Label, Node: dest.node,
-			Argv: model.Script(stamp+exportKeep, "alsbot-keep", archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
+			Argv: exportKeep.Command(archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
 			Limit: model.ReadLimit},
-		model.StepClean.Step(dest.node, model.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(model.ProbeLimit),
+		model.StepClean.Step(dest.node, archives.CleanScript.Command(private)).AsCleanup().WithLimit(model.ProbeLimit),
 	}
 }
 

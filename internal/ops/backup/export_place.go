@@ -41,7 +41,7 @@ func exportNames(r model.Request, c model.Cluster) (dir, base, temp string, err 
 }
 
 func targetProbe(id model.StepID, node, dir, base, temp string) model.Step {
-	return id.Probe(node, model.Script(archives.MountScript+archives.TargetScript, "alsbot-look", dir, base, temp))
+	return id.Probe(node, archives.TargetScript.Command(dir, base, temp))
 }
 
 // archiveAt finds the recorded backup with this path and size.

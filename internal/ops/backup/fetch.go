@@ -114,7 +114,7 @@ func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 
 // copyStep returns the step that copies an archive to one location.
 func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.Host) model.Step {
-	send := model.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10))
+	send := archives.SendScript.Command(a.Path, strconv.FormatInt(a.Size, 10))
 	s := id.Probe(a.Node, send).Tolerated().WithLimit(archives.FetchLimit)
 	s.Save = &model.Save{Dir: to.Dir, Name: copyName(c, a, to.Dir), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
 	if len(c.Recipients) > 0 {

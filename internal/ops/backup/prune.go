@@ -154,7 +154,7 @@ func pruneArgv(c model.Cluster, b archives.Batch, stays []backups.Archive) []str
 	for _, a := range slices.Concat(stays, b.Archives) {
 		args = append(args, a.Path, strconv.FormatInt(a.Size, 10), a.SHA256)
 	}
-	return model.Script(archives.PruneScript, "alsbot-prune", args...)
+	return archives.PruneScript.Command(args...)
 }
 
 // keepReasons explains the words by which the script says why a file stays.

@@ -1,18 +1,17 @@
 package backup
 
 import (
-	_ "embed"
 	"slices"
 	"strconv"
 
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 )
 
-//go:embed node/leftovers.sh
-var leftoversScript string
+var leftoversScript = nodescript.Load("archive/leftovers.sh")
 
 var stepLeftovers = model.StepID{Key: "leftovers", Label: "remove the unfinished files of failed backups"}
 
@@ -31,7 +30,7 @@ func planLeftovers(p *model.Plan, c model.Cluster, rs model.Results) {
 			paths = append(paths, a.Leftover)
 			p.Facts = append(p.Facts, model.Fact{Key: factLeftover + a.Run, Name: "unfinished", Value: a.Leftover + " on " + model.NodeName(a.Node)})
 		}
-		remove := b.ID.Step(b.Node, model.Script(leftoversScript, "alsbot-prune", paths...)).Tolerated().WithLimit(model.ProbeLimit)
+		remove := b.ID.Step(b.Node, leftoversScript.Command(paths...)).Tolerated().WithLimit(model.ProbeLimit)
 		remove.Harmless = true
 		p.Steps = append(p.Steps, remove)
 	}

@@ -63,10 +63,10 @@ func planVerify(r model.Request, c model.Cluster, _ model.Results) (model.Plan, 
 		return model.NewReadPlan(r, model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
 			Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}), nil
 	}
-	read := model.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
+	read := archives.InspectScript.Command(a.Path)
 	// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
 	if a.File != "" {
-		read = model.Script(archives.FileScript, "alsbot-file", a.Path)
+		read = archives.FileScript.Command(a.Path)
 	}
 	return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
 }

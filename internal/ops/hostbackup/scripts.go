@@ -7,49 +7,29 @@
 package hostbackup
 
 import (
-	"embed"
+	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/archives"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/prose"
 )
 
-//go:embed node
-var files embed.FS
-
-// joined holds each combination of files once, because a plan may have it in a thousand steps.
-var joined sync.Map
-
-// text returns common.sh, followed by other files of the directory node.
-func text(names ...string) string {
-	key := strings.Join(names, " ")
-	if known, ok := joined.Load(key); ok {
-		return known.(string)
-	}
-	all := file("common")
-	for _, name := range names {
-		all += file(name)
-	}
-	known, _ := joined.LoadOrStore(key, all)
-	return known.(string)
-}
-
-func file(name string) string {
-	content, _ := files.ReadFile("node/" + name + ".sh") // The names are constants, or from the table of kinds.
-	return string(content)
-}
-
-// action is a script that works on one part of a source. It needs one of the files of that kind of source, besides server.sh.
-type action struct{ script, needs string }
-
 var (
-	take     = action{"take", "dump"}
-	rehearse = action{"rehearse", "load"}
-	restore  = action{"restore", "load"}
+	lookScript    = nodescript.Load("backup/look.sh")
+	prepareScript = nodescript.Load("backup/prepare.sh")
+	sweepScript   = nodescript.Load("backup/sweep.sh")
+)
+
+// action is a script that works on one part of a source. Each kind of source has an entry file with that name.
+type action string
+
+const (
+	take     action = "take.sh"
+	rehearse action = "rehearse.sh"
+	restore  action = "restore.sh"
 )
 
 var (
@@ -67,14 +47,13 @@ type site struct {
 func siteOf(c model.Cluster, host string) site { return site{host, c.Name, c.Run, c.BackupDir} }
 
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
-func (s site) argv(script string, part source.Part, args ...string) []string {
+func (s site) argv(script nodescript.Script, part source.Part, args ...string) []string {
 	tag := model.DigestOf([]string{s.cluster, s.host})[:8]
-	return model.Script(script, "alsbot-source",
-		append([]string{s.dir, tag, s.run, string(part.Kind), part.Server, part.Database}, args...)...)
+	return script.Command(append([]string{s.dir, tag, s.run, string(part.Kind), part.Server, part.Database}, args...)...)
 }
 
 // step returns a step that changes no live data.
-func (s site) step(id model.StepID, script string, part source.Part, args ...string) model.Step {
+func (s site) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
 	step := id.Step(s.host, s.argv(script, part, args...))
 	step.Harmless = true
 	return step
@@ -82,29 +61,25 @@ func (s site) step(id model.StepID, script string, part source.Part, args ...str
 
 // act returns the step that runs an action on one part of a source.
 func (s site) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
-	folder := part.Kind.Traits().Script + "/"
-	return s.step(id, text(folder+"server", folder+a.needs, a.script), part, args...)
+	return s.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
 }
 
 // look returns the probe whose result readHost reads. It lists the servers of some kinds, checks one of their databases unless
-// that is "", and checks that some paths exist. Each kind has a subshell, because all have functions with the same names.
+// that is "", and checks that some paths exist.
 func (s site) look(kinds []source.Kind, database string, paths ...string) model.Step {
 	var folders []string
 	for _, kind := range kinds {
 		folders = append(folders, kind.Traits().Script)
 	}
-	script := archives.MountScript + text("look")
-	for _, folder := range prose.Unique(folders) {
-		script += "(\n" + file(folder+"/server") + "look \"$@\"\n)\n"
-	}
-	return probeLook.Probe(s.host, s.argv(script+"say complete yes\n", source.Part{Database: database}, paths...)).Tolerated()
+	subject := source.Part{Kind: source.Kind(strings.Join(prose.Unique(folders), " ")), Database: database}
+	return probeLook.Probe(s.host, s.argv(lookScript, subject, paths...)).Tolerated()
 }
 
-func (s site) prepare() model.Step { return s.step(stepPrepare, text("prepare"), source.Part{}) }
+func (s site) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
 
 // lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
 func (s site) lane(work []model.Step) []model.Step {
-	steps := slices.Concat([]model.Step{s.prepare()}, work, []model.Step{s.step(stepSweep, text()+"sweep\n", source.Part{}).AsCleanup()})
+	steps := slices.Concat([]model.Step{s.prepare()}, work, []model.Step{s.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
 	for i := range steps {
 		steps[i].Parallel = true
 		steps[i].Tolerate = true

@@ -12,6 +12,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
@@ -36,14 +37,13 @@ var (
 	probeInstances = model.StepID{Key: "instances", Label: "count the running instances of apps"}
 )
 
-// countInstances prints how many containers run on a DEA. Each instance of an app is one, and kato doesn't list them.
-const countInstances = `ids=$(docker ps -q 2>/dev/null || sudo -n docker ps -q) || exit; set -- $ids; echo "instances=$#"`
+var countInstances = nodescript.Load("als/instances.sh")
 
 // instanceProbes returns probes that count app instances on all DEAs, because the apps of a DEA that restarts may come back on
 // another.
 func instanceProbes(c model.Cluster) (steps []model.Step) {
 	for _, n := range c.NodesWith("dea") {
-		steps = append(steps, probeInstances.Probe(c.StepNode(n.IP), model.Script(countInstances, "alsbot-instances")).Tolerated())
+		steps = append(steps, probeInstances.Probe(c.StepNode(n.IP), countInstances.Command()).Tolerated())
 	}
 	return steps
 }

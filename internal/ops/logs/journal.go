@@ -1,13 +1,13 @@
 package logs
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
 
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -15,8 +15,7 @@ import (
 
 // This file has `logs` for plain hosts, which reads systemd's journal, or the log of one of Docker's containers.
 
-//go:embed journal.sh
-var journalScript string
+var journalScript = nodescript.Load("host/journal.sh")
 
 var stepJournal = model.StepID{Key: "journal", Label: "read the journal"}
 
@@ -43,7 +42,7 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 		hosts = []string{r.Flag(model.FlagNode)}
 	}
 	for _, host := range hosts {
-		argv := model.Script(journalScript, "alsbot-journal", r.Arg(0), "200")
+		argv := journalScript.Command(r.Arg(0), "200")
 		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
 	return p, nil

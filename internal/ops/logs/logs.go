@@ -56,7 +56,7 @@ func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 			others = append(others, at.node)
 			continue
 		}
-		step := stepLogs.Probe(c.StepNode(at.node), model.Script(probe.LogTailScript, "alsbot-logs", at.log, "200"))
+		step := stepLogs.Probe(c.StepNode(at.node), probe.LogTailScript.Command(at.log, "200"))
 		step.Tolerate = len(places) > 1
 		p.Steps = append(p.Steps, step)
 	}

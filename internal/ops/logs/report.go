@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
@@ -25,8 +26,7 @@ const (
 
 var stepReport = model.StepID{Key: "report", Label: "make the report"}
 
-//go:embed node/report_make.sh
-var reportMake string
+var reportMake = nodescript.Load("als/report_make.sh")
 
 // Report is the operation `report`, which makes kato's report for support and sends it to the requester.
 var Report = model.Operation{
@@ -47,7 +47,7 @@ var Report = model.Operation{
 		if r.Has(model.FlagNode) {
 			argv = c.KatoArgv("report", "--node", r.Flag(model.FlagNode))
 		}
-		return model.NewReadPlan(r, stepReport.Step(model.Core, model.Script(reportMake, "alsbot-report", argv...)).WithLimit(time.Hour)), nil
+		return model.NewReadPlan(r, stepReport.Step(model.Core, reportMake.Command(argv...)).WithLimit(time.Hour)), nil
 	},
 	Judge: judgeReport,
 }
@@ -96,7 +96,7 @@ func reportFile(c model.Cluster, seen map[string]string, bytes int64) *model.Fil
 	)
 	return &model.File{
 		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: model.Core, Size: bytes, SHA256: seen["sha256"],
-		Send:   model.Script(archives.SendScript, "alsbot-send", file, seen["size"], fromFirstByte),
-		Remove: model.Script(archives.PruneScript, "alsbot-remove", path.Dir(file), noneMustStay, file, seen["size"], seen["sha256"]),
+		Send:   archives.SendScript.Command(file, seen["size"], fromFirstByte),
+		Remove: archives.PruneScript.Command(path.Dir(file), noneMustStay, file, seen["size"], seen["sha256"]),
 	}
 }

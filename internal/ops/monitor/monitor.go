@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -14,8 +15,7 @@ import (
 
 const familyMonitor = "monitor"
 
-//go:embed node/monitor_probe.sh
-var monitorProbe string
+var monitorProbe = nodescript.Load("als/monitor_probe.sh")
 
 // NagiosChecks lists the checks of `alsbot nagios CHECK` that the Nagios
 // configuration calls.
@@ -30,7 +30,7 @@ var Status = model.Operation{
 	Listing: model.Listing{Topic: model.TopicSetup, Rank: 100, Text: "which agents are running"},
 	Example: "monitor status @prod",
 	Plan: probe.PlanOnEveryNode(stepAgents, func(c model.Cluster) []string {
-		return model.Script(monitorProbe, "alsbot-agents", c.Agent.Process)
+		return monitorProbe.Command(c.Agent.Process)
 	}),
 	Judge: probe.JudgeEveryNode(stepAgents, agentsRow, "have no monitoring agent"),
 }

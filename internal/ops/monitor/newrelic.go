@@ -6,17 +6,16 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/procedure"
 )
 
 // The ALS handbook installs New Relic's server agent on every node. The vendor
 // has retired it, so the config names package, source and steps.
 
-//go:embed node/newrelic_install.sh
-var newrelicInstall string
+var newrelicInstall = nodescript.Load("als/newrelic_install.sh")
 
-//go:embed node/newrelic_probe.sh
-var newrelicProbe string
+var newrelicProbe = nodescript.Load("als/newrelic_probe.sh")
 
 const secretNewRelic = "monitoring.newrelic.license_key"
 
@@ -59,13 +58,13 @@ var newRelicTasks = procedure.Procedure{
 	Checks: []model.Task{procedure.SudoTask("all")},
 	Steps: []model.Task{
 		{Name: "install the agent", Key: "agent-install", On: "all", Secret: secretNewRelic, Limit: 30 * time.Minute,
-			Run:      model.Script(newrelicInstall, "alsbot-newrelic", "{PROCESS}", "{FILE}", "{SOURCE}", "{START}", "{INSTALL}"),
+			Run:      newrelicInstall.Command("{PROCESS}", "{FILE}", "{SOURCE}", "{START}", "{INSTALL}"),
 			Tolerate: true, Expect: model.Expect{Counts: true}}, // If one node fails, the others still get the agent.
 		procedure.RemoveTask("agent-key-copy", "all", "{FILE}.alsbot"),
 	},
 	Verify: []model.Task{{
 		Name: "the agent runs, and its key is private", Key: "agent", On: "all",
-		Run:      model.Script(newrelicProbe, "alsbot-agent", "{PROCESS}", "{FILE}"),
+		Run:      newrelicProbe.Command("{PROCESS}", "{FILE}"),
 		Patience: 10 * time.Second,
 		Expect: model.Expect{Match: "^agent=yes$", Else: "no agent runs on {HERE}", Also: []model.Expect{
 			{Match: "^key=yes$", Else: "the agent runs on {HERE}, but its licence key is {key}"},

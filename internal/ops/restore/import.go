@@ -133,7 +133,7 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 }
 
 func archiveProbe(node, file string) model.Step {
-	read := model.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-archive", file)
+	read := archives.InspectScript.Command(file)
 	return archives.ReadID.Probe(node, read).WithLimit(2 * time.Hour)
 }
 

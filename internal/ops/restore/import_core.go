@@ -1,7 +1,6 @@
 package restore
 
 import (
-	_ "embed" // the scripts that run on a node
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/judge"
@@ -21,8 +21,7 @@ import (
 // To import from a running old core, kato logs in there from the new core by SSH. Nobody could answer a prompt from ssh or
 // sudo, and the new cluster would already be wiped by then. So the plan tests the whole connection first.
 
-//go:embed node/import_core.sh
-var importCore string
+var importCore = nodescript.Load("als/import_core.sh")
 
 var (
 	probeOldCore    = model.StepID{Key: "old-core", Label: "reach the old core"}
@@ -33,7 +32,7 @@ var (
 // oldCoreProbes returns the probes of the old core, made from a node of the
 // new cluster.
 func oldCoreProbes(host, node string) []model.Step {
-	reach := model.Script(importCore, "alsbot-old-core", host)
+	reach := importCore.Command(host)
 	probes := []model.Step{probeOldCore.Probe(node, reach).Tolerated().WithLimit(2 * time.Minute)}
 	for _, l := range []struct {
 		id   model.StepID

@@ -2,12 +2,12 @@ package roles
 
 import (
 	"cmp"
-	_ "embed" // the scripts that run on a node
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/text/printed"
@@ -17,14 +17,10 @@ import (
 // setup to the administrator (see "Exporting the Data").
 
 var (
-	//go:embed node/ssh_look.sh
-	sshLook string
-	//go:embed node/ssh_key.sh
-	sshKey string
-	//go:embed node/ssh_accept.sh
-	sshAccept string
-	//go:embed node/ssh_know.sh
-	sshKnow string
+	sshLook   = nodescript.Load("als/ssh_look.sh")
+	sshKey    = nodescript.Load("als/ssh_key.sh")
+	sshAccept = nodescript.Load("als/ssh_accept.sh")
+	sshKnow   = nodescript.Load("als/ssh_know.sh")
 )
 
 // publicKey matches an SSH public key. Nothing else may be written to another node's files.
@@ -33,7 +29,7 @@ const publicKey = "(ssh-rsa|ssh-ed25519|ecdsa-sha2-nistp[0-9]+) [A-Za-z0-9+/]{40
 // coreReachesAll logs in from the core to every other node.
 var coreReachesAll = model.Task{
 	Name: "the core reaches every node by SSH without a password", Key: "ssh", On: "{ASKING}",
-	Run:    model.Script(precheck.SSHScript, "alsbot-ssh", "{OTHERS}"),
+	Run:    precheck.SSHScript.Command("{OTHERS}"),
 	Expect: model.Expect{Match: "^bad=$", Else: "the core can't reach {bad} by SSH"}, Limit: 15 * time.Minute,
 }
 
@@ -65,18 +61,18 @@ var sshSetupTasks = procedure.Procedure{
 	Once:   true, Words: sshPlaceholders,
 	Facts: []model.Fact{{Key: "key", Name: "the core's key", Value: "{FINGERPRINT}"}, {Key: "nodes", Name: "nodes", Value: "{AWAY}"}},
 	Checks: []model.Task{{
-		Name: "every node has a host key", Key: "keys", On: "all", Run: model.Script(sshLook, "alsbot-keys"), Level: model.Stop,
+		Name: "every node has a host key", Key: "keys", On: "all", Run: sshLook.Command(), Level: model.Stop,
 		Expect: model.Expect{Match: "^(rsa|ecdsa|ed25519)=" + publicKey + "$", Else: "the host keys of {HERE} couldn't be read",
 			Fix: "Check that the node is reachable, then try again", Also: []model.Expect{
 				{Match: "^own=(" + publicKey + ")?$", Else: "the public key of {HERE} can't be read", Fix: "Look at ~/.ssh there"}}},
 	}},
 	Steps: []model.Task{
-		{Name: "make a key for the core", Key: "core-key", On: "{KEYLESS}", Run: model.Script(sshKey, "alsbot-key", "core-of-{CLUSTER}")},
-		{Name: "accept the core's key", Key: "accept", On: "{AWAY}", Run: model.Script(sshAccept, "alsbot-accept", "{KEY} core-of-{CLUSTER}")},
-		{Name: "tell the core the nodes' host keys", Key: "known-hosts", On: "{ASKING}", Run: model.Script(sshKnow, "alsbot-known", "{HOSTS}")},
+		{Name: "make a key for the core", Key: "core-key", On: "{KEYLESS}", Run: sshKey.Command("core-of-{CLUSTER}")},
+		{Name: "accept the core's key", Key: "accept", On: "{AWAY}", Run: sshAccept.Command("{KEY} core-of-{CLUSTER}")},
+		{Name: "tell the core the nodes' host keys", Key: "known-hosts", On: "{ASKING}", Run: sshKnow.Command("{HOSTS}")},
 	},
 	Verify: []model.Task{coreReachesAll, {
-		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: model.Script(sshLook, "alsbot-keys"),
+		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: sshLook.Command(),
 		Expect: model.Expect{Match: "^own=" + publicKey + "$", Else: "the core has no key", Then: "ssh setup"},
 	}},
 }

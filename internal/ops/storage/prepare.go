@@ -7,21 +7,20 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/procedure"
 )
 
-//go:embed node/storage_probe.sh
-var storageProbe string
+var storageProbe = nodescript.Load("als/storage_probe.sh")
 
-//go:embed node/storage_prepare.sh
-var storagePrepare string
+var storagePrepare = nodescript.Load("als/storage_prepare.sh")
 
 const flagDevice = "device"
 
 var volumeMounted = model.Task{
 	Name: "the volume is mounted, now and after a reboot", Key: "device", On: "{NODE}",
-	Run: model.Script(storageProbe, "alsbot-device", "{PATH}", "{DEVICE}"),
+	Run: storageProbe.Command("{PATH}", "{DEVICE}"),
 	Expect: model.Expect{
 		Match: "^mounted={PATH}$", Else: "{DEVICE} isn't mounted at {PATH}",
 		Also: []model.Expect{{Match: "^fstab=yes$", Else: "/etc/fstab doesn't mount {PATH} after a reboot"}},
@@ -74,7 +73,7 @@ var storageTasks = procedure.Procedure{
 	}},
 	Steps: append([]model.Task{
 		{Name: "make the filesystem and mount it", Key: "storage", On: "{NODE}",
-			Run: model.Script(storagePrepare, "alsbot-storage", "{PATH}", "{DEVICE}", "{HOLDS}", "{RUN}", "{DIRECTORIES}")},
+			Run: storagePrepare.Command("{PATH}", "{DEVICE}", "{HOLDS}", "{RUN}", "{DIRECTORIES}")},
 		procedure.RemoveTask("fstab-copy", "{NODE}", "/etc/fstab.alsbot"),
 	}, quotaSteps...),
 	Verify: []model.Task{volumeMounted, quotasOn},

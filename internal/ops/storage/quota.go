@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/procedure"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
-//go:embed node/quota_enable.sh
-var quotaEnable string
+var quotaEnable = nodescript.Load("als/quota_enable.sh")
 
 var (
 	quotaParam = []model.Param{{Name: "PATH", Kind: model.KindPath, Help: "any directory on the filesystem"}}
@@ -27,7 +27,7 @@ func expectFilesystem(also ...model.Expect) model.Expect {
 
 // quotasOn checks that a filesystem's quotas are on, and that the boot script turns them on.
 var quotasOn = model.Task{
-	Name: "quotas are on, and set in the boot script", Key: "quota", On: "{NODE}", Run: model.Script(placeProbe, "alsbot-place", "{PATH}"),
+	Name: "quotas are on, and set in the boot script", Key: "quota", On: "{NODE}", Run: placeProbe.Command("{PATH}"),
 	Expect: expectFilesystem(
 		model.Expect{Match: "^quotas=on$", Else: "quotas of {mount} are {quotas}"},
 		model.Expect{Match: "^block=", Else: "quotas of {mount} are on, but the boot script does not turn them on"},
@@ -36,7 +36,7 @@ var quotasOn = model.Task{
 
 // quotaSteps turn quotas on. They are also the last steps of `storage prepare`.
 var quotaSteps = []model.Task{
-	{Name: "enable quotas", Key: "quota-enable", On: "{NODE}", Run: model.Script(quotaEnable, "alsbot-quota", "{MOUNT}", "{RUN}")},
+	{Name: "enable quotas", Key: "quota-enable", On: "{NODE}", Run: quotaEnable.Command("{MOUNT}", "{RUN}")},
 	procedure.RemoveTask("boot-script-copy", "{NODE}", "/etc/init.d/setup_helion_lxc.alsbot", "/etc/init.d/setup_stackato_lxc.alsbot"),
 }
 
@@ -99,7 +99,7 @@ var QuotaStatus = model.Operation{
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		node, err := model.NamedNode(r, c)
 		return model.NewReadPlan(r, model.StepID{Key: quotasOn.Key, Label: "look at the filesystem"}.Probe(c.StepNode(node),
-			model.Script(placeProbe, "alsbot-place", r.Arg(0)))), err
+			placeProbe.Command(r.Arg(0)))), err
 	},
 	Judge: func(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 		probe, _ := rs.Find(quotasOn.Key, "")

@@ -13,6 +13,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/judge"
@@ -25,11 +26,9 @@ import (
 // Relocation: `kato relocate` moves data to another filesystem. kato stops the
 // node's roles first and starts none of them again, so the plan does.
 
-//go:embed node/place_probe.sh
-var placeProbe string
+var placeProbe = nodescript.Load("als/place_probe.sh")
 
-//go:embed node/data_probe.sh
-var dataProbe string
+var dataProbe = nodescript.Load("als/data_probe.sh")
 
 const familyStorage = "storage"
 
@@ -49,7 +48,7 @@ var (
 // may take long on a big disk, so it tolerates a failure: the move is possible
 // without a figure.
 func dataStep(id model.StepID, node string, places ...string) model.Step {
-	return id.Probe(node, model.Script(dataProbe, "alsbot-data", places...)).Tolerated().WithLimit(10 * time.Minute)
+	return id.Probe(node, dataProbe.Command(places...)).Tolerated().WithLimit(10 * time.Minute)
 }
 
 // RelocateServices is the operation `relocate services`.
@@ -88,7 +87,7 @@ func relocateOp(what, summary, example string) model.Operation {
 			if err != nil {
 				return nil, err
 			}
-			probes := []model.Step{probePlace.Probe(c.StepNode(ip), model.Script(placeProbe, "alsbot-place", r.Arg(0), what)), probe.Roles(c),
+			probes := []model.Step{probePlace.Probe(c.StepNode(ip), placeProbe.Command(r.Arg(0), what)), probe.Roles(c),
 				dataStep(probeData, c.StepNode(ip), precheck.DataDirs(what)...)}
 			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
 		},

@@ -60,7 +60,7 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 
 // Probe returns the step that inspects the target. If a file of the archive's size is there, the step computes its SHA-256.
 func (t Delivery) Probe() model.Step {
-	return t.own(probePut).Probe(t.Node, model.Script(MountScript+TargetScript+backupsPutProbe, "alsbot-look", t.Dir, t.Base, t.Temp,
+	return t.own(probePut).Probe(t.Node, backupsPutProbe.Command(t.Dir, t.Base, t.Temp,
 		strconv.FormatInt(t.Archive.Size, 10))).WithLimit(model.ReadLimit)
 }
 
@@ -122,12 +122,12 @@ func (t *Delivery) ReadTarget(rs model.Results) (there bool, mount backups.Mount
 // Steps returns three steps: one prepares a temporary directory, the given one transfers the archive, and the last one removes the
 // temporary directory.
 func (t Delivery) Steps(mount backups.Mount, bring model.Step) []model.Step {
-	prepare := model.Script(MountScript+PrepareScript, "alsbot-prepare", t.real, t.Temp, MountLines(mount))
+	prepare := PrepareScript.Command(t.real, t.Temp, MountLines(mount))
 	return []model.Step{
 		model.StepPrepare.Step(t.Node, prepare).WithLimit(model.ProbeLimit),
 		bring,
 		{Key: model.StepClean.Key, Name: model.StepClean.Label + " in " + path.Join(t.real, t.Temp), Node: t.Node,
-			Argv: model.Script(CleanScript, "alsbot-clean", path.Join(t.real, t.Temp)), Always: true, Limit: model.ProbeLimit},
+			Argv: CleanScript.Command(path.Join(t.real, t.Temp)), Always: true, Limit: model.ProbeLimit},
 	}
 }
 
@@ -136,9 +136,9 @@ func (t Delivery) LoadStep() model.Step {
 	a := t.Archive
 	load := &model.Load{Archive: a.Run, Cluster: a.Cluster, Copies: a.GoodCopies(), Size: a.Size, SHA256: a.SHA256}
 	if a.OnNode() && a.Node != "" {
-		load.Node, load.Send = a.Node, model.Script(SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10))
+		load.Node, load.Send = a.Node, SendScript.Command(a.Path, strconv.FormatInt(a.Size, 10))
 	}
-	argv := model.Script(backupsPut, "alsbot-put", path.Join(t.real, t.Temp, "archive.tgz"), t.Target(), strconv.FormatInt(a.Size, 10),
+	argv := backupsPut.Command(path.Join(t.real, t.Temp, "archive.tgz"), t.Target(), strconv.FormatInt(a.Size, 10),
 		a.SHA256)
 	return model.Step{Key: t.own(stepPut).Key, Name: stepPut.Label, Node: t.Node, Argv: argv, Repeatable: true, Limit: FetchLimit, Load: load}
 }
@@ -285,5 +285,5 @@ var StepSame = model.StepID{Key: "same-archive", Label: "compare the archive's S
 // UnchangedStep returns the step that keeps kato from importing another archive than the approved one: a nightly export may
 // have replaced it.
 func UnchangedStep(node, file, sum string) model.Step {
-	return StepSame.Probe(node, model.Script(importSame, "alsbot-same", file, sum)).WithLimit(model.ReadLimit)
+	return StepSame.Probe(node, importSame.Command(file, sum)).WithLimit(model.ReadLimit)
 }

@@ -10,12 +10,7 @@ import (
 	"alsbot/internal/model"
 )
 
-// MountScript is a shell function that finds the mount of a directory.
-//
-//go:embed node/mount_of.sh
-var MountScript string
-
-// ReadMount parses the output of MountScript. It returns the zero Mount if the output is incomplete or has characters that are
+// ReadMount parses the output of mount_of.sh. It returns the zero Mount if the output is incomplete or has characters that are
 // unsafe to show.
 func ReadMount(seen map[string]string) backups.Mount {
 	m := backups.Mount{Point: seen["point"], Source: seen["source"], Type: seen["type"]}
@@ -29,7 +24,7 @@ func ReadMount(seen map[string]string) backups.Mount {
 	return m
 }
 
-// MountLines returns what MountScript prints of the mount.
+// MountLines returns what mount_of.sh prints of the mount.
 func MountLines(m backups.Mount) string {
 	if m == (backups.Mount{}) {
 		return ""

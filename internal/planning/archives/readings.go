@@ -68,7 +68,7 @@ func Probes(c model.Cluster, id model.StepID, all []backups.Archive) []model.Ste
 		for _, a := range b.Archives {
 			args = append(args, a.Path)
 		}
-		argv := model.Script(MountScript+backupsProbe, "alsbot-backups", args...)
+		argv := backupsProbe.Command(args...)
 		steps = append(steps, b.ID.Probe(b.Node, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
 	return steps

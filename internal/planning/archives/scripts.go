@@ -2,56 +2,35 @@ package archives
 
 import (
 	_ "embed" // The directive go:embed needs this import.
+
+	"alsbot/internal/nodescript"
 )
 
-//go:embed node/backups_probe.sh
-var backupsProbe string
+var backupsProbe = nodescript.Load("archive/backups_probe.sh")
 
 // SendScript writes a file of a node to standard output.
-//
-//go:embed node/backups_send.sh
-var SendScript string
+var SendScript = nodescript.Load("archive/backups_send.sh")
 
 // PruneScript deletes files on a node, if they are still the recorded ones.
-//
-//go:embed node/backups_prune.sh
-var PruneScript string
+var PruneScript = nodescript.Load("archive/backups_prune.sh")
 
-//go:embed node/backups_put.sh
-var backupsPut string
+var backupsPut = nodescript.Load("archive/backups_put.sh")
 
-//go:embed node/backups_put_probe.sh
-var backupsPutProbe string
+var backupsPutProbe = nodescript.Load("archive/backups_put_probe.sh")
 
 // TargetScript inspects the directory and the path to which an archive is to go.
-//
-//go:embed node/export_probe.sh
-var TargetScript string
+var TargetScript = nodescript.Load("archive/export_probe.sh")
 
 // PrepareScript creates the temporary directory in which an archive is written.
-//
-//go:embed node/export_prepare.sh
-var PrepareScript string
-
-// ReadScript has the shell functions that read an archive to its end.
-//
-//go:embed node/archive_read.sh
-var ReadScript string
+var PrepareScript = nodescript.Load("archive/export_prepare.sh")
 
 // CleanScript removes the temporary directory that PrepareScript has created.
-//
-//go:embed node/export_clean.sh
-var CleanScript string
+var CleanScript = nodescript.Load("archive/export_clean.sh")
 
 // InspectScript inspects an archive before an import.
-//
-//go:embed node/import_probe.sh
-var InspectScript string
+var InspectScript = nodescript.Load("archive/import_probe.sh")
 
-//go:embed node/import_same.sh
-var importSame string
+var importSame = nodescript.Load("archive/import_same.sh")
 
 // FileScript prints the size and the SHA-256 of a file that a hook or a procedure has produced.
-//
-//go:embed node/file_read.sh
-var FileScript string
+var FileScript = nodescript.Load("archive/file_read.sh")

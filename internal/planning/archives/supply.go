@@ -31,7 +31,7 @@ func NewSupply(c model.Cluster, node string, needed ...backups.Archive) (s Suppl
 // because it may be on a shared disk.
 func (s Supply) Probes() (steps []model.Step) {
 	for _, t := range s {
-		read := t.own(probeFile).Probe(t.Node, model.Script(FileScript, "alsbot-file", t.Archive.Path))
+		read := t.own(probeFile).Probe(t.Node, FileScript.Command(t.Archive.Path))
 		steps = append(steps, t.Probe(), read.Tolerated().WithLimit(model.ReadLimit))
 	}
 	return steps
@@ -41,7 +41,7 @@ func (s Supply) Probes() (steps []model.Step) {
 func (s Supply) OriginProbes(c model.Cluster) (steps []model.Step) {
 	for _, t := range s {
 		if a := t.Archive; len(a.GoodCopies()) == 0 && a.Cluster == c.Name && !HasLeft(c, a) && !t.isHome(c) {
-			steps = append(steps, t.own(probeOrigin).Probe(a.Node, model.Script(FileScript, "alsbot-file", a.Path)).WithLimit(model.ReadLimit))
+			steps = append(steps, t.own(probeOrigin).Probe(a.Node, FileScript.Command(a.Path)).WithLimit(model.ReadLimit))
 		}
 	}
 	return steps

@@ -80,7 +80,7 @@ func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
 	if on.Role == "base" || on.Role == "primary" {
 		name = "supervisord"
 	}
-	tail := model.Script(probe.LogTailScript, "alsbot-logs", name, "200")
+	tail := probe.LogTailScript.Command(name, "200")
 	return []model.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }
 

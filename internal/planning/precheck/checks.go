@@ -11,19 +11,17 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
-//go:embed node/check_room.sh
-var checkRoom string
+var checkRoom = nodescript.Load("als/check_room.sh")
 
 // SSHScript tries SSH without a password to each of its arguments, and prints the addresses that failed.
-//
-//go:embed node/check_ssh.sh
-var SSHScript string
+var SSHScript = nodescript.Load("als/check_ssh.sh")
 
 // No text of a finding may end in "password". A colon would follow it, and the bot masks the word after "password:".
 
@@ -49,7 +47,7 @@ var CoreReaches = Check{
 			}
 		}
 		return []model.Step{probeSSH.Probe(node,
-			model.Script(SSHScript, "alsbot-ssh", others...)).Tolerated().WithLimit(time.Minute + time.Duration(len(others))*12*time.Second)}
+			SSHScript.Command(others...)).Tolerated().WithLimit(time.Minute + time.Duration(len(others))*12*time.Second)}
 	},
 	read: func(c model.Cluster, node string, rs model.Results) model.Finding {
 		r, ok := rs.Of(probeSSH, node)
@@ -144,7 +142,7 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 
 // RoomProbe returns the probe of a node's free disk and memory.
 func RoomProbe(node string) model.Step {
-	return RoomID.Probe(node, model.Script(checkRoom, "alsbot-room")).Tolerated()
+	return RoomID.Probe(node, checkRoom.Command()).Tolerated()
 }
 
 // FilesystemNode checks that a cluster of several nodes has a node with the filesystem role.

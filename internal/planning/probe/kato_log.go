@@ -1,13 +1,13 @@
 package probe
 
 import (
-	_ "embed" // the scripts that run on a node
 	"regexp"
 	"slices"
 	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
 )
 
@@ -16,8 +16,7 @@ import (
 // A line is newer than a step if it stands behind the place at which the log ended just before.
 // That a line is missing proves nothing: the log may have been rotated.
 
-//go:embed node/kato_log.sh
-var katoLogScript string
+var katoLogScript = nodescript.Load("als/kato_log.sh")
 
 var (
 	probeLog      = model.StepID{Key: "log", Label: "find the end of kato's log"}
@@ -28,7 +27,7 @@ var (
 
 // logProbe returns the probe of the end of the log on the node where kato will run.
 func logProbe(node string) model.Step {
-	probe := probeLog.Probe(node, model.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
+	probe := probeLog.Probe(node, katoLogScript.Command()).Tolerated()
 	// The probe runs after all other checks, so that its mark is as close to the run as it can be.
 	probe.Last = true
 	probe.VeryLast = true
@@ -42,7 +41,7 @@ func logAfter(rs model.Results, command string) []model.Step {
 	if !r.OK() || !logMark.MatchString(mark) {
 		return nil
 	}
-	return []model.Step{probeLogAfter.Probe(r.Node, model.Script(katoLogScript, "alsbot-kato-log", mark, command)).Tolerated()}
+	return []model.Step{probeLogAfter.Probe(r.Node, katoLogScript.Command(mark, command)).Tolerated()}
 }
 
 // loggedOf returns what kato's log says of one of the steps that run a command.
@@ -66,6 +65,4 @@ func loggedOf(c model.Cluster, rs model.Results, steps []model.Step, step int, c
 }
 
 // LogTailScript prints the last lines of logs on a node.
-//
-//go:embed node/logs_end.sh
-var LogTailScript string
+var LogTailScript = nodescript.Load("als/logs_end.sh")

@@ -1,7 +1,6 @@
 package probe
 
 import (
-	_ "embed" // the scripts that run on a node
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/als/state"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -17,8 +17,7 @@ import (
 // whatever kato prints, so it ranks above kato's word, its log and its history. Processes are compared by ID, not by start
 // time, because ps computes that from a clock that may be set meanwhile.
 
-//go:embed node/processes.sh
-var processesScript string
+var processesScript = nodescript.Load("als/processes.sh")
 
 var (
 	probeSupervised      = model.StepID{Key: "supervised", Label: "list the roles' processes"}
@@ -38,7 +37,7 @@ const (
 
 // supervisedProbe returns the probe that lists the processes which supervisord runs on a node.
 func supervisedProbe(c model.Cluster, id model.StepID, node string) model.Step {
-	return id.Probe(c.StepNode(node), model.Script(processesScript, "alsbot-processes")).Tolerated().WithLimit(SupervisedLimit)
+	return id.Probe(c.StepNode(node), processesScript.Command()).Tolerated().WithLimit(SupervisedLimit)
 }
 
 // Supervised returns the probes of the processes before a restart of some roles (none: any) on a node ("": any).

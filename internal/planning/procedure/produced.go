@@ -23,7 +23,7 @@ const fileKey = ":file"
 // The argument "new" makes the script fail if the file is missing, empty or unreadable.
 func readingStep(t model.Task, s model.Step, file string) model.Step {
 	return model.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node,
-		Argv:       model.Script(archives.FileScript, "alsbot-file", file, "new"),
+		Argv:       archives.FileScript.Command(file, "new"),
 		Repeatable: true, Tolerate: true, Always: t.Always, Limit: model.ReadLimit, Produces: file}
 }
 

@@ -1,12 +1,12 @@
 package roll
 
 import (
-	_ "embed"
 	"slices"
 	"time"
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/nodescript"
 )
 
 // RebootPatience is how long a node may take to return, unless its step says otherwise.
@@ -18,26 +18,23 @@ var (
 	probeBoot   = model.StepID{Key: "roll-boot", Label: "read the boot ID"}
 )
 
-//go:embed node/reboot.sh
-var shutDown string
+var (
+	shutDown       = nodescript.Load("host/reboot.sh")
+	readBootID     = nodescript.Load("host/boot_id.sh")
+	onlyInThisBoot = nodescript.Load("host/reboot_once.sh")
+)
 
 // inhibited is the exit status of shutDown if a program has blocked the shutdown for too long.
 const inhibited = 75
 
-const (
-	readBootID = `read -r id </proc/sys/kernel/random/boot_id; echo "boot=$id"`
-	// A repeated order is harmless, because a node that has rebooted has another ID.
-	onlyInThisBoot = `[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0; shift; exec "$@"`
-)
-
 // BootProbe returns the probe whose output turn.BootID reads. It also shows that alsbot has contact with the node.
 func BootProbe(node string) model.Step {
-	return probeBoot.Probe(node, model.Script(readBootID, "alsbot-boot-id")).Tolerated()
+	return probeBoot.Probe(node, readBootID.Command()).Tolerated()
 }
 
 // RebootOrder returns the command of a step that reboots, in a form that a node obeys only while it has a certain boot ID.
 func RebootOrder(s model.Step, bootID string) []string {
-	return model.Script(onlyInThisBoot, "alsbot-reboot-once", append([]string{bootID}, s.Command()...)...)
+	return onlyInThisBoot.Command(append([]string{bootID}, s.Command()...)...)
 }
 
 // RebootWanted reports whether a step has to reboot its node, given the results of the steps before it.
@@ -94,7 +91,7 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 	on := c.StepNode(t.Node)
 	steps := slices.Clone(t.Steps)
 	if t.Reboot {
-		reboot := stepReboot.Step(on, model.Script(shutDown, "alsbot-reboot", c.Roll.Ignore...))
+		reboot := stepReboot.Step(on, shutDown.Command(c.Roll.Ignore...))
 		reboot.Guard = turn.SkipsReboot
 		reboot.Reboots = true
 		reboot.Patience = RebootPatience

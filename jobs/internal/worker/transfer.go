@@ -91,7 +91,7 @@ func (e *exitError) Error() string {
 	return fmt.Sprintf("%s: reading the file ended with status %d", e.node, e.status)
 }
 
-// Is distinguishes a missing file from a changed one, by the exit statuses of internal/planning/archives/node/backups_send.sh.
+// Is distinguishes a missing file from a changed one, by the exit statuses of internal/nodescript/archive/backups_send.sh.
 func (e *exitError) Is(target error) bool {
 	return e.status == 44 && target == fs.ErrNotExist || e.status == 45 && target == copies.ErrDamaged
 }

@@ -1,3 +1,0 @@
-# Orders the start of some units, and doesn't wait for it. systemd refuses to start a unit that has failed too often, until it is reset.
-systemctl reset-failed -- "$@" 2>/dev/null
-systemctl start --no-block -- "$@"

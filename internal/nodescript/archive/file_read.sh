@@ -1,0 +1,16 @@
+#: name alsbot-file
+LC_ALL=C; export LC_ALL
+file=$1 new=$2
+state=read
+if [ ! -e "$file" ] && [ ! -L "$file" ]; then state=missing
+elif [ ! -f "$file" ] || [ -L "$file" ]; then state=other
+elif [ ! -r "$file" ]; then state=unreadable
+elif [ -n "$new" ] && [ ! -s "$file" ]; then state=empty; fi
+if [ "$state" != read ]; then
+  printf 'state=%s\n' "$state"
+  if [ -n "$new" ]; then exit 1; fi
+  exit 0
+fi
+size=$(wc -c <"$file" | tr -d ' ')
+sum=$(sha256sum <"$file") || exit 1
+printf 'size=%s\nsha256=%s\nfiles=1\ntar=0\nstate=read\n' "$size" "${sum%% *}"

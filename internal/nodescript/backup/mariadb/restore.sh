@@ -1,0 +1,6 @@
+#: name alsbot-source
+# Runs one step of the restore of a database of MariaDB or MySQL, or its users. The first and the last part describe the arguments.
+. backup/parts/common.sh
+. backup/mariadb/parts/server.sh
+. backup/mariadb/parts/load.sh
+. backup/parts/restore.sh

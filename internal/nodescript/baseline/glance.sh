@@ -1,0 +1,18 @@
+#: name alsbot-glance
+# Prints a host's units and containers, and how full its disks are. It changes nothing, and ends with 0 whatever it finds.
+. baseline/parts/containers.sh
+
+export LC_ALL=C
+echo host:disks
+timeout 5 df -Pl --exclude-type=squashfs --exclude-type=iso9660 --exclude-type=erofs --exclude-type=efivarfs 2>/dev/null
+[ -d /run/systemd/system ] || { echo host:no-systemd; exit 0; }
+
+set -- timeout 10 env TZ=UTC systemctl show --property=ActiveEnterTimestamp,NRestarts \
+  --property=Id,Names,LoadState,ActiveState,SubState,UnitFileState,BusName,TriggeredBy,WantedBy,UpheldBy,RequiredBy,BoundBy \
+  -- '*.service' '*.target' default.target
+# Without D-Bus, systemd answers only root.
+units=$("$@" 2>/dev/null) || units=$(sudo -n "$@" 2>/dev/null) || exit 0
+if [ -w /run/docker.sock ]; then list_containers env; else list_containers sudo -n; fi
+# The age of a unit matters only if it has restarted by itself.
+case $units in *NRestarts=[1-9]*) now=$(date +%s) ;; *) now=0 ;; esac
+printf '%s\n' host:clock "$now" host:units "$units" host:end | grep -vE '^[A-Za-z]*=0?$'

@@ -1,0 +1,74 @@
+// Package nodescript has the scripts that alsbot runs on nodes. A script prints facts, and the package that runs it decides.
+//
+// Each script has an entry file, which names the script and its parts. Variants of a script are arguments. A node has none of these
+// files, so it gets one text, in which the following lines and words are replaced. Paths are relative to this folder.
+//
+//	#: name apt-install       The first line of an entry file. Plans show this name, and stored runs have it.
+//	#: as root                The rest of the file runs as root, without input.
+//	. apt/parts/shell.sh      The text of a part. Parts are in folders named "parts".
+//	awk -f A.awk -f B.awk     One awk program in quotes. No option may follow. Its tests are in B.txtar.
+//	$(cat FILE)               The text of a file that ends with .awk or .txt, in quotes.
+//
+// The text has no indentation, no empty lines and no lines that begin with #, not even between quotes or in a here-document.
+// So a better comment changes no plan. Any other change makes open requests ask for approval again.
+package nodescript
+
+import (
+	"embed"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+)
+
+//go:embed */*.sh */*.txt */*/*.sh */*/*.awk */*/*/*.sh */*/*/*.awk
+var files embed.FS
+
+// Script is a program for a POSIX shell.
+type Script struct {
+	// command returns the argv without arguments. It is made at its first use, and all steps share its text.
+	command func() []string
+}
+
+// scripts has each script by the path of its entry file.
+var scripts = findScripts()
+
+func findScripts() map[string]Script {
+	found := map[string]Script{}
+	_ = fs.WalkDir(files, ".", func(file string, _ fs.DirEntry, _ error) error { // Embedded folders can always be read.
+		if strings.HasSuffix(file, ".sh") && path.Base(path.Dir(file)) != "parts" {
+			found[file] = Script{sync.OnceValue(func() []string {
+				return []string{"sh", "-c", assemble(files, file), nameOf(files, file)}
+			})}
+		}
+		return nil
+	})
+	return found
+}
+
+// Load returns the script with an entry file, such as "apt/install.sh". It panics if there is none.
+func Load(entry string) Script {
+	s, found := scripts[entry]
+	if !found {
+		panic("nodescript: there is no entry file " + entry)
+	}
+	return s
+}
+
+// Command returns the argv `sh -c TEXT NAME ARG…`. Arguments never become part of the text.
+func (s Script) Command(args ...string) []string { return slices.Concat(s.command(), args) }
+
+// IsOwn reports whether a command runs one of these scripts under its name. It compares the whole text, because a user's procedure
+// can give any name to its script.
+func IsOwn(argv []string) bool {
+	for _, s := range scripts {
+		if own := s.command(); len(argv) >= len(own) && slices.Equal(argv[:len(own)], own) {
+			return true
+		}
+	}
+	return false
+}
+
+// Text returns a list that scripts and Go share, without its comments.
+func Text(file string) string { return assemble(files, file) }

@@ -1,5 +1,0 @@
-# Creates the backup directory and this run's temporary directory, and removes what killed runs have left.
-# shellcheck disable=SC2154 # common.sh sets the variables.
-[ -d "$dir" ] || must directory as root install -d -m 700 -o "$(id -u)" -g "$(id -g)" -- "$dir"
-sweep
-must directory mkdir -- "$temp"
