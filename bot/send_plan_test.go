@@ -3,10 +3,12 @@ package bot_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
 	"alsbot/bot/internal/bottest"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/sweep"
@@ -33,12 +35,18 @@ func checkWhole(t *testing.T, text string, r runs.Run) {
 	}
 }
 
+// lengthen makes a plan too long for messages, so that only a file can show it.
+func lengthen(p *model.Plan) {
+	p.Steps = append(p.Steps, model.Step{Name: "count", Argv: []string{"sh", "-c", strings.Repeat(": 1\n", 40_000), "count"}})
+}
+
 // A request that doesn't fit on its message has no Approve button until Slack
 // has the file.
 func TestApproveComesWithTheFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r, a := bottest.BigRequest(t)
+	lengthen(r.Plan)
 	mend := s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	s.until("the message says why there is no button", func() bool {
@@ -63,12 +71,20 @@ func TestApproveComesWithTheFile(t *testing.T) {
 
 func TestAWorkspaceWithoutUploadsGetsThePlanAsMessages(t *testing.T) {
 	t.Parallel()
-	for _, code := range []string{"file_uploads_disabled", "file_uploads_except_images_disabled", "file_type_not_allowed"} {
-		t.Run(code, func(t *testing.T) {
+	for name, refuse := range map[string]func(*stage){
+		"no uploads":                 func(s *stage) { s.ws.ForbidUploads("file_uploads_disabled") },
+		"no text files":              func(s *stage) { s.ws.ForbidUploads("blocked_file_type") },
+		"no scope":                   func(s *stage) { s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope")) },
+		"an unknown code":            func(s *stage) { s.ws.Fail("files.completeUploadExternal", 1000, workspace.Refused("a_new_rule")) },
+		"a proxy forbids it":         func(s *stage) { s.ws.Fail("upload", 1000, workspace.Status(http.StatusForbidden)) },
+		"the host for files is away": func(s *stage) { s.ws.Fail("upload", 1000, workspace.Status(http.StatusBadGateway)) },
+	} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newStage(t, nil)
-			s.ws.ForbidUploads(code)
+			refuse(s)
 			r, a := bottest.BigRequest(t)
+			r.Plan.Steps = append(r.Plan.Steps, model.Step{Argv: baseline.RestartCommand("cron.service", false)}, model.Step{Argv: usersScript})
 			s.engine.setApproval(t, r, a)
 			s.untilApprovable(approve)
 			whole := s.ws.Transcript(approve)
@@ -76,6 +92,9 @@ func TestAWorkspaceWithoutUploadsGetsThePlanAsMessages(t *testing.T) {
 				t.Errorf("the thread doesn't have each part once:\n%.2000s", whole)
 			}
 			checkWhole(t, whole, r)
+			if !strings.Contains(whole, "rm -r two") || strings.Contains(whole, "reset-failed") {
+				t.Error("the messages must have the text of the user's script, and not that of alsbot's own")
+			}
 		})
 	}
 }
@@ -145,17 +164,25 @@ func TestSmallRequestNeedsNoFile(t *testing.T) {
 	}
 }
 
-// An approval covers the text of a script, but the message has only the script's name, so the request needs a file.
+// usersScript has the name of one of alsbot's own scripts.
+var usersScript = []string{"sh", "-c", "echo one\nrm -r two", "alsbot-service", "/mnt"}
+
+// The message has only a script's name, so a user's script needs a file.
 func TestScriptNeedsFile(t *testing.T) {
 	t.Parallel()
-	s := newStage(t, nil)
-	r, a := bottest.BigRequest(t)
-	r.Plan = bottest.NewPlan()
-	r.Plan.Steps[0].Argv = []string{"sh", "-c", "echo one\nrm -r two", "alsbot-move", "/mnt"}
-	s.engine.setApproval(t, r, a)
-	s.untilApprovable(approve)
-	if f := s.files(approve, s.roots(approve)[0].TS); !strings.Contains(f, "rm -r two") {
-		t.Errorf("the file reads\n%s", f)
+	for name, add := range map[string]func(*model.Plan){
+		"a step":            func(p *model.Plan) { p.Steps[0].Argv = usersScript },
+		"a check of health": func(p *model.Plan) { p.Health = []model.Step{{Argv: usersScript}} },
+	} {
+		s := newStage(t, nil)
+		r, a := bottest.BigRequest(t)
+		r.Plan = bottest.NewPlan()
+		add(r.Plan)
+		s.engine.setApproval(t, r, a)
+		s.untilApprovable(approve)
+		if f := s.files(approve, s.roots(approve)[0].TS); !strings.Contains(f, "rm -r two") {
+			t.Errorf("for %s, the file reads\n%s", name, f)
+		}
 	}
 }
 
@@ -217,6 +244,7 @@ func TestAnotherPlanNeedsItsOwnFile(t *testing.T) {
 
 			r.Plan, r.Changed = bottest.BigPlan(t), "alsbot was updated"
 			r.Plan.Steps[0].Argv = append(r.Plan.Steps[0].Argv, "--since-the-update")
+			lengthen(r.Plan)
 			r.Digest = r.Plan.Digest()
 			a.Digest, a.Outdated = r.Digest, true
 			mend := s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
@@ -262,6 +290,7 @@ func TestClosedRequestNeedsNoFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r, a := bottest.BigRequest(t)
+	lengthen(r.Plan)
 	s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	s.until("the upload is refused", func() bool { return strings.Contains(s.card(approve), "lacks a permission") })
@@ -323,6 +352,7 @@ func TestARefusedPlanIsNoOutage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r, a := bottest.BigRequest(t)
+	lengthen(r.Plan)
 	s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	for tries := 2; tries < 5; tries++ {

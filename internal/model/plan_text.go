@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model/turn"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/text/prose"
 )
 
@@ -70,13 +71,27 @@ func (p Plan) Shown(said, command func(string) string) string {
 
 // WithoutScripts returns the plan with its scripts by name only.
 func (p Plan) WithoutScripts() Plan {
-	p.Steps = slices.Clone(p.Steps)
-	for i, s := range p.Steps {
-		if s.IsScript() {
-			p.Steps[i].Argv = s.Argv[3:]
+	p.Steps = byName(p.Steps, Step.IsScript)
+	return p
+}
+
+// WithoutOwnScripts returns a plan with alsbot's own scripts by name only. That is all that approvers have to see of them.
+func WithoutOwnScripts(p Plan) Plan {
+	isOwn := func(s Step) bool { return nodescript.IsOwn(s.Argv) }
+	p.Steps = byName(p.Steps, isOwn)
+	p.Health = byName(p.Health, isOwn)
+	return p
+}
+
+// byName returns a copy of some steps in which the chosen scripts have only their names and arguments.
+func byName(steps []Step, isChosen func(Step) bool) []Step {
+	steps = slices.Clone(steps)
+	for i, s := range steps {
+		if isChosen(s) {
+			steps[i].Argv = s.Argv[3:]
 		}
 	}
-	return p
+	return steps
 }
 
 // maxNamedSubject is the length, in bytes, from which one subject is a list that the text of its finding may shorten.
@@ -173,16 +188,7 @@ func (f Fact) whole() string {
 
 // whole shows a step's command, a script by its name.
 func (s Step) whole() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "   %s\n", s.Line())
-	if s.Always {
-		b.WriteString("   always, even after a failure\n")
-	}
-	if s.Secret != "" {
-		fmt.Fprintf(&b, "   with %s from the config on its stdin\n", s.Secret)
-	}
-	b.WriteString(s.conductLines())
-	return b.String()
+	return "   " + strings.Join(append([]string{s.Line()}, TermsOf(s)...), "\n   ") + "\n"
 }
 
 // shownScripts says, for the text of each script, where a plan has shown it.
@@ -201,13 +207,15 @@ func (shown shownScripts) show(s Step, here string) string {
 	return "   the script is:\n     | " + strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | ") + "\n"
 }
 
-// conductLines shows what the step's Conduct sets, a line each.
-func (s Step) conductLines() (text string) {
+// TermsOf says when and how alsbot runs a step, a line each. An approval covers that, besides the command.
+func TermsOf(s Step) (lines []string) {
 	add := func(set bool, line string) {
 		if set {
-			text += "   " + line + "\n"
+			lines = append(lines, line)
 		}
 	}
+	add(s.Always, "always, even after a failure")
+	add(s.Secret != "", "with "+s.Secret+" from the config on its stdin")
 	add(s.Finishes, "a cancel or a time limit waits for its end")
 	add(s.Reboots, "reboots the node")
 	add(s.If != "", "only if the node says that it needs a reboot")
@@ -220,7 +228,7 @@ func (s Step) conductLines() (text string) {
 	}
 	// In the pause between two nodes, Patience is the length of the pause and not a limit.
 	add(s.Patience > 0 && s.Turn.Phase != turn.Pause, "alsbot waits up to "+prose.Duration(s.Patience))
-	return text
+	return lines
 }
 
 // Script returns the text of a script that Line shows by its name only.

@@ -11,6 +11,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -31,21 +32,24 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	if err != nil || at.TS == "" {
 		return err // The request will ask for the file again once it is posted.
 	}
-	text := s.render.PlanFile(r, *a)
 	title := wholePlanOf + r.ID + ", plan " + action.DigestPrefix(a.Digest)
 	advice := readBeforeApproving
 	planHasChanged := r.Changed != ""
 	if planHasChanged {
 		advice += replacesEarlierPlan
 	}
-	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
-		Filename:       "plan-" + r.ID + ".txt",
-		Title:          view.FileTitle(wholePlanOf + r.ID),
-		InitialComment: view.Escape(title + advice),
-		FileSize:       len(text),
-	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
-	if slackapi.Classify(err).ForbidsUploads() && len(text) <= maxPostedPlan {
-		err = s.postPlan(ctx, at, title, advice, text)
+	if what := at.TS + title; s.counts.piecesOf != what { // The plan or the thread has changed since the last attempt.
+		s.counts.piecesOf = what
+		s.counts.pieces = 0
+	}
+	hasBegunToPost := s.counts.pieces > 0
+	if !hasBegunToPost {
+		err = s.uploadPlan(ctx, at, r, *a, title+advice)
+	}
+	if hasBegunToPost || s.givesUpPlanFile(err) {
+		if text := s.render.PlanFile(withoutOwnScripts(r), *a); hasBegunToPost || len(text) <= maxPostedPlan {
+			err = s.postPlan(ctx, at, title, advice, text)
+		}
 	}
 	if err == nil {
 		s.msg.inTx = func(tx store.Tx) error { return recordFiled(tx, r.ID, a.Digest, at) }
@@ -57,16 +61,34 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	return s.planRefused(s.graceCtx, r, err)
 }
 
+func (s *attempt) uploadPlan(ctx context.Context, at slackapi.MessageRef, r runs.Run, a runs.Approval, comment string) error {
+	text := s.render.PlanFile(r, a)
+	return s.client.Upload(ctx, at, slack.UploadFileParameters{
+		Filename:       "plan-" + r.ID + ".txt",
+		Title:          view.FileTitle(wholePlanOf + r.ID),
+		InitialComment: view.Escape(comment),
+		FileSize:       len(text),
+	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
+}
+
+// givesUpPlanFile is givesUpUpload with less patience, because approvers are waiting. A firewall may block only Slack's host for files.
+func (s *attempt) givesUpPlanFile(err error) bool {
+	return err != nil && (s.givesUpUpload(err) || s.counts.deferred >= maxAttempts)
+}
+
 // maxPostedPlan is the size in bytes of the longest plan that is posted as messages. They share the channel's rate limit.
 const maxPostedPlan = 400_000
 
-// postPlan posts a whole plan into a thread as messages, for a workspace that forbids uploads. A further attempt goes on with the
-// first part that Slack hasn't accepted, unless the plan or the thread has changed.
-func (s *attempt) postPlan(ctx context.Context, at slackapi.MessageRef, title, advice, text string) error {
-	if what := at.TS + title; s.counts.piecesOf != what {
-		s.counts.piecesOf = what
-		s.counts.pieces = 0
+// withoutOwnScripts returns a run for a plan in messages, of which alsbot's own scripts would fill dozens.
+func withoutOwnScripts(r runs.Run) runs.Run {
+	if r.Plan != nil {
+		r.Plan = new(model.WithoutOwnScripts(*r.Plan))
 	}
+	return r
+}
+
+// postPlan posts a whole plan into a thread as messages. A further attempt goes on with the first part that Slack hasn't accepted.
+func (s *attempt) postPlan(ctx context.Context, at slackapi.MessageRef, title, advice, text string) error {
 	parts := s.render.PlanParts(title, advice, text)
 	for ; s.counts.pieces < len(parts); s.counts.pieces++ {
 		if _, err := s.post(ctx, at, parts[s.counts.pieces]); err != nil {

@@ -1,7 +1,5 @@
 package slackapi
 
-import "slices"
-
 // Scope says what an error of Slack is about, and so what alsbot can do about it.
 type Scope int
 
@@ -36,6 +34,7 @@ var errorMeanings = map[string]errorMeaning{
 
 	"file_uploads_disabled":               {ScopeMessage, noUploads},
 	"file_uploads_except_images_disabled": {ScopeMessage, noUploads},
+	"blocked_file_type":                   {ScopeMessage, noUploads},
 	"file_type_not_allowed":               {ScopeMessage, noUploads},
 
 	"invalid_blocks":          {scope: ScopeLayout},
@@ -106,8 +105,3 @@ func (c Scope) class() Class {
 }
 
 const noUploads = "this workspace forbids such uploads. A Slack admin can allow text files"
-
-// ForbidsUploads reports whether the workspace accepts no file of alsbot's, however often it is sent.
-func (t Failure) ForbidsUploads() bool {
-	return slices.Contains([]string{"file_uploads_disabled", "file_uploads_except_images_disabled", "file_type_not_allowed"}, t.Code)
-}

@@ -2,11 +2,13 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/planning/omit"
 )
@@ -45,19 +47,8 @@ func addWarnings(c *card, p model.Plan) (room int) {
 
 // addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
 func addPlan(c *card, p model.Plan, room int) {
-	var steps, wants, notes []string
-	length := 0
-	for i, s := range p.Steps {
-		text := "…" // A step beyond the room is only counted.
-		if length <= room {
-			text = stepText(c, i, s)
-			length += utf8.RuneCountInString(text)
-		}
-		steps = append(steps, text)
-		if _, script := s.Script(); script {
-			c.truncated = true // The line shows only the script's name, and not its content.
-		}
-	}
+	steps := stepTexts(c, p, room)
+	var wants, notes []string
 	for _, w := range p.Afterwards() {
 		wants = append(wants, c.oneLine(" - "+w))
 	}
@@ -138,15 +129,48 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 	return lines
 }
 
-// stepText returns what a step runs, and where.
-func stepText(c *card, i int, s model.Step) string {
-	command := strings.ReplaceAll(c.Cleaner.Command(model.LineInLists(s)), "\n", "⏎")
-	text := fmt.Sprintf("%d. %s\n   %s", i+1, c.oneLine(fmt.Sprintf("%s, on %s", s.Name, s.Node)), command)
-	if s.Always {
-		text += evenAfterFailure
+// stepTexts returns a text for each step of a plan, and then for each of its checks of health.
+func stepTexts(c *card, p model.Plan, room int) (texts []string) {
+	for i, s := range slices.Concat(p.Steps, joinedChecks(p.Health)) {
+		text := "…" // A step beyond the room is only counted.
+		switch {
+		case room < 0:
+		case i < len(p.Steps):
+			text = fmt.Sprintf("%d. %s", i+1, stepText(c, s))
+		default:
+			text = "Before and after each turn: " + stepText(c, s)
+		}
+		room -= utf8.RuneCountInString(text)
+		texts = append(texts, text)
 	}
-	if s.Secret != "" {
-		text += "\n   " + c.oneLine("with "+s.Secret+fromConfigOnStdin)
+	return texts
+}
+
+// joinedChecks returns one step for the checks that differ only in their node. Its Node lists all those nodes.
+// A roll checks every host, so even a plan for one host of a large cluster would be long otherwise.
+func joinedChecks(checks []model.Step) (joined []model.Step) {
+	indexOf := map[string]int{}
+	for _, s := range checks {
+		what := fmt.Sprintf("%q %q %q", s.Name, s.Argv, model.TermsOf(s))
+		if i, known := indexOf[what]; known {
+			joined[i].Node += ", " + s.Node
+			continue
+		}
+		indexOf[what] = len(joined)
+		joined = append(joined, s)
+	}
+	return joined
+}
+
+// stepText returns what a step runs, and where. Of a script it has only the name and the arguments, which is enough for alsbot's own.
+func stepText(c *card, s model.Step) string {
+	if s.IsScript() && !nodescript.IsOwn(s.Argv) {
+		c.truncated = true
+	}
+	command := strings.ReplaceAll(c.Cleaner.Command(model.LineInLists(s)), "\n", "⏎")
+	text := c.oneLine(s.Name+", on "+s.Node) + "\n   " + command
+	for _, term := range model.TermsOf(s) {
+		text += "\n   " + c.oneLine(term)
 	}
 	return text
 }

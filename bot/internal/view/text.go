@@ -150,9 +150,7 @@ const (
 
 // The texts of a plan.
 const (
-	nodesHead         = "Nodes:"
-	evenAfterFailure  = "\n   always, even after a failure"
-	fromConfigOnStdin = " from the config on its stdin"
+	nodesHead = "Nodes:"
 )
 
 // The texts of a run's message.
