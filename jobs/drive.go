@@ -98,6 +98,9 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 				model.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
 	}()
+	if damaged, err := e.ledger.EndIfDamaged(ctx, r); damaged {
+		return 0, err
+	}
 	// The daily report reads its clusters itself, so on a group it takes the path of an ordinary read.
 	if r.OnGroup() && r.Request.Operation != reply.Daily {
 		return e.advanceGroup(ctx, d, r)

@@ -12,34 +12,56 @@ import (
 	"alsbot/store"
 )
 
+// This file ends a run whose record doesn't let it go on.
+
 // EndTooLarge ends a run whose next move the store has refused with store.ErrTooLong. The message says what the run has touched. A
 // step is stored before it is sent, so the record knows that even though its last change is missing.
 func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 	why := fmt.Sprintf("the run's record would exceed the %d MiB that alsbot can store", store.MaxValue>>20)
-	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
-		if r.State.Final() {
+	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error { return r.abort(tx, why, r.askForLess()) })
+	return err
+}
+
+// EndIfDamaged ends an open run if one of its stored scripts is missing or altered. seen is the run as Load has returned it.
+// If damaged is true, the caller must not carry seen out.
+func (l *Ledger) EndIfDamaged(ctx context.Context, seen Run) (damaged bool, err error) {
+	if seen.damagedScript() == "" {
+		return false, nil
+	}
+	_, err = l.Transition(ctx, seen.ID, System, func(tx store.Tx, r *Run) error {
+		why := r.damagedScript()
+		if why == "" { // Another run has stored the same script in the meantime.
 			return ErrUnchanged
 		}
-		r.Unstall()
-		r.Remark = ""
-		switch {
-		case r.State == Awaiting:
-			return Invalidate(tx, r, why+". Nothing changed")
-		case r.IsSequence():
-			r.State = Failed
-			r.Trouble = why + ". " + r.reachOfSequence()
-			r.Next = model.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", model.Typed("runs"))
-		case r.Effect == model.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
-			r.State = Failed
-			r.Cause = cause.Cause{Code: cause.Unprepared, Clause: why}
-			r.Trouble = why + ". Nothing changed"
-			r.Next = r.askForLess()
-		default:
-			r.stopHalfway(why)
-		}
-		return nil
+		verify := model.Advise("To check the store, run %s on the alsbot host.", model.Typed("alsbot audit verify"))
+		return r.abort(tx, why, verify)
 	})
-	return err
+	return true, err
+}
+
+// abort ends an open run in the state that says how far it has come. why is a clause, and fix is what people can do about it.
+func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
+	if r.State.Final() {
+		return ErrUnchanged
+	}
+	r.Unstall()
+	r.Remark = ""
+	switch {
+	case r.State == Awaiting:
+		return Invalidate(tx, r, why+". Nothing changed")
+	case r.IsSequence():
+		r.State = Failed
+		r.Trouble = why + ". " + r.reachOfSequence()
+		r.Next = model.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", model.Typed("runs"))
+	case r.Effect == model.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
+		r.State = Failed
+		r.Cause = cause.Cause{Code: cause.Unprepared, Clause: why}
+		r.Trouble = why + ". Nothing changed"
+		r.Next = fix
+	default:
+		r.stopHalfway(why, fix)
+	}
+	return nil
 }
 
 // askForLess returns the advice that leads to a smaller record.
@@ -65,12 +87,12 @@ func (r *Run) reachOfSequence() string {
 	return text + fmt.Sprintf(". Run %s on @%s wasn't cancelled. The clusters after it are untouched", member.Run, member.Cluster)
 }
 
-// stopHalfway ends a run that has sent a change to a node, and can't record anything more.
-func (r *Run) stopHalfway(why string) {
+// stopHalfway ends a run that has sent a change to a node.
+func (r *Run) stopHalfway(why string, fix model.Advice) {
 	if i := r.InFlight(); i >= 0 {
 		r.Lose(i, why)
 		r.Trouble = strings.Join(append([]string{r.Trouble}, roll.Touched(r.RollProgress())...), ". ")
-		r.Next = r.Next.AsSentence().And(r.askForLess())
+		r.Next = r.Next.AsSentence().And(fix)
 		return
 	}
 	next := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
@@ -88,7 +110,7 @@ func (r *Run) stopHalfway(why string) {
 	sentences = append(sentences, roll.Touched(r.RollProgress())...)
 	r.State = Failed
 	r.Trouble = strings.Join(sentences, ". ") + r.notCleaned(last)
-	r.Next = model.Advise("Check %s.", r.ShownBy()).And(r.askForLess())
+	r.Next = model.Advise("Check %s.", r.ShownBy()).And(fix)
 }
 
 // lastChange returns the index of the last step that has sent a change to a node, or -1.

@@ -135,6 +135,8 @@ func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
 		return err
 	case !logged:
 		return errors.New("its record exists, but the audit log has no entry for it, or says that retention removed it")
+	case r.damagedScript() != "":
+		return errors.New(r.damagedScript())
 	case en.Covers == "" && r.ID == id: // The entry comes from a release without digests.
 		v.Earlier++
 	case en.Covers == digest:

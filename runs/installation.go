@@ -15,7 +15,7 @@ import (
 // the store's schema. A migration that has shipped stays as it is. A record
 // that only gains a field needs none.
 func Migrations() []store.Migration {
-	return []store.Migration{adviceIsData, startsWait, freezesAreAList, machinesHaveRecords, readingsAreRecords}
+	return []store.Migration{adviceIsData, startsWait, freezesAreAList, machinesHaveRecords, readingsAreRecords, scriptsAreShared}
 }
 
 // adviceIsData only raises the schema. Advice used to be stored as a sentence, which this version still reads. Earlier versions
@@ -24,6 +24,10 @@ func adviceIsData(store.Tx) error { return nil }
 
 // startsWait only raises the schema. Earlier versions would start delayed runs at once and ignore freezes.
 func startsWait(store.Tx) error { return nil }
+
+// scriptsAreShared only raises the schema, because earlier versions can't read a reference to a script. A run of theirs keeps the texts
+// in its own record until that is written again. Rewriting all runs would delay the start, and bbolt's file wouldn't shrink.
+func scriptsAreShared(store.Tx) error { return nil }
 
 // Ordered names the buckets whose keys only grow.
 var Ordered = []string{byTime.Name, auditlog.Bucket.Name, outbox.Name}

@@ -117,6 +117,15 @@ func putLarge(tx store.Tx, r Run) error {
 
 // complete returns the whole run of an outline.
 func complete(tx store.Tx, outline packedRun) (Run, error) {
+	r, err := withParts(tx, outline)
+	if err == nil {
+		err = r.readScripts(tx)
+	}
+	return r, err
+}
+
+// withParts returns the run of an outline with the parts that have their own records.
+func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	r := outline.run()
 	if outline.Layout == nil {
 		return r, nil

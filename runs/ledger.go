@@ -83,7 +83,7 @@ func must(tx store.Tx, id string) (Run, error) {
 	return complete(tx, outline)
 }
 
-// mustOutline is must for the run's own record. On a small cluster, that has the whole run.
+// mustOutline is must for the run's own record. On a small cluster, that has the whole run apart from its scripts.
 func mustOutline(tx store.Tx, id string) (packedRun, error) {
 	if id == "" || len(id) > maxIDLength {
 		return packedRun{}, &NotFoundError{ID: strings.ToValidUTF8(id[:min(len(id), maxIDLength)], "")}

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
+	"alsbot/runs/internal/scriptstore"
 	"alsbot/store"
 )
 
@@ -17,7 +17,7 @@ const packAbove = 256 << 10
 // plainRun is a Run without its own UnmarshalJSON.
 type plainRun Run
 
-// packedRun is a run whose commands share their words. A run on many nodes has the same scripts and packages in each node's steps,
+// packedRun is a run whose commands share their words. A run on many nodes has the same packages in each node's steps,
 // and would outgrow a record. If there are Words, each Argv has a single element, which lists the indexes of its words.
 type packedRun struct {
 	*plainRun
@@ -79,6 +79,10 @@ func (runBucket) Get(tx store.Tx, id string) (Run, bool, error) {
 
 // Put stores a run. A run that has ended is compressed if it doesn't fit otherwise, so that a full record has room for its end.
 func (runBucket) Put(tx store.Tx, id string, r Run) error {
+	r, scripts := withReferences(r)
+	if err := scriptstore.Set(tx, id, scripts); err != nil {
+		return err
+	}
 	if r.isStoredInParts() {
 		return putLarge(tx, r)
 	}
@@ -95,7 +99,7 @@ func (runBucket) Put(tx store.Tx, id string, r Run) error {
 
 // Delete removes a run with all its records.
 func (runBucket) Delete(tx store.Tx, id string) error {
-	return errors.Join(storedRuns.Delete(tx, id), deleteParts(tx, id))
+	return errors.Join(storedRuns.Delete(tx, id), deleteParts(tx, id), scriptstore.Set(tx, id, nil))
 }
 
 // storedForm returns a run as the store gets it, which is packed if its commands are large.
@@ -114,6 +118,7 @@ func storedForm(r Run) packedRun {
 
 // RecordSize returns how many bytes the largest record of an open run takes in the store, which keeps up to store.MaxValue.
 func (r Run) RecordSize() (int, error) {
+	r, _ = withReferences(r)
 	if r.isStoredInParts() {
 		return largestRecord(r)
 	}
@@ -124,7 +129,7 @@ func (r Run) RecordSize() (int, error) {
 	return len(record), nil
 }
 
-// commands returns the Argv of each step of the run and of its plan.
+// commands returns each Argv that pack replaces. Stored records depend on this choice.
 func (r *Run) commands() (all []*[]string) {
 	for i := range r.Steps {
 		all = append(all, &r.Steps[i].Step.Argv)
@@ -142,13 +147,7 @@ func (r *Run) commands() (all []*[]string) {
 
 // pack returns a packed copy of a run.
 func pack(r Run) packedRun {
-	r.Steps = slices.Clone(r.Steps)
-	if r.Plan != nil {
-		p := *r.Plan
-		p.Steps = slices.Clone(p.Steps)
-		p.Verify = slices.Clone(p.Verify)
-		r.Plan = &p
-	}
+	r = withOwnSteps(r)
 	packed := packedRun{plainRun: (*plainRun)(&r)}
 	indexOf := map[string]string{}
 	for _, argv := range r.commands() {

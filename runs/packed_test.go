@@ -12,7 +12,7 @@ import (
 	"alsbot/store"
 )
 
-func TestARunWithTheSameScriptOnManyNodesFitsARecord(t *testing.T) {
+func TestARunWithTheSameWordsOnManyNodesFitsARecord(t *testing.T) {
 	st, err := store.OpenBolt(filepath.Join(t.TempDir(), "a.db"), store.Ballast(0))
 	if err != nil {
 		t.Fatal(err)
@@ -20,7 +20,7 @@ func TestARunWithTheSameScriptOnManyNodesFitsARecord(t *testing.T) {
 	defer st.Close()
 	r := runs.Run{ID: "many", Private: true, Plan: &model.Plan{Verify: []model.Step{{Name: "without a command"}}}}
 	for i := range 100 {
-		step := model.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
+		step := model.Step{Argv: []string{"install", strings.Repeat("curl=1 ", 2000), "", "0 1", fmt.Sprint(i)}}
 		r.Plan.Steps, r.Plan.Verify = append(r.Plan.Steps, step), append(r.Plan.Verify, step)
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step})
 	}

@@ -9,7 +9,7 @@
 // A run on more than ten plain hosts is stored in parts, with one record for each host's steps (large.go). Code that runs for each step
 // uses Ledger.LoadOutline and Ledger.PutStep, and never reads the whole run. The records of ALS runs and of alerts still grow with their
 // cluster. A record holds 1 MiB, and Ledger.EndTooLarge ends a run whose record fills up. A run that has ended is compressed if it
-// doesn't fit otherwise.
+// doesn't fit otherwise. Runs share the texts of their scripts (scripts.go).
 //
 // A machine's state changes in the transaction of the step or the read (machines.go, readings.go). A read that a run has overtaken on a
 // machine changes nothing there. Queues take the IDs of machines from the store, because a run may be at work under a name that has left

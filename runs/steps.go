@@ -12,7 +12,7 @@ import (
 // This file has what a running run reads and writes at each step. None of it costs more on a large cluster than on a small one.
 
 // LoadOutline is Load for a caller that needs only the state of a run, and what people have decided about it. The plan, the steps,
-// the verdict and the hosts may be missing.
+// their scripts, the verdict and the hosts may be missing.
 func (l *Ledger) LoadOutline(ctx context.Context, id string) (r Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		outline, err := mustOutline(tx, id)

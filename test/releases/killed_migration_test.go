@@ -34,6 +34,25 @@ func TestAKilledMigrationLosesNothing(t *testing.T) {
 		}
 		s.program = program
 	}
+	t.Run("a started run/file", func(t *testing.T) {
+		s := play(t, lastWithOwnTexts)
+		started := s.startedRun()
+		serveUntil(s, crashpoint.BeforeCommit)
+		serveUntil(s, crashpoint.AfterCommit)
+		s.start()
+		s.endsWithItsScripts(started)
+	})
+	t.Run("a started run/etcd", func(t *testing.T) {
+		s := play(t, lastWithOwnTexts)
+		started := s.startedRun()
+		inEtcd := s.useEtcd()
+		s.succeeds("store", "copy", "--from", "bolt:"+s.path("alsbot.db"), "--to", "etcd:")
+		serveUntil(s, crashpoint.BeforeCommit)
+		serveUntil(s, crashpoint.AfterCommit)
+		s.start()
+		s.endsWithItsScripts(started)
+		s.sharesScripts(inEtcd(), started)
+	})
 	for _, release := range sweep.Sample(t, oneRelease, beforeReadings) {
 		t.Run(release+"/file", func(t *testing.T) {
 			s := play(t, release)

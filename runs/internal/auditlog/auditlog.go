@@ -57,6 +57,7 @@ const (
 
 	ActionInstalled = "installed" // A run of `os patch` has installed packages on some hosts.
 	ActionPurged    = "purged"    // A run of `os patch` has removed old kernels from a host. Change.Software has their packages.
+	ActionRepaired  = "repaired"  // A stored script was missing or altered, and a new plan has brought its true text.
 	ActionRestored  = "restored"  // alsbot started with an older or empty store.
 )
 
