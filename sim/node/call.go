@@ -34,7 +34,7 @@ func (c *Cluster) Do(ctx context.Context, cmd Command) int {
 		takes: cmd.Takes, pid: c.called.newPID(), look: c.called.look, katos: c.called.on}
 	cmd.Argv = slices.Clone(cmd.Argv)
 	for i, arg := range cmd.Argv {
-		cmd.Argv[i] = confine(c.servers[cmd.Node].place, arg)
+		cmd.Argv[i] = c.servers[cmd.Node].confine(arg)
 	}
 	name, args := cmd.Argv[0], cmd.Argv[1:]
 	return statusOf(func() int {

@@ -3,7 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
-	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -15,46 +15,51 @@ func guarded() []string {
 
 const bootIDFile = "/proc/sys/kernel/random/boot_id"
 
-// containerSigns matches the files by which a script knows that it runs in a container, as the simulator itself may.
-const containerSigns = `/run/systemd/container|/run/\.containerenv|/\.dockerenv`
+// systemPaths are the beginnings of the paths that lead to a node's own files. The last three are the files by which a script
+// knows that it runs in a container, as the simulator itself may.
+var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "/boot/", "/run/docker.sock", "/usr/share/doc/$",
+	"/var/cache/alsbot/", "/var/lib/dpkg/", "/var/run/reboot-required", "/var/run/alsbot-restarted",
+	"/run/systemd/container", "/run/.containerenv", "/.dockerenv"}
 
-var (
-	// beforeWord matches a text that a new word can follow. The executor may send quotes and line ends as octal escapes.
-	beforeWord  = regexp.MustCompile(`(^|\\0[0-7]{3}|[^A-Za-z0-9._/})-])$`)
-	guardedPath = regexp.MustCompile(`/(?:usr/)?s?bin/(` + strings.Join(guarded(), "|") + `)\b`)
-	fixedSearch = regexp.MustCompile(`(PATH=(?:'\\''|["']|\\0047)?)/`)
-	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/(?:locks| |net/)|/boot/|/run/systemd/system\b|/run/docker\.sock|` + containerSigns +
-		`|/usr/share/doc/\$|/srv/shop\b|/var/(?:backups/alsbot\b|cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
-	plainPath = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
-)
+// systemDirs are like systemPaths, but no letter or digit may follow them.
+var systemDirs = []string{"/run/systemd/system", "/srv/shop", "/var/backups/alsbot"}
 
-// confine rewrites a command before it runs on the node whose directory is place. Absolute paths of guarded commands, a PATH
-// that begins with a directory of the real machine, the boot ID, the processes, the files of apt, the backups, /srv/shop
-// and `cd -P /` then lead to the node's own.
-func confine(place, command string) string {
-	command = replaceAtWordStart(command, guardedPath, place+"/sbin/${1}")
-	command = replaceAtWordStart(command, fixedSearch, "${1}"+place+"/sbin:/")
-	command = strings.ReplaceAll(command, "cd -P / ", "cd -P "+place+"/ ")
-	return replaceAtWordStart(command, systemPath, place+"${0}")
+// confine rewrites a command before it runs on the server's node. Absolute paths of guarded commands, a PATH that begins with a
+// directory of the real machine, systemPaths, systemDirs and `cd -P /` then lead to the node's own.
+func (s *server) confine(command string) string {
+	return rewritePaths(command, func(before, path string) (insert string, skip int) {
+		for _, dir := range []string{"/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"} {
+			if name, found := strings.CutPrefix(path, dir); found && beginsWithWord(name, guarded()) {
+				return s.place + "/sbin/", len(dir)
+			}
+		}
+		if setsSearchPath(before) {
+			insert = s.place + "/sbin:"
+		}
+		if s.owns(path) || strings.HasSuffix(before, "cd -P ") && strings.HasPrefix(path, "/ ") {
+			insert += s.place
+		}
+		return insert, 0
+	})
 }
 
-// replaceAtWordStart replaces the matches of a pattern that don't continue another word or path.
-func replaceAtWordStart(command string, pattern *regexp.Regexp, by string) string {
-	var done []byte
-	from := 0
-	for _, match := range pattern.FindAllStringSubmatchIndex(command, -1) {
-		if beforeWord.MatchString(command[max(0, match[0]-len(`\0047`)):match[0]]) {
-			done = pattern.ExpandString(append(done, command[from:match[0]]...), by, command, match)
-			from = match[1]
-		}
-	}
-	return string(done) + command[from:]
+// owns reports whether a text begins with a path that stands for one of the node's own files.
+func (s *server) owns(path string) bool {
+	return beginsWith(path, systemPaths) || beginsWithWord(path, systemDirs)
+}
+
+// setsSearchPath reports whether a text ends where the value of PATH begins, with or without a quotation mark.
+func setsSearchPath(text string) bool {
+	return slices.ContainsFunc([]string{`PATH=`, `PATH="`, `PATH='`, `PATH='\''`, `PATH=\0047`}, func(assignment string) bool {
+		before, found := strings.CutSuffix(text, assignment)
+		return found && endsBeforeWord(before)
+	})
 }
 
 // openPlace gives the server a path of its node's directory that needs no quotes in a script. The name of a test's directory
 // can have brackets.
 func (s *server) openPlace() (err error) {
-	if s.place = s.root; plainPath.MatchString(s.root) {
+	if s.place = s.root; strings.Trim(s.root, pathLetters) == "" {
 		return nil
 	}
 	if s.placeFile, err = os.Open(s.root); err == nil {

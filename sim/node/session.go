@@ -44,7 +44,7 @@ func (s *server) session(user string, ch ssh.Channel, requests <-chan *ssh.Reque
 		case "exec":
 			var exec struct{ Command string }
 			if ssh.Unmarshal(req.Payload, &exec) == nil {
-				args = []string{"-c", confine(s.place, exec.Command)}
+				args = []string{"-c", s.confine(exec.Command)}
 			}
 		case "shell":
 			args = []string{"-l"}

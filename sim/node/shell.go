@@ -5,14 +5,13 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 )
 
-// own matches /etc/ and kato's data directories at the start of a path.
-var own = regexp.MustCompile(`(^|[^A-Za-z0-9._/})-])/(etc|var/helion|var/stackato)/`)
+// ownDirs are /etc and kato's data directories.
+var ownDirs = []string{"/etc/", "/var/helion/", "/var/stackato/"}
 
 // sh is the shell of a script that names those directories, which are the
 // node's own. It maps them to directories below the node's on the way in, and
@@ -20,7 +19,12 @@ var own = regexp.MustCompile(`(^|[^A-Za-z0-9._/})-])/(etc|var/helion|var/stackat
 func (t *tool) sh() int {
 	args := make([]string, len(t.args))
 	for i, arg := range t.args {
-		args[i] = own.ReplaceAllString(arg, "${1}"+t.root+"/${2}/")
+		args[i] = rewritePaths(arg, func(_, path string) (string, int) {
+			if beginsWith(path, ownDirs) {
+				return t.root, 0
+			}
+			return "", 0
+		})
 		if strings.Contains(arg, procMounts) {
 			if err := t.writeMounts(); err != nil {
 				return t.fail(126, "sh: %s", err)
@@ -41,7 +45,7 @@ func (t *tool) sh() int {
 }
 
 // ownPlaces returns what a script must name to need the tool sh.
-func ownPlaces() []string { return []string{"/etc/", procMounts, "/var/helion/", "/var/stackato/"} }
+func ownPlaces() []string { return append([]string{procMounts}, ownDirs...) }
 
 func namesOwn(args []string) bool {
 	line := strings.Join(args, " ")
