@@ -5,12 +5,19 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"alsbot/sim/postgres"
 )
 
 // guarded returns the commands that could patch or restart the machine on which the simulator runs. Every node has a simulated
 // one of each, first on its PATH. The node's directory sbin has only these.
-func guarded() []string {
-	return []string{"shutdown", "reboot", "poweroff", "halt", "systemctl", "sudo", "apt", "apt-get", "apt-mark", "dpkg"}
+// On a plain host, the programs that could reach the real machine's PostgreSQL are guarded too.
+func guarded(plain bool) []string {
+	all := []string{"shutdown", "reboot", "poweroff", "halt", "systemctl", "sudo", "apt", "apt-get", "apt-mark", "dpkg"}
+	if plain {
+		return slices.Concat(all, postgres.Programs(), []string{"runuser"})
+	}
+	return all
 }
 
 const bootIDFile = "/proc/sys/kernel/random/boot_id"
@@ -24,12 +31,15 @@ var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "
 // systemDirs are like systemPaths, but no letter or digit may follow them.
 var systemDirs = []string{"/run/systemd/system", "/srv/shop", "/var/backups/alsbot"}
 
+// hostDirs are the further systemDirs of a plain host, in which backups and restores work.
+var hostDirs = []string{"/etc", "/var/tmp", "/var/backups", "/var/lib/postgresql", "/var/log/postgresql", "/usr/lib/postgresql"}
+
 // confine rewrites a command before it runs on the server's node. Absolute paths of guarded commands, a PATH that begins with a
 // directory of the real machine, systemPaths, systemDirs and `cd -P /` then lead to the node's own.
 func (s *server) confine(command string) string {
 	return rewritePaths(command, func(before, path string) (insert string, skip int) {
 		for _, dir := range []string{"/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"} {
-			if name, found := strings.CutPrefix(path, dir); found && beginsWithWord(name, guarded()) {
+			if name, found := strings.CutPrefix(path, dir); found && beginsWithWord(name, guarded(s.plain)) {
 				return s.place + "/sbin/", len(dir)
 			}
 		}
@@ -45,6 +55,14 @@ func (s *server) confine(command string) string {
 
 // owns reports whether a text begins with a path that stands for one of the node's own files.
 func (s *server) owns(path string) bool {
+	switch {
+	case strings.HasPrefix(path, "/etc/"): // The tool sh maps these paths, because it also maps them back in the output.
+		return false
+	case s.plain && beginsWithWord(path, hostDirs):
+		// The simulator's own files may be below /var/tmp, and their paths are already real.
+		parts := strings.SplitAfter(s.root, "/")
+		return !strings.HasPrefix(path, strings.Join(parts[:min(len(parts), 4)], ""))
+	}
 	return beginsWith(path, systemPaths) || beginsWithWord(path, systemDirs)
 }
 

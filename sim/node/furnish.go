@@ -36,16 +36,23 @@ func furnish(root, user string, plain bool) error {
 		files["usr/bin/"+name] = text
 	}
 	maps.Copy(files, releaseFiles(plain))
-	for _, name := range guarded() {
+	files["usr/bin/runuser"] = otherName
+	for _, name := range guarded(plain) {
 		files["sbin/"+name] = files["usr/bin/"+name]
 	}
-	if plain { // This is something to back up.
-		if err := os.MkdirAll(filepath.Join(root, "srv/shop"), 0o755); err != nil {
-			return err
+	if plain {
+		for _, dir := range []string{"srv/shop", "var/tmp", "var/backups"} {
+			if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
+				return err
+			}
 		}
+		// This is something to back up.
 		files["srv/shop/index.html"] = "<h1>The shop on " + filepath.Base(root) + "</h1>\n"
 	} else {
 		files["home/bin/kato"] = files["usr/bin/kato"]
+		for name := range databaseTools() {
+			delete(files, "usr/bin/"+name)
+		}
 	}
 	delete(files, "usr/bin/kato")
 	// Only a script that names one of the node's own directories needs more
@@ -87,6 +94,14 @@ eval "set --; $2"
 const sameUser = `#!/bin/sh
 while [ "$1" != --no-new-privs ]; do shift || exit; done
 shift
+exec "$@"
+`
+
+// otherName stands in for runuser. It changes only the user's name, because all processes of a node have one user.
+const otherName = `#!/bin/sh
+[ "$1 $3" = '-u --' ] || { echo "runuser $*: a simulated node can't do that" >&2; exit 1; }
+export USER="$2" LOGNAME="$2"
+shift 3
 exec "$@"
 `
 

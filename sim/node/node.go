@@ -169,7 +169,7 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 			return err
 		}
 		srv := newServer(ctx, spec, c.disk.path(spec.IP), s.User, client, keys, c.resolve)
-		srv.host = host
+		srv.host, srv.plain = host, o.Hosts
 		c.servers[spec.IP] = srv
 		if err := srv.openPlace(); err != nil {
 			return err

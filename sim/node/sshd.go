@@ -29,6 +29,7 @@ type server struct {
 	host    string // preferred listening host
 	addr    string // fixed after the first listen
 	work    sync.WaitGroup
+	plain   bool // The node is a plain host.
 
 	placeFile *os.File   // keeps place valid; nil if place is root
 	switching sync.Mutex // A reboot and a test may open the port at the same time.

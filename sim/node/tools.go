@@ -38,6 +38,7 @@ func tools() map[string]func(*tool) int {
 	maps.Copy(all, agentTools())
 	maps.Copy(all, systemTools())
 	maps.Copy(all, aptTools())
+	maps.Copy(all, databaseTools())
 	return all
 }
 
@@ -144,13 +145,15 @@ func (t *tool) su() int {
 	return t.become(t.root, user, append([]string{"-l"}, command...)...)
 }
 
-// sudo runs a command as root if the node has the NOPASSWD entry, or if the
-// caller is root.
+// sudo runs a command as root, or as the user that follows -u. The node must have the NOPASSWD entry, unless the caller is root.
 func (t *tool) sudo() int {
-	quiet := false
+	quiet, user := false, "root"
 	args := t.args
 	for len(args) > 0 && strings.HasPrefix(args[0], "-") {
 		quiet = quiet || args[0] == "-n" || args[0] == "--non-interactive"
+		if args[0] == "-u" && len(args) > 1 {
+			user, args = args[1], args[1:]
+		}
 		args = args[1:]
 	}
 	switch {
@@ -168,7 +171,7 @@ func (t *tool) sudo() int {
 		return t.fail(1, "sudo: %s: command not found", args[0])
 	}
 	env := slices.DeleteFunc(t.inner(), func(v string) bool { return strings.HasPrefix(v, "USER=") || strings.HasPrefix(v, "LOGNAME=") })
-	err = syscall.Exec(path, args, append(env, "USER=root", "LOGNAME=root", "SUDO_USER="+t.s.User))
+	err = syscall.Exec(path, args, append(env, "USER="+user, "LOGNAME="+user, "SUDO_USER="+t.s.User))
 	return t.fail(126, "sudo: %s: %s", args[0], err)
 }
 
