@@ -1,0 +1,148 @@
+// Package smallteam plays the README's config for a small team in simulated time. The hosts run alsbot's own scripts, and db1 has a
+// simulated PostgreSQL. Tests judge by what is on the hosts and on the file server.
+package smallteam
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/sim/bubble"
+	"alsbot/sim/node"
+	"alsbot/sim/postgres"
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+func TestMain(m *testing.M) {
+	bubble.Main()
+	os.Exit(m.Run())
+}
+
+// These are the days of the first week. Every test begins on its Saturday at 09:00 UTC.
+const (
+	saturday = iota
+	sunday
+	monday
+	tuesday
+	wednesday
+)
+
+// at returns an hour of a day in UTC. The schedules are in Berlin's time, which is an hour ahead until the end of March.
+func at(day, hour int) time.Time {
+	return time.Date(2027, time.January, 9+day, hour, 0, 0, 0, time.UTC)
+}
+
+var hosts = []string{"stage1", "web1", "web2", "db1"}
+
+// These are the tables of db1's two databases when a test begins.
+var (
+	shop   = postgres.Tables{"customers": {"Ada", "O'Brien"}, "orders": {"tea", "cups", "a kettle"}, "Returned Goods": nil}
+	legacy = postgres.Tables{"invoices": {"2019-001"}}
+)
+
+// team is Ann, who asks, and Bob, who approves, with their alsbot and their hosts.
+type team struct {
+	*bubble.Bubble
+	t   *testing.T
+	nas string // nas is the directory that stands for /mnt/nas/alsbot.
+}
+
+// play runs a slow test on hosts that lack no update.
+func play(t *testing.T, test func(m team)) {
+	t.Helper()
+	sweep.Slow(t)
+	t.Parallel()
+	nas := t.TempDir()
+	options := bubble.Options{Now: at(saturday, 9), Nodes: node.Options{Hosts: true}, Config: configOfTheREADME(t, nas)}
+	for _, host := range hosts {
+		options.Nodes.Nodes = append(options.Nodes.Nodes, node.Spec{IP: host})
+	}
+	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
+		m := team{b, t, nas}
+		m.Web.ReplayApt()
+		for _, host := range hosts {
+			m.must(m.Web.SetPackages(host, []node.Package{{Name: "bash", Installed: "1", Candidate: "1"}}))
+		}
+		m.must(m.Web.SetDatabase("db1", "shop", shop))
+		m.must(m.Web.SetDatabase("db1", "legacy", legacy))
+		test(m)
+	})
+}
+
+// configOfTheREADME returns the README's snapshots, defaults, clusters and schedules, with the simulator's addresses and paths.
+// To save time, alsbot checks the hosts every six hours instead of every five minutes.
+func configOfTheREADME(t *testing.T, nas string) bubble.Config {
+	t.Helper()
+	page, err := os.ReadFile("../../../README.md")
+	text := strings.ReplaceAll(string(page), "/mnt/nas/alsbot", nas)
+	parts := regexp.MustCompile("(?s)(snapshots: {.*?}).*?\n(defaults:.*?)clusters:\n(.*?)```").FindStringSubmatch(text)
+	if parts == nil {
+		t.Fatalf("the README has no config with snapshots, defaults and clusters in this order: %v", err)
+	}
+	return bubble.Config{Store: parts[1], More: "watch: {every: 6h}", Clusters: func(b *bubble.Bubble) string {
+		var addresses []string
+		for _, host := range hosts {
+			addresses = append(addresses, host, fmt.Sprintf("{name: %s, address: %q}", host, b.Web.Addr(host)))
+		}
+		clusters := regexp.MustCompile(`hosts: \[.*?\]`).ReplaceAllStringFunc(parts[3], strings.NewReplacer(addresses...).Replace)
+		return strings.NewReplacer("/etc/alsbot/id_ecdsa", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
+			"C0OPS", scene.Prod).Replace(clusters + parts[2])
+	}}
+}
+
+func (m team) must(err error) {
+	m.t.Helper()
+	if err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// do has Ann type a command for @production, and Bob approve it if it needs that. The run has to end in the given state.
+func (m team) do(command string, want runs.State) runs.Run {
+	m.t.Helper()
+	answer := m.Say(scene.Ann, command+" @production")
+	if answer.Run == "" {
+		m.t.Fatalf("%s became no run: %s", command, answer.Text)
+	}
+	m.Sleep(time.Minute)
+	if m.Run(answer.Run).State == runs.Awaiting {
+		m.approve(answer.Run)
+	}
+	return m.Ended(answer.Run, want)
+}
+
+// approve has Bob approve a run. If a form asks him for the cluster's name, he enters it.
+func (m team) approve(id string) {
+	m.t.Helper()
+	m.Press(scene.Bob, "Approve", id)
+	if _, asks := m.Slack.Modal(scene.Bob); asks {
+		_, err := m.Slack.Submit(m.t.Context(), scene.Bob, map[string][]string{"name": {m.Run(id).Cluster.Name}})
+		m.must(err)
+	}
+}
+
+// lastOf returns the newest run of a schedule, which has to end in the given state.
+func (m team) lastOf(schedule string, want runs.State) runs.Run {
+	m.t.Helper()
+	for _, r := range m.Runs() {
+		if r.By.Source == runs.FromSchedule && r.By.ID == schedule {
+			return m.Ended(r.ID, want)
+		}
+	}
+	m.t.Fatalf("the schedule %s has no run", schedule)
+	return runs.Run{}
+}
+
+// files returns the sorted paths that match a pattern in a directory.
+func (m team) files(dir, pattern string) []string {
+	m.t.Helper()
+	all, err := filepath.Glob(filepath.Join(dir, pattern))
+	m.must(err)
+	return all
+}
