@@ -26,7 +26,7 @@ func (c *Cluster) question(cmd node.Command) string {
 	if read == nil {
 		return ""
 	}
-	s, err := c.State()
+	s, err := c.SharedState()
 	if err != nil || len(s.Faults) > 0 || !s.Nodes[cmd.Node].Trust { // Without Trust, files decide whether ssh gets in.
 		return ""
 	}

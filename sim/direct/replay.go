@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,7 +26,10 @@ var aptScripts = []string{"apt-read", "apt-install", "apt-restart", "apt-changel
 	"reboot-needed"}
 
 // lookScripts are replayed too. They always ask systemd about all services.
-var lookScripts = []string{"alsbot-services", "alsbot-foresee"}
+var lookScripts = []string{"alsbot-services", "alsbot-foresee", glance}
+
+// glance is the script with which alsbot checks each host every few minutes, also while other commands run there.
+const glance = "alsbot-glance"
 
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
 var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs",
@@ -46,6 +50,7 @@ type recording struct {
 
 // ReplayApt makes each script of the os commands run only once for each state of a node's packages. Later calls get the
 // output and the effect of the first. They aren't listed by Did, and they report the first call's age of the package lists.
+// The same holds for the scripts that check a host's services and disks.
 // It is for tests that run very many such commands, and that change packages only through SetPackages and faults.
 func (c *Cluster) ReplayApt() { c.replays.Store(true) }
 
@@ -68,14 +73,15 @@ func (c *Cluster) do(ctx context.Context, cmd node.Command) int {
 	return status
 }
 
-func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err error) {
-	before, err := c.readAptFiles(cmd.Node)
+// inputs returns a digest of all that decides what a script does, and the contents of the node's aptFiles.
+func (c *Cluster) inputs(cmd node.Command) (key string, files [][]byte, err error) {
+	files, err = c.readAptFiles(cmd.Node)
 	if err != nil {
-		return 0, err
+		return "", nil, err
 	}
-	state, err := c.State()
+	state, err := c.SharedState()
 	if err != nil {
-		return 0, err
+		return "", nil, err
 	}
 	faults := map[string]string{}
 	for name, value := range state.Faults {
@@ -89,11 +95,26 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 		faults["now"] = time.Now().Format(time.DateTime)
 	}
 	machine := state.Nodes[cmd.Node]
-	exists := make([]bool, len(before)) // An empty file prints like a missing one.
-	for i, content := range before {
-		exists[i] = content != nil
+	text := fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, faults, machine.Sudo, machine.DiskFree)
+	for _, content := range files {
+		text = append(fmt.Appendln(text, content != nil, len(content)), content...)
 	}
-	key := sha256.Sum256(fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, before, exists, faults, machine.Sudo, machine.DiskFree))
+	for _, point := range slices.Sorted(maps.Keys(machine.Mounts)) {
+		text = fmt.Appendln(text, point, *machine.Mounts[point])
+	}
+	for _, sign := range []string{"/run/systemd/system", "/run/docker.sock"} {
+		_, missing := os.Stat(c.Path(cmd.Node, sign))
+		text = fmt.Appendln(text, missing == nil)
+	}
+	digest := sha256.Sum256(text)
+	return string(digest[:]), files, nil
+}
+
+func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err error) {
+	key, before, err := c.inputs(cmd)
+	if err != nil {
+		return 0, err
+	}
 	stored, _ := recordings.Load(key)
 	if known, found := stored.(recording); found {
 		_, _ = cmd.Out.Write(known.output) // A reader that fails has stopped the command.
@@ -105,7 +126,11 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 	var output bytes.Buffer
 	cmd.Out = io.MultiWriter(cmd.Out, &output)
 	status = c.Do(ctx, cmd)
-	after, err := c.readAptFiles(cmd.Node)
+	keyAfter, after, err := c.inputs(cmd)
+	if cmd.Argv[3] == glance && keyAfter != key {
+		// Either another command has changed the node meanwhile, or a service keeps crashing and the output has the time.
+		return status, err
+	}
 	kept, unread := c.readKeptFiles(cmd)
 	if err = errors.Join(err, unread); err == nil && status == 0 && ctx.Err() == nil {
 		recordings.Store(key, recording{output.Bytes(), after, kept})

@@ -13,6 +13,9 @@ import (
 // State returns a copy of the cluster's state.
 func (c *Cluster) State() (*State, error) { return c.disk.read() }
 
+// SharedState is like State, but decodes the state only if it has changed. The caller must not change the result.
+func (c *Cluster) SharedState() (*State, error) { return c.called.look(c.disk) }
+
 // Update changes the cluster's state in one step.
 func (c *Cluster) Update(change func(*State)) error { return c.disk.update(change) }
 
