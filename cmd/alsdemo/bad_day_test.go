@@ -37,7 +37,7 @@ func TestTheScreensOfABadDay(t *testing.T) {
 	}{
 		{"status", "needs you", []string{"1 of 3 hosts", "nginx failed after the update", "still drained", "works", "Undo on web1"}},
 		{"nodes", "(web)", []string{"nginx failed after the update", "Undo on web1"}},
-		{"backups", "has no copy", []string{"1 of 3 backups", "/srv/shop on web3", "1 copy", "backups fetch"}},
+		{"backups", "has no copy", []string{"1 of 5 backups", "/srv/shop on web3", "1 copy", "backups fetch"}},
 		{"schedule list", "the next first", []string{"weekly", "if approved"}},
 	} {
 		f.say("/als " + screen.command)

@@ -111,6 +111,8 @@ func (d *director) hostControls() []workspace.Control {
 		{Name: "replace-library", Label: "Replace a library",
 			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
 			Do:   func(context.Context) error { return d.replaceLibrary() }},
+		{Name: "delete-orders", Label: "Delete the orders", State: d.ordersState, Do: d.deleteOrders,
+			Help: "Empties a table of the database shop on " + scene.DatabaseHost + ". A restore brings the rows back."},
 		{Name: "copies", Label: "Leave web3 without a copy", Do: d.leaveOutACopy,
 			Help: "Gives @web a directory for copies, and backs up only the other hosts. /als backups shows the gap."},
 		{Name: "patch-night", Label: "Skip to the patch night", Do: d.skipToPatchNight,

@@ -124,7 +124,7 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 	// Reads answer in the channel. A private answer with a long output would send a newcomer to a direct message.
 	d.scene, err = scene.Start(scene.Options{
 		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign, Patience: chosen.Patience,
-		Pace: pace, Extra: withPatchWeek(chosen.Extra), Web: true, WebStaging: true, Sources: true, Stages: true,
+		Pace: pace, Extra: withPatchWeek(chosen.Extra), Web: true, WebStaging: true, Sources: true, Database: true, Stages: true,
 		Suggest: suggest, Controls: d.controls(), Hints: sharedHints, Paths: paths,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {

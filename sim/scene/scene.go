@@ -57,6 +57,8 @@ type Options struct {
 	Web, OnlyWeb bool
 	// Sources gives the plain hosts the key WebSources.
 	Sources bool
+	// Database gives @web the database Shop, and sources for that database and for the files. It needs Web or OnlyWeb.
+	Database bool
 	// WebSize gives @web another number of hosts.
 	WebSize int
 	// WebStaging adds @web-staging with its channel. It has one plain host, and needs no approval.
@@ -107,6 +109,11 @@ func Start(o Options) (_ *Scene, err error) {
 	}()
 	if err := s.nodes(o); err != nil {
 		return nil, err
+	}
+	if o.Database {
+		if err := s.createShop(); err != nil {
+			return nil, err
+		}
 	}
 	if o.Listen == "" {
 		o.Listen = "127.0.0.1:0"
@@ -266,6 +273,9 @@ func (s *Scene) yaml(o Options) string {
 	if s.WebStaging != nil {
 		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, WebStaging) + sources)
 		w("    reads: %s\n    approval: {effects: []}", cmp.Or(o.Reads, "channel"))
+	}
+	if o.Database {
+		sources = sourcesWithShop
 	}
 	if s.Web != nil {
 		b.WriteString(WebConfig(s.Web, Web) + sources)
