@@ -23,9 +23,9 @@ import (
 	"alsbot/store"
 )
 
-// recovered returns how long `alsbot recover` takes for the copies of some series and nights, and how long health takes afterwards.
+// recovered returns how long `alsbot recover` takes for the copies of some series and nights, and a function that reads health afterwards.
 // The host has no key, so it isn't asked. Each copy has other contents than its record says, and must be adopted all the same.
-func recovered(b *testing.B, bin string, series, nights int) (recovery, health float64) {
+func recovered(b *testing.B, bin string, series, nights int) (recovery float64, health func()) {
 	dir, where := b.TempDir(), b.TempDir()
 	file := dir + "/config.yaml"
 	must(b, os.WriteFile(file, fmt.Appendf(nil, `
@@ -54,8 +54,8 @@ clusters:
 	}
 	st, err := app.OpenStore(cfg)
 	must(b, err)
-	defer func() { must(b, st.Close()) }()
-	return recovery, timed(15, func() {
+	b.Cleanup(func() { must(b, st.Close()) })
+	return recovery, func() {
 		must(b, st.View(context.Background(), func(tx store.Tx) error {
 			known, err := report.Read(tx, cfg, cfg.Clusters[0], time.Now())
 			if len(known.Series) != series || known.Health(time.Now()).Backup.State != report.Good {
@@ -63,7 +63,22 @@ clusters:
 			}
 			return err
 		}))
-	})
+	}
+}
+
+// meansInTurn returns the mean time of each function. They take turns, so that a slow moment of the machine hits all alike.
+// A median would leave out the garbage collection of a short function, and include that of a long one.
+func meansInTurn(all ...func()) []float64 {
+	const turns, calls = 10, 10
+	means := make([]float64, len(all))
+	for range turns {
+		for i, fn := range all {
+			for range calls {
+				means[i] += timed(1, fn) / (turns * calls)
+			}
+		}
+	}
+	return means
 }
 
 func recovery(b *testing.B, f *figures) {
@@ -72,7 +87,8 @@ func recovery(b *testing.B, f *figures) {
 		many, ofOld := recovered(b, f.bin, 100, 100)
 		_, ofMany := recovered(b, f.bin, 1000, 10)
 		f.add("`alsbot recover` of 10,000 copies", seconds, many)("1,000 copies", few, goal{most: 12})
-		f.add("health with 100 backups of each of 100 series", seconds, ofOld)("10 of each", ofFew, goal{most: 1.25})
-		f.add("… with 1,000 series", seconds, ofMany)("100 series", ofFew, goal{most: 12})
+		health := meansInTurn(ofFew, ofOld, ofMany)
+		f.add("health with 100 backups of each of 100 series", seconds, health[1])("10 of each", health[0], goal{most: 1.25})
+		f.add("… with 1,000 series", seconds, health[2])("100 series", health[0], goal{most: 12})
 	}
 }

@@ -3,6 +3,7 @@
 package smallteam
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -37,6 +38,8 @@ const (
 func at(day, hour int) time.Time {
 	return time.Date(2027, time.January, 9+day, hour, 0, 0, 0, time.UTC)
 }
+
+var watch = flag.String("watch", "6h", "how often alsbot checks the hosts; its own default of 5m takes longer to play")
 
 var hosts = []string{"stage1", "web1", "web2", "db1"}
 
@@ -76,7 +79,6 @@ func play(t *testing.T, test func(m team)) {
 }
 
 // configOfTheREADME returns the README's snapshots, defaults, clusters and schedules, with the simulator's addresses and paths.
-// To save time, alsbot checks the hosts every six hours instead of every five minutes.
 func configOfTheREADME(t *testing.T, nas string) bubble.Config {
 	t.Helper()
 	page, err := os.ReadFile("../../../README.md")
@@ -85,7 +87,7 @@ func configOfTheREADME(t *testing.T, nas string) bubble.Config {
 	if parts == nil {
 		t.Fatalf("the README has no config with snapshots, defaults and clusters in this order: %v", err)
 	}
-	return bubble.Config{Store: parts[1], More: "watch: {every: 6h}", Clusters: func(b *bubble.Bubble) string {
+	return bubble.Config{Store: parts[1], More: "watch: {every: " + *watch + "}", Clusters: func(b *bubble.Bubble) string {
 		var addresses []string
 		for _, host := range hosts {
 			addresses = append(addresses, host, fmt.Sprintf("{name: %s, address: %q}", host, b.Web.Addr(host)))
@@ -127,10 +129,10 @@ func (m team) approve(id string) {
 	}
 }
 
-// lastOf returns the newest run of a schedule, which has to end in the given state.
+// lastOf returns a schedule's newest run of the last week, which has to end in the given state.
 func (m team) lastOf(schedule string, want runs.State) runs.Run {
 	m.t.Helper()
-	for _, r := range m.Runs() {
+	for _, r := range m.RunsSince(time.Now().AddDate(0, 0, -7)) {
 		if r.By.Source == runs.FromSchedule && r.By.ID == schedule {
 			return m.Ended(r.ID, want)
 		}
