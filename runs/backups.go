@@ -25,6 +25,8 @@ type Backup = backups.Archive
 
 var (
 	backupRecords = backupstore.Records
+	// clusterExports includes every backup that is Whole.
+	clusterExports = backupstore.MadeBy("export cluster")
 	// durations holds how long the last successful run of an operation took. The key is cluster/operation#scope, or
 	// cluster/operation/part#scope for a run on a part of the cluster. Keys of earlier versions have no #scope.
 	durations = store.Bucket[time.Duration]{Name: clusterkeys.Durations}
@@ -208,7 +210,16 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 
 // Backups returns all backups of a cluster, oldest first.
 func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
-	err = backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
+	return chosenBackups(tx, cluster, backupstore.All)
+}
+
+// BackupsWithCopies is Backups without those that have no copy.
+func BackupsWithCopies(tx store.Tx, cluster string) ([]Backup, error) {
+	return chosenBackups(tx, cluster, backupstore.WithCopies)
+}
+
+func chosenBackups(tx store.Tx, cluster string, filter backupstore.Filter) (list []Backup, err error) {
+	err = backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, filter, func(_ string, b Backup) bool {
 		list = append(list, b)
 		return true
 	})
@@ -264,7 +275,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	holdReplaced := func(r Run) error {
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
-		return errors.Join(hold(r), backupRecords.Scan(tx, before, func(_ string, b Backup) bool {
+		return errors.Join(hold(r), backupstore.Scan(tx, before, clusterExports, func(_ string, b Backup) bool {
 			good := b.Whole() && b.Good()
 			if good {
 				held[b.Run] = true
@@ -317,12 +328,17 @@ func backupsOf(tx store.Tx, wanted func(Backup) bool) (list []Backup, err error)
 // LastBackup returns the newest backup of the whole cluster that was verified
 // and has not been found damaged since.
 func LastBackup(tx store.Tx, cluster string) (last Backup, ok bool, err error) {
-	core, bad := Core(tx, cluster)
-	found, err := newest(tx, cluster, core, Backup.Good)
+	found, err := lastBackup(tx, cluster)
 	if found != nil {
 		last = *found
 	}
-	return last, found != nil, errors.Join(err, bad)
+	return last, found != nil, err
+}
+
+func lastBackup(tx store.Tx, cluster string) (*Backup, error) {
+	core, bad := Core(tx, cluster)
+	found, err := newest(tx, cluster, core, Backup.Good)
+	return found, errors.Join(err, bad)
 }
 
 // FormerBackup is like LastBackup, but also considers backups from a former core of the cluster.
@@ -347,7 +363,7 @@ func NewestBackup(tx store.Tx, cluster string) (*Backup, error) {
 // future, which would never become too old. If core is given, it also ignores the backups of other cores.
 func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool) (found *Backup, err error) {
 	now := time.Now().Add(time.Minute)
-	err = backupRecords.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+	err = backupstore.Scan(tx, backupstore.NewestFirst(cluster), clusterExports, func(_ string, b Backup) bool {
 		if b.Whole() && b.At.Before(now) && SameCore(b.Core, core) && wanted(b) {
 			found = &b
 		}
@@ -359,14 +375,19 @@ func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool
 // ForgetBackups removes the records of archives that were gone before limit, and of exports that failed before limit. One call
 // removes no more than most.
 func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
-	clusters := map[string]bool{}
-	err := backupRecords.DeleteFunc(tx, store.Range{}, most, func(key string, b Backup) bool {
-		isOld := b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit)
-		if isOld {
-			clusters[backupstore.ClusterOf(key)] = true
+	var old []string
+	// A backup is made before it is gone, unless a wrong clock has dated it in the future.
+	err := backupstore.Scan(tx, store.Range{}, backupstore.Outside(limit, time.Now()), func(key string, b Backup) bool {
+		if b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit) {
+			old = append(old, key)
 		}
-		return isOld
+		return most == 0 || len(old) < most
 	})
+	clusters := map[string]bool{}
+	for _, key := range old {
+		clusters[backupstore.ClusterOf(key)] = true
+		err = errors.Join(err, backupRecords.Delete(tx, key))
+	}
 	for cluster := range clusters {
 		err = errors.Join(err, backupstore.Index(tx, cluster))
 	}

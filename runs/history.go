@@ -10,6 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
@@ -30,9 +31,8 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 		if err == nil && earlier {
 			err = othersArchives(tx, req, &h)
 		}
-		last, found, backupErr := LastBackup(tx, req.Cluster)
-		if found && withArchives {
-			h.Backup = &last
+		if err == nil && withArchives {
+			h.Backup, err = lastBackup(tx, req.Cluster)
 		}
 		var rollsErr error
 		states, machinesErr := machinestore.States(tx, req.Cluster)
@@ -40,7 +40,7 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 		h.Services = states.Services()
 		h.OldCode = leftroles.OldCode(h.Machines)
 		h.Rolls, rollsErr = rollsLeft(tx, req, h.Machines)
-		return errors.Join(err, backupErr, rollsErr, machinesErr, pastDurations(tx, req, &h))
+		return errors.Join(err, rollsErr, machinesErr, pastDurations(tx, req, &h))
 	})
 	return h, err
 }
@@ -48,6 +48,9 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 // ownArchives returns a history with the backups of the request's cluster, newest first. It always fills in Sizes, the baseline for
 // a new backup. With earlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
 func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h model.History, err error) {
+	if !withArchives && !earlier && !strings.HasPrefix(req.Operation, "export ") { // Only an export has Sizes.
+		return h, nil
+	}
 	var held map[string]bool
 	var heldErr error
 	if withArchives || earlier { // heldBackups reads every open run, so it is called only when needed.
@@ -60,7 +63,7 @@ func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h 
 	baselineComplete := false
 	passedGoodBackup := false
 	passedSeries := map[string]bool{}
-	err = backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+	err = backupRecords.Scan(tx, backupstore.NewestFirst(req.Cluster), func(_ string, b Backup) bool {
 		// An export's own request names its path, which doesn't hold the earlier archive there.
 		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
 		isArchiveOfCore := SameCore(b.Core, core) && b.File == ""

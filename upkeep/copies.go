@@ -66,11 +66,14 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	if err != nil {
 		return err
 	}
-	recorded, err := u.recordedIn(ctx, c.Name, where)
-	if err != nil {
+	var copied []runs.Backup
+	if err := u.st.View(ctx, func(tx store.Tx) (err error) {
+		copied, err = runs.BackupsWithCopies(tx, c.Name)
+		return err
+	}); err != nil {
 		return err
 	}
-	there, gone, err := u.probeCopies(ctx, c, where, recorded, now)
+	there, gone, err := u.probeCopies(ctx, c, where, recordedIn(where, copied), now)
 	if err != nil {
 		return err
 	}
@@ -98,14 +101,12 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 		bad = errors.Join(bad, place.Forget(ctx, path.Base(file)))
 		u.described.Delete(file)
 	}
-	return errors.Join(bad, u.forgetCopies(ctx, c.Name, gone), u.describeCopies(ctx, c, place), place.Tidy(ctx, now.Add(-partsStay)))
+	return errors.Join(bad, u.forgetCopies(ctx, c.Name, gone), u.describeCopies(ctx, c, place, copied),
+		place.Tidy(ctx, now.Add(-partsStay)))
 }
 
-// recordedIn returns the recorded copies of a cluster in one location. Each is described as a backup, so that retention can judge
-// it.
-func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all []runs.Backup, err error) {
-	var list []runs.Backup
-	err = u.st.View(ctx, func(tx store.Tx) (err error) { list, err = runs.Backups(tx, cluster); return err })
+// recordedIn returns the copies that some backups have in one location. Each is described as a backup, so that retention can judge it.
+func recordedIn(where string, list []runs.Backup) (all []runs.Backup) {
 	for _, b := range list {
 		i := slices.IndexFunc(b.Copies, func(c backups.Copy) bool { _, in := copies.In(where, c.Place); return in })
 		if i < 0 {
@@ -122,7 +123,7 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 		b.Copies = []backups.Copy{c}
 		all = append(all, b)
 	}
-	return all, err
+	return all
 }
 
 // probeCopies returns the recorded copies that exist in a location, and the paths of those that are gone. It records changes, and

@@ -13,14 +13,11 @@ import (
 	"alsbot/store"
 )
 
-// describeCopies gives each of a cluster's copies in a location its record, and corrects a record whose verdict has changed.
-func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place offsite.Location) error {
-	var all []runs.Backup
+// describeCopies gives each copy that some backups have in a location its record, and corrects a record whose verdict has changed.
+func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place offsite.Location, all []runs.Backup) error {
 	var by installation.Identity
 	err := u.st.View(ctx, func(tx store.Tx) (err error) {
-		if by, err = installation.Get(tx); err == nil {
-			all, err = runs.Backups(tx, c.Name)
-		}
+		by, err = installation.Get(tx)
 		return err
 	})
 	if err != nil || len(all) == 0 || by.Name == "" {

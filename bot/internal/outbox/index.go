@@ -91,16 +91,20 @@ func (s *Sender) sweepDaily(ctx context.Context) {
 	}
 }
 
+// runsBucket has a record for each run. Sweep only looks whether that exists, because decoding all runs would take long.
+const runsBucket = "runs"
+
 // Sweep deletes the locations of the messages whose runs are no longer in the store.
 func (s *Sender) Sweep(ctx context.Context) error {
 	var keys []string
 	err := s.st.View(ctx, func(tx store.Tx) error {
-		return messages.Scan(tx, store.Range{}, func(key string, _ slackapi.MessageRef) bool { keys = append(keys, key); return true })
-	})
-	keys = slices.DeleteFunc(keys, func(key string) bool {
-		_, run, _ := strings.Cut(key, "/")
-		_, _, err := s.engine.Load(ctx, run)
-		return !isUnknownRun(err)
+		return tx.Scan(messages.Name, "", "", false, func(key string, _ []byte) bool {
+			_, run, _ := strings.Cut(key, "/")
+			if record, err := tx.Get(runsBucket, run); record == nil && err == nil {
+				keys = append(keys, key)
+			}
+			return true
+		})
 	})
 	for page := range slices.Chunk(keys, sweepPage) {
 		if err := s.st.Update(ctx, func(tx store.Tx) error { return deleteLocations(tx, page) }); err != nil {

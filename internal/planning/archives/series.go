@@ -111,9 +111,9 @@ func Leftovers(all []backups.Archive) (left []backups.Archive) {
 	return left
 }
 
-// NeededForVerdict returns those of the cluster's backups that a request or its plan names, and the newest ones. A run stores them,
-// and many hosts have thousands.
-func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan) (needed []backups.Archive) {
+// NeededForVerdict returns those of the cluster's backups that a request or its plan names. A run stores them, and many hosts have
+// thousands. withSimilar adds the newest backups, and those with a checksum that the plan names.
+func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimilar bool) (needed []backups.Archive) {
 	const newest = 50
 	named := map[string]bool{}
 	for _, s := range append(slices.Clip(p.Steps), model.Step{Argv: r.Args}) {
@@ -125,7 +125,8 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan) (needed []
 		named[work.Backup] = work.Backup != ""
 	}
 	for i, a := range c.History.Archives {
-		if i < newest || named[a.Run] || named[a.Of] || named[a.Path] || named[a.SHA256] || named[a.Leftover] {
+		isSimilar := i < newest || named[a.SHA256]
+		if named[a.Run] || named[a.Of] || named[a.Path] || named[a.Leftover] || withSimilar && isSimilar {
 			needed = append(needed, a)
 		}
 	}

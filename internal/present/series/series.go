@@ -65,12 +65,16 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 		return nil, nil
 	}
 	// A time in the future comes from a wrong clock.
-	all = slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.File == "" || a.At.After(now.Add(time.Minute)) })
+	isLeftOut := func(a backups.Archive) bool { return a.File == "" || a.At.After(now.Add(time.Minute)) }
+	if slices.ContainsFunc(all, isLeftOut) {
+		all = slices.DeleteFunc(slices.Clone(all), isLeftOut)
+	}
 	schedules, err := schedulesOf(tx, cfg, in)
-	records := map[string][]backups.Archive{}
+	positions := map[string][]int{} // A record is large, so each series only lists where its records are.
 	lastRun := map[string]time.Time{}
-	for _, a := range all {
-		records[a.Series()] = append(records[a.Series()], a)
+	for i, a := range all {
+		name := a.Series()
+		positions[name] = append(positions[name], i)
 		lastRun[commandOf(a)] = a.At
 	}
 	present := ofSources(in, all)
@@ -79,14 +83,20 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Arch
 	}
 	states := slices.Grow([]State(nil), len(present))
 	listed := map[string]bool{}
+	var records []backups.Archive
 	for _, one := range present {
-		if listed[one.Series()] {
+		name := one.Series()
+		if listed[name] {
 			continue
 		}
-		listed[one.Series()] = true
-		s := stateOf(one, records[one.Series()])
-		s.Due = dueBy(schedules, one, s.Good, records[one.Series()], lastRun[commandOf(one)], in.Backup.MaxAge)
-		s.Locations = Locate(records[one.Series()], in.Backup.Fetch)
+		listed[name] = true
+		records = records[:0]
+		for _, i := range positions[name] {
+			records = append(records, all[i])
+		}
+		s := stateOf(one, records)
+		s.Due = dueBy(schedules, one, s.Good, records, lastRun[commandOf(one)], in.Backup.MaxAge)
+		s.Locations = Locate(records, in.Backup.Fetch)
 		if one.Source != nil || slices.ContainsFunc(makers, func(m maker) bool { return m.operation == one.Operation && m.onlyBacksUp }) {
 			s.Command = commandOf(one)
 		}

@@ -2,7 +2,6 @@
 package backupstore
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -37,19 +36,13 @@ func Add(tx store.Tx, b backups.Archive) error {
 }
 
 // Find returns a cluster's backup by its ID. It is quick for a recent one.
-func Find(tx store.Tx, cluster, id string) (backups.Archive, bool, error) {
-	field := []byte(`"run":"` + id + `"`)
-	found := ""
-	err := tx.Scan(Records.Name, cluster+"/", "", true, func(key string, raw []byte) bool {
-		if bytes.Contains(raw, field) {
-			found = key
-		}
-		return found == ""
+func Find(tx store.Tx, cluster, id string) (found backups.Archive, ok bool, err error) {
+	err = Scan(tx, NewestFirst(cluster), withField("run", id), func(_ string, b backups.Archive) bool {
+		found = b
+		ok = true
+		return false
 	})
-	if err != nil || found == "" {
-		return backups.Archive{}, false, err
-	}
-	return Records.Get(tx, found)
+	return found, ok, err
 }
 
 // Current returns the records that say how a cluster's backups stand, the oldest first. It reads none of the other old ones.

@@ -279,11 +279,16 @@ func readCopyDirectory(dir string) model.Host {
 	return h
 }
 
+// nightly has the operations of each night's backup. Their verdicts read only the backups that their plans name, and the records of
+// the others would fill half of the store.
+var nightly = []string{archives.TakeSources, backup.Fetch.Name, backup.Prune.Name}
+
 // keepBackupsForVerdict leaves in a cluster's history the backups with which the run of a plan is judged.
 func (p *Planner) keepBackupsForVerdict(ctx context.Context, op model.Operation, req model.Request, c *model.Cluster,
 	plan model.Plan) (err error) {
 	if c.IsHosts() && op.Archives && op.Name != backup.List.Name {
-		c.History.Archives = archives.NeededForVerdict(req, *c, plan)
+		withSimilar := !slices.Contains(nightly, op.Name)
+		c.History.Archives = archives.NeededForVerdict(req, *c, plan, withSimilar)
 	}
 	if slices.ContainsFunc(plan.Steps, func(s model.Step) bool { return s.Produces != "" }) {
 		c.History.Files, err = p.Ledger.Files(ctx, req)
