@@ -212,6 +212,9 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 	if errors.Is(err, driver.ErrInterrupted) || driver.WaitsForStore(err) {
 		return nil, err
 	}
+	if r.State == runs.Running {
+		now = withScriptsOf(*r.Plan, now)
+	}
 	reading := Reading(r, cluster, now, err)
 	if moved := rc.movedNode(r); reading.NoContact != "" && moved != "" { // Contact at the new address would end the run too.
 		reading.Failed = "the config has changed: " + moved

@@ -2,6 +2,10 @@ package plainhosts
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -103,4 +107,52 @@ func TestADamagedScriptStopsARollAndSaysHowFarItCame(t *testing.T) {
 		b.Start()
 		matches(t, b.Ended(id, runs.Lost).Why(), `on web1 finished: .*missing from alsbot's store.*web2 and web3`)
 	})
+}
+
+// alsbot plans again after the hooks, and a new version has other scripts by then.
+func TestARunKeepsItsScriptsIfAlsbotIsUpdatedDuringAHook(t *testing.T) {
+	sweep.Slow(t)
+	const hook = `hooks: [{around: %s, before: [{name: warn, on: %s, run: ["true", warn]}]}]`
+	for command, o := range map[string]bubble.Options{
+		"os patch --node web1": onlyHosts(fmt.Sprintf(hook, "os patch", "web1")),
+		"export cluster":       {Config: bubble.Config{More: fmt.Sprintf(hook, "export cluster", "core")}},
+	} {
+		t.Run(command, func(t *testing.T) {
+			bubble.Test(t, o, func(t *testing.T, b *bubble.Bubble) {
+				b.Nodes.Takes(3*time.Minute, "true", "warn")
+				id := b.Say(scene.Ann, command).Run
+				b.Sleep(time.Minute)
+				if b.Run(id).State == runs.Awaiting {
+					b.Press(scene.Bob, "Approve", id)
+					b.Sleep(time.Minute)
+				}
+				trace := filepath.Join(t.TempDir(), "trace")
+				b.UpdateStore(func(tx store.Tx) error { return giveEarlierScripts(tx, id, `echo "$0" >>`+trace+"\n") })
+				b.Start()
+				b.Sleep(10 * time.Minute)
+				b.Ended(id, runs.Succeeded)
+				ran, _ := os.ReadFile(trace)
+				matches(t, string(ran), `apt-install.*apt-install.*reboot-needed|alsbot-prepare.*alsbot-settle.*alsbot-keep`)
+			})
+		})
+	}
+}
+
+// giveEarlierScripts stores a run as an earlier version would have, whose scripts begin with another line.
+func giveEarlierScripts(tx store.Tx, id, line string) error {
+	r, _, err := runs.Get(tx, id)
+	if err != nil {
+		return err
+	}
+	for _, s := range slices.Concat(r.Plan.Steps, r.Plan.Health) {
+		if s.IsScript() {
+			s.Argv[2] = line + s.Argv[2]
+		}
+	}
+	for i := range r.Steps {
+		r.Steps[i].Step.Argv = r.Plan.Steps[i].Argv
+	}
+	r.Plan.Version = "earlier"
+	r.Digest = r.Plan.Digest()
+	return store.Bucket[runs.Run]{Name: "runs"}.Put(tx, id, r)
 }
