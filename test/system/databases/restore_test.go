@@ -139,7 +139,7 @@ func (s site) killWhenHeld(command, kill string) (id string) {
 		s.t.Fatalf("%s has ended too early: %s", command, r.Why())
 	}
 	s.Kill()
-	s.web1.Run(`script=$(pgrep -o -f '^sh -c # Each script begins'); runner=$(ps -o ppid= $script); ` + kill + "; rm /tmp/held")
+	s.web1.Run(`script=$(pgrep -o -f '^sh -c LC_ALL=C.PATH='); runner=$(ps -o ppid= $script); ` + kill + "; rm /tmp/held")
 	return id
 }
 
