@@ -85,11 +85,13 @@ func TestARunWithADamagedScriptDoesNotStart(t *testing.T) {
 				}
 				matches(t, b.Do("runs").Pre, approved)
 
-				again := b.Say(scene.Ann, "restart cron --node web1").Run
+				b.Press(scene.Ann, "Retry", approved)
+				b.Sleep(time.Minute)
+				again := b.Runs()[0].ID
 				b.Press(scene.Bob, "Approve", again)
 				b.Ended(again, runs.Succeeded)
 				if lost := b.Web.LostServices("web1"); len(lost) > 0 {
-					t.Errorf("after a new request, these services are down on web1: %q", lost)
+					t.Errorf("after the retry, these services are down on web1: %q", lost)
 				}
 			})
 		})
@@ -106,6 +108,18 @@ func TestADamagedScriptStopsARollAndSaysHowFarItCame(t *testing.T) {
 		damageScripts(b, func([]byte) []byte { return nil })
 		b.Start()
 		matches(t, b.Ended(id, runs.Lost).Why(), `on web1 finished: .*missing from alsbot's store.*web2 and web3`)
+
+		b.Sleep(2 * time.Minute)
+		b.Say(scene.Ann, "acknowledge "+id)
+		again := b.Say(scene.Ann, "retry "+id).Run
+		b.Press(scene.Bob, "Approve", again)
+		b.Sleep(10 * time.Minute)
+		b.Ended(again, runs.Succeeded)
+		for _, host := range []string{"web1", "web2", "web3"} {
+			if _, err := os.Stat(filepath.Join(b.Web.Home(host), "draining")); err == nil || len(b.Web.LostServices(host)) > 0 {
+				t.Errorf("after the retry, %s is drained or lacks a service", host)
+			}
+		}
 	})
 }
 
