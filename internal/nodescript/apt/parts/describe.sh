@@ -1,4 +1,6 @@
 # These functions of read.sh report a node's release, its installed packages, and what still runs old code.
+# Lists and patterns lack quotes on purpose, awk's programs are quoted, and other parts share the variables.
+# shellcheck disable=SC2016,SC2034,SC2086,SC2116,SC2154
 
 # Sets $release to the node's distribution and its version.
 find_release() {

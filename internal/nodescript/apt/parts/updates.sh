@@ -1,4 +1,6 @@
 # These functions of read.sh list a node's updates, and plan their installation.
+# Lists and patterns lack quotes on purpose, awk's programs are quoted, and other parts share the variables.
+# shellcheck disable=SC2016,SC2046,SC2086,SC2154,SC2254
 
 # Reports the source of each update, unless it has the package's name and version.
 report_sources() {
