@@ -45,8 +45,8 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, e
 	return h, err
 }
 
-// ownArchives returns a history with the backups of the request's cluster, newest first. It always fills in Sizes, the baseline for
-// a new backup. With earlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
+// ownArchives returns a history with the backups of the request's cluster, newest first. For an export, it fills in Sizes, the
+// baseline for a new backup. With earlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
 func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h model.History, err error) {
 	if !withArchives && !earlier && !strings.HasPrefix(req.Operation, "export ") { // Only an export has Sizes.
 		return h, nil
