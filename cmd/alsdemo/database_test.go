@@ -27,7 +27,7 @@ func TestDeletedOrdersAreRestored(t *testing.T) {
 	f.say("/als restore latest --of shop @web")
 	f.become(scene.Bob, inApprove)
 	f.message("shop", "Reject", "Approve")
-	f.has(f.newestWith("shop", "database, request"), "web1", "Replaces the whole live database")
+	f.has(f.fitsOneScreen("shop", "database, request"), "web1", "Replaces the whole live database")
 	f.press("Approve")
 	f.until(`(i => i && (i.value = 'web', i.dispatchEvent(new Event('input', {bubbles: true}))))(document.querySelector('dialog[open] input'))`)
 	f.press("Approve")
