@@ -36,6 +36,12 @@ func HostsBubble(t *testing.T, change func(*config.Config), test func(t *testing
 	bubble(t, Monday, t.TempDir(), node.Options{Hosts: true}, change, test)
 }
 
+// HostsBubbleOf is a HostsBubble with other hosts.
+func HostsBubbleOf(t *testing.T, hosts []node.Spec, change func(*config.Config), test func(t *testing.T, h *Rig)) {
+	t.Helper()
+	bubble(t, Monday, t.TempDir(), node.Options{Hosts: true, Nodes: hosts}, change, test)
+}
+
 func bubble(t *testing.T, at time.Time, dir string, nodes node.Options, change func(*config.Config), test func(t *testing.T, h *Rig)) {
 	t.Helper()
 	nodes.Dir = filepath.Join(dir, "nodes")

@@ -46,11 +46,17 @@ func (r Rules) Maturity() time.Duration { return min(r.Observe, usualMaturity) }
 // Recovery is how long a service must run after it has restarted by itself, for a later look at its host to be clean.
 func (r Rules) Recovery() time.Duration { return min(r.Observe, usualRecovery) }
 
-// Take returns the baseline of a look from ForeseeCommand. It also has the services in due, whether or not they run.
-func Take(l Look, rules Rules, due ...string) (b Baseline) {
-	for _, name := range due {
+// Of returns a baseline that knows only the names of some services.
+func Of(services ...string) (b Baseline) {
+	for _, name := range services {
 		b.Services = append(b.Services, Service{Name: name})
 	}
+	return b
+}
+
+// Take returns the baseline of a look from ForeseeCommand. It also has the services in due, whether or not they run.
+func Take(l Look, rules Rules, due ...string) Baseline {
+	b := Of(due...)
 	for _, p := range parts {
 		if p.take != nil {
 			p.take(&b, l, rules)

@@ -29,6 +29,10 @@ type Check struct {
 	Observed bool `json:"observed,omitempty"`
 	// Relapsed is true if the host had passed, and a later look has found the losses.
 	Relapsed bool `json:"relapsed,omitempty"`
+
+	// Revivals has starts between turns, on any hosts of the roll. Each is stored before its order is sent, with the last step of a
+	// complete turn, because a host that waits has no step with a result.
+	Revivals []Revival `json:"revivals,omitempty"`
 }
 
 // LostServices returns the services and containers among the losses.
@@ -63,6 +67,8 @@ type Watch struct {
 	// NeverStart has the services that must stay down if they are. With OnlyTries, only those that a socket starts are started.
 	NeverStart Patterns
 	OnlyTries  bool
+	// StartedBefore has the services that have had their one start earlier in the roll.
+	StartedBefore []string
 	// Settled has losses that are only reported, whatever a look shows: services that other hosts have taken over, and containers that
 	// had ended before a reboot. The caller may add to it between two looks.
 	Settled []Loss
@@ -185,7 +191,7 @@ func (w *Watch) startable(l Look) (names []string) {
 	for _, s := range w.Baseline.watched(l, w.Ignore) {
 		u := l.Unit(s.Name)
 		isDown := u.IsStopped() || u.hasFailed()
-		hadItsStart := s.Requested || slices.Contains(w.Check.Started, s.Name)
+		hadItsStart := s.Requested || slices.Contains(w.Check.Started, s.Name) || slices.Contains(w.StartedBefore, s.Name)
 		isDue := u.Boots && !w.OnlyTries || s.OnDemand && l.hasActiveTrigger(u) && !u.is("RefuseManualStart", "yes")
 		if isDown && isDue && u.isService() && !hadItsStart && !w.NeverStart.HasUnit(u.Names()...) {
 			names = append(names, s.Name)

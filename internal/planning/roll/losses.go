@@ -192,7 +192,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 		case r.Key != stepCompare.Key:
 			continue
 		}
-		if stopped := hadStopped(seen[r.Node].Baseline, r.Services.Started); r.OK() && len(stopped) > 0 {
+		if stopped := baseline.HadStopped(seen[r.Node].Baseline, r.Services.Started); r.OK() && len(stopped) > 0 {
 			started = append(started, shortNames(stopped)...)
 			startedOn = append(startedOn, r.Node)
 		}
@@ -203,9 +203,10 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 			reportedOn[loss] = append(reportedOn[loss], r.Node)
 		}
 	}
-	if started = prose.Unique(started); len(started) > 0 {
-		v.Account.Touched = append(v.Account.Touched, "Started "+prose.Series(started)+", which had stopped on "+nodeList(startedOn))
+	if len(started) > 0 {
+		v.Account.Touched = append(v.Account.Touched, startedSentence(started, startedOn))
 	}
+	v.Account.Touched = append(v.Account.Touched, revivalSentences(rs)...)
 	isHarmless := func(loss baseline.Loss) bool { return loss.Kind == baseline.Ended || loss.Kind == baseline.Moved }
 	harmless := slices.DeleteFunc(slices.Clone(reported), func(loss baseline.Loss) bool { return !isHarmless(loss) })
 	reported = append(slices.DeleteFunc(reported, isHarmless), harmless...)
@@ -227,11 +228,30 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	}
 }
 
-// hadStopped returns the started services without those that a socket starts. It is normal for such a one to be idle.
-func hadStopped(b *baseline.Baseline, started []string) []string {
-	return slices.DeleteFunc(slices.Clone(started), func(name string) bool {
-		return b != nil && slices.ContainsFunc(b.Services, func(s baseline.Service) bool { return s.Name == name && s.OnDemand })
-	})
+// revivalSentences says which services a roll has started between its turns, and whether they have lasted.
+func revivalSentences(rs model.Results) (sentences []string) {
+	var services, hosts, tried []string
+	for _, r := range rs {
+		for _, revival := range r.Services.Revivals {
+			if revival.Lasted {
+				services = append(services, revival.Loss.Subject())
+				hosts = append(hosts, revival.Host)
+			} else {
+				tried = append(tried, revival.Loss.Subject()+" on "+revival.Host)
+			}
+		}
+	}
+	if len(services) > 0 {
+		sentences = append(sentences, startedSentence(services, hosts)+" during another host's turn")
+	}
+	if len(tried) > 0 {
+		sentences = append(sentences, "Tried one start of "+prose.UpToThree(tried))
+	}
+	return sentences
+}
+
+func startedSentence(services, hosts []string) string {
+	return "Started " + prose.Series(prose.Unique(services)) + ", which had stopped on " + nodeList(prose.Unique(hosts))
 }
 
 // remarkOnHazards says which restarts and reboots were left out, in a turn or already in the plan. hadTurn has the hosts with a turn.

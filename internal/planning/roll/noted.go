@@ -32,21 +32,12 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 	}
 }
 
-// FailedWhileWaiting returns what a look shows of a host that waits for its turn. The check has no losses unless a noted service has
-// failed. Its baseline then has those services, and stays with the host until they run again.
-func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.Look) (check baseline.Check) {
-	failed := l.FailedAmong(r.NotedOn(host))
-	if len(failed) == 0 {
-		return check
+// FailedWhileWaiting returns a loss for each noted service that has failed on a host which waits for its turn.
+func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.Look) (lost []baseline.Loss) {
+	if failed := l.FailedAmong(r.NotedOn(host)); len(failed) > 0 {
+		lost, _ = baseline.Of(failed...).Compare(l, c.Roll.Ignore)
 	}
-	var b baseline.Baseline
-	for _, name := range failed {
-		b.Services = append(b.Services, baseline.Service{Name: name})
-	}
-	check.Lost, _ = b.Compare(l, c.Roll.Ignore)
-	check.Baseline = &b
-	check.Relapsed = true
-	return check
+	return lost
 }
 
 // Moves returns those of a host's losses whose services other hosts have taken over. seen has looks at all other hosts, and the roll

@@ -24,6 +24,8 @@ type lane struct {
 	driver *driver.Driver
 	// survived has the trials that other hosts had passed when the lane began. Nobody changes this map.
 	survived map[string]bool
+	// revived has the services that the roll has started while the host waited for its turn.
+	revived []string
 
 	// The lane's goroutine sets these fields before it ends.
 	lost     *lostStep

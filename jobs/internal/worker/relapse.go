@@ -49,16 +49,16 @@ func (ro *rolling) noteTrials(steps []runs.StepRecord) {
 	ro.survived = survived
 }
 
-// passedHost is a host that was back at its baseline, and has completed its turn.
-type passedHost struct {
+// checkedHost is a host that a roll looks at outside its turn. It has a baseline only if it has passed that turn.
+type checkedHost struct {
 	name     string
+	host     int // host is its index in the fleet.
 	baseline baseline.Baseline
-	compared int // compared is the index of its comparison in the run's steps.
 	lost     []baseline.Loss
 }
 
-// passedAmong returns those of some hosts that have passed.
-func (ro *rolling) passedAmong(hosts []string) (passed []passedHost) {
+// passedAmong returns those of some hosts that were back at their baselines, and have completed their turns.
+func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 	for i, at := range ro.turns {
 		h := ro.fleet.Hosts[i]
 		if h.Stage != roll.Finished || !ro.run.Plan.Roll.Compares || !slices.Contains(hosts, h.Name) {
@@ -66,14 +66,13 @@ func (ro *rolling) passedAmong(hosts []string) (passed []passedHost) {
 		}
 		steps := ro.run.Steps[at.first:at.end]
 		if before := checkIn(steps, turn.Baseline).Baseline; before != nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad) {
-			passed = append(passed, passedHost{name: h.Name, compared: at.first + inPhase(steps, turn.Compare),
-				baseline: before.Without(checkIn(steps, turn.Compare).Reported)})
+			passed = append(passed, checkedHost{name: h.Name, host: i, baseline: before.Without(checkIn(steps, turn.Compare).Reported)})
 		}
 	}
 	return passed
 }
 
-func looksAt(hosts []passedHost) (probes []model.Step) {
+func looksAt(hosts []checkedHost) (probes []model.Step) {
 	for _, h := range hosts {
 		probes = append(probes, roll.LookProbe(h.name, baseline.OnlyActive(baseline.LookCommand(h.baseline.Names()...))))
 	}
@@ -81,7 +80,7 @@ func looksAt(hosts []passedHost) (probes []model.Step) {
 }
 
 // relapsedAmong returns those of some hosts that have lost something, with their losses. seen has the results of looksAt.
-func (ro *rolling) relapsedAmong(ctx context.Context, hosts []passedHost, seen model.Results) (relapsed []passedHost) {
+func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen model.Results) (relapsed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
 		h.lost = h.baseline.Recheck(roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster))
@@ -107,14 +106,14 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	if checkedBefore || ro.w.movedNode(*ro.run, ro.run.Plan.Health) != "" {
 		return nil
 	}
+	if err := ro.compareAtTheEnd(ctx); err != nil {
+		return err
+	}
 	if ro.run.Cancel != nil { // People often cancel because a host has failed, and its update must still get the blame.
 		return ro.checkHealthAtTheEnd(ctx, ctx)
 	}
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
-	if err := ro.compareAtTheEnd(ctx, waiting); err != nil {
-		return err
-	}
 	err := ro.checkHealthAtTheEnd(ctx, waiting)
 	if err == nil && errors.Is(context.Cause(waiting), driver.ErrCancelled) {
 		return cmp.Or(ro.w.refresh(ctx, ro.run), ro.checkHealthAtTheEnd(ctx, ctx))
@@ -122,36 +121,62 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	return err
 }
 
-// compareAtTheEnd fails the comparison of each host that has lost something. That leaves the baseline in the host's record.
-func (ro *rolling) compareAtTheEnd(ctx, waiting context.Context) error {
+// compareAtTheEnd fails each host that has lost something, unless it recovers or a start helps. A cancel ends the comparison.
+func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
-	if len(hosts) == 0 {
-		return nil
-	}
-	_, err := await(waiting, ro.recoveryPatience(), func() (string, bool, error) {
-		seen, err := ro.w.Prober.Probe(waiting, ro.run.Cluster, looksAt(hosts))
-		hosts = ro.relapsedAmong(waiting, hosts, seen)
+	for began := time.Now(); len(hosts) > 0 && ro.run.Cancel == nil; {
+		looking, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
+		seen, err := ro.w.Prober.Probe(looking, ro.run.Cluster, looksAt(hosts))
+		hosts = ro.relapsedAmong(looking, hosts, seen)
+		stop()
+		if err := cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, ro.run)); err != nil || ro.run.Cancel != nil {
+			return err
+		}
 		if ro.halted.Load() { // The run has failed already, and a host that doesn't answer shows no loss.
-			hosts = slices.DeleteFunc(hosts, func(h passedHost) bool { return h.lost[0].Kind == baseline.Unreadable })
+			hosts = slices.DeleteFunc(hosts, func(h checkedHost) bool { return h.lost[0].Kind == baseline.Unreadable })
 		}
-		if len(hosts) == 0 {
-			return "", false, err
+		switch hasWaited, err := ro.revive(ctx, hosts); {
+		case err != nil, len(hosts) == 0:
+			return err
+		case hasWaited:
+			hosts, began = ro.passedAmong(ro.run.Cluster.NodeNames()), time.Now()
+		case time.Since(began) > ro.recoveryPatience():
+			return ro.failOutsideTurns(ctx, hosts...)
+		default:
+			sleep(ctx, verifyPause)
 		}
-		return "a host has relapsed", true, err
-	})
-	if err != nil || waiting.Err() != nil {
-		return cmp.Or(ctx.Err(), err)
 	}
+	return nil
+}
+
+// failOutsideTurns fails some hosts with their losses, and halts the roll.
+func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) error {
 	for _, h := range hosts {
-		s := &ro.run.Steps[h.compared]
-		s.Services.Lost = h.lost
-		s.Services.Relapsed = true
-		s.Trouble = ro.w.explainLosses(waiting, ro.run, h.name, &s.Services)
-		if err := ro.w.putStep(ctx, ro.run.ID, *s); err != nil {
+		fail := ro.failAfterTurn
+		if ro.fleet.Hosts[h.host].Stage == roll.Waiting {
+			fail = ro.failBeforeTurn
+		}
+		if err := fail(ctx, h.host, h.lost); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// failAfterTurn fails the comparison of a host that had passed. That leaves the baseline in the host's record.
+func (ro *rolling) failAfterTurn(ctx context.Context, host int, lost []baseline.Loss) error {
+	ro.halted.Store(true)
+	s := ro.comparisonOf(host)
+	s.Services.Lost = lost
+	s.Services.Relapsed = true
+	s.Trouble = ro.w.explainLosses(ctx, ro.run, ro.fleet.Hosts[host].Name, &s.Services)
+	return ro.w.putStep(ctx, ro.run.ID, *s)
+}
+
+// comparisonOf returns the step that compares one of the fleet's hosts with its baseline. The roll must be one that compares.
+func (ro *rolling) comparisonOf(host int) *runs.StepRecord {
+	steps := ro.run.Steps[ro.turns[host].first:ro.turns[host].end]
+	return &steps[inPhase(steps, turn.Compare)]
 }
 
 // checkHealthAtTheEnd fails the health check of each node that the roll has worked on, and that is no longer healthy. If the work

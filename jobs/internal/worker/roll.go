@@ -79,6 +79,9 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 	for len(ro.atWork) > 0 {
 		ro.awaitTurn()
 	}
+	if err := ro.awaitProbations(ctx); err != nil {
+		return ro.lost, err
+	}
 	for {
 		if err := ro.startTurns(ctx); err != nil {
 			ro.err = cmp.Or(ro.err, err)
@@ -173,6 +176,10 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 		}
 		began := time.Now().UTC().Round(0)
 		checked, err := ro.checkBeforeTurns(ctx, next.Host)
+		if errors.Is(err, errOutdated) {
+			blockedSince = time.Time{}
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -217,6 +224,9 @@ func (ro *rolling) isOpen(ctx context.Context) (bool, error) {
 	return !ro.halted.Load() && ro.run.Cancel == nil && !inDoubt, nil
 }
 
+// errOutdated says that a check before a turn has waited for a lost service, and has to be made anew.
+var errOutdated = errors.New("the check of the hosts is outdated")
+
 // checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes for whose
 // turns that is enough. If no turn may begin any more, it stops the roll at the turn of the host next.
 func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []string, err error) {
@@ -242,11 +252,15 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	if err := cmp.Or(decision, err); err != nil {
 		return nil, err
 	}
-	if err := ro.stopIfWaitingHostsFail(ctx, waiting, seen); err != nil || ro.halted.Load() {
+	failed, relapsed := ro.failedAmong(waiting, seen), ro.relapsedAmong(ctx, passed, seen)
+	if hasWaited, err := ro.revive(ctx, slices.Concat(failed, relapsed)); hasWaited || err != nil {
+		return nil, cmp.Or(err, errOutdated)
+	}
+	if err := ro.failOutsideTurns(ctx, failed...); err != nil || ro.halted.Load() {
 		return nil, err
 	}
 	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
-	for _, h := range ro.relapsedAmong(ctx, passed, seen) {
+	for _, h := range relapsed {
 		if ro.health[h.name].Why == "" {
 			ro.health[h.name] = roll.Health{Why: roll.LostClause("there", h.lost)}
 		}
@@ -285,10 +299,14 @@ func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
 }
 
 // dueForCheck returns the nodes to check before the next turns: those that would go, their role mates, those that finished last,
-// and those whose last check is too old. If none would go, it adds the nodes that are in the way. ready has those that may then go.
+// those with a revival, and those whose last check is too old. If none would go, it adds the nodes that are in the way.
+// ready has those that may then go.
 func (ro *rolling) dueForCheck() (nodes, ready []string) {
 	ready = ro.fleet.WouldGo()
 	due := slices.Concat(ready, ro.fleet.MatesOf(ready), ro.finished[max(0, len(ro.finished)-recentHosts):])
+	for _, r := range ro.revivals() {
+		due = append(due, r.Host)
+	}
 	checksAll := len(ro.fleet.Hosts) <= model.FewHosts || !ro.run.Cluster.IsHosts()
 	for _, h := range ro.fleet.Hosts {
 		countsForNothing := h.Skipped && len(h.Roles) == 0

@@ -113,6 +113,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	}
 	watch := roll.WatchOf(s.run.Cluster, s.record.Step, *before.Baseline)
 	watch.Settled = ended
+	watch.StartedBefore = s.revived
 	watch.Check.Started = s.record.Services.Started
 	watch.IsTrial = func(restarted []string) bool {
 		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.survived[trial] })

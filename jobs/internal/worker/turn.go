@@ -25,6 +25,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	plan.Health = ro.checklist.Of(h.Name)
 	l.run.Plan = &plan
 	l.survived = ro.survived
+	l.revived = revivedOn(h.Name, ro.revivals())
 	ro.start(l, func() error { return ro.runTurn(ctx, l) })
 }
 

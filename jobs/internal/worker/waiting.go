@@ -36,20 +36,23 @@ func (ro *rolling) glancesAt(waiting []int) (probes []model.Step) {
 	return probes
 }
 
-// stopIfWaitingHostsFail stops the roll at the turn of each host that has lost a service. seen has the results of glancesAt.
-func (ro *rolling) stopIfWaitingHostsFail(ctx context.Context, waiting []int, seen model.Results) error {
+// failedAmong returns those of some waiting hosts that have lost a service. seen has the results of glancesAt.
+func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, host := range waiting {
 		name := ro.fleet.Hosts[host].Name
-		check := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.LookOf(byNode[name], name))
-		if len(check.Lost) == 0 {
-			continue
-		}
-		why := ro.w.explainLosses(ctx, ro.run, name, &check)
-		ro.run.Steps[ro.turns[host].first].Services = check
-		if err := ro.stop(ctx, host, errors.New(why)); err != nil {
-			return err
+		if lost := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.LookOf(byNode[name], name)); len(lost) > 0 {
+			failed = append(failed, checkedHost{name: name, host: host, lost: lost})
 		}
 	}
-	return nil
+	return failed
+}
+
+// failBeforeTurn stops the roll at the turn of a waiting host. The lost services stay in the host's record until they run again.
+func (ro *rolling) failBeforeTurn(ctx context.Context, host int, lost []baseline.Loss) error {
+	check := baseline.Check{Lost: lost, Relapsed: true}
+	check.Baseline = new(baseline.Of(check.LostServices()...))
+	why := ro.w.explainLosses(ctx, ro.run, ro.fleet.Hosts[host].Name, &check)
+	ro.run.Steps[ro.turns[host].first].Services = check
+	return ro.stop(ctx, host, errors.New(why))
 }

@@ -174,7 +174,7 @@ func TestAServiceThatFailsOnAWaitingHostStopsTheRoll(t *testing.T) {
 	s := newPlainSite(t, 2, brief)
 	web2 := s.Nodes[1]
 	web2.Write("/etc/systemd/system/app.service",
-		"[Service]\nExecStart=/bin/sh -c 'until rm /run/cut 2>/dev/null; do sleep 0.1; done; "+
+		"[Service]\nExecStart=/bin/sh -c 'until [ -e /run/cut ]; do sleep 0.1; done; "+
 			"echo the database has gone; sleep 0.3; exit 1'"+enabled)
 	web2.Run("systemctl enable --now app")
 	s.publishDoing("2", "[ $(hostname) != web1 ] || { touch /run/held; while [ -e /run/held ]; do sleep 0.1; done; }")
@@ -184,9 +184,11 @@ func TestAServiceThatFailsOnAWaitingHostStopsTheRoll(t *testing.T) {
 	s.Restart()
 	s.web1.Run("rm /run/held")
 
-	s.warns(s.ends(id, runs.Failed), "app failed on web2 while the roll was at work", "the database has gone", "web1 is done")
+	s.warns(s.ends(id, runs.Failed), "app failed on web2 while the roll was at work", "the database has gone", "web1 is done",
+		"Tried one start of app on web2")
 	s.have("libshop", "2", "1")
 	s.warns(s.ask("status"), "web2  app failed")
+	web2.Run("rm /run/cut")
 	s.says(s.patch(s.firstOffer(id)), "Restarted app on web2")
 	s.green(s.patch("retry " + id))
 	s.have("libshop", "2", "2")
