@@ -58,7 +58,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 func (d Day) patchesCell(now time.Time) string {
 	p := d.Patches
 	if u := d.Updates(); d.IsHosts() && d.osDoubt(now) == "" && len(u.Unsupported) == 0 {
-		p = &model.PatchCount{Waiting: u.Security + u.Other, Urgent: u.Security}
+		p = &model.PatchCount{Waiting: u.installable + u.Other, Urgent: u.installable}
 	}
 	if p == nil {
 		return "?"

@@ -23,7 +23,7 @@ const (
 
 // Updates is what the last reading says of the operating system on all nodes of a cluster.
 type Updates struct {
-	// Security and Other count the updates on the node that has the most.
+	// Security and Other count the updates on the node that has the most. Security includes those that are held back as suspect.
 	Security, Other int
 	// Names has some packages with security updates.
 	Names []string
@@ -34,6 +34,8 @@ type Updates struct {
 	// At is when the oldest part was read.
 	At time.Time
 
+	// installable is Security without the suspect updates.
+	installable int
 	// unread counts the other updates whose changelogs aren't known, on the node that has the most.
 	unread int
 	// unsorted names the archives without a security suite from which updates are waiting.
@@ -56,19 +58,20 @@ func (c Cluster) Updates() Updates {
 	u.Reboot = u.nodesWith(machine.NeedsReboot)
 	u.Insecure = u.nodesWith(machine.Updates)
 	if len(u.Insecure) == 0 {
-		u.Security = 0
+		u.installable = 0
 		u.Names = nil
 	}
 	for i, item := range u.items.Items {
 		if item.Kind != machine.Updates {
 			continue
 		}
-		u.Security = max(u.Security, item.Count)
+		u.installable = max(u.installable, item.Count)
 		if item.Count == 0 { // An earlier alsbot has kept only the names.
-			u.Security = max(u.Security, len(item.Subjects))
+			u.installable = max(u.installable, len(item.Subjects))
 		}
-		u.items.Items[i].Count = max(u.Security, len(u.Names))
+		u.items.Items[i].Count = max(u.installable, len(u.Names))
 	}
+	u.Security = max(u.Security, u.installable)
 	return u
 }
 
@@ -122,6 +125,10 @@ func (u *Updates) add(n model.OSNode) {
 			*nodes = append(*nodes, n.Node)
 		}
 	}
+	if n.SuspectSecurity > 0 { // Like other missing updates, these still count after a reading that has failed.
+		u.Security = max(u.Security, n.Security)
+		n = model.WithSuspectsHeld(n)
+	}
 	note(&u.Unsupported, n.Unsupported)
 	note(&u.Reboot, n.Reboot == model.RebootNeeded)
 	if n.Unknown != "" {
@@ -142,7 +149,7 @@ func (u *Updates) add(n model.OSNode) {
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
 	note(&u.RebootUnknown, n.Reboot == model.RebootUnknown)
-	u.Security = max(u.Security, n.Security)
+	u.installable = max(u.installable, n.Security)
 	u.Other = max(u.Other, n.Other)
 	u.unread = max(u.unread, n.Unread)
 	u.Names = append(u.Names, n.Names...)

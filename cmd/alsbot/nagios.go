@@ -231,6 +231,9 @@ func updatesFinding(w report.Cluster, h report.Health) finding {
 			f.state = nagiosCritical
 		}
 	}
+	if u.Security > 0 { // A fix that is held back as suspect is still missing.
+		f.state = nagiosCritical
+	}
 	f.text = "updates on " + w.Name + ": " + u.String()
 	f.perf = fmt.Sprintf("security=%d;;0;0 other=%d;;;0 reboots=%d;0;;0", u.Security, u.Other, len(u.Reboot))
 	return f

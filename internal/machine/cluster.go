@@ -72,8 +72,8 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []Shown) {
 			}
 			shown := Shown{Node: node, Item: item, Oldest: r.OldestFix(item)}
 			if item.Kind == Updates {
-				shown.Count = s.Updates.Security
-				shown.ByHand = s.Updates.Security == 0 && s.Updates.HeldSecurity > 0
+				shown.Count = s.Updates.Security - s.Updates.SuspectSecurity
+				shown.ByHand = shown.Count == 0 && s.Updates.HeldSecurity+s.Updates.SuspectSecurity > 0
 			}
 			all = append(all, shown)
 		}

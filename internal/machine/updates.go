@@ -28,14 +28,15 @@ type UpdateReading struct {
 
 // UpdateList has the updates that wait on a machine. model.OSNode explains the fields without a comment.
 type UpdateList struct {
-	Security     int      `json:"security,omitempty"`
-	Other        int      `json:"other,omitempty"`
-	Held         int      `json:"held,omitempty"`
-	HeldSecurity int      `json:"held_security,omitempty"`
-	Unread       int      `json:"unread,omitempty"`
-	Names        []string `json:"names,omitempty"`
-	Unsorted     []string `json:"unsorted,omitempty"`
-	Unrefreshed  []string `json:"unrefreshed,omitempty"`
+	Security        int      `json:"security,omitempty"`
+	SuspectSecurity int      `json:"suspect_security,omitempty"`
+	Other           int      `json:"other,omitempty"`
+	Held            int      `json:"held,omitempty"`
+	HeldSecurity    int      `json:"held_security,omitempty"`
+	Unread          int      `json:"unread,omitempty"`
+	Names           []string `json:"names,omitempty"`
+	Unsorted        []string `json:"unsorted,omitempty"`
+	Unrefreshed     []string `json:"unrefreshed,omitempty"`
 	// Packages has all security updates, also those that are held back.
 	Packages []string `json:"packages,omitempty"`
 	// Suspects has the suspect versions that the machine has or is offered.
@@ -50,6 +51,8 @@ type Pending struct {
 	Packages []string       `json:"packages"`
 	Security bool           `json:"security,omitempty"`
 	Held     bool           `json:"held,omitempty"`
+	// Suspect is true if they are held back for a suspect version.
+	Suspect bool `json:"suspect,omitempty"`
 	// Unsorted is their archive, if that has no security suite.
 	Unsorted string `json:"unsorted,omitempty"`
 }
@@ -101,6 +104,12 @@ func (l *UpdateList) sort(p Pending, fixes changelog.Fixes) {
 	count := len(p.Packages)
 	switch namesCVE := len(fixes.CVEs) > 0; {
 	case p.Security:
+	case namesCVE && p.Suspect:
+		l.Security += count
+		l.SuspectSecurity += count
+		l.Held -= count
+		l.Packages = append(l.Packages, p.Packages...)
+		l.Names = append(l.Names, p.Packages...)
 	case namesCVE && p.Held:
 		l.HeldSecurity += count
 		l.Packages = append(l.Packages, p.Packages...)
@@ -108,7 +117,8 @@ func (l *UpdateList) sort(p Pending, fixes changelog.Fixes) {
 		l.Security += count
 		l.Other -= count
 		l.Packages = append(l.Packages, p.Packages...)
-		l.Names = append(l.Names, p.Packages...)
+		installable := min(len(l.Names), l.Security-count-l.SuspectSecurity)
+		l.Names = slices.Insert(l.Names, installable, p.Packages...)
 	case p.Held, fixes.IsConclusive():
 	case p.Unsorted == "" && !fixes.IsKnown():
 		l.Unread += count

@@ -26,10 +26,14 @@ type OSNode struct {
 	Unknown string `json:"unknown,omitempty"`
 	// Unsupported is true if the release gets no more security updates. Such a node is never up to date.
 	Unsupported bool `json:"unsupported,omitempty"`
-	// Security and Other count the updates that `os patch` and `os patch --all` can install.
+	// Security and Other count the updates that `os patch` and `os patch --all` can install. Security also counts
+	// SuspectSecurity.
 	Security int `json:"security"`
 	Other    int `json:"other"`
-	// Held counts the updates that are held back, and HeldSecurity the security updates among them.
+	// SuspectSecurity counts the security updates that stay out because they, or versions that they need, are suspect or were undone.
+	// Nobody has chosen to go without them, so monitoring counts them as missing.
+	SuspectSecurity int `json:"suspect_security,omitempty"`
+	// Held counts the remaining updates that are held back, and HeldSecurity the security updates among them.
 	Held         int `json:"held,omitempty"`
 	HeldSecurity int `json:"held_security,omitempty"`
 	// Unread counts the other updates whose changelogs aren't known. They may be security updates.
@@ -38,7 +42,7 @@ type OSNode struct {
 	Unsorted []string `json:"unsorted,omitempty"`
 	// Unrefreshed names the sources that couldn't be refreshed. The counts lack what is new there.
 	Unrefreshed []string `json:"unrefreshed,omitempty"`
-	// Names has the packages of the first MaxOSNames security updates.
+	// Names has the packages of the first MaxOSNames security updates. Those of SuspectSecurity come last.
 	Names  []string   `json:"names,omitempty"`
 	Reboot RebootNeed `json:"reboot"`
 	// OldCode has the first MaxOSNames services and processes that run files which an update has replaced.
@@ -74,6 +78,19 @@ type OSNode struct {
 	SuspectsInstalled []string `json:"-"`
 	// Blame is set if the node has failed after it got packages.
 	Blame *machine.Blame `json:"-"`
+}
+
+// WithSuspectsHeld returns a node as screens for people count it: its suspect security updates are among those that are held back.
+func WithSuspectsHeld(n OSNode) OSNode {
+	if n.SuspectSecurity == 0 {
+		return n
+	}
+	n.Security = max(n.Security-n.SuspectSecurity, 0)
+	n.Held += n.SuspectSecurity
+	n.HeldSecurity += n.SuspectSecurity
+	n.SuspectSecurity = 0
+	n.Names = n.Names[:min(len(n.Names), n.Security)]
+	return n
 }
 
 // CVEReading says how far the fix of one CVE has come on each node.

@@ -98,9 +98,10 @@ func (n node) withChangelogs(c model.Cluster) node {
 
 // notePending keeps an update for the machine's reading, so that its changelog counts as soon as it arrives.
 func (n *node) notePending(u apt.Update) {
-	own := machine.Pending{Span: n.SpanOf(u.Package), Security: u.Security, Held: u.Held != "", Unsorted: u.Unsorted}
+	own := machine.Pending{Span: n.SpanOf(u.Package), Security: u.Security, Held: u.Held != "", Suspect: u.Suspect, Unsorted: u.Unsorted}
 	i := slices.IndexFunc(n.fixes.Pending, func(p machine.Pending) bool {
-		return p.Span == own.Span && p.Security == own.Security && p.Held == own.Held && p.Unsorted == own.Unsorted
+		return p.Span == own.Span && p.Security == own.Security && p.Held == own.Held && p.Suspect == own.Suspect &&
+			p.Unsorted == own.Unsorted
 	})
 	if i < 0 {
 		i = len(n.fixes.Pending)

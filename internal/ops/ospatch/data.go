@@ -1,6 +1,8 @@
 package ospatch
 
 import (
+	"slices"
+
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
@@ -41,11 +43,14 @@ func (n node) counted(c model.Cluster) model.OSNode {
 	for _, source := range n.Unrefreshed {
 		out.Unrefreshed = append(out.Unrefreshed, source.Name)
 	}
+	var installable, suspect []string
 	for _, u := range n.Updates {
 		if u.Security {
 			out.SecurityNames = append(out.SecurityNames, u.Name)
 		}
 		switch {
+		case u.Suspect && u.Security:
+			suspect = append(suspect, u.Name)
 		case u.Held != "" && u.Security:
 			out.Held++
 			out.HeldSecurity++
@@ -57,12 +62,11 @@ func (n node) counted(c model.Cluster) model.OSNode {
 				out.Unread++
 			}
 		default:
-			out.Security++
-			if len(out.Names) < model.MaxOSNames {
-				out.Names = append(out.Names, u.Name)
-			}
+			installable = append(installable, u.Name)
 		}
 	}
+	out.Security, out.SuspectSecurity = len(installable)+len(suspect), len(suspect)
+	out.Names = slices.Concat(installable, suspect)[:min(out.Security, model.MaxOSNames)]
 	return out
 }
 

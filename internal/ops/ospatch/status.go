@@ -77,10 +77,9 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		found, v.Next = waiting(r, c, nodes)
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
-		rows = statusRows(c, nodes)
-		table := prose.Table(slices.Concat([][]string{statusHeads}, rows))
-		whole, short := updateLists(c, nodes)
-		wholeTop, shortTop = table+whole, table+short
+		rows = statusRows(c, nodes, forPeople)
+		wholeTop = statusTable(statusRows(c, nodes, forPrograms)) + updateLists(c, nodes, forPrograms)
+		shortTop = statusTable(rows) + updateLists(c, nodes, forPeople)
 		v.Report = oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
 	}
@@ -239,10 +238,25 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 // statusHeads has only as many columns as fit on a phone. The lists below the table have the rest.
 var statusHeads = []string{"node", "security", "other", "reboot due"}
 
+// audience says who reads a report. A suspect security update is held back for people, and missing for programs.
+type audience int
+
+const (
+	forPeople audience = iota
+	forPrograms
+)
+
+func statusTable(rows [][]string) string {
+	return prose.Table(slices.Concat([][]string{statusHeads}, rows))
+}
+
 // statusRows returns a row for each node.
-func statusRows(c model.Cluster, nodes []node) (rows [][]string) {
+func statusRows(c model.Cluster, nodes []node, reader audience) (rows [][]string) {
 	for _, n := range nodes {
 		counted := n.counted(c)
+		if reader == forPeople {
+			counted = model.WithSuspectsHeld(counted)
+		}
 		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
 		switch {
 		case !n.Described: // Not even the node's need for a reboot was read.

@@ -30,13 +30,15 @@ type updateDetails struct {
 	clock    machine.Fix // clock is that of the node that has waited longest. It is zero for an update that is no security update.
 }
 
-// updateLists lists each update of a source once, with the nodes that have it unless all do. The short form only counts the binary
-// packages of each source. The whole form also names them, because scripts search for those names.
-func updateLists(c model.Cluster, nodes []node) (whole, short string) {
+// updateLists lists each update of a source once, with the nodes that have it unless all do. People get only a count of the
+// binary packages of each source. Programs also get the names, because scripts search for those.
+func updateLists(c model.Cluster, nodes []node, reader audience) string {
 	var security, other, held updateList
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			switch {
+			case u.Suspect && u.Security && reader == forPrograms:
+				security.addUpdate(c, n, u, " (held back): "+u.Held)
 			case u.Held != "" && u.Security:
 				held.addUpdate(c, n, u, " (security): "+u.Held)
 			case u.Held != "":
@@ -50,11 +52,9 @@ func updateLists(c model.Cluster, nodes []node) (whole, short string) {
 			}
 		}
 	}
-	show := func(withNames bool) string {
-		return security.show(c, "Security updates", len(nodes), withNames) + held.show(c, "Held back", len(nodes), withNames) +
-			other.show(c, "Other updates", len(nodes), withNames)
-	}
-	return show(true), show(false)
+	withNames := reader == forPrograms
+	return security.show(c, "Security updates", len(nodes), withNames) + held.show(c, "Held back", len(nodes), withNames) +
+		other.show(c, "Other updates", len(nodes), withNames)
 }
 
 // addUpdate adds a node's update. remark follows its versions.

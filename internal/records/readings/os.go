@@ -34,6 +34,7 @@ func UpdatesOf(n model.OSNode, read Event) machine.UpdateReading {
 		UpdateList: machine.UpdateList{
 			Security: n.Security, Other: n.Other, Held: n.Held, HeldSecurity: n.HeldSecurity, Unread: n.Unread, Names: n.Names,
 			Unsorted: n.Unsorted, Unrefreshed: n.Unrefreshed, Packages: n.SecurityNames, Pending: n.Fixes.Pending, Suspects: n.Suspects,
+			SuspectSecurity: n.SuspectSecurity,
 		},
 	}
 }
@@ -45,7 +46,7 @@ func NodeOf(name string, s machine.State) model.OSNode {
 	return model.OSNode{
 		Node: name, Unknown: u.Unknown, Release: u.Release, Unsupported: u.Unsupported, ListsAge: u.ListsAge,
 		Security: u.Security, Other: u.Other, Held: u.Held, HeldSecurity: u.HeldSecurity, Unread: u.Unread, Names: first(u.Names),
-		Unsorted: u.Unsorted, Unrefreshed: u.Unrefreshed,
+		Unsorted: u.Unsorted, Unrefreshed: u.Unrefreshed, SuspectSecurity: u.SuspectSecurity,
 		Reboot:  cmp.Or(model.RebootNeed(s.Reboot.Need), model.RebootNotNeeded),
 		OldCode: first(s.Processes.Old), OldCodeUnknown: s.Processes.Unknown,
 	}
