@@ -8,15 +8,17 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
 // Problem is something that keeps a node from being read or patched.
 type Problem struct {
-	Kind   string // a word of the scripts, or one of the constants
-	Detail string // what the script has printed after that word, which is untrusted
-	fix    model.Advice
+	Kind    string // a word of the scripts, or one of the constants
+	Detail  string // what the script has printed after that word, which is untrusted
+	fix     model.Advice
+	noLogin bool
 }
 
 // These kinds of problem come from the reader, and not from a script.
@@ -30,6 +32,11 @@ const (
 func (p Problem) IsOfTheNode() bool {
 	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
 		"refreshing", "lock", "full", "download"}, p.Kind)
+}
+
+// IsLockedOut reports whether alsbot couldn't log in to the node, or couldn't become root there.
+func (r Reading) IsLockedOut() bool {
+	return slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.noLogin || p.Kind == "sudo" })
 }
 
 // IsGone reports whether a planned version has left the archive.
@@ -63,9 +70,9 @@ func problemOf(line string, output []byte) Problem {
 func noAnswer(res model.Result) Problem {
 	switch {
 	case res.Unreachable:
-		return Problem{unreachable, res.Trouble, res.Fix.AsSentence()}
+		return Problem{Kind: unreachable, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: true}
 	case res.Trouble != "":
-		return Problem{unanswered, res.Trouble, res.Fix.AsSentence()}
+		return Problem{Kind: unanswered, Detail: res.Trouble, fix: res.Fix.AsSentence(), noLogin: res.Cause == cause.NoLogin}
 	// This is the zero Result, of a step that has no result on record.
 	case res.Key == "":
 		return Problem{Kind: unanswered, Detail: "the command didn't run"}

@@ -16,6 +16,7 @@ import (
 var (
 	undoScript   = nodescript.Load("apt/undo.sh")
 	expireScript = nodescript.Load("apt/expire.sh")
+	unpinScript  = nodescript.Load("apt/unpin.sh")
 )
 
 // keepOption begins the argument of a download that has the name of the set, and the packages to keep.
@@ -45,14 +46,24 @@ func KeptBy(argv []string) (set string, names []string) {
 // ExpireCommand returns the command that removes some sets from a node.
 func ExpireCommand(sets []string) []string { return expireScript.Command(sets...) }
 
+// UnpinCommand returns the command that lifts alsbot's pins of some versions, each written "NAME VERSION".
+func UnpinCommand(versions []string) []string {
+	var args []string
+	for _, version := range versions {
+		args = append(args, strings.Replace(version, " ", "=", 1))
+	}
+	return unpinScript.Command(args...)
+}
+
 // UndoStage says how far UndoCommand goes.
 type UndoStage string
 
-// The first two stages change nothing.
+// Only the last stage changes anything.
 const (
-	Look    UndoStage = "look" // reads the installed versions, and checks the kept debs
-	Try     UndoStage = "try"  // asks apt what it would do. It may remove any of the packages that are New
-	PutBack UndoStage = "undo" // removes all packages that are New. It must not be ended
+	Look    UndoStage = "look"  // reads the installed versions, and checks the kept debs
+	Try     UndoStage = "try"   // asks apt what it would do. It may remove any of the packages that are New
+	Sweep   UndoStage = "sweep" // is Try, and removes as many of those packages as it can
+	PutBack UndoStage = "undo"  // removes all packages that are New. It must not be ended
 )
 
 // UndoCommand returns the command that takes some packages from their Version back to Old, and pins their Version out. failed has
@@ -95,23 +106,31 @@ type UndoFacts struct {
 	Debs map[string]DebState // Debs has the state of each package's old version.
 	// Owners has the kept package with the unit of each running service, and Loaded those whose programs or libraries it runs.
 	Owners, Loaded map[string][]string
-	Removes        []string // Removes has the packages that apt would remove.
-	Unpinned       bool     // The pins couldn't be written.
+	Programs       map[string][]string // Programs has the file names of each running service's programs.
+	Pins           []string            // Pins has the versions that alsbot has pinned out, each as "NAME VERSION".
+	Removes        []string            // Removes has the packages that apt would remove.
+	Unpinned       bool                // The pins couldn't be written.
 }
 
 // factLine matches a package or a unit, followed by a state or by packages.
 var factLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:+_.@\\-]{0,250}( ` + namePattern + `)*$`)
 
+var pinLine = regexp.MustCompile(`^` + namePattern + `=` + versionPattern + `$`)
+
 // take reads a line of those scripts, and ignores all others.
 func (f *UndoFacts) take(word, rest string) {
 	f.Unpinned = f.Unpinned || word == "unpinned"
-	if !slices.Contains([]string{"keep", "deb", "owns", "loads", "removes"}, word) || !factLine.MatchString(rest) {
+	if word == "pinned" && pinLine.MatchString(rest) {
+		f.Pins = append(f.Pins, strings.Replace(rest, "=", " ", 1))
+	}
+	if !slices.Contains([]string{"keep", "deb", "owns", "loads", "program", "removes"}, word) || !factLine.MatchString(rest) {
 		return
 	}
 	if f.Debs == nil {
 		f.Debs = map[string]DebState{}
 		f.Owners = map[string][]string{}
 		f.Loaded = map[string][]string{}
+		f.Programs = map[string][]string{}
 	}
 	subject, fact, _ := strings.Cut(rest, " ")
 	switch word {
@@ -121,6 +140,8 @@ func (f *UndoFacts) take(word, rest string) {
 		f.Owners[subject] = strings.Fields(fact)
 	case "loads":
 		f.Loaded[subject] = strings.Fields(fact)
+	case "program":
+		f.Programs[subject] = append(f.Programs[subject], fact)
 	case "removes":
 		f.Removes = append(f.Removes, subject)
 	}

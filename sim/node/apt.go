@@ -58,6 +58,8 @@ func (t *tool) aptUpdates(all []Package) int {
 	case command == "update":
 		t.say("Hit:1 %s %s InRelease\nReading package lists...\n", mirror, suite)
 		return 0
+	case command == "check": // No package has a dependency that could be unmet.
+		return 0
 	case command == "dist-upgrade" && simulated:
 		return t.simulate(slices.DeleteFunc(all, func(p Package) bool { return !p.outdated() }))
 	case command != "install" && command != "download":

@@ -21,6 +21,7 @@ const (
 	Unhealthy Code = "unhealthy" // The node hasn't passed its checks in time.
 	TooFew    Code = "too_few"   // The node's turn would have left its role with fewer than half of the hosts.
 	Suspect   Code = "suspect"   // An update of the run is suspect. The run gets this code too.
+	NoLogin   Code = "no_login"  // The node answers, and doesn't let alsbot in.
 	Held      Code = "held"      // The command has ended, and the check after it has stopped the run.
 )
 

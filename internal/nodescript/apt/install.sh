@@ -4,6 +4,7 @@
 # With --keep="SET NAME…", a download also keeps the installed versions of those packages.
 # With --fresh, a check refreshes the lists even if they are only minutes old.
 # With --no-room-check, a download doesn't ask for the room that the installation needs.
+# The status is 3 if the installation has failed, and no package is unfinished or lacks a dependency.
 . apt/parts/shell.sh
 . apt/parts/apt.sh
 . apt/parts/refresh.sh
@@ -72,11 +73,26 @@ download() {
   stop download "$(complaint "$out")"
 }
 
+# If dpkg refuses one package, apt stops, and leaves those that it has unpacked unusable. This configures them, with the approved
+# versions that they need. It doesn't touch a node on which a package has failed halfway.
+finish_unpacked() {
+  case $packages in *' half-installed '* | *' half-configured '*) return 1 ;; esac
+  ! is_whole || return 0
+  change_packages "$missing" install $flags --fix-broken install
+  # If one of them needs the refused version, apt has failed again, and dpkg can still configure the others.
+  [ $status = 0 ] || { unasked dpkg --force-confdef --force-confold --configure --pending; list_packages; }
+  is_whole
+}
+is_whole() { ! is_unfinished && (unlocked apt-get check >/dev/null); }
+
 install_missing() {
   change_packages "$missing" install $flags install $missing
+  failure=$status whole=''
+  if [ $failure != 0 ] && finish_unpacked; then whole=yes; fi
   restore_marks "$missing" $added
   if is_unfinished; then stop $left; fi
-  [ $status = 0 ] || stop install
+  [ -z "$whole" ] || { say problem install; exit 3; }
+  [ $failure = 0 ] || stop install
   find_missing
   [ -z "$missing" ] || stop missing $missing
   lift_pins $approved

@@ -23,6 +23,7 @@
 
 mode=$1 exclude=$2 tested='' suspect='' narrow=''
 shift 2
+for version in $undone; do say pinned "$version"; done
 hide_pins
 while :; do
   case $1 in

@@ -3,6 +3,7 @@
 # $2 has the units that may have failed so often that systemd would refuse to start them. $1 is one of:
 #   look   reports the packages, and whether their old versions are kept
 #   try    reports what apt would install, and which added packages it would have to remove
+#   sweep  as try, and also reports each added package that can go without any other
 #   undo   installs the old versions, removes the added packages, and pins the new versions out. It must not be ended
 # Lists are split on purpose, other parts set further variables, and the quoted program runs in another shell.
 # shellcheck disable=SC2016,SC2046,SC2086,SC2116,SC2154
@@ -15,11 +16,13 @@
 
 mode=$1 failed_units=$2
 shift 2
-changes=$*
+changes=$* sweeps=''
+[ "$mode" != sweep ] || mode=try sweeps=yes
 
 # apt gets no archive, so it can install nothing but the kept debs. Only root can read those.
-# Only the classic solver names the packages that would have to go.
-offline="-y --allow-downgrades -o APT::Solver=internal -o APT::Get::AutomaticRemove=false -o APT::Sandbox::User=root
+# Only the classic solver names the packages that would have to go. Without --fix-broken, apt takes no deb while a dependency is unmet.
+offline="-y --allow-downgrades -o APT::Solver=internal -o APT::Get::AutomaticRemove=false -o APT::Get::Purge=false
+  -o APT::Sandbox::User=root --fix-broken
   -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts=/dev/null"
 
 # Prints "NAME OLD NEW INSTALLED SELECTION STATE" for each change, with "-" for what there isn't.
@@ -93,6 +96,20 @@ try_undo() {
   trial=$(unlocked apt-get -s $offline install $debs $(removals)) || stop simulation "$(complaint "$trial")"
 }
 
+# Adds to $removes the added packages that nothing needs which stays.
+sweep() {
+  going=$removes may_go=$removes
+  for version in $added; do may_go="$may_go ${version%%=*}"; done
+  for version in $added; do
+    ! among "${version%%=*}" "$going" || continue
+    trial=$(unlocked apt-get -s $offline install $debs $(printf '%s-\n' $going "${version%%=*}")) || continue
+    read_trial
+    for name in $removes; do among "$name" "$may_go" || continue 2; done
+    going=$removes
+  done
+  removes=$going
+}
+
 # Stops if the simulation does anything but what is due.
 require_same_undo() {
   differing='' allowed=$(echo $due $(removals))
@@ -151,6 +168,7 @@ elif [ -n "$due$added" ]; then
   read_trial
   if [ "$mode" = try ]; then
     report_plan
+    [ -z "$sweeps" ] || sweep
     for name in $removes; do say removes "$name"; done
   else
     require_same_undo

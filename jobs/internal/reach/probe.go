@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/probe"
 	"alsbot/jobs/internal/driver"
 )
@@ -127,6 +129,9 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 	}
 	res.Trouble, res.Fix = Explain(err)
 	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
+	if errors.As(err, &broken) && slices.Contains([]executor.Kind{executor.HostKey, executor.Denied, executor.Setup}, broken.Kind) {
+		res.Cause = cause.NoLogin
+	}
 	var slow *model.Refusal
 	if errors.As(err, &slow) {
 		err = model.Unanswered(model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next})

@@ -1,12 +1,14 @@
 # Reads a line "package NAME" and the paths of each package, and then the cgroups and mapped files of all processes.
-# It prints which package owns each running service, and which packages the service loads.
+# It prints which package owns each running service, which packages the service loads, and the names of its programs.
 function plain(path) { sub(/ [(]deleted[)]$/, "", path); sub(/^\/usr/, "", path); return path }
 /^package / { package = $2; next }
 /^\// { owner[plain($0)] = package; next }
 { pid = $0; sub(/\/.*/, "", pid) }
 /^[0-9]+\/cgroup:/ && match($0, /\/[^\/]*[.]service/) { unit[pid] = substr($0, RSTART + 1, RLENGTH - 1); runs[unit[pid]] = 1 }
-/^[0-9]+\/maps:/ && (pid in unit) && sub(/^[0-9]+\/[^\/]*/, "") && (plain($0) in owner) && !said[unit[pid], owner[plain($0)]]++ {
-  loads[unit[pid]] = loads[unit[pid]] " " owner[plain($0)]
+/^[0-9]+\/maps:/ && (pid in unit) && sub(/^[0-9]+\/[^\/]*/, "") {
+  file = plain($0)
+  if ((file in owner) && !said[unit[pid], owner[file]]++) loads[unit[pid]] = loads[unit[pid]] " " owner[file]
+  if (sub(/.*bin\//, "", file) && !seen[unit[pid], file]++) print "apt:program", unit[pid], file
 }
 END {
   for (name in runs) {

@@ -18,7 +18,7 @@ hide_pins() {
 write_pins() {
   [ $# != 0 ] || { root rm -f "$pin_file"; return; }
   for version; do
-    printf 'Explanation: alsbot has undone this version. An "os patch" that names the package lifts the pin.\n'
+    printf 'Explanation: alsbot has undone this version. It lifts the pin when the version is released.\n'
     printf 'Package: %s\nPin: version %s\nPin-Priority: -1\n\n' "${version%%=*}" "${version#*=}"
   done | root sh -c 'umask 022; mkdir -p "${1%/*}" && cat >"$1~" && mv "$1~" "$1"' sh "$pin_file"
 }
