@@ -294,6 +294,10 @@ clusters:
       # How long plain hosts keep the packages that `os patch` has replaced, for `os undo`. They
       # stay longer while their update is suspect. 0 keeps none. Default: 7d.
       undo_within: 7d
+      # What follows if `os patch` breaks a plain host. With stop, alsbot offers the undo and waits
+      # for a person. With undo, it takes the update back by itself, and the approval of the patch
+      # covers that. ALS ignores this key. Default: stop. See docs/reference/undo.md.
+      on_failure: stop
     # Where backups go, and how long they stay. See docs/reference/copies.md.
     backup:
       # What `backup` saves on a cluster with `kind: hosts`. Default: none. docs/reference/host-backups.md

@@ -45,7 +45,9 @@ var elementDefaults = map[reflect.Type]map[string]any{
 			"keep":    map[string]any{"daily": 7, "weekly": 4, "monthly": 12},
 			"max_age": "26h", "max_size": "1TiB", "band": 0.5,
 		},
-		"os":   map[string]any{"changelogs": true, "max_age": usualFixAge.String(), "undo_within": usualUndoWithin.String()},
+		"os": map[string]any{
+			"changelogs": true, "max_age": usualFixAge.String(), "undo_within": usualUndoWithin.String(), "on_failure": stopOnFailure,
+		},
 		"roll": map[string]any{"observe": baseline.UsualObservation.String()},
 	},
 	reflect.TypeFor[Schedule](): {"report": ReportChannel},

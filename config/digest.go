@@ -47,6 +47,9 @@ func (c *Config) Digest() (string, error) {
 		if limits.UndoWithin == usualUndoWithin {
 			limits.UndoWithin = 0
 		}
+		if limits.OnFailure == stopOnFailure {
+			limits.OnFailure = ""
+		}
 		if limits.Changelogs != nil && *limits.Changelogs {
 			limits.Changelogs = nil
 		}

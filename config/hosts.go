@@ -68,7 +68,18 @@ type OS struct {
 	MaxAge time.Duration `koanf:"max_age" json:",omitempty"`
 	// UndoWithin is how long plain hosts keep the packages that `os patch` has replaced. 0 keeps none.
 	UndoWithin time.Duration `koanf:"undo_within" json:",omitempty"`
+	// OnFailure says what follows if `os patch` breaks a plain host: "stop" or "undo".
+	OnFailure string `koanf:"on_failure" json:",omitempty"`
 }
+
+// These are the values of os.on_failure.
+const (
+	stopOnFailure = "stop"
+	undoOnFailure = "undo"
+)
+
+// UndoesFailures reports whether alsbot may undo an update by itself.
+func (o OS) UndoesFailures() bool { return o.OnFailure == undoOnFailure }
 
 // These are the defaults of os.max_age and os.undo_within.
 const (

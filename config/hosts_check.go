@@ -173,6 +173,12 @@ func (c Cluster) checkOS(r *report, p string) {
 	if c.OS.UndoWithin < 0 {
 		r.add(p+".undo_within", "can't be negative: write a time such as 7d, or 0 to keep no old packages")
 	}
+	switch {
+	case !slices.Contains([]string{"", stopOnFailure, undoOnFailure}, c.OS.OnFailure):
+		r.add(p+".on_failure", "%s isn't a choice: write stop or undo", shown(c.OS.OnFailure))
+	case c.OS.UndoesFailures() && c.IsHosts() && c.OS.UndoWithin == 0:
+		r.doubt(p+".on_failure", "undo has no effect, because os.undo_within is 0: set that to a time such as 7d")
+	}
 	for i, pattern := range c.OS.Exclude {
 		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {
 			r.add(at(p+".exclude", i), `%s isn't a package's name or a pattern: write it like nginx or "postgresql*"`, shown(pattern))

@@ -64,7 +64,7 @@ func TestDefaults(t *testing.T) {
 			Generation: "auto", RunsDir: ".alsbot/runs", Channel: "C0PROD", Approvals: "C0PROD", Zone: "UTC", Reads: "private",
 			Backup: config.Backup{Keep: config.Keep{Daily: 7, Weekly: 4, Monthly: 12}, MaxAge: 26 * time.Hour, MaxSize: 1 << 40, Band: 0.5},
 			Roll:   config.Roll{Observe: 30 * time.Second},
-			OS:     config.OS{Changelogs: new(true), MaxAge: 14 * 24 * time.Hour, UndoWithin: 7 * 24 * time.Hour},
+			OS:     config.OS{Changelogs: new(true), MaxAge: 14 * 24 * time.Hour, UndoWithin: 7 * 24 * time.Hour, OnFailure: "stop"},
 		}},
 		Schedules: []config.Schedule{},
 		Notify:    []config.Notify{},

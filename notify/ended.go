@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/gate/calls"
 	"alsbot/internal/gate/pings"
 	"alsbot/internal/model"
 	"alsbot/internal/present/mask"
@@ -20,23 +22,31 @@ import (
 // Ended returns the hook that reports the end of a run to the notification targets, and to the monitor of the run's schedule.
 func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r), Detail: detailOf(cfg, r)}
-		var bad error
+		call, bad := calls.After(tx, r)
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) {
-			bad = pings.End(tx, cfg, r, n)
+			bad = errors.Join(bad, pings.End(tx, cfg, r, notificationOf(cfg, r)))
 		}
-		if !cfg.HasSlack() && !answered(r) {
+		// A run that has missed its time has an alarm of its own.
+		if call.Waits || answered(r) && (!call.Due || r.MissedItsTime()) {
+			return bad
+		}
+		targets := cfg.Notified(string(call.About.State), r.Request.Cluster)
+		if r.State == runs.Lost { // A step of a repair may be lost, and then blocks the queue.
+			targets = prose.Unique(slices.Concat(targets, cfg.Notified(string(runs.Lost), r.Request.Cluster)))
+		}
+		r = call.About
+		if !cfg.HasSlack() {
 			bad = errors.Join(bad, tellLog(tx, r))
 		}
-		targets := cfg.Notified(string(r.State), r.Request.Cluster)
-		switch {
-		case answered(r):
-			return bad
-		case r.By.Source == runs.FromSchedule:
-			return errors.Join(bad, notifyOfSchedule(tx, cfg, r, n, targets))
+		if r.By.Source == runs.FromSchedule {
+			return errors.Join(bad, notifyOfSchedule(tx, cfg, call, targets))
 		}
-		return errors.Join(bad, runs.Notify(tx, n, targets...))
+		return errors.Join(bad, runs.Notify(tx, notificationOf(cfg, r), targets...))
 	}
+}
+
+func notificationOf(cfg *config.Config, r *runs.Run) runs.Notification {
+	return runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r), Detail: detailOf(cfg, r)}
 }
 
 // tellLog reports that a run has failed, or that its schedule works again. Without Slack, no message of the run says so, and the
@@ -67,9 +77,11 @@ var failures = store.Bucket[time.Time]{Name: "notify.failures"} // The key is sc
 // almostDay is less than the day on which clocks go forward.
 const almostDay = 23 * time.Hour
 
-// notifyOfSchedule notifies each target of a schedule's first failure, of the number of further failures once a day, and of the
-// recovery.
-func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification, targets []string) (err error) {
+// notifyOfSchedule notifies each target of a schedule's first failure, of each that calls people, of the number of further failures
+// once a day, and of the recovery.
+func notifyOfSchedule(tx store.Tx, cfg *config.Config, call calls.Call, targets []string) (err error) {
+	r := call.About
+	n := notificationOf(cfg, r)
 	schedule := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
 	if r.State == runs.Succeeded {
 		for _, t := range cfg.Notify {
@@ -95,7 +107,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 		last, notified, readErr := failures.Get(tx, key)
 		err = errors.Join(err, readErr)
 		failedBefore := r.Series != ""
-		if notified && failedBefore && r.Slot.Sub(last).Abs() < almostDay {
+		if notified && failedBefore && !call.Due && r.Slot.Sub(last).Abs() < almostDay {
 			continue
 		}
 		err = errors.Join(err, runs.Notify(tx, n, to), failures.Put(tx, key, r.Slot))
@@ -115,7 +127,7 @@ func answered(r *runs.Run) bool {
 func textOf(r *runs.Run) string {
 	v := runview.Of(*r)
 	text := runview.Line(*r, r.Brief())
-	if why := cmp.Or(v.Trouble.Recorded, v.Summary.Recorded); why != "" {
+	if why := cmp.Or(v.Outcome, v.Trouble.Recorded, v.Summary.Recorded); why != "" {
 		text += ". " + why
 	}
 	return text

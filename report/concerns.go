@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
@@ -23,6 +22,8 @@ type Concern struct {
 	Late     bool        `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
 	// Series has a line for each overdue series, so that the channel hears of a further one.
 	Series string `json:"series,omitempty"`
+	// Reported is true if the result of a failed update has said the same.
+	Reported bool `json:"reported,omitempty"`
 
 	// The other fields serve the daily report's message.
 	brief string // brief takes the place of Text, if that has addresses, IDs or limits.
@@ -65,7 +66,7 @@ const (
 // Quiet reports whether a run's own message has already reported a concern. Such a concern is posted in the cluster's channel only
 // if it lasts, and its end isn't posted.
 func (c Concern) Quiet() bool {
-	return slices.Contains([]string{Change, export, archives, oldCode}, c.Kind)
+	return c.Reported || slices.Contains([]string{Change, export, archives, oldCode}, c.Kind)
 }
 
 // Watches holds each concern of a cluster until it is solved. The key is cluster/kind.
@@ -110,7 +111,7 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 
 // recorded returns the concerns that follow from the store alone.
 func (c Cluster) recorded(now time.Time) []Concern {
-	list := slices.Concat(asOne(itemConcerns(c.items(), machine.Drained, Drained)), c.unfinishedConcerns())
+	list := slices.Concat(c.drainedConcerns(), c.unfinishedConcerns())
 	list = append(list, c.backupConcerns(now)...)
 	if len(c.Archives) > 0 {
 		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))

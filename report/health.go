@@ -9,7 +9,6 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
 	"alsbot/internal/text/prose"
 )
 
@@ -299,9 +298,6 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		down := list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, "."))
 		down.Critical = true
 		down.brief = n.Brief
-		if w, found := c.items().Way(); found {
-			down.Do = openitem.FirstStep(w)
-		}
 	}
 	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
 	review := "An approver should read it"
@@ -314,7 +310,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	if len(c.Freezes) > 0 {
 		list.add(Frozen, "", "%s", c.Freezes[0])
 	}
-	list = c.withMaintenance(append(list, c.lasting(now)...))
+	list = c.withRepair(c.withMaintenance(append(list, c.lasting(now)...)))
 	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
 		missing := list.add(Patches, "patch status @"+c.Name, "%s missing", prose.Count(n.Urgent, "urgent patch"))
 		missing.Critical = true

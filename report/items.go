@@ -10,9 +10,11 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
@@ -33,7 +35,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	suspects, unread = machinestore.Current(tx, in.Name, suspects)
 	err = errors.Join(err, unread)
 	for _, item := range suspects {
-		items = append(items, machine.Shown{Node: item.Victim, Item: item.Item, Undone: item.Blame.Passed})
+		items = append(items, repair.Shown(item, machines[item.Victim].Left.IsOut())...)
 	}
 	patchedBy := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in) })
 	for _, item := range items {
@@ -51,6 +53,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		}
 		item.RunText = run.Brief()
 		item.RunState = string(run.State)
+		item.OfUndo = ospatch.IsUndo(run.Request)
 		item.AtWork = run.ID != "" && !run.State.Final()
 		item.Rebooting = item.AtWork && machines[item.Node].RebootingIn == item.Run
 		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil
@@ -192,6 +195,18 @@ func (c Cluster) hasItemOf(run string, kind machine.Kind) bool {
 	return slices.ContainsFunc(c.items().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
 }
 
+// drainedConcerns returns one concern about the machines that are still drained, or none.
+func (c Cluster) drainedConcerns() concerns {
+	list := asOne(itemConcerns(c.items(), machine.Drained, Drained))
+	for i := range list {
+		list[i].Reported = !slices.ContainsFunc(c.Items, func(item machine.Shown) bool {
+			isOfRepair := item.Way != nil && item.Way.Cluster == c.Name || item.OfUndo && !item.Foreign
+			return item.Kind == machine.Drained && !isOfRepair
+		})
+	}
+	return list
+}
+
 // unfinishedConcerns returns the changes that haven't finished, have left a host out, or have made an update suspect.
 func (c Cluster) unfinishedConcerns() concerns {
 	var list concerns
@@ -199,9 +214,19 @@ func (c Cluster) unfinishedConcerns() concerns {
 		list = append(list, itemConcerns(c.items(), kind, Change)...)
 	}
 	list = asOne(list)
-	if w, found := c.items().Way(); found && len(list) > 0 {
-		list[0].Do = openitem.FirstStep(w)
+	if _, found := c.items().Way(); found && len(list) > 0 {
 		list[0].isAlwaysShown = true
+	}
+	return list
+}
+
+// withRepair gives the concerns about a cluster's hosts the first step of its repair, if an update has broken a host.
+func (c Cluster) withRepair(list concerns) concerns {
+	w, found := c.items().Way()
+	for i, about := range list {
+		if found && slices.Contains([]string{Roles, service, Drained, Change}, about.Kind) {
+			list[i].Do = repair.Next(w).Command()
+		}
 	}
 	return list
 }

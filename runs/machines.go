@@ -191,6 +191,9 @@ func (r *Run) noteDrain(record *machine.Record, node string) {
 		old := record.Items[i]
 		item.Since = old.Since
 		item.WasUnwell = old.WasUnwell || (item.WasUnwell && old.Command != item.Command)
+		if r.By == System { // An automatic undo belongs to its patch, whose next run may put the node back.
+			item.Command, item.WasUnwell = old.Command, old.WasUnwell
+		}
 	}
 	record.CloseIf(r.undrains)
 	record.Open(item)
@@ -232,7 +235,8 @@ func (r *Run) completes(item machine.Item, hasWorked bool) bool {
 	if item.Kind == machine.LeftOut {
 		return redone
 	}
-	redone = redone || ospatch.IsUndo(r.Request) && hasWorked && undoes(item)
+	// A patch ends a failed undo even without work, because a repaired host may have nothing left to install.
+	redone = redone || (hasWorked || ospatch.IsPatch(r.Request)) && r.repairs(item)
 	return isUnfinishedTurn(item) && (redone || item.Command == itemCommand(r.Request))
 }
 

@@ -3,16 +3,16 @@ package runs
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"slices"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
+	"alsbot/internal/planning/work"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
 
@@ -24,53 +24,54 @@ func recordOldModules(tx store.Tx, r *Run) (err error) {
 	read := r.readNodes()
 	for _, s := range r.Steps {
 		node := s.Step.Turn.Node
-		old := cmp.Or(read[node].Processes, &machine.Processes{}).OldModules
-		if s.Step.Turn.Phase != turn.Compare || s.Bad() || len(s.Services.Restarted)+len(old) == 0 {
+		old := cmp.Or(read[node].Processes, &machine.Processes{})
+		if s.Step.Turn.Phase != turn.Compare || s.Bad() || len(s.Services.Restarted)+len(old.OldModules) == 0 {
 			continue
 		}
 		err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(state *machine.State) {
-			units := map[string]string{}
-			maps.Copy(units, state.OldModules)
-			maps.DeleteFunc(units, func(unit, _ string) bool { return slices.Contains(s.Services.Restarted, unit) })
-			for _, unit := range old {
-				units[unit] = r.ID
+			all := slices.DeleteFunc(state.ModuleUpdates(), func(u machine.ModuleUpdate) bool { return slices.Contains(s.Services.Restarted, u.Unit) })
+			for _, unit := range old.OldModules {
+				for _, source := range old.ModuleSources[unit] {
+					all = append(all, machine.ModuleUpdate{Unit: unit, Run: r.ID, Source: source})
+				}
 			}
-			if len(units)+len(state.OldModules) > 0 {
-				state.OldModules = units
-			}
+			state.Modules, state.OldModules = all, nil
 		}))
 	}
 	return err
 }
 
-// blameModules makes the undo of an earlier update the first advice, if a lost service has just met its modules for the first time.
-// The way back from the run's own update stays first if the service owns or loads one of its packages.
-func blameModules(tx store.Tx, r *Run) error {
-	if r.State != Failed || r.Verdict == nil || ospatch.IsUndo(r.Request) {
-		return nil
+// modulesMetBy returns a failure for each earlier run with whose modules a lost service has just started for the first time.
+// own is the case of the run's own updates on that host.
+func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, err error) {
+	if r.State != Failed || r.Plan.Roll == nil {
+		return nil, nil
 	}
-	i := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Bad() && s.Step.Turn.Node != "" })
-	if i < 0 {
-		return nil
-	}
-	host := r.Steps[i].Step.Turn.Node
-	lost := r.Steps[i].Services.LostServices()
-	if r.Plan.Roll != nil && r.Plan.Roll.Unit != "" && r.Steps[i].Step.Turn.Phase == turn.Work {
-		lost = append(lost, r.Plan.Roll.Unit)
-	}
-	state, err := machinestore.Get(tx, r.machineName(host))
-	ways, unread := machinestore.Ways(tx, r.Request.Cluster)
-	for _, unit := range lost {
-		earlier := state.OldModules[unit]
-		isKept := slices.ContainsFunc(state.Kept, func(set machine.KeptSet) bool { return set.Run == earlier })
-		if !isKept || len(ways[host].Packages) > 0 {
+	state, err := machinestore.Get(tx, r.machineName(own.Victim))
+	for _, u := range state.ModuleUpdates() {
+		if !slices.Contains(own.Blame.Lost, u.Unit) && u.Unit != r.Plan.Roll.Unit {
 			continue
 		}
-		undo := model.Cluster{Name: r.Request.Cluster}.Command(openitem.UndoName, earlier)
-		r.Next = model.Offer("To put the old modules back, type %s.", undo).And(r.Next)
-		r.Verdict.Next = r.Next
-		r.Verdict.Summary += " It was the first start of " + baseline.Short(unit) + " with the modules of run " + earlier + "."
-		break
+		earlier, _, unread := Get(tx, u.Run)
+		err = errors.Join(err, unread)
+		if earlier.Plan == nil {
+			continue
+		}
+		if len(met) == 0 || met[len(met)-1].Blame.From != u.Run {
+			b := earlier.blameOf(model.OSNode{}, own.Victim)
+			met = append(met, repair.Failure{Case: repair.Case{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
+				From: u.Run, Kept: b.Kept, Sources: b.Sources, Installed: true, Silent: own.Blame.Silent,
+				// The other hosts would fail at their next restart. But their undo needs a window, for which this host can't wait.
+				Everywhere: r.Plan.FactByKey(work.FactWindow).Value == "",
+			}}})
+		}
+		c := &met[len(met)-1]
+		c.Blame.Lost = prose.Unique(append(c.Blame.Lost, u.Unit))
+		for _, p := range ospatch.UpdatesOf(earlier.Cluster, *earlier.Plan).On(own.Victim) {
+			if slices.Contains(ospatch.KeptOfSource(c.Blame, u.Source), p.Name) {
+				c.Subjects = prose.Unique(append(c.Subjects, model.Software{Name: p.Name, Version: p.New}.String()))
+			}
+		}
 	}
-	return errors.Join(err, unread)
+	return met, err
 }

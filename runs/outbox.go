@@ -25,6 +25,7 @@ const (
 	TellPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.
 	TellFollowUp Kind = "followup" // Post Text in the thread of a run that has ended.
 	TellNotice   Kind = "notice"   // Mention the requester in the run's thread.
+	TellFailure  Kind = "failure"  // Mention those who answer for a run that has failed unattended. Text may replace its result.
 	TellReminder Kind = "reminder" // Mention the approvers in the request's thread.
 	TellAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
 	TellChannel  Kind = "channel"  // Post Text in the cluster's channel.

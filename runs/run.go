@@ -16,9 +16,8 @@
 // the config.
 //
 // A run's end makes versions suspect (suspects.go). Those items belong to the cluster, so they outlast their victims, and follow a
-// machine that gets another name. Only releaseNamed, the planner's ReviewSuspects and the upkeep release a version. `acknowledge`
-// releases ALS patches itself, and only marks packages for the next review. A failed undo is noted, so that it isn't offered again
-// (undo.go).
+// machine that gets another name. Package repair decides what follows from each event. A failed run offers the next step of the repair
+// (repair.go), and alsbot may request that step by itself (repair_automatic.go).
 //
 // Each backup records every series of its hosts, also those that fail (failed_files.go). So the last run says which series exist, and no
 // other list does.
@@ -33,6 +32,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 )
 
@@ -141,6 +141,8 @@ type Run struct {
 	Shared  *Decision `json:"shared,omitempty"`
 	// LookedAgain is the result of a check after the run's end, if that result differs from the verdict.
 	LookedAgain *Later `json:"looked_again,omitempty"`
+	// Repair is set if the run has failed at a host that an update has broken. LookedAgain has the outcome of an automatic repair.
+	Repair repair.Progress `json:"repair,omitzero"`
 	// Waited is true when the run could not start at once, so its plan has to
 	// be made again before it starts.
 	Waited bool      `json:"waited,omitempty"`

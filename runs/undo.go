@@ -2,88 +2,84 @@ package runs
 
 import (
 	"errors"
+	"maps"
 	"slices"
-	"strings"
-	"time"
 
+	"alsbot/als"
+	"alsbot/internal/grammar"
 	"alsbot/internal/machine"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/repair"
+	"alsbot/internal/planning/roll"
 	"alsbot/internal/records/machinestore"
-	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
 
 // This file records what a run of `os undo` has taken back, and what it has tried in vain.
 
-// recordUndo makes the undone versions suspect for good. If the undo hasn't brought a victim back, it notes what not to offer again.
+// recordUndo gives what an undo has done on each host to the cluster in which that machine has failed, or else to the undo's own.
 func recordUndo(tx store.Tx, r *Run) error {
-	undone := map[string][]string{}
-	var hosts, stuck, tried []string
-	traces, read := r.traces(), r.readNodes()
+	attempts := r.attempts()
+	event := func(hosts map[string]repair.Attempt) repair.Undone {
+		return repair.Undone{By: r.suspectItem(), Of: r.Request.Arg(0), Packages: r.Request.Args[1:], Hosts: hosts}
+	}
+	own := maps.Clone(attempts)
+	ownName, err := r.ownNames(tx)
+	all, unread := machinestore.Suspects(tx)
+	for cluster, cases := range all {
+		there := map[string]repair.Attempt{}
+		for _, victim := range repair.State(cases).Hosts() {
+			host := ownName(machine.Name{Cluster: cluster, Node: victim})
+			if a, found := attempts[host]; found && cluster != r.Request.Cluster && len(repair.State(cases).Of(victim)) > 0 {
+				there[victim] = a
+				if len(repair.State(all[r.Request.Cluster]).Of(host)) == 0 {
+					delete(own, host)
+				}
+			}
+		}
+		err = errors.Join(err, machinestore.Apply(tx, cluster, event(there)))
+	}
+	return errors.Join(err, unread, machinestore.Apply(tx, r.Request.Cluster, event(own)))
+}
+
+// attempts returns what an undo has done on each host that it has reached, or what has kept it from beginning there.
+func (r *Run) attempts() map[string]repair.Attempt {
+	if r.Plan == nil {
+		return nil
+	}
+	attempts := ospatch.Refusals(*r.Plan)
+	traces := r.traces()
+	read := r.readNodes()
+	results := r.resultsOf(r.Steps)
 	for _, s := range r.Steps {
 		host := s.Step.Node
 		if !ospatch.IsUndoing(s.Step) || !s.Sent || !traces[host].Changed {
 			continue
 		}
-		hosts = append(hosts, host)
+		a := repair.Attempt{Result: repair.Unknown}
 		for _, one := range ospatch.UndoneBy(s.Step) {
 			if !slices.Contains(read[host].Untouched, one.Name) {
-				undone[host] = append(undone[host], one.String())
+				a.Gone = append(a.Gone, one.String())
 			}
 		}
 		switch {
-		case r.State != Failed || traces[host].Healthy && !traces[host].Relapsed:
+		case traces[host].Healthy && !traces[host].Relapsed:
+			a.Result = repair.Helped
+		case r.State != Failed:
 		case s.Bad():
-			stuck = append(stuck, host)
+			a.Result = repair.AptFailed
 		default:
-			tried = append(tried, host)
+			blame := r.blameOf(read[host], host)
+			compared, ran := roll.Compared(results, host)
+			a.Result = repair.DidNotHelp
+			a.Lost = blame.Lost
+			a.Silent = blame.Silent
+			a.Compared = ran && (compared.OK() || len(compared.Services.LostServices()) > 0)
+			a.Ran, a.WasHealthy = r.Plan.Roll.NotedOn(host), !r.wasUnhealthy(host)
 		}
+		attempts[host] = a
 	}
-	switch f, _ := r.Plan.Stopped(); f.Key {
-	case ospatch.FindingStuck:
-		stuck = f.Subjects
-	case ospatch.FindingStays:
-		tried = f.Subjects
-	}
-
-	now := time.Now().UTC().Round(0)
-	known := map[string]bool{}
-	ownNames, err := r.ownNames(tx)
-	err = errors.Join(err, machinestore.ReviseSuspects(tx, func(cluster string, item *machine.ClusterItem) {
-		host := ownNames(machine.Name{Cluster: cluster, Node: item.Victim})
-		for _, version := range undone[host] {
-			item.Withdraw(version, now)
-			known[version] = known[version] || slices.Contains(item.Subjects, version)
-		}
-		b := &item.Blame
-		b.Tried = prose.Unique(slices.Concat(b.Tried, machine.PackagesOf(undone[host])))
-		if slices.Contains(stuck, host) || slices.Contains(tried, host) {
-			b.FailedUndo = r.ID
-			b.Tried = prose.Unique(slices.Concat(b.Tried, r.Request.Args[1:]))
-			isOfAll := len(r.Request.Args) == 1 && (len(b.Later) == 0 || b.Later[len(b.Later)-1] == r.Request.Arg(0))
-			b.TriedAll = b.TriedAll || slices.Contains(stuck, host) || isOfAll
-			b.WellSince = time.Time{}
-		}
-	}))
-
-	var items []machine.ClusterItem
-	for _, host := range hosts {
-		item := machine.ClusterItem{Item: r.owedItem(machine.Suspect), Victim: host, Blame: machine.Blame{Passed: true}}
-		item.Owed = false
-		for _, version := range undone[host] {
-			if !known[version] {
-				known[version] = true
-				item.Subjects = append(item.Subjects, version)
-				item.Withdraw(version, now)
-			}
-		}
-		if len(item.Subjects) > 0 {
-			item.Blame.Tried = machine.PackagesOf(item.Subjects)
-			items = append(items, item)
-		}
-	}
-	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(machine.ClusterItem) bool { return false }, items...),
-		closeUndone(tx, r))
+	return attempts
 }
 
 // ownNames returns a function that gives the name which a machine has in the run's cluster, or "".
@@ -100,9 +96,9 @@ func (r *Run) ownNames(tx store.Tx) (nameOf func(machine.Name) string, err error
 	}, err
 }
 
-// closeUndone ends the cluster's unfinished changes of the operating system, once an undo has left no machine unfinished.
-func closeUndone(tx store.Tx, r *Run) error {
-	if r.State != Succeeded || r.Started.IsZero() {
+// closeRepaired ends the cluster's unfinished changes that a run makes up for, once no machine is unfinished.
+func closeRepaired(tx store.Tx, r *Run) error {
+	if r.State != Succeeded || r.Started.IsZero() || !ospatch.IsUndo(r.Request) && !ospatch.IsPatch(r.Request) {
 		return nil
 	}
 	machines, err := machinestore.Of(tx, r.Request.Cluster)
@@ -111,11 +107,20 @@ func closeUndone(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
-	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool { return undoes(item.Item) }))
+	return errors.Join(err, machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool { return r.repairs(item.Item) }))
 }
 
-// undoes reports whether an undo that ends with a healthy host makes up for an unfinished change: an update, or a try to repair it.
-func undoes(item machine.Item) bool {
-	isOf := func(operation string) bool { return strings.HasPrefix(item.Command+" ", operation+" ") }
-	return item.Procedure == "" && slices.ContainsFunc([]string{ospatch.Patch.Name, ospatch.Undo.Name, ospatch.Reboot.Name, "restart"}, isOf)
+// repairs reports whether a turn of the run that ends with a healthy host makes up for an unfinished change of another operation.
+// An undo makes up for an update and for the tries to repair it. An update makes up for an undo.
+func (r *Run) repairs(item machine.Item) bool {
+	var operations []string
+	switch {
+	case item.Procedure != "":
+	case ospatch.IsUndo(r.Request):
+		operations = []string{ospatch.Patch.Name, ospatch.Undo.Name, ospatch.Reboot.Name, "restart"}
+	case ospatch.IsPatch(r.Request):
+		operations = []string{ospatch.Undo.Name}
+	}
+	req, _ := grammar.ParseForAnyKind(item.Command, als.Operations) // A command that can't be read has no operation.
+	return slices.Contains(operations, req.Operation)
 }

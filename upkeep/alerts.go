@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -40,6 +41,10 @@ type alertState struct {
 	Found []string `json:"found,omitempty"`
 	// Told has the roles that an alert has named and that haven't run since.
 	Told []string `json:"told,omitempty"`
+	// Reported has the roles that were down right after a run had failed on their hosts. That run's result has told the channel.
+	Reported []string `json:"reported,omitempty"`
+	// Quiet is true if the open alert has named only such roles. It has then gone only to those who don't hear of failed runs.
+	Quiet bool `json:"quiet,omitempty"`
 	// RolesDown is true while an alert about roles is open.
 	RolesDown bool `json:"roles_down,omitempty"`
 	// ServicesDown is true if that alert has named a service or a container of a plain host.
@@ -171,6 +176,12 @@ func (a *alerter) noteRoles(check rolesCheck) error {
 		a.Stopped = stillStopped(a.Stopped, check.down)
 		a.Told = slices.DeleteFunc(slices.Clone(a.Told), func(role string) bool { _, down := check.down[role]; return !down })
 	}
+	// What is down although its host has been repaired since is news again.
+	reported := check.reported(a.cluster, a.Reported)
+	a.Told = slices.DeleteFunc(slices.Clone(a.Told), func(role string) bool {
+		return slices.Contains(a.Reported, role) && !slices.Contains(reported, role)
+	})
+	a.Reported = reported
 	found := check.unexpected(a.Stopped)
 	// A role is news if the previous check found it down too (Found), and no alert has named it yet (Told).
 	news := slices.ContainsFunc(found, func(role string) bool { return slices.Contains(a.Found, role) && !slices.Contains(a.Told, role) })
@@ -195,6 +206,8 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 	if text == "" { // A newer reading has found that all roles run.
 		return nil
 	}
+	isNews := slices.ContainsFunc(a.Found, func(role string) bool { return !slices.Contains(a.Reported, role) })
+	a.Quiet = !isNews && (a.Quiet || !a.RolesDown)
 	a.RolesDown = true
 	a.ServicesDown = a.ServicesDown || len(failedServices(check.verdict.Data.OpenItems)) > 0
 	a.Told = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, a.Found))))
@@ -205,7 +218,9 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 		}
 	}
 	next := model.Advise("To see more, type %s.", report.CheckAgain(name))
-	if failed := failuresIn(known); len(failed) > 0 {
+	if w, isBroken := (openitem.List{Items: known.Items}).Way(); isBroken {
+		next = repair.Advice(w, model.Advice{})
+	} else if failed := failuresIn(known); len(failed) > 0 {
 		next = failed[0].Advice
 	}
 	return a.tell(config.OnRolesDown, "❌", fmt.Sprintf("@%s: %s. %s", name, text, next))
@@ -257,6 +272,7 @@ func (a *alerter) tellRecovery(check rolesCheck) error {
 	if !items.HasProblem() {
 		return a.tell(config.OnRolesDown, solvedIcon, text)
 	}
+	a.Quiet = false // No run has said this.
 	worst := items.Statements()[0]
 	return a.tell(config.OnRolesDown, "⚠️", fmt.Sprintf("@%s passes its checks again, but %s. %s", a.cluster.Name, worst.Text, worst.Advice))
 }
@@ -277,6 +293,15 @@ const solvedIcon = "✅"
 
 // tell posts a text in the cluster's channel, and sends it to the notify targets that list the event.
 func (a *alerter) tell(event, icon, text string) error {
-	return errors.Join(tellChannel(a.tx, a.cfg, a.cluster, runs.Outgoing{Text: icon + " " + text, Solved: icon == solvedIcon}),
-		runs.Notify(a.tx, runs.Notification{Cluster: a.cluster.Name, Text: text}, a.cfg.Notified(event, a.cluster.Name)...))
+	notice := runs.Notification{Cluster: a.cluster.Name, Text: text}
+	targets := a.cfg.Notified(event, a.cluster.Name)
+	if event != config.OnRolesDown || !a.Quiet {
+		return errors.Join(tellChannel(a.tx, a.cfg, a.cluster, runs.Outgoing{Text: icon + " " + text, Solved: icon == solvedIcon}),
+			runs.Notify(a.tx, notice, targets...))
+	}
+	if icon != solvedIcon { // No target hears of a successful repair otherwise, so all get the end of the alert.
+		informed := a.cfg.Notified(string(runs.Failed), a.cluster.Name)
+		targets = slices.DeleteFunc(slices.Clone(targets), func(name string) bool { return slices.Contains(informed, name) })
+	}
+	return runs.Notify(a.tx, notice, targets...)
 }

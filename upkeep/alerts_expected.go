@@ -1,6 +1,8 @@
 package upkeep
 
 import (
+	"cmp"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -11,7 +13,9 @@ import (
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -71,10 +75,36 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 	return found
 }
 
+// reported returns the services and checks that are down on unrepaired hosts, and whose failure a run has reported in the cluster's
+// channel. before are those of the last check.
+func (c rolesCheck) reported(in config.Cluster, before []string) (known []string) {
+	for _, role := range slices.Sorted(maps.Keys(c.down)) {
+		isUnrepaired := slices.ContainsFunc(c.verdict.Data.OpenItems, func(item machine.Shown) bool {
+			return item.Kind == machine.Unfinished && item.Node == nodeOf(role)
+		})
+		isReportedBy := func(r runs.Run) bool {
+			hasFailedThere := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Bad() && s.Step.Turn.Node == nodeOf(role) })
+			return r.State == runs.Failed && !r.Repair.Works && cmp.Or(r.Origin.Channel, in.Channel) == in.Channel && hasFailedThere && lostAny(r)
+		}
+		if c.hosts && isUnrepaired && (slices.Contains(before, role) || slices.ContainsFunc(c.changes, isReportedBy)) {
+			known = append(known, role)
+		}
+	}
+	return known
+}
+
+// lostAny reports whether a run's result is about a service or a check that is down, and not only about a command.
+func lostAny(r runs.Run) bool {
+	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
+		return s.Bad() && (len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || ospatch.IsRestarting(s.Step))
+	})
+}
+
+func nodeOf(role string) string { return role[strings.LastIndex(role, " on ")+len(" on "):] }
+
 // inTurn reports whether a roll is at work on the node of a role or of a host's check.
 func (c rolesCheck) inTurn(role string) bool {
-	node := role[strings.LastIndex(role, " on ")+len(" on "):]
-	return c.work.nodes[node] || c.work.nodes[model.Core] // Without the core, no role works.
+	return c.work.nodes[nodeOf(role)] || c.work.nodes[model.Core] // Without the core, no role works.
 }
 
 // hostsAtWork says what the run that holds a cluster's queue is doing to the cluster's machines. The run may know them under

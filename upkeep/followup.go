@@ -19,13 +19,16 @@ func followUp(cfg *config.Config) runs.EndHook {
 func (u *Upkeep) kickFollowers(r runs.Run) { followup.Made(&r).Kick(u.engine.Kick) }
 
 // reportFailedFollower posts in the cluster's channel that an automatic follow-up run didn't succeed, because nobody watches its
-// thread.
-func reportFailedFollower(tx store.Tx, r *runs.Run) error {
-	isFollowUp := r.After != ""
-	if !isFollowUp || r.State == runs.Succeeded {
+// thread. With mentions, it calls people too.
+func reportFailedFollower(tx store.Tx, r *runs.Run, mentions bool) error {
+	if r.State == runs.Succeeded {
 		return nil
 	}
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster,
+	row := runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster,
 		Text: fmt.Sprintf("`%s`, which alsbot started after run %s, didn't succeed (%s): %s. To see it, type `run %s`.", r.Brief(), r.After,
-			r.State, strings.TrimSuffix(r.Why(), "."), r.ID)})
+			r.State, strings.TrimSuffix(r.Why(), "."), r.ID)}
+	if mentions {
+		row.Kind, row.Run = runs.TellFailure, r.ID
+	}
+	return runs.Tell(tx, row)
 }

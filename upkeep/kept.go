@@ -11,15 +11,13 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/records/machinestore"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // This file removes the old packages that `os patch` has kept on hosts, and forgets suspect versions that have left the world.
-
-// forgetSuspectsAfter is how long a version that no host has or is offered stays held back.
-const forgetSuspectsAfter = 90 * 24 * time.Hour
 
 var stepExpire = model.StepID{Key: "os-expire", Label: "remove the kept packages"}
 
@@ -38,9 +36,6 @@ func (u *Upkeep) expireKept(ctx context.Context, now time.Time) error {
 // currentSuspects returns the suspect versions that some host has or is offered. It releases the others when they are old.
 func (u *Upkeep) currentSuspects(ctx context.Context, now time.Time) (current map[string]bool, err error) {
 	current = map[string]bool{}
-	isForgotten := func(item machine.ClusterItem, version string) bool {
-		return !current[version] && now.Sub(item.Since) > forgetSuspectsAfter
-	}
 	var all map[string][]machine.ClusterItem
 	err = u.st.View(ctx, func(tx store.Tx) (err error) {
 		all, err = machinestore.Suspects(tx)
@@ -59,9 +54,7 @@ func (u *Upkeep) currentSuspects(ctx context.Context, now time.Time) (current ma
 		return current, err
 	}
 	return current, u.st.Update(ctx, func(tx store.Tx) error {
-		return machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
-			item.Release(func(version string) bool { return isForgotten(*item, version) })
-		})
+		return machinestore.ApplyEverywhere(tx, repair.Aged{At: now, Current: current})
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/gate/calls"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/omit"
@@ -17,35 +18,51 @@ import (
 	"alsbot/store"
 )
 
-// mentionRequester is the EndHook that mentions the requester when a run ends, as the config's notices say. A requester who got the
-// answer at once, or who cancelled the run, isn't mentioned.
-func mentionRequester(cfg *config.Config) runs.EndHook {
+// mentionPeople is the EndHook that tells the people of a run how it has ended, where an edit of its message isn't enough.
+func mentionPeople(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		if text := alarmAbout(*r); text != "" {
-			if err := runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
-				return err
-			}
+		call, err := calls.After(tx, r)
+		switch alarm := alarmAbout(*r); {
+		case err != nil || call.Waits:
+			return err
+		case call.About.Repair.Over:
+			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFailure, Run: call.About.ID})
+		case r.After != "":
+			return reportFailedFollower(tx, r, call.Due && cfg.HasSlack())
+		case alarm != "":
+			err = runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster))
+		case call.Due:
+			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFailure, Run: r.ID})
 		}
-		if r.By.Source != runs.FromSlack || r.Request.Dry || r.Cancel != nil && r.Cancel.By.ID == r.By.ID {
-			return nil
-		}
-		if r.Sequence != nil && r.Origin.Channel != "" { // The sequence has a message there, and mentions the requester at its own end.
-			return nil
-		}
-		n := cfg.NoticeIn(r.Origin.Channel)
-		late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
-		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
-		began := r.Effect != model.Read && (!r.Started.IsZero() || waited || r.IsSequence())
-		mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
-		// A sequence that stopped is also judged by the state of the member at which it stopped.
-		if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
-			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
-		}
-		if !late && (!began || !mentions(r.State)) {
-			return nil
-		}
+		return errors.Join(err, mentionRequester(tx, cfg, r))
+	}
+}
+
+// mentionRequester mentions the requester when a run ends, as the config's notices say. A requester who got the answer at once, or who
+// cancelled the run, isn't mentioned.
+func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
+	if r.By.Source != runs.FromSlack || r.Request.Dry || r.Cancel != nil && r.Cancel.By.ID == r.By.ID {
+		return nil
+	}
+	if r.Sequence != nil && r.Origin.Channel != "" { // The sequence has a message there, and mentions the requester at its own end.
+		return nil
+	}
+	if isMade, err := calls.IsMadeByMember(tx, *r); isMade || err != nil {
+		return err
+	}
+	n := cfg.NoticeIn(r.Origin.Channel)
+	late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
+	waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
+	began := r.Effect != model.Read && (!r.Started.IsZero() || waited || r.IsSequence())
+	mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
+	// A sequence that stopped is also judged by the state of the member at which it stopped.
+	if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
 		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
 	}
+	if !late && (!began || !mentions(r.State)) {
+		return nil
+	}
+	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
 }
 
 // alarmAbout returns the alarm about a run that people rely on and aren't watching, if it hasn't done its work; otherwise "".

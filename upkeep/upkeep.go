@@ -13,6 +13,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/jobs"
 	"alsbot/report"
 	"alsbot/runs"
@@ -61,8 +62,8 @@ func New(o Options) *Upkeep {
 
 // Hooks returns the hooks that the ledger calls in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
-	return []runs.EndHook{followUp(cfg), reportFailedFollower, reportReading(cfg), noteRemoteFiles, planRecheck,
-		reportStoppedSequence(cfg), reportDropped(cfg), mentionRequester(cfg), countFailures(cfg),
+	return []runs.EndHook{followUp(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
+		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
 		report.RecordInstalled, jobs.TellOwners(cfg)}
 }
 
@@ -70,6 +71,9 @@ func Hooks(cfg *config.Config) []runs.EndHook {
 // people can inspect them.
 func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
 	u.kickFollowers(r)
+	if ospatch.IsPatch(r.Request) && len(r.Cluster.Suspects.Allowed) > 0 {
+		u.logUnlessDone(ctx, liftingPins, u.liftPins(ctx))
+	}
 	if r.State != runs.Lost {
 		u.clean(ctx, r, unreachable{})
 	}
@@ -103,6 +107,7 @@ func (u *Upkeep) Run(ctx context.Context) error {
 	g.Go(func() error {
 		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "cleaning up after runs on nodes", u.cleanup(ctx))
+			u.logUnlessDone(ctx, "looking for automatic undos that take long", u.reportSlowRepairs(ctx))
 			const onlyIfDue = false
 			u.logUnlessDone(ctx, "counting refusals in the audit log", u.ledger.FlushRefusals(ctx, onlyIfDue))
 		})
@@ -163,6 +168,7 @@ func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 	u.logUnlessDone(ctx, "removing old records", err)
 	u.logUnlessDone(ctx, "looking at backups and nodes", u.watch(ctx, time.Now()))
 	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))
+	u.logUnlessDone(ctx, liftingPins, u.liftPins(ctx))
 	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
 }
 

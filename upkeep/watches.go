@@ -82,7 +82,7 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 		return err
 	}
 	if about.Text == "" {
-		if !about.Quiet() { // A quiet concern was reported by a run's own message, and its end isn't posted.
+		if !was.Quiet() { // A quiet concern was reported by a run's own message, and its end isn't posted.
 			err = u.tellOf(tx, c, about, "✅ ", fmt.Sprintf("Solved on @%s: %s.", c.Name, solvedWords[about.Kind]))
 		}
 		return errors.Join(err, report.Watches.Delete(tx, key))
@@ -98,6 +98,7 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 	if about.Series != "" && slices.ContainsFunc(strings.Split(about.Series, "\n"), func(s string) bool { return !slices.Contains(told, s) }) {
 		known = false // A further series is overdue.
 	}
+	known = known && (about.Reported || !was.Reported) // Otherwise something has been added that no run has reported.
 	if !known || !reported && !lately(was.Told, now) {
 		about.Told = now
 		since := ""

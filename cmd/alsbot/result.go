@@ -141,7 +141,7 @@ func showNext(out io.Writer, a advisor, r runs.Run) {
 func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	s := screenOf(out)
 	said := runview.Of(r)
-	result := prose.InZone(strings.TrimSpace(said.Summary.Sentence+" "+said.Trouble.Sentence), r.Cluster.Zone)
+	result := prose.InZone(cmp.Or(said.Outcome, strings.TrimSpace(said.Summary.Sentence+" "+said.Trouble.Sentence)), r.Cluster.Zone)
 	if said.Headline == "" && !r.Request.Dry {
 		result = strings.TrimSpace(said.Label + ". " + result)
 	}

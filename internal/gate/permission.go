@@ -16,9 +16,10 @@ func (q question) glassAllowed() *Answer {
 	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect)+" for @"+q.run.Request.Cluster)
 }
 
-// notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run.
+// notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run,
+// unless it restarts something, as an automatic undo does.
 func (q question) notFrozen() *Answer {
-	isFollowUp := q.run.By == runs.System
+	isFollowUp := q.run.By == runs.System && !disrupts(q.run)
 	if q.run.Effect == model.Read || q.run.Request.Dry || isFollowUp {
 		return nil
 	}

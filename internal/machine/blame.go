@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 
 // Blame is what alsbot knows about the suspect package versions of one victim. A version is written "NAME VERSION".
 // An item about ALS patches has the zero Blame, and so has one that release 1.3.0 stored.
+// A run's verdict has the first group of fields. From then on, only package repair changes a Blame.
 type Blame struct {
 	// Lost has the services and containers that the victim has lost.
 	Lost []string `json:"lost,omitempty"`
@@ -16,6 +18,19 @@ type Blame struct {
 	// Owners has the packages that own those services or have failed to install. Loaded has those that the services had loaded.
 	Owners []string `json:"owners,omitempty"`
 	Loaded []string `json:"loaded,omitempty"`
+	// Uses has the same packages by service. Release 1.4.0 has stored neither that, nor Sources.
+	Uses map[string][]string `json:"uses,omitempty"`
+	// Sources has the source of each package whose source has another name.
+	Sources map[string]string `json:"sources,omitempty"`
+	// Added has the packages that are new to the victim, and Refused those that dpkg has refused to unpack.
+	Added   []string `json:"added,omitempty"`
+	Refused []string `json:"refused,omitempty"`
+	// Works is true while the victim needs no undo, although its run has failed.
+	Works bool `json:"works,omitempty"`
+	// From is the earlier run that has installed the versions, if they are modules with which a service has now failed to start.
+	// With Everywhere, their undo is for all hosts of that run.
+	From       string `json:"from,omitempty"`
+	Everywhere bool   `json:"everywhere,omitempty"`
 	// Kept has the packages whose old versions are kept on the victim.
 	Kept []string `json:"kept,omitempty"`
 	// Others has the victims of the same run and versions that have no item, because there were so many.
@@ -28,6 +43,11 @@ type Blame struct {
 	// Withdrawn has the versions that were undone or downgraded by hand, and WithdrawnAt is when alsbot learned of the last one.
 	Withdrawn   []string  `json:"withdrawn,omitempty"`
 	WithdrawnAt time.Time `json:"withdrawn_at,omitzero"`
+	// Unproven has the versions that are probably innocent, and Retried those with which the victim has failed a second time.
+	Unproven []string `json:"unproven,omitempty"`
+	Retried  []string `json:"retried,omitempty"`
+	// Together is true if the versions went back together with one that has since got an item of its own.
+	Together bool `json:"together,omitempty"`
 	// Replaced has the versions in whose place the victim has newer ones.
 	Replaced []string `json:"replaced,omitempty"`
 
@@ -40,8 +60,18 @@ type Blame struct {
 	FailedUndo string   `json:"failed_undo,omitempty"`
 	Tried      []string `json:"tried,omitempty"`
 	TriedAll   bool     `json:"tried_all,omitempty"`
+	// AptFailed is true if that undo has failed in apt.
+	AptFailed bool `json:"apt_failed,omitempty"`
+	// Back has the lost services that an undo has brought back, and Needed the packages whose undo has cost another service.
+	Back   []string `json:"back,omitempty"`
+	Needed []string `json:"needed,omitempty"`
+	// Wider has the packages of the run WiderOf that apt takes back only together.
+	Wider   []string `json:"wider,omitempty"`
+	WiderOf string   `json:"wider_of,omitempty"`
+	// Over is true once the victim is back in service.
+	Over bool `json:"over,omitempty"`
 
-	// Silent is true if the victim didn't answer when it was last read.
+	// Silent is true if alsbot couldn't log in when it last read the victim.
 	Silent bool `json:"silent,omitempty"`
 	// WellSince is since when each reading has found the victim healthy, with the same Starts of the lost services.
 	WellSince time.Time `json:"well_since,omitzero"`
@@ -69,6 +99,9 @@ func (item Item) IsAboutPackages() bool {
 	return item.Kind == Suspect && len(item.Subjects) > 0 && strings.Contains(item.Subjects[0], " ")
 }
 
+// InstalledBy returns the run that has installed an item's versions.
+func (item ClusterItem) InstalledBy() string { return cmp.Or(item.Blame.From, item.Run) }
+
 // OnVictim returns the suspect versions that the victim still has, as far as alsbot knows.
 func (item ClusterItem) OnVictim() []string {
 	return slices.DeleteFunc(slices.Clone(item.Subjects), func(version string) bool {
@@ -92,7 +125,7 @@ func (item *ClusterItem) Release(over func(version string) bool) {
 // IsOut reports whether a run has left the machine drained, or hasn't finished a change there.
 func (r Record) IsOut() bool { return r.Has(Drained) || r.Has(Unfinished) }
 
-// Way is the way back for victims that are out of service. Every screen offers its first step.
+// Way is the way back for victims that are out of service. Every screen offers its first step, which repair.Next returns.
 type Way struct {
 	Cluster string   `json:"cluster"`
 	Nodes   []string `json:"nodes"`
@@ -105,62 +138,22 @@ type Way struct {
 	// Service is a lost service whose log can be read, or "".
 	Service    string `json:"service,omitempty"`
 	FailedUndo string `json:"failed_undo,omitempty"`
-	Silent     bool   `json:"silent,omitempty"`
+	// Silent, Works, AptFailed and Everywhere are those of Blame. Earlier is true if the undo is for the modules of an earlier run.
+	Silent     bool `json:"silent,omitempty"`
+	Works      bool `json:"works,omitempty"`
+	AptFailed  bool `json:"apt_failed,omitempty"`
+	Everywhere bool `json:"everywhere,omitempty"`
+	Earlier    bool `json:"earlier,omitempty"`
+	// Reinstall is true if the first step installs the Packages again, because their undo has cost a service.
+	Reinstall bool `json:"reinstall,omitempty"`
 }
 
-// WayOf returns the way back of one victim that is out of service, from its items about packages, the oldest first. The undo is first
-// for the packages that the lost services own or load, so that innocent fixes stay.
-//
-// found is false if the usual advice holds, because nothing suspect is in the way of a retry, or because no undo would help.
-func WayOf(cluster string, items []ClusterItem) (w Way, found bool) {
-	if len(items) == 0 || items[len(items)-1].Blame.NeedsStart {
-		return w, false
-	}
-	last := items[len(items)-1]
-	w = Way{Cluster: cluster, Nodes: []string{last.Victim}, Run: last.Run, FailedUndo: last.Blame.FailedUndo, Silent: last.Blame.Silent}
-	var canGoBack, blamed []string
-	for _, item := range items {
-		b := item.Blame
-		for _, version := range item.Subjects {
-			name := PackageOf(version)
-			isUndone := slices.Contains(b.Withdrawn, version) && slices.Contains(b.Tried, name)
-			if isUndone || slices.Contains(b.Replaced, version) {
-				continue
-			}
-			w.Versions = append(w.Versions, version)
-			if !slices.Contains(b.Kept, name) {
-				continue
-			}
-			canGoBack = append(canGoBack, name)
-			if slices.Contains(slices.Concat(b.Owners, b.Loaded), name) && !slices.Contains(b.Tried, name) {
-				blamed = append(blamed, name)
-			}
-		}
-		if len(b.Lost) > 0 && !w.Silent {
-			w.Service = b.Lost[0]
-		}
-	}
-	rank := func(version string) int { // The blamed versions come first.
-		if slices.Contains(blamed, PackageOf(version)) {
-			return 0
-		}
-		return 1
-	}
-	slices.SortStableFunc(w.Versions, func(a, b string) int { return rank(a) - rank(b) })
-	if later := last.Blame.Later; len(later) > 0 && len(blamed) == 0 && w.FailedUndo != "" {
-		w.Run = later[len(later)-1] // The undo of a victim also takes back the runs before the one that it names.
-	}
-	w.CanUndo = (len(canGoBack) > 0 || w.Run != last.Run) && !w.Silent && !last.Blame.TriedAll
-	if w.CanUndo {
-		w.Packages = slices.Compact(slices.Sorted(slices.Values(blamed)))
-		return w, true
-	}
-	return w, last.Blame.WellSince.IsZero() && (len(w.Versions) > 0 || w.FailedUndo != "")
-}
-
-// Joins reports whether one command can serve the victims of two ways.
-func (w Way) Joins(other Way) bool {
-	return w.Cluster == other.Cluster && w.Run == other.Run && w.CanUndo && other.CanUndo && slices.Equal(w.Packages, other.Packages)
+// ModuleUpdate is an update of modules with which a service hasn't started yet.
+type ModuleUpdate struct {
+	Unit string `json:"unit"`
+	Run  string `json:"run"`
+	// Source is the modules' source package. It is "" if any package of the run may have them.
+	Source string `json:"source,omitempty"`
 }
 
 // KeptSet is a directory on a machine with the packages that a run was to replace.

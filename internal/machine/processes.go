@@ -18,9 +18,11 @@ const (
 type Processes struct {
 	// OldModules has the services that may still run the modules which the reading's run has replaced.
 	OldModules []string
-	Old        []string // Old has the services and processes that run old code.
-	Remedy     Remedy
-	Partial    bool // Partial is true if some processes couldn't be read.
+	// ModuleSources has the source packages of those modules, by service.
+	ModuleSources map[string][]string
+	Old           []string // Old has the services and processes that run old code.
+	Remedy        Remedy
+	Partial       bool // Partial is true if some processes couldn't be read.
 }
 
 // ProcessReading has the old code that a machine was last seen to run.

@@ -28,6 +28,12 @@ type Shown struct {
 	DrainedAs Name `json:"drained_as,omitzero"`
 	// Undone is true if a suspect update is so only because somebody has undone it.
 	Undone bool `json:"undone,omitempty"`
+	// Unproven is true if suspect updates are probably innocent, and the node gets them once more before any other.
+	Unproven bool `json:"unproven,omitempty"`
+	// Together has the packages of suspect updates that went back together, and that a person has to try one by one.
+	Together []string `json:"together,omitempty"`
+	// OfUndo is true if the item's run is an undo.
+	OfUndo bool `json:"of_undo,omitempty"`
 	// Schedule names the schedule that patches the cluster, for an item that `os patch` would end.
 	Schedule string `json:"schedule,omitempty"`
 	// Way is set if the node is out of service after a suspect update. Its first step is then the next step of the item.

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -17,8 +18,12 @@ type State struct {
 	Reboot    RebootReading  `json:"reboot,omitzero"`
 	Processes ProcessReading `json:"processes,omitzero"`
 	Services  ServiceReading `json:"services,omitzero"`
-	// OldModules has the services that haven't restarted since their language got new modules, each with the run that installed those.
+	// Modules has the updates of modules that services haven't started with, the oldest first. Read it with ModuleUpdates, because
+	// release 1.4.0 has kept only the last run for each service, in OldModules.
+	Modules    []ModuleUpdate    `json:"modules,omitempty"`
 	OldModules map[string]string `json:"old_modules,omitempty"`
+	// Pins has the versions that alsbot's file of pins had at the last reading.
+	Pins []string `json:"pins,omitempty"`
 	// RebootingIn is the run that has ordered a reboot of the machine, until the machine has passed its checks. It counts only while
 	// that run is at work.
 	RebootingIn string `json:"rebooting_in,omitempty"`
@@ -56,6 +61,16 @@ func (s State) Record() Record {
 		r.Open(Item{Kind: Updates, Since: cmp.Or(s.Updates.Since, s.Updates.At), Subjects: s.Updates.Packages})
 	}
 	return r
+}
+
+// ModuleUpdates returns the updates of modules that services haven't started with, as far as those can still be undone.
+func (s State) ModuleUpdates() (all []ModuleUpdate) {
+	for _, unit := range slices.Sorted(maps.Keys(s.OldModules)) {
+		all = append(all, ModuleUpdate{Unit: unit, Run: s.OldModules[unit]})
+	}
+	return slices.DeleteFunc(append(all, s.Modules...), func(u ModuleUpdate) bool {
+		return !slices.ContainsFunc(s.Kept, func(set KeptSet) bool { return set.Run == u.Run })
+	})
 }
 
 // clockTolerance is how far ahead of the clock a stored time may be. A later one comes from a clock that was wrong.

@@ -25,6 +25,22 @@ type Advice struct {
 	// Generic is true if nothing better was known than to read the output. Text
 	// begins with that advice then; Specific is the rest.
 	Generic bool `json:"generic,omitempty"`
+	// Buttons is set if the advice has a shorter form for a place with buttons.
+	Buttons *Buttons `json:"buttons,omitempty"`
+}
+
+// Buttons has a label for each offer of an advice, and what is left to say beside those buttons.
+type Buttons struct {
+	Labels []string `json:"labels,omitempty"`
+	Text   string   `json:"text,omitempty"`
+}
+
+// and joins the short forms of two advices. The result is nil unless both have one.
+func (b *Buttons) and(next *Buttons) *Buttons {
+	if b == nil || next == nil {
+		return nil
+	}
+	return &Buttons{Labels: slices.Concat(b.Labels, next.Labels), Text: strings.TrimSpace(b.Text + " " + next.Text)}
 }
 
 // MaxOffers limits the commands that an advice offers. If there are more, Text
@@ -105,6 +121,7 @@ func (a Advice) And(next Advice) Advice {
 		Offers:   offers[:min(len(offers), MaxOffers)],
 		Reword:   a.Reword || next.Reword,
 		Generic:  a.Generic,
+		Buttons:  a.Buttons.and(next.Buttons),
 	}
 }
 

@@ -76,6 +76,8 @@ type OSNode struct {
 	// Suspects has the suspect versions that the node has or is offered, and SuspectsInstalled those that it has.
 	Suspects          []string `json:"-"`
 	SuspectsInstalled []string `json:"-"`
+	// Pins has the versions in alsbot's file of pins. It is nil if the node wasn't read.
+	Pins []string `json:"-"`
 	// Blame is set if the node has failed after it got packages.
 	Blame *machine.Blame `json:"-"`
 }

@@ -84,6 +84,8 @@ type OS struct {
 	KeepKernelsOn    []string `json:"keep_kernels_on,omitempty"`
 	// UndoWithin is os.undo_within. It is 0 if no old packages are kept.
 	UndoWithin time.Duration `json:"undo_within,omitempty"`
+	// UndoesFailures is true if os.on_failure is undo.
+	UndoesFailures bool `json:"undoes_failures,omitempty"`
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

@@ -12,7 +12,9 @@ type Suspects struct {
 	// Held has the versions that the request leaves out, and Allowed those that it may install after a warning.
 	Held    []Software `json:"held,omitempty"`
 	Allowed []Software `json:"allowed,omitempty"`
-	// Unpins is true if the request may install the versions that an undo has pinned out on a host.
+	// Trials has those of the allowed versions that are unproven, each with the host that must pass with it before any other gets it.
+	Trials map[string]string `json:"trials,omitempty"`
+	// Unpins is true if Held alone decides, whatever an undo has pinned out on a host.
 	Unpins bool `json:"unpins,omitempty"`
 }
 
@@ -25,10 +27,14 @@ type Undoable struct {
 	// Hosts has what the run was to install on each host that it has reached, by the host's present name. If a version has replaced
 	// a suspect one, Old is the version before that.
 	Hosts map[string][]changelog.Package
+	// Own has the packages of the named run alone, without those of the runs before it.
+	Own map[string][]changelog.Package
 	// Sources has what the changelogs of those packages name.
 	Sources []changelog.Source
 	// Victims has the hosts that have failed in the run, and are still out of service.
 	Victims map[string]machine.Blame
+	// Automatic is true if alsbot has requested the undo by itself.
+	Automatic bool
 	// Last is the cluster's last run that has installed packages, if that is another one.
 	Last string
 }

@@ -5,8 +5,10 @@ import (
 	"regexp"
 	"strings"
 
-	"alsbot/internal/planning/openitem"
-	"alsbot/internal/text/prose"
+	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/repair"
 )
 
 // homeCommands has the command of each button about a cluster or a schedule.
@@ -48,13 +50,10 @@ var labels = []struct{ command, label string }{
 	{"retry ", "Retry run "}, {"backups take @", "Back up @"}, {"backups rehearse ", "Rehearse "},
 }
 
-// undoOnHosts matches an undo for certain hosts. Its group is their list.
-var undoOnHosts = regexp.MustCompile("^" + openitem.UndoName + ` .* --node (\S+)`)
-
 // Label returns a short button label for a command, or the command itself if it has none.
 func Label(command string) string {
-	if m := undoOnHosts.FindStringSubmatch(command); m != nil {
-		return "Undo on " + prose.NameOrCount(strings.Split(m[1], ","), "host")
+	if req, err := grammar.ParseForAnyKind(command, als.Operations); err == nil && req.Operation == repair.UndoName {
+		return repair.Action{Verb: repair.Undo, Hosts: strings.FieldsFunc(req.Flag(model.FlagNode), func(r rune) bool { return r == ',' })}.Label()
 	}
 	for _, short := range labels {
 		if about, ok := strings.CutPrefix(command, short.command); ok {

@@ -58,9 +58,11 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 		return channel, thread
 	}
 	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
-		// The message of a run in a sequence may itself be a reply, in the thread of that sequence.
-		if before, _, err := ds.index.engine.Load(ctx, first); err == nil && before.Sequence != nil {
-			return at.Channel, cmp.Or(ds.sequenceThread(ctx, before, at.Channel), at.TS)
+		// That message may itself be a reply, in the thread of a sequence or of an earlier failure.
+		if before, _, err := ds.index.engine.Load(ctx, first); err == nil {
+			if channel, thread := ds.runDestination(ctx, before); channel == at.Channel {
+				return channel, cmp.Or(thread, at.TS)
+			}
 		}
 		return at.Channel, at.TS
 	}

@@ -40,6 +40,7 @@ var messageKinds = map[runs.Kind]messageKind{
 	runs.TellFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // A slow node must not delay other messages.
 	runs.TellFollowUp: {send: (*attempt).sendFollowUp, route: toThread, maxTexts: maxTextsPerMessage},
 	runs.TellNotice:   {send: (*attempt).sendEndNotice, route: toThread},
+	runs.TellFailure:  {send: (*attempt).sendFailure, route: toThread},
 	runs.TellReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
 	runs.TellAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
 	runs.TellChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},

@@ -88,6 +88,11 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 // update replaces the message at the given location. It counts against the rate limit of updates but doesn't wait for it. Only
 // progress waits, in showDirty.
 func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Message) error {
+	return s.updateAs(ctx, s.msg.key, at, m)
+}
+
+// updateAs is update for the message with a certain key.
+func (s *attempt) updateAs(ctx context.Context, key string, at slackapi.MessageRef, m view.Message) error {
 	// The debt is limited to one burst, so that many updates don't hold back progress for long.
 	if s.updates.Tokens() > -updateBurst {
 		s.updates.ReserveN(time.Now(), 1)
@@ -95,7 +100,7 @@ func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Mes
 	if err := s.waitFor(ctx, slackapi.MethodUpdate); err != nil {
 		return err
 	}
-	kind, run, _ := strings.Cut(s.msg.key, "/")
+	kind, run, _ := strings.Cut(key, "/")
 	m.Run, m.Kind = run, runs.Kind(kind)
 	return s.client.Update(s.graceCtx, at, m)
 }
@@ -131,13 +136,18 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if r.Shared != nil && at.Channel != channel {
 		at = slackapi.MessageRef{}
 	}
-	if at.TS == "" && s.onlyInDailyReport(ctx, r) {
+	s.renewFailure(ctx, r, a)
+	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r)) {
 		return nil
 	}
 	if news, err := s.isNews(ctx, r, channel); err != nil || at.TS == "" && !news {
 		return err
 	}
-	err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
+	if at.TS == "" && thread == "" {
+		err = s.postRun(ctx, r, a, channel, m)
+	} else {
+		err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
+	}
 	failure := slackapi.Classify(err)
 	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {
 		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +11,6 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -34,9 +34,21 @@ func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
 	return buttons
 }
 
-// maxEndButtons is how many buttons the message of an ended run has at most. Its text names every suggested command, whether or
-// not the command has a button.
+// maxEndButtons is how many buttons the message of an ended run has at most. Its text names the other suggested commands.
 const maxEndButtons = 3
+
+// addNext adds the advice of a run. If its buttons have words of their own, their commands appear only where Slack refuses buttons.
+func addNext(card *card, next model.Advice) {
+	switch {
+	case next.Buttons != nil:
+		card.noButtonsHint = card.Cleaner.Line(next.Text)
+		if next.Buttons.Text != "" {
+			card.line(card.text(next.Buttons.Text))
+		}
+	case !next.Empty():
+		card.line(card.bold(wordNext), card.text(" "+next.Text))
+	}
+}
 
 // addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run
 // suggests a change, Output is dropped instead.
@@ -71,15 +83,15 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	label := command
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
 	hasScreen := runview.ScreenOf(r) != nil
-	isWayBack := openitem.IsUndo(r.Offers()[0])
+	own := cmp.Or(r.Next.Buttons, &model.Buttons{}).Labels
 	switch {
-	case strings.HasPrefix(label, "logs ") && isWayBack:
-		label = "Log"
+	case position < len(own):
+		label = card.Cleaner.Line(own[position])
 	case label == "output "+r.ID:
 		label = buttonOutput
 	case strings.HasPrefix(label, "backups fetch ") && hasScreen:
 		label = "Make the copy"
-	case strings.HasPrefix(label, "run ") || inShortReport || isWayBack:
+	case strings.HasPrefix(label, "run ") || inShortReport:
 		label = action.Label(label)
 	}
 	if r.Next.Undo {
@@ -87,7 +99,7 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 	}
 	n := strconv.Itoa(position)
 	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
-	if position == 0 && (hasScreen || isWayBack && r.State == runs.Failed) {
+	if position == 0 && (hasScreen || len(own) > 0 && r.State == runs.Failed) {
 		b.Style = slack.StylePrimary
 	}
 	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))

@@ -50,6 +50,7 @@ func TestAReplacedRunHasNoRetry(t *testing.T) {
 		r := bottest.NewRun("r1", runs.Void, prod)
 		r.Plan = &model.Plan{}
 		r.Next = model.Advice{Text: "type", Offers: []string{next}}
+		r.MayHaveRun = !want // Only a restore of the store replaces a run.
 		_, blocks, _ := parts(render.Run(view.RunStatus{Run: r}))
 		text, err := json.Marshal(blocks)
 		if err != nil || strings.Contains(string(text), `"retry"`) != want {

@@ -53,9 +53,39 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 	}
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}
 	if v := runview.Of(r); r.Why() != "" {
-		line = append(line, card.text(". "+cmp.Or(v.Trouble.Sentence, v.Summary.Sentence)))
+		first, _ := phrase.FirstSentence(cmp.Or(v.Trouble.Sentence, v.Summary.Sentence)) // The run's message has the rest.
+		line = append(line, card.text(". "+first))
 	}
 	card.line(append(line, card.text(asOf))...)
+	return card.finish(fallbackText(r))
+}
+
+// callTo is mentionsOf for a message that has to reach somebody. If the list stands for everyone, it mentions the channel.
+func callTo(ids []string) []span {
+	if slices.Contains(ids, "*") {
+		return []span{{slack.NewRichTextSectionBroadcastElement("channel")}, richText(" ", nil)}
+	}
+	return mentionsOf(ids)
+}
+
+// Failure calls people to a run that has failed unattended, and whose own message was only edited. It has one line and the run's buttons,
+// or else the whole outcome of an automatic undo. text takes the place of that line, unless it is empty.
+func (rd Renderer) Failure(r runs.Run, called []string, text, asOf string) Message {
+	card := rd.newCard()
+	v := runview.Of(r)
+	first, rest := phrase.FirstSentence(cmp.Or(v.Headline, v.Trouble.Sentence, v.Summary.Sentence, v.Label))
+	line := append([]span{card.text(v.Icon + " ")}, callTo(called)...)
+	if text != "" {
+		card.line(append(line, card.text(text+asOf))...)
+	} else {
+		card.line(append(line, card.boldText(first), card.text(asOf))...)
+	}
+	if v.Outcome != "" {
+		card.line(card.text(strings.TrimSpace(rest)))
+	}
+	card.context("run "+r.ID, phrase.Shorten(r.BriefWithoutTime(), maxLine), v.State)
+	card.noButtonsHint = "To see more, type `run " + r.ID + "`."
+	addEndButtons(card, r)
 	return card.finish(fallbackText(r))
 }
 

@@ -30,6 +30,8 @@ type RunStatus struct {
 	Tail     []byte          // the end of the output of a running run
 	// Approvers has the people and groups who can approve the request that a sequence waits for.
 	Approvers []string
+	// Called has the people and groups whom the message mentions, because the run has failed unattended.
+	Called []string
 }
 
 // RequestLocation says where an approval request was posted, or why it wasn't.
@@ -68,7 +70,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if screen := runview.ScreenOf(r); screen != nil {
 		return screenMessage(card, r, screen)
 	}
-	addHeadline(card, r)
+	addHeadline(card, r, callTo(v.Called)...)
 	addRequester(card, r, v.Approval)
 	addSharedNote(card, r)
 	if r.Request.Reason != "" {
@@ -99,7 +101,8 @@ func (rd Renderer) Run(v RunStatus) Message {
 	addRollProgress(card, r)
 	addOutcome(card, r)
 	addWayOn(card, r)
-	addFindings(card, r, v.Approval != nil)
+	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != "" // The warnings from before the failure would bury its buttons.
+	addFindings(card, r, v.Approval != nil || isRepair)
 	if r.State == runs.Running {
 		card.tail(withoutEmptySteps(r, string(v.Tail)), tailLinesOf(r), maxTail)
 	}
@@ -168,12 +171,12 @@ func smallPrint(r runs.Run) []string {
 
 // addFindings adds the findings of a run's checks. It leaves out what people see elsewhere: findings that the run's error or
 // verdict repeats, warnings that approvers have seen, and the findings of a dry run, whose report has them.
-func addFindings(card *card, r runs.Run, approved bool) {
+func addFindings(card *card, r runs.Run, onlyStops bool) {
 	if r.Plan == nil || r.Request.Dry && r.State != runs.Failed {
 		return
 	}
 	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f model.Finding) bool {
-		warned := f.Level != model.Stop && (approved || !r.State.Final() && f.Key != suspect.FindingKey)
+		warned := f.Level != model.Stop && (onlyStops || !r.State.Final() && f.Key != suspect.FindingKey)
 		said := r.Verdict != nil && slices.Contains(r.Verdict.Said, f.Text)
 		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
 	})
@@ -216,7 +219,6 @@ func cancellationText(r runs.Run) string {
 // addOutcome adds how the run ended: the verdict, the error, the next step and the report.
 func addOutcome(card *card, r runs.Run) {
 	said := runview.Of(r)
-	next := said.Next
 	report := ""
 	var rows [][]string
 	if v := r.Verdict; v != nil {
@@ -233,14 +235,18 @@ func addOutcome(card *card, r runs.Run) {
 		card.line(card.text(problem))
 	}
 	// A check after the run's end has found something other than the verdict.
-	if r.LookedAgain != nil {
+	if said.Later.Sentence != "" {
 		card.line(card.text(concernIcon + " " + said.Later.Sentence))
 	}
 	if r.Settled != nil {
 		card.line(append([]span{card.text(acknowledgedBy)}, principal(card, r.Settled.By)...)...)
 	}
-	if !next.Empty() {
-		card.line(card.bold(wordNext), card.text(" "+next.Text))
+	if said.LogLine != "" {
+		card.pre(said.LogLine, maxLine)
+	}
+	addNext(card, said.Next)
+	if said.Outcome != "" {
+		report = "Before the undo: " + said.Summary.Sentence + "\n\n" + report
 	}
 	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
 	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil

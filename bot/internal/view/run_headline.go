@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"alsbot/bot/internal/phrase"
@@ -10,7 +11,8 @@ import (
 )
 
 // addHeadline adds the first line of a run's message: the result if there is one, and otherwise the state and the command.
-func addHeadline(card *card, r runs.Run) {
+// The mentions are for a run that didn't succeed.
+func addHeadline(card *card, r runs.Run, mentions ...span) {
 	v := runview.Of(r)
 	icon, words := v.Icon, v.Label
 	if v.Headline != "" {
@@ -20,9 +22,12 @@ func addHeadline(card *card, r runs.Run) {
 			return
 		}
 		first, rest = phrase.SplitLongSentence(first, rest)
-		card.line(card.text(icon+" "), card.boldText(first))
+		card.line(slices.Concat([]span{card.text(icon + " ")}, mentions, []span{card.boldText(first)})...)
 		card.line(card.text(strings.TrimSpace(rest)))
 		return
+	}
+	if len(mentions) > 0 {
+		card.line(mentions...)
 	}
 	if startsLater(r) {
 		command := card.code(phrase.Shorten(r.BriefWithoutTime(), maxLine))
@@ -52,7 +57,7 @@ func runLabel(r runs.Run) (icon, words string) {
 func fallbackText(r runs.Run) string {
 	v := runview.Of(r)
 	s := fallbackPrefix(v.Icon, r)
-	for _, text := range []string{cmp.Or(v.Summary.Recorded, v.Trouble.Recorded), v.Later.Recorded} {
+	for _, text := range []string{cmp.Or(v.Outcome, v.Summary.Recorded, v.Trouble.Recorded), v.Later.Recorded} {
 		if text != "" {
 			s = strings.TrimSuffix(s, ".") + ". " + text
 		}

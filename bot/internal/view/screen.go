@@ -16,9 +16,7 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	card.line(card.text(cmp.Or(screen[0].Icon, said.Icon)+" "), card.boldText(first), card.text(rest))
 	small := addScreenRows(card, screen[1:])
 	addFindings(card, r, false)
-	if !said.Next.Empty() {
-		card.line(card.bold(wordNext), card.text(" "+said.Next.Text))
-	}
+	addNext(card, said.Next)
 	addEndButtons(card, r)
 	addRequester(card, r, nil)
 	addSharedNote(card, r)

@@ -72,6 +72,8 @@ type Roll struct {
 	Ailing []string `json:"ailing,omitempty"`
 	// Needed has the nodes at which the same command has stopped before. The roll doesn't go on without them.
 	Needed []string `json:"needed,omitempty"`
+	// First has the hosts that get unproven versions. No other host gets a turn with work until they have passed.
+	First []string `json:"first,omitempty"`
 	// Elsewhere has the nodes that another cluster has drained, and that stay drained after their turns.
 	Elsewhere []string `json:"elsewhere,omitempty"`
 	// Alone has the nodes that run steps for the turns of others, such as a load balancer. No other turn is at work beside theirs.

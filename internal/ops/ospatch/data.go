@@ -33,6 +33,9 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		out.OldCodeUnknown = n.OldCode.Unknown
 		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != ""}
 	}
+	if n.Described {
+		out.Pins = append([]string{}, n.Undo.Pins...)
+	}
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {

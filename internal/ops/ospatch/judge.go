@@ -46,7 +46,9 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
 	remarkOnOmitted(&v, r, c, p, after)
-	remarkOnHeldBack(&v, p)
+	if len(roll.Failed(p, rs)) == 0 { // A failure names what it holds back itself.
+		remarkOnHeldBack(&v, p)
+	}
 	remarkOnUnkept(&v, rs, installed)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {

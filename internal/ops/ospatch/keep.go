@@ -7,15 +7,12 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/machine"
-	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 
-// This file says which packages `os patch` keeps for an undo, and which of them are to blame if a host fails.
+// This file says which packages `os patch` keeps for an undo.
 
 var (
 	bootLoader = regexp.MustCompile(`^(grub|shim|u-boot|syslinux|extlinux|lilo|refind|systemd-boot|flash-kernel)`)
@@ -105,100 +102,4 @@ func remarkOnUnkept(v *model.Verdict, rs model.Results, patched []node) {
 		v.AddRemark("There is no way back for "+prose.UpToThree(slices.Compact(names))+" on "+prose.NameOrCount(prose.Unique(hosts), "host")+
 			": "+why, model.Advice{})
 	}
-}
-
-// runtimes has the packages that start containers, and have no process afterwards.
-var runtimes = map[string]bool{"runc": true, "crun": true}
-
-// BlameOf returns what the results of a run say about a host that has failed. It works without the outputs too, and knows less then.
-func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b machine.Blame) {
-	on := c.StepNode(host)
-	var kept apt.UndoFacts
-	for _, r := range rs {
-		if r.Node != on {
-			continue
-		}
-		b.Lost = append(b.Lost, r.Services.LostServices()...)
-		if lost := r.Services.Lost; len(lost) > 0 {
-			b.NeedsStart = !slices.ContainsFunc(lost, func(loss baseline.Loss) bool { return !loss.NeedsStart() })
-		}
-		switch read := func() apt.Reading { return apt.Read(r) }; r.Key {
-		case stepDownload.Key:
-			kept = read().Undo
-		case stepInstall.Key:
-			b.Installed = b.Installed || r.OK()
-		case stepRestart.Key:
-			for _, problem := range read().Problems {
-				b.Lost = append(b.Lost, problem.DownUnits()...)
-			}
-		case stepAfter.Key:
-			after := read()
-			b.Silent = r.Unreachable
-			b.Installed = b.Installed || after.Described
-			for name, has := range after.Installed {
-				if has.State != "installed" {
-					b.Owners = append(b.Owners, name)
-				}
-			}
-		}
-	}
-	if i := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Key == stepDownload.Key && s.Node == on }); i >= 0 {
-		_, names := apt.KeptBy(p.Steps[i].Argv)
-		b.Kept = slices.DeleteFunc(names, func(name string) bool { return cmp.Or(kept.Debs[name], apt.DebKept) != apt.DebKept })
-	}
-	b.Lost = prose.Unique(b.Lost)
-	units := b.Lost
-	if slices.ContainsFunc(units, baseline.IsContainer) { // A container has its own files, and needs only Docker from its host.
-		units = slices.Concat(units, []string{"docker.service", "containerd.service"})
-		b.Owners = append(b.Owners, slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return !runtimes[name] })...)
-	}
-	for _, unit := range units {
-		b.Owners = append(b.Owners, kept.Owners[unit]...)
-		b.Loaded = append(b.Loaded, kept.Loaded[unit]...)
-	}
-	slices.Sort(b.Owners)
-	b.Owners, b.Loaded = slices.Compact(b.Owners), prose.Unique(b.Loaded)
-	return b
-}
-
-// noteVictims gives each host that has failed with new packages its blame, and names those packages in the verdict.
-// The verdict's reading has the nodes of after, in that order.
-func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
-	if v.Outcome == model.Succeeded || v.Data.OS == nil {
-		return
-	}
-	planned := UpdatesOf(c, p)
-	failed := roll.Failed(p, rs)
-	var got groups
-	for i, n := range after {
-		install, ran := rs.Of(stepInstall, c.StepNode(n.listedName))
-		if !ran || install.NotBegun || !slices.Contains(failed, n.listedName) {
-			continue
-		}
-		noted := &v.Data.OS.Nodes[i]
-		noted.Blame = new(BlameOf(c, p, rs, n.listedName))
-		installed := slices.DeleteFunc(planned.On(n.listedName), func(one changelog.Package) bool { return slices.Contains(noted.Untouched, one.Name) })
-		if len(installed) > 0 {
-			got.add(inOrderOfBlame(*noted.Blame, installed), n.name())
-		}
-	}
-	if len(got.texts) > 0 {
-		sentence := prose.NameOrCount(got.nodes[got.texts[0]], "node") + " got " + got.texts[0]
-		v.Account.Touched = slices.Insert(v.Account.Touched, 0, sentence)
-		*v = v.WithSummary()
-	}
-}
-
-// inOrderOfBlame names the packages that a victim has got. Only the likeliest cause has its versions, so that the text fits a phone.
-func inOrderOfBlame(b machine.Blame, packages []changelog.Package) string {
-	rank := func(p changelog.Package) int {
-		return slices.IndexFunc([][]string{b.Owners, b.Loaded, {p.Name}}, func(names []string) bool { return slices.Contains(names, p.Name) })
-	}
-	packages = slices.SortedStableFunc(slices.Values(packages), func(x, y changelog.Package) int { return rank(x) - rank(y) })
-	first := packages[0]
-	names := []string{change(apt.Package{Name: first.Name, Old: first.Old, Version: first.New, New: first.Old == ""})}
-	for _, p := range packages[1:] {
-		names = append(names, p.Name)
-	}
-	return prose.Series(names)
 }

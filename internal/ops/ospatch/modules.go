@@ -38,8 +38,10 @@ func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
 func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patched []string) {
 	var users, sources, hosts []string
 	restartable := map[string][]string{}
+	sourcesOn := map[string]map[string][]string{}
 	results := resultsOf(rs, stepModules)
 	for _, host := range patched {
+		sourcesOn[host] = map[string][]string{}
 		found := apt.ReadSearch(results[host])
 		for _, hit := range found.Hits {
 			answer := fixAnswer{node: node{listedName: host}}
@@ -54,17 +56,17 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 			hosts = append(hosts, host)
 			for _, unit := range answer.restartableUnits(c) {
 				restartable[unit] = prose.Unique(append(restartable[unit], host))
+				sourcesOn[host][unit] = append(sourcesOn[host][unit], hit.Source)
 			}
 		}
 	}
 	if len(users) == 0 {
 		return
 	}
-	for _, unit := range slices.Sorted(maps.Keys(restartable)) {
-		for _, n := range cmp.Or(v.Data.OS, &model.OSReading{}).Nodes {
-			if n.Processes != nil && slices.Contains(restartable[unit], n.Node) {
-				n.Processes.OldModules = append(n.Processes.OldModules, unit)
-			}
+	for _, n := range cmp.Or(v.Data.OS, &model.OSReading{}).Nodes {
+		if n.Processes != nil {
+			n.Processes.ModuleSources = sourcesOn[n.Node]
+			n.Processes.OldModules = slices.Sorted(maps.Keys(sourcesOn[n.Node]))
 		}
 	}
 	clause := "Old modules of " + series(sources) + " may still run in " + series(users) +

@@ -47,7 +47,8 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			"If a service can't be restarted safely, the host reboots. " +
 			"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
 			"A version with which a machine has failed is held back, unless you name its package. " +
-			"Plain hosts keep the old packages, and `os undo` puts those back.\n" +
+			"Plain hosts keep the old packages, and `os undo` puts those back. " +
+			"With os.on_failure: undo, alsbot does that by itself for a host that the run breaks.\n" +
 			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 		Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
 			"and each node is healthy. A plain host has its services, containers, ports, firewall and mounts back.",
@@ -202,7 +203,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
-		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes))
+		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w))
 		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
 		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
 		p.Updates = plannedUpdates(c, w, nodes)
@@ -274,7 +275,7 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 		turns = append(turns, roll.Turn{Node: name, Steps: steps, Reboot: !r.Has(flagNoReboot),
 			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
-	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true})
+	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: turns, Compares: true, First: goingFirst(c, w)})
 	p.Steps = slices.DeleteFunc(p.Steps, func(s model.Step) bool { return s.Parallel && slices.Contains(p.Roll.LeftOut, s.Node) })
 }
 

@@ -95,6 +95,9 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Next = fix.Or(model.ReadOutput)
 		v.Report += unknownList(nodes)
 	}
+	if r.Arg(0) == "" {
+		found = append(found, adviseOnHeld(&v, c, nodes)...)
+	}
 	if shortTop != wholeTop {
 		v.Abridged = new(shortTop + v.Report)
 	}

@@ -1,10 +1,13 @@
 package ospatch
 
 import (
+	"cmp"
 	"slices"
 
 	"alsbot/internal/apt"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/text/prose"
 )
 
@@ -87,4 +90,50 @@ func remarkOnHeldBack(v *model.Verdict, p model.Plan) {
 	if held := p.FactByKey(model.FactHeldBack); held.Value != "" {
 		v.AddRemark("Held back as suspect: "+prose.UpToThree(held.Items()), model.Advice{})
 	}
+}
+
+// goingFirst returns the hosts that have to pass with unproven versions before other hosts get those. A run keeps its first order.
+func goingFirst(c model.Cluster, w work) (hosts []string) {
+	if _, bound := boundWork(c); bound && c.Planned.Roll != nil {
+		return c.Planned.Roll.First
+	}
+	for version, host := range c.Suspects.Trials {
+		for _, packages := range w {
+			if slices.ContainsFunc(packages, func(p apt.Package) bool { return softwareOf(p).String() == version }) {
+				hosts = append(hosts, host)
+				break
+			}
+		}
+	}
+	return hosts
+}
+
+// adviseOnHeld lets `os status` offer the repair of a broken host, or else the trials of updates that went back together.
+// It returns a clause about those, or none.
+func adviseOnHeld(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
+	if w, isBroken := (openitem.List{Items: c.History.Open}).Way(); isBroken {
+		v.Next, v.Concern = repair.Advice(w, model.Advice{}), true
+		return []string{"An update has failed on " + prose.NameOrCount(w.Nodes, "host")}
+	}
+	for _, item := range c.History.Open {
+		i := slices.IndexFunc(nodes, func(n node) bool { return len(item.Together) > 0 && n.listedName == item.Node })
+		if i < 0 {
+			continue
+		}
+		var bySource groups
+		for _, name := range item.Together {
+			if u, _ := nodes[i].Update(name); slices.Contains(item.Subjects, softwareOf(u.Package).String()) {
+				bySource.add(cmp.Or(nodes[i].Origins[name].Source, name), name)
+			}
+		}
+		var each [][]string
+		for _, source := range bySource.texts {
+			each = append(each, bySource.nodes[source])
+		}
+		if len(each) > 0 && v.Outcome == model.Succeeded {
+			v.Next, v.Concern = repair.TryEach(c.Name, item.Node, each), true
+			return []string{"Undone together on " + item.Node + ", and possibly innocent: " + prose.Series(bySource.texts)}
+		}
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package ospatch
 
 import (
+	"cmp"
 	"slices"
 
 	"alsbot/internal/apt"
@@ -9,14 +10,14 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 
 // This file plans `os undo`, a roll that puts back the versions which `os patch` has kept.
 
-const undoName = openitem.UndoName
+const undoName = repair.UndoName
 
 var (
 	stepLook    = model.StepID{Key: "os-undo-look", Label: "check the kept packages"}
@@ -27,10 +28,14 @@ var (
 
 // These are the keys of the findings that stop an undo. Their subjects are hosts.
 const (
-	// FindingStuck says that a problem of the host is in the way of any undo.
-	FindingStuck = "os-undo-stuck"
-	// FindingStays says that the requested packages can't go back, while others may.
-	FindingStays = "os-undo-stays"
+	// findingStuck says that a problem of the host is in the way of any undo.
+	findingStuck = "os-undo-stuck"
+	// findingStays says that the requested packages can't go back, while others may.
+	findingStays = "os-undo-stays"
+	// findingWider says that they can go back only with others. The plan notes all their names under the same key.
+	findingWider = "os-undo-wider"
+	// findingNeedless says that the hosts of an automatic undo work again.
+	findingNeedless = "os-undo-needless"
 )
 
 // Undo is `os undo`. dpkg's list of each host proves success. People who type `undo` or `revert` on ALS mean kato's patches.
@@ -48,7 +53,9 @@ func undoOperation(nodeFlags []model.Flag, also string, checks func(model.Reques
 		Detail: "`os patch` keeps the old packages on plain hosts, for os.undo_within. A host that has failed goes first, and returns to service. " +
 			"An undo of such hosts alone needs no window.\n" +
 			"The packages of one source go back together, and local config files stay. No host reboots. " +
-			"The undone versions are suspect and pinned out, until a request names them.\n" +
+			"The undo of a whole run also removes what that run has added to a host that has failed.\n" +
+			"The undone versions are held back and pinned out, until a request names them. " +
+			"If the undo didn't help, the next patch tries them again on the failed host, once that works.\n" +
 			"Kernels, boot loaders and new versions of most database servers stay as they are. " +
 			"So does a package whose maintainer scripts differ, unless you name it or it has failed. " +
 			"Debian doesn't support downgrades: data that the new version has converted stays converted.\n" +
@@ -96,6 +103,9 @@ func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster
 	if len(choice.Nodes) == 0 {
 		return choice, c, model.Refuse(model.Advise("It has changed only %s.", prose.NameOrCount(reached, "node")),
 			"run %s installed nothing on the nodes that you have chosen", r.Arg(0))
+	}
+	if due := stillBroken(c, choice.Nodes); c.Undoable.Automatic && len(due) > 0 {
+		choice.Nodes = due
 	}
 	c.History.Rolls.Victims = slices.DeleteFunc(slices.Clone(choice.Nodes), func(host string) bool {
 		_, isVictim := c.Undoable.Victims[host]
@@ -152,8 +162,8 @@ func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	choice, c, _ := chooseForUndo(r, c) // The checks have refused a wrong choice.
 	for _, n := range readNodes(c, rs, stepLook, choice.Nodes) {
-		if back := chooseBack(r, c, n); len(back.due) > 0 {
-			steps = append(steps, probes(c, stepTry, []string{n.listedName}, apt.UndoCommand(apt.Try, nil, packagesOf(back.due, back.added)))...)
+		if back := chooseBack(r, c, n); back.trial() != "" {
+			steps = append(steps, probes(c, stepTry, []string{n.listedName}, apt.UndoCommand(back.trial(), nil, packagesOf(back.due, back.added)))...)
 		}
 	}
 	return steps
@@ -165,6 +175,9 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	if err != nil {
 		return p, err
 	}
+	if c.Undoable.Automatic && stopIfNotDue(&p, c, choice.Nodes) {
+		return p, nil
+	}
 	choice, nodes := withoutUnfit(&p, c, rs, choice, readNodes(c, rs, stepLook, choice.Nodes))
 	if checkNodes(&p, r, c, nodes); slices.ContainsFunc(nodes, func(n node) bool { return len(n.Problems) > 0 }) {
 		return p, nil
@@ -173,12 +186,16 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	var all []goingBack
 	for _, n := range nodes {
 		back := chooseBack(r, c, n)
-		if len(back.due) > 0 {
+		if back.trial() != "" {
 			back.heed(&p, r, c, apt.Read(trials[n.listedName]))
+			back.forAPerson = cmp.Or(back.forAPerson, needsAPerson(c, n, back.removed))
 		}
 		all = append(all, back)
 	}
 	noteStaying(&p, r, c, all)
+	if c.Undoable.Automatic {
+		stopForAPerson(&p, all)
+	}
 	all = slices.DeleteFunc(all, func(back goingBack) bool { return !back.hasWork() })
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -253,7 +270,7 @@ func undoTurn(c model.Cluster, back goingBack, failed []string) roll.Turn {
 		undo.Guard = turn.StopsTurn
 	}
 	limits := apt.Limits{Never: roll.NeverRestarted(c, back.host), Exclude: exclusionsOf(c, back.host), Afresh: true}
-	for _, p := range slices.Concat(back.due, back.done) {
+	for _, p := range packages {
 		limits.Only = append(limits.Only, p.Name)
 	}
 	restart := stepRestart.Step(back.host, apt.RestartCommand(limits)).WithLimit(restartLimit)
@@ -332,6 +349,16 @@ func undoBrief(c model.Cluster, p model.Plan, all []goingBack) model.Brief {
 				line += " · reopens " + prose.JoinAll(fixes.CVEs)
 			}
 			lines = append(lines, line)
+		}
+	}
+	for _, back := range all {
+		for _, one := range back.removed {
+			if line := one.Name + " " + one.New + " is removed"; !slices.Contains(lines, line) {
+				lines = append(lines, line)
+				if len(back.due)+len(back.done) == 0 {
+					sources = append(sources, one.Name)
+				}
+			}
 		}
 	}
 	what := prose.Count(len(sources), "update")

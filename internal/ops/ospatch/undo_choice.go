@@ -1,6 +1,7 @@
 package ospatch
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -18,13 +19,17 @@ import (
 type goingBack struct {
 	host     string
 	isVictim bool
+	// sweeps is true if the added packages go, as far as nothing needs them.
+	sweeps bool
 	// due has the packages that go back. done has those that a victim has already lost, and that only lack their pin.
 	due, done []changelog.Package
-	// added has the packages that the run has added, and removed those of them that apt has to remove.
+	// added has the packages that the run has added, and removed those of them that go.
 	added, removed []changelog.Package
 	// risky has the reasons why sources that go back need a warning, and staying those why others don't go back.
 	risky   []string
 	staying []stay
+	// forAPerson says, as a clause, why alsbot must not decide about this undo by itself; "" if it may.
+	forAPerson string
 }
 
 // stay is a source that doesn't go back.
@@ -34,7 +39,18 @@ type stay struct {
 	fix    model.Advice
 }
 
-func (back goingBack) hasWork() bool { return len(back.due)+len(back.done) > 0 }
+func (back goingBack) hasWork() bool { return len(back.due)+len(back.done)+len(back.removed) > 0 }
+
+// trial returns the stage with which apt is asked about the undo, or "" if there is nothing to ask.
+func (back goingBack) trial() apt.UndoStage {
+	switch {
+	case back.sweeps && len(back.added) > 0:
+		return apt.Sweep
+	case len(back.due) > 0:
+		return apt.Try
+	}
+	return ""
+}
 
 // changes returns a text for each package.
 func (back goingBack) changes() (texts []string) {
@@ -56,7 +72,7 @@ func isNamedBy(typed string, p changelog.Package) bool {
 // chooseBack sorts the packages of a host. n has the answer of the stage Look.
 func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 	blame, isVictim := c.Undoable.Victims[n.listedName]
-	back := goingBack{host: n.listedName, isVictim: isVictim}
+	back := goingBack{host: n.listedName, isVictim: isVictim, sweeps: isVictim && len(r.Args) == 1}
 	if !n.Described {
 		return back
 	}
@@ -87,7 +103,11 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 				back.done = append(back.done, p)
 			}
 		}
+		back.forAPerson = cmp.Or(back.forAPerson, needsAPerson(c, n, due))
 		back.take(r, c, n, source, due, isNamed || hasFailed)
+	}
+	if back.trial() != "" { // What an earlier undo took back has its pin, and is no part of this step.
+		back.done = slices.DeleteFunc(back.done, func(p changelog.Package) bool { return slices.Contains(blame.Tried, p.Name) })
 	}
 	return back
 }
@@ -170,9 +190,9 @@ func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, tri
 	}
 	if len(trial.Problems) > 0 {
 		clause, fix := trial.Problems[0].Explain(back.host)
-		key := FindingStuck
+		key := findingStuck
 		if trial.Problems[0].Kind == "simulation" {
-			key, fix = FindingStays, byApt(back.due)
+			key, fix = findingStays, byApt(back.due)
 		}
 		stop(key, clause, fix.And(model.Advise("Then type %s.", model.Typed("retry "+c.Run))))
 		return
@@ -192,13 +212,15 @@ func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, tri
 	text := prose.Series(slices.Concat(foreign, needed)) + " can't stay on " + back.host + " without the new versions"
 	switch {
 	case len(foreign) > 0:
-		stop(FindingStays, text, model.Advise("alsbot removes only what the run has added. Undo the later updates first.").NeedingOtherWords())
+		stop(findingStays, text, model.Advise("alsbot removes only what the run has added. Undo the later updates first.").NeedingOtherWords())
 	case len(needed) > 0:
 		for _, one := range back.due {
 			needed = append(needed, sourceOfChange(one))
 		}
-		wider := command(r, c, slices.Concat([]string{undoName, r.Arg(0)}, prose.Unique(needed))...)
-		stop(FindingStays, text, model.Offer("To take all of them back, type %s.", wider).NeedingOtherWords())
+		needed = slices.Compact(slices.Sorted(slices.Values(append(needed, strings.Fields(p.Noted(findingWider))...))))
+		p.Note(findingWider, strings.Join(needed, " "))
+		wider := command(r, c, slices.Concat([]string{undoName, r.Arg(0)}, needed)...)
+		stop(findingWider, text, model.Offer("To take all of them back, type %s.", wider).NeedingOtherWords())
 	}
 }
 
@@ -225,17 +247,17 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 	}
 	for _, s := range stays {
 		hosts := hostsOf[[2]string{s.source, s.why}]
-		f := model.Finding{Level: model.Warn, Key: FindingStays + ":" + s.source, Subjects: hosts, Fix: s.fix,
+		f := model.Finding{Level: model.Warn, Key: findingStays + ":" + s.source, Subjects: hosts, Fix: s.fix,
 			Text: "The package " + s.source + " can't go back on " + prose.NameOrCount(hosts, "host") + ": " + s.why}
 		if !hasWork {
 			f.Level = model.Stop
-			f.Key = FindingStays
+			f.Key = findingStays
 			f.Fix = s.fix.NeedingOtherWords()
 		}
 		p.Findings.Add(f)
 	}
 	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isVictim }); i >= 0 && !hasWork && len(stays) == 0 {
-		p.Findings.Add(model.Finding{Level: model.Stop, Key: FindingStays, Subjects: []string{all[i].host},
+		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{all[i].host},
 			Text: all[i].host + " has none of the requested versions, and is still out of service",
 			Fix:  model.Advise("When it is repaired, type %s.", model.Typed("retry "+r.Arg(0))).NeedingOtherWords()})
 	}

@@ -6,10 +6,9 @@ import (
 	"strings"
 
 	"alsbot/internal/apt"
-	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
@@ -39,7 +38,8 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	c.Suspects.Held = model.SortedSoftware(c.Suspects.Held)
 	v, after := afterwardsOn(c, p, rs, hosts)
 	var undone []node
-	var gone, returned []string
+	var gone, returned, removed []string
+	failed := roll.Failed(p, rs)
 	results := resultsOf(rs, stepUndo)
 	for i, n := range after {
 		result, ran := results[n.listedName]
@@ -59,30 +59,53 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			if n.Installed[one.Name].Version == one.Version {
 				stayed = append(stayed, one.Name)
 			}
-			if !one.New {
+			if one.New {
+				removed = append(removed, softwareOf(one).String())
+			} else {
 				returned = append(returned, one.Name+" "+one.Old)
 			}
 		}
 		if n.Described && v.Data.OS != nil {
 			v.Data.OS.Nodes[i].Changed, v.Data.OS.Nodes[i].Untouched = changed, stayed
 		}
+		if slices.Contains(failed, n.listedName) && v.Data.OS != nil {
+			v.Data.OS.Nodes[i].Blame = new(BlameOf(c, p, rs, n.listedName))
+		}
 		if result.OK() && len(missing) > 0 && !doubtIfUnread(&v, c, n) {
 			disprove(&v, c, prose.UpToThree(missing)+" didn't go back on "+n.name())
 		}
 	}
-	v.Account.Result = "Put " + seriesOfVersions(prose.Unique(returned)) + " back on " +
+	v.Account.Result = whatWentBack(prose.Unique(returned), prose.Unique(removed)) + " on " +
 		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + runningAgain(rs) + ". " + restartResult(c, p, rs)
 	remarkOnUndo(&v, r, c, p, rs, undone, after)
 	v = conclude(v, r, c, p, rs)
 	return withUndone(v, c, p, rs, prose.Unique(gone))
 }
 
-// seriesOfVersions names one version in full, and several only by their packages.
-func seriesOfVersions(versions []string) string {
-	if len(versions) == 1 {
-		return versions[0]
+// whatWentBack begins the result of an undo.
+func whatWentBack(returned, removed []string) string {
+	switch {
+	case len(returned) == 0:
+		return "Removed " + repair.Named(removed)
+	case len(removed) == 0:
+		return "Put " + repair.Named(returned) + " back"
 	}
-	return prose.Series(prose.Unique(machine.PackagesOf(versions)))
+	return "Put " + repair.Named(returned) + " back and removed " + repair.Named(removed)
+}
+
+// Refusals returns what the plan of an undo has found in its way, by host.
+func Refusals(p model.Plan) map[string]repair.Attempt {
+	results := map[string]repair.Result{findingStuck: repair.Blocked, findingStays: repair.CannotGoBack, findingWider: repair.NeedsMore,
+		findingNeedless: repair.Needless}
+	refused := map[string]repair.Attempt{}
+	for _, f := range p.Findings {
+		for _, host := range f.Subjects {
+			if result, isKnown := results[f.Key]; isKnown && f.Level == model.Stop {
+				refused[host] = repair.Attempt{Result: result, Wider: strings.Fields(p.Noted(findingWider))}
+			}
+		}
+	}
+	return refused
 }
 
 // runningAgain returns the end of the sentence for an undo that has succeeded, with the lost services that it has started.
@@ -110,10 +133,10 @@ func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results
 	switch {
 	case stopped && IsUndoing(at):
 		v.Next = model.Offer("To see what apt has printed, type %s.", model.Typed("output "+c.Run)).And(v.Next)
-	case stopped && len(gone) > 0:
-		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+seriesOfVersions(gone)+" didn't help")
+	case len(roll.Failed(p, rs)) > 0 && len(gone) > 0:
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+repair.Named(gone)+" didn't help")
 	case len(gone) > 0:
-		v.Account.Touched = append(v.Account.Touched, openitem.HeldBack(gone))
+		v.Account.Touched = append(v.Account.Touched, repair.HeldBack(gone))
 	}
 	return v.WithSummary()
 }
@@ -142,7 +165,7 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 	}
 	for _, f := range p.Findings {
 		switch {
-		case strings.HasPrefix(f.Key, FindingStays):
+		case strings.HasPrefix(f.Key, findingStays):
 			v.AddRemark(f.Text, model.Advice{})
 		case f.Key == keyOtherHosts:
 			v.AddRemark(f.Text, f.Fix)

@@ -226,7 +226,7 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		left := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}.Where(func(item machine.Shown) bool {
 			return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork && slices.Contains(hosts, item.Node)
 		})
-		for _, s := range left.Statements() {
+		for _, s := range left.Passed().Statements() {
 			v.AddRemark(s.Sentence(), s.Advice)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/text/prose"
 )
 
@@ -51,8 +52,10 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 		v.Concern = v.Concern || statements[i].Kind.IsUnwell()
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
 		switch w, hasWay := items.Way(); {
-		case hasWay && !w.Silent:
-			v.Next = openitem.WayBack(w)
+		case hasWay && w.Silent:
+			v.Next = repair.Advice(w, v.Next)
+		case hasWay:
+			v.Next = repair.Advice(w, model.Advice{})
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
 		case len(before) > 0 && !statements[i].OnlyShows:

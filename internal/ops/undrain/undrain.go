@@ -77,7 +77,7 @@ func unfinished(c model.Cluster, node string) []openitem.Statement {
 	all := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 	return all.Of(c.StepNode(node)).Where(func(item machine.Shown) bool {
 		return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork
-	}).Statements()
+	}).Passed().Statements()
 }
 
 func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {

@@ -12,10 +12,9 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/oldcode"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
-	"alsbot/internal/text/statewords"
 )
 
 // maxCommand is how many characters of a run's command a statement quotes.
@@ -61,13 +60,14 @@ func (l List) Statements() []Statement {
 		run, services          string
 		atWork, byHand, futile bool
 		unread, runsAlsbot     bool
+		unproven               bool
 		remedy                 machine.Remedy
 	}
 	var order []sameness
 	groups := map[sameness][]machine.Shown{}
 	for _, item := range l.sorted() {
 		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
-			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot}
+			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
@@ -177,201 +177,62 @@ func (l List) WithNext() []machine.Shown {
 
 // word is the one place that words an item and names its next step. The items are of one kind, or of one run that is at work.
 func (l List) word(items []machine.Shown) Statement {
-	first := items[0]
-	s := Statement{Kind: first.Kind, Since: first.Since, AtWork: first.AtWork, Problem: !first.AtWork}
-	var names, subjects []string
-	count := 0
+	s, g := l.gather(items)
+	switch first := g.first; {
+	case first.AtWork:
+		l.wordWork(&s, g)
+	case first.Kind == machine.Drained:
+		l.wordDrained(&s, g)
+	case first.Kind == machine.Suspect:
+		l.wordSuspects(&s, g)
+	case first.Node == "", first.Kind == machine.LeftOut, first.Kind == machine.Unfinished:
+		l.wordUnfinished(&s, g)
+	case first.Kind == machine.FailedService:
+		l.wordFailedService(&s, g)
+	case first.Kind == machine.NeedsReboot:
+		l.wordReboot(&s, g)
+	case first.Kind == machine.OldCode && first.ALS != nil:
+		l.wordOldRoles(&s, g)
+	case first.Kind == machine.OldCode:
+		l.wordOldCode(&s, g)
+	default:
+		l.wordUpdates(&s, g)
+	}
+	if w, found := (List{Items: items}).Way(); found {
+		s.Do = repair.Next(w).Command()
+		s.Advice = repair.Advice(w, model.Advice{})
+		s.OnlyShows = false
+	} else if other := l.workingOn(g.first); other != "" {
+		s.show("To follow the run that is at work there", model.Typed("run "+other))
+	}
+	return s
+}
+
+// gather returns the statement about some items without its words, and what those are made from.
+func (l List) gather(items []machine.Shown) (Statement, group) {
+	g := group{items: items, first: items[0]}
+	s := Statement{Kind: g.first.Kind, Since: g.first.Since, AtWork: g.first.AtWork, Problem: !g.first.AtWork}
 	for _, item := range items {
 		if item.Node == "" { // The cluster's own item adds nothing to those that its run has left on machines.
 			continue
 		}
 		s.Nodes = append(s.Nodes, item.Node)
-		names = append(names, nameOf(item))
-		subjects = append(subjects, item.Subjects...)
-		count = max(count, item.Count)
+		g.names = append(g.names, nameOf(item))
+		g.subjects = append(g.subjects, item.Subjects...)
+		g.count = max(g.count, item.Count)
 		if item.Since.Before(s.Since) {
 			s.Since = item.Since
 		}
 	}
 	s.Nodes = prose.Unique(s.Nodes)
-	names = prose.Unique(names)
-	subjects = prose.Unique(subjects)
-	nodes := prose.UpToThree(names)
-	fewNodes := nodes
+	g.names = prose.Unique(g.names)
+	g.subjects = prose.Unique(g.subjects)
+	g.nodes = prose.UpToThree(g.names)
+	g.fewNodes = g.nodes
 	if !l.Hosts { // ALS nodes have no names but their addresses.
-		fewNodes = prose.Count(len(names), "node")
+		g.fewNodes = prose.Count(len(g.names), "node")
 	}
-	command := printed.Printable(cmp.Or(first.Command, first.RunText, "a run"), maxCommand)
-	next := func(purpose string, command model.Typed) {
-		s.Do = command
-		s.Advice = model.Offer(purpose+", type %s.", command)
-	}
-	show := func(purpose string, command model.Typed) {
-		next(purpose, command)
-		s.OnlyShows = true
-	}
-	finish := func(purpose string) {
-		next(purpose, l.finish(first))
-		if IsUndo(first.Command) && first.RunState == "failed" { // The same undo would fail again.
-			show("To see why the undo has failed", model.Typed("run "+first.Run))
-		}
-	}
-	onCluster := model.Cluster{Name: l.Cluster}.Command
-
-	switch {
-	case first.AtWork:
-		s.Label = "in progress"
-		s.Text = fmt.Sprintf("%s is at work on %s", runWords(first), nodes)
-		if rebooting := (List{Items: items}).Rebooting(); len(rebooting) > 0 {
-			s.Label = "rebooting"
-			s.beginsWithName = rebooting[0] != model.Core
-			s.Text = fmt.Sprintf("%s %s rebooting for %s", prose.UpToThree(nodeNames(rebooting)), prose.IsOrAre(len(rebooting)), runWords(first))
-		} else if drained := (List{Items: items}).Where(isDrained).Nodes(); len(drained) > 0 {
-			s.Label = "drained, in progress"
-			s.beginsWithName = drained[0] != model.Core
-			s.Text = fmt.Sprintf("%s %s drained while %s is at work", prose.UpToThree(nodeNames(drained)), prose.IsOrAre(len(drained)),
-				runWords(first))
-		}
-		show("To follow it", model.Typed("run "+first.Run))
-
-	case first.Kind == machine.Drained:
-		s.Label = "drained"
-		s.beginsWithName = first.Node != model.Core
-		s.Text = fmt.Sprintf("%s %s still drained", nodes, prose.IsOrAre(len(names)))
-		// A retry also finishes the change that has drained the node, so it comes first until somebody has acknowledged that run.
-		if first.ByHand || (l.awaitsRetry(first) && !first.Abandoned) {
-			finish("When " + names[0] + " is healthy")
-		} else {
-			next("To put "+names[0]+" back in service", l.undrain(first))
-		}
-
-	case first.Kind == machine.Suspect:
-		s.Label = "suspect update"
-		first.Subjects = subjects
-		s.Text = SuspectClause(first.Item, first.Undone, nodes)
-		s.Brief = suspects(subjects) + " suspect"
-		if first.IsAboutPackages() {
-			show("To see why", model.Typed("run "+first.Run))
-			s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, subjects))
-		} else {
-			show("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
-		}
-
-	case first.Node == "":
-		s.Text = runWords(first) + " " + statewords.Of(first.RunState).Halfway
-		s.Brief = command + " " + statewords.Of(first.RunState).Halfway
-		show("To see what it did", model.Typed("run "+first.Run))
-
-	case first.Kind == machine.FailedService:
-		s.Label = failedLabel(subjects, first.Looping)
-		s.beginsWithName = slices.ContainsFunc(subjects, func(name string) bool { return !baseline.IsContainer(name) })
-		s.Text = s.Label + " on " + nodes
-		show("To read the log", onCluster("logs", subjects[0], "--"+model.FlagNode, first.Node))
-
-	case first.Kind == machine.LeftOut:
-		s.Label = "left out of " + cmp.Or(first.Procedure, "a run")
-		s.Text = fmt.Sprintf("%s has left out %s", runWords(first), nodes)
-		s.Brief = fmt.Sprintf("%s has left out %s", command, fewNodes)
-		if first.CatchUp == "" {
-			show("To see that run", model.Typed("run "+first.Run))
-		} else {
-			next("To catch up", l.catchUp(first, s.Nodes...))
-		}
-
-	case first.Kind == machine.Unfinished:
-		s.Label = "unfinished change"
-		s.Text = fmt.Sprintf("%s %s on %s", runWords(first), statewords.Of(first.RunState).Halfway, nodes)
-		s.Brief = fmt.Sprintf("%s %s on %s", command, statewords.Of(first.RunState).Halfway, fewNodes)
-		switch {
-		case first.Acknowledged:
-			next("When "+names[0]+" is repaired", onCluster("status"))
-		case first.ALS != nil, first.RunState == "lost":
-			show("To see what it did", model.Typed("run "+first.Run))
-		default:
-			finish("To finish it")
-		}
-
-	case first.Kind == machine.NeedsReboot:
-		s.Label = "needs a reboot"
-		s.Text = "a reboot is needed on " + nodes
-		s.Problem = l.Hosts
-		switch {
-		case first.Futile:
-			s.Label = "a reboot didn't help"
-			s.Text = "a reboot didn't help on " + nodes + ", and is still needed"
-			next("Check which kernel the boot loader starts. Afterwards", onCluster("os", "status"))
-		case first.ByHand:
-			s.Label = "needs a reboot by hand"
-			why := "os.never_reboot leaves that to you"
-			if first.RunsAlsbot {
-				why = "alsbot runs there, and leaves that to you"
-			}
-			s.Text += " (" + why + ")"
-			next("After you have rebooted "+nodes, onCluster("os", "status"))
-		case len(first.Blockers) > 0:
-			s.Label = "reboot left out"
-			s.Text += " (left out, because " + prose.Series(first.Blockers) + " wouldn't start again)"
-			next("To see the cure, or to go on after it", l.patch(first))
-		default:
-			next("To reboot", onCluster("os", "reboot"))
-		}
-
-	case first.Kind == machine.OldCode && first.ALS != nil:
-		s.Label = "old code in " + prose.UpToThree(subjects)
-		s.beginsWithName = true
-		s.Text = oldcode.Describe(oldRoles(items))
-		s.Brief = fmt.Sprintf("%s may still run old code on %s", prose.Series(subjects), fewNodes)
-		show("To see what was patched", model.Typed("run "+first.Run))
-
-	case first.Kind == machine.OldCode:
-		services := cmp.Or(printed.Printable(prose.UpToThree(subjects), 2*maxCommand), "services")
-		s.Label = "old code in " + services
-		s.Text = fmt.Sprintf("old code still runs in %s on %s", services, nodes)
-		s.Problem = l.Hosts
-		switch {
-		case first.Remedy == machine.ByReboot && !first.ByHand:
-			next("To reboot", onCluster("os", "reboot"))
-		case first.Remedy != "":
-			s.Text += " (alsbot leaves that to you)"
-			next("After you have restarted "+services, onCluster("os", "status"))
-		default:
-			next("To run the new code", l.patch(first))
-		}
-
-	case first.Unread:
-		s.Label = "left out of os patch"
-		s.beginsWithName = true
-		s.Text = fmt.Sprintf("%s may lack security updates, because os patch has left %s out", nodes, itOrThem(len(names)))
-		s.Problem = l.Hosts
-		next("To find out", onCluster("os", "status"))
-
-	case first.ByHand:
-		s.Label = "security updates held back"
-		s.Text = "security updates are held back on " + nodes
-		s.Problem = l.Hosts
-		next("To see why", onCluster("os", "status"))
-
-	default:
-		missing := "security updates"
-		if count > 0 {
-			missing = prose.Count(count, "security update")
-		}
-		s.Label = missing + " missing"
-		s.Text = s.Label + " on " + nodes
-		s.Brief = "security updates are waiting"
-		s.Installable = true
-		s.Problem = l.Hosts
-		next("To install the updates", l.patch(first))
-	}
-	if other := l.workingOn(first); other != "" {
-		show("To follow the run that is at work there", model.Typed("run "+other))
-	}
-	if w, found := (List{Items: items}).Way(); found {
-		s.Do = FirstStep(w)
-		s.Advice = WayBack(w)
-		s.OnlyShows = false
-	}
-	return s
+	return s, g
 }
 
 // patch returns the command that patches the cluster of an item: its schedule, if it has one.

@@ -30,6 +30,7 @@ type Host struct {
 	Untried []string
 
 	OnlyWell  bool // Its turn would put it into service, so it gets none while it is unwell.
+	First     bool // It gets unproven versions, so no other host gets work before it has passed.
 	Needed    bool // The roll doesn't pass it over.
 	Elsewhere bool // Another cluster keeps it drained, so it does nothing for its roles.
 
@@ -54,6 +55,8 @@ type Fleet struct {
 	Budget int // Budget is how many nodes may be out of service at once.
 	// Assumed says how many hosts of a role were out already when approvers were warned that a turn leaves it with fewer than half.
 	Assumed map[string]int
+	// Rescues is true if all turns bring broken hosts back. No turn waits for another to pass then.
+	Rescues bool
 	Hosts   []Host // Hosts has all nodes of the cluster. Those with a turn are in the order of the plan.
 }
 
@@ -84,12 +87,30 @@ type Decision struct {
 //
 //   - Nodes that are at work, drained, unhealthy or unreachable all use the budget, unless they are skipped.
 //   - Nodes that an earlier run has left come first. The first turn with work goes alone.
+//   - Hosts that get unproven versions have passed before any other turn with work begins.
 //   - Two turns at once share no version that no host has survived yet.
 //   - A node that is unwell after its turn stops the roll.
 //   - Of the hosts that share a role, at most half are out at once. One turn is allowed in any case, but not that of the last working host.
 //   - If more hosts of a role are out than the plan assumed, a node whose turn would leave fewer than half in service is left out.
 //   - A node that is unwell already may go without room in the budget, since that takes nothing away. Healthy nodes are preferred.
 func (f Fleet) Next() Decision {
+	if !slices.ContainsFunc(f.Hosts, func(h Host) bool { return h.First && h.Stage != Finished }) {
+		return f.next()
+	}
+	f.Hosts = slices.Clone(f.Hosts)
+	later := -1
+	for i, h := range slices.Backward(f.Hosts) {
+		if h.Stage == Waiting && !h.First && !h.Returns {
+			f.Hosts[i].Stage, later = NoTurn, i
+		}
+	}
+	if d := f.next(); d.Reason != Complete || later < 0 {
+		return d
+	}
+	return Decision{Reason: Busy, Host: later}
+}
+
+func (f Fleet) next() Decision {
 	all := f.count()
 	if len(all.waiting) == 0 {
 		return Decision{Reason: Complete}
@@ -252,7 +273,7 @@ func (r roleTally) canSpare(h Host, assumed int) bool {
 }
 
 func (f Fleet) count() tally {
-	all := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}, trying: map[string]bool{}}
+	all := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}, trying: map[string]bool{}, proven: f.Rescues}
 	for i, h := range f.Hosts {
 		switch h.Stage {
 		case Waiting:

@@ -108,7 +108,7 @@ func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[strin
 		if (drained || isVictim(c, t.Node) || checked[t.Node].Why != "") && mayReturn(c, t.Node) {
 			p.Roll.Ailing = append(p.Roll.Ailing, t.Node)
 		}
-		if stoppedAt(c, t.Node) != "" {
+		if stoppedAt(c, t.Node) != "" || slices.Contains(p.Roll.First, t.Node) {
 			p.Roll.Needed = append(p.Roll.Needed, t.Node)
 		}
 	}

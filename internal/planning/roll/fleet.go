@@ -24,7 +24,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
 	trials := trialsOf(p)
 	listed := map[string]bool{}
-	f := Fleet{Budget: p.Roll.AtOnce(), Assumed: p.Roll.Assumed}
+	f := Fleet{Budget: p.Roll.AtOnce(), Assumed: p.Roll.Assumed, Rescues: p.Roll.Rescues}
 	add := func(node string, stage Stage, returns bool) {
 		if listed[node] {
 			return
@@ -33,7 +33,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 		f.Hosts = append(f.Hosts, Host{Name: node, Roles: roles[node], Stage: stage, Returns: returns,
 			Alone: slices.Contains(p.Roll.Alone, node), Named: named[node], Skipped: skipped[node], Drained: drained[node],
 			OnlyWell: undrains(c, node) && !slices.Contains(p.Roll.Ailing, node), Needed: slices.Contains(p.Roll.Needed, node),
-			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), Untried: trials[node]})
+			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), First: slices.Contains(p.Roll.First, node), Untried: trials[node]})
 	}
 	for i := range p.Steps {
 		if part := p.Steps[i].Turn; part.Node != "" { // Only a turn with work begins with the check of the other nodes.
@@ -49,7 +49,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 // trialsOf returns what the turn of each node puts to the test: its versions, and a boot with each of them. A turn without
 // packages brings code to life that was installed earlier, so all those turns share one trial.
 func trialsOf(p model.Plan) map[string][]string {
-	if p.Updates == nil {
+	if p.Updates == nil || p.Roll.Rescues {
 		return nil
 	}
 	mayReboot := map[string]bool{}

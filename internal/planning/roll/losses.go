@@ -78,8 +78,8 @@ func keyFor(loss baseline.Loss) string {
 	return "To turn this check off, add " + words.Entry + " to roll.ignore"
 }
 
-// cureOfLoss returns the next step for the first loss of the first victim.
-func cureOfLoss(c model.Cluster, victims []victim) model.Advice {
+// cureOfLoss returns the next step for the first loss of the first victim. restarted is a service whose restart has just failed, or "".
+func cureOfLoss(c model.Cluster, victims []victim, restarted string) model.Advice {
 	host := victims[0].host
 	first := victims[0].lost[0]
 	switch words := first.Words("", host); {
@@ -90,6 +90,9 @@ func cureOfLoss(c model.Cluster, victims []victim) model.Advice {
 		return cureOf(words)
 	case first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name): // Docker listens for its containers.
 		return model.Advise("Start what has served port %d on %s.", first.Port, host)
+	case first.Name == restarted:
+		name := baseline.Short(restarted)
+		return model.Offer("To read the log, type %s. Then repair "+name+".", c.Command("logs", name, "--"+model.FlagNode, host))
 	}
 	var hosts []string
 	for _, other := range victims {
@@ -112,15 +115,6 @@ func OfferRestart(c model.Cluster, unit string, hosts ...string) model.Advice {
 	return model.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+model.FlagNode, list))
 }
 
-// inPlaceOfRestart offers a service's log, if an advice offers the restart that has just failed.
-func inPlaceOfRestart(c model.Cluster, advice model.Advice, unit, host string) model.Advice {
-	if !slices.ContainsFunc(advice.Offers, func(command string) bool { return strings.HasPrefix(command, "restart "+unit+" ") }) {
-		return advice
-	}
-	name := baseline.Short(unit)
-	return model.Offer("To read the log, type %s. Then repair "+name+".", c.Command("logs", name, "--"+model.FlagNode, host))
-}
-
 // explainByServices gives a failed verdict its cause and its cure, if a comparison or a guard has stopped the roll.
 // requested is the service that the roll was to restart, or "".
 func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested string) {
@@ -131,9 +125,9 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 		for _, at := range all {
 			victims = append(victims, victim{at.step.Turn.Node, at.result.Services.Lost})
 		}
-		v.Next = cureOfLoss(c, victims)
+		v.Next = cureOfLoss(c, victims, requested)
 		if loss := check.Lost[0]; loss.Name != requested || loss.Part != baseline.PartServices { // Nothing exempts a requested service.
-			v.Account.Remarks = append(v.Account.Remarks, keyFor(loss))
+			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(loss)) + ".\n"
 		}
 		QuoteJournal(v, check.Journal)
 	case first.step.Guard == turn.StopsTurn && len(check.Hazards) > 0:
@@ -149,31 +143,36 @@ var journalLine = regexp.MustCompile(`^(?:[A-Z][a-z]{2} +\d+ [0-9:]{8} \S+|\|) (
 // journalLines is how many entries of a journal fit on a phone, below a failure.
 const journalLines = 3
 
-// QuoteJournal makes the end of a service's journal the report of a failure. lines may have other output too. The service's own
-// entries are preferred to those of systemd, which only say that it has ended.
+// QuoteJournal makes the end of a service's journal the report of a failure. lines may have other output too.
 func QuoteJournal(v *model.Verdict, lines []string) {
+	heading := "The journal ends with:"
+	if slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "| ") }) {
+		heading = "Its log ends with:"
+	}
+	if entries, _ := LastEntries(lines); len(entries) > 0 {
+		v.Report = strings.TrimSpace(heading+"\n  "+strings.Join(entries, "\n  ")+"\n\n"+v.Report) + "\n"
+	}
+}
+
+// LastEntries returns the end of a journal. The service's own entries are preferred to those of systemd, which only say that it has ended.
+// areOwn is false if it has none.
+func LastEntries(lines []string) (entries []string, areOwn bool) {
 	var all, own []string
-	heading := "The journal ends with:\n"
 	for _, line := range lines {
 		m := journalLine.FindStringSubmatch(line)
 		if m == nil {
 			continue
 		}
-		if strings.HasPrefix(line, "|") {
-			heading = "Its log ends with:\n"
-		}
-		entry := "  " + printed.Printable(m[1], maxCell)
+		entry := printed.Printable(m[1], maxCell)
 		all = append(all, entry)
 		if !strings.HasPrefix(m[1], "systemd[") {
 			own = append(own, entry)
 		}
 	}
 	if len(own) == 0 {
-		own = all
+		return all[max(0, len(all)-journalLines):], false
 	}
-	if len(own) > 0 {
-		v.Report = strings.TrimSpace(heading+strings.Join(own[max(0, len(own)-journalLines):], "\n")+"\n\n"+v.Report) + "\n"
-	}
+	return own[max(0, len(own)-journalLines):], true
 }
 
 // maxReported is how many losses a result names that have failed no host. A host may have hundreds of containers.

@@ -47,7 +47,8 @@ type Work struct {
 	Compares bool
 	// OnlyTurns gives no turn to the other nodes that earlier runs have left.
 	OnlyTurns bool
-	// Unit and Accepted are those of turn.Roll.
+	// First, Unit and Accepted are those of turn.Roll.
+	First    []string
 	Unit     string
 	Accepted map[string][]baseline.Hazard
 }
@@ -100,7 +101,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
 	}
 	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
-	turns = withLeftNodes(p, c, w, withDelegatesLast(p, c, turns))
+	turns = withFirst(p, w.First, withLeftNodes(p, c, w, withDelegatesLast(p, c, w.First, turns)))
 	var order []string
 	for i, t := range turns {
 		order = append(order, model.NodeName(t.Node))
@@ -127,6 +128,23 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		noteFitness(p, c, turns, checked)
 		tryOut(p, c, checked)
 	}
+}
+
+// withFirst puts the turns of some hosts before all other turns with work.
+func withFirst(p *model.Plan, hosts []string, turns []Turn) []Turn {
+	var idle, first, others []Turn
+	for _, t := range turns {
+		switch {
+		case len(t.Steps) == 0:
+			idle = append(idle, t)
+		case slices.Contains(hosts, t.Node):
+			first = append(first, t)
+			p.Roll.First = append(p.Roll.First, t.Node)
+		default:
+			others = append(others, t)
+		}
+	}
+	return slices.Concat(idle, first, others)
 }
 
 // factBudget is the key of the fact that says how many hosts may be out of service at once. A budget of 1 has none.

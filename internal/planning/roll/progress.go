@@ -203,6 +203,11 @@ func Failed(p model.Plan, rs model.Results) (nodes []string) {
 	return nodes
 }
 
+// Compared returns the result of a host's comparison with its baseline. ran is false if the turn has ended before that.
+func Compared(rs model.Results, host string) (r model.Result, ran bool) {
+	return rs.Of(stepCompare, host)
+}
+
 // NodesIn returns the nodes whose turn is in a state.
 func NodesIn(state turn.State, all []turn.Progress) (nodes []string) {
 	for _, at := range all {
@@ -248,13 +253,10 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 			v.Next = r.Fix.AsSentence()
 			explainByServices(&v, c, all, cmp.Or(p.Roll, &turn.Roll{}).Unit)
 		}
-		if p.Roll != nil && p.Roll.Unit != "" {
-			v.Next = inPlaceOfRestart(c, v.Next, p.Roll.Unit, s.Turn.Node)
-		}
 		if s.Key == stepReboot.Key && r.Exit == inhibited {
 			v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
 		}
-		if compared, _ := rs.Of(stepCompare, s.Node); s.Reboots && len(compared.Services.Lost) > 0 {
+		if compared, _ := rs.Of(stepCompare, s.Node); s.Turn.Phase == turn.Work && len(compared.Services.Lost) > 0 {
 			v.Account.Wrong = append(v.Account.Wrong, lostSentence(s.Node, compared.Services))
 		}
 		if others := otherFailures(all); len(others) > 0 {
@@ -270,7 +272,7 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 			v.Next = model.Advise("Repair %s.", model.NodeName(s.Turn.Node))
 		}
 		if r.Cause != cause.Suspect { // A retry would install the suspect update.
-			v.Next = v.Next.And(model.Advise("To go on from there, type %s.", model.Typed("retry "+c.Run)))
+			v.Next = v.Next.And(GoOn(c.Run))
 		}
 	}
 	v = v.WithAccount()
@@ -297,6 +299,11 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 		v.Abridged = new(string) // A message has the file in the place of the report.
 	}
 	return v.WithSummary()
+}
+
+// GoOn ends the advice of a roll that has stopped.
+func GoOn(run string) model.Advice {
+	return model.Advise("To go on from there, type %s.", model.Typed("retry "+run))
 }
 
 // otherFailures returns the nodes whose turns have failed besides that of the first stop.

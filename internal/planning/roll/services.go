@@ -179,7 +179,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	}
 	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{host},
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", victims[0].lost),
-		Fix: cureOfLoss(c, victims).And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
+		Fix: cureOfLoss(c, victims, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
 			And(model.Advise("%s.", keyFor(victims[0].lost[0])))}, true
 }
 

@@ -148,7 +148,7 @@ func delegates(c model.Cluster) (hosts []string) {
 }
 
 // withDelegatesLast moves the turns of delegates to the end, and tells approvers of that.
-func withDelegatesLast(p *model.Plan, c model.Cluster, turns []Turn) []Turn {
+func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []Turn) []Turn {
 	hosts := delegates(c)
 	var others, last []Turn
 	for _, t := range turns {
@@ -158,10 +158,14 @@ func withDelegatesLast(p *model.Plan, c model.Cluster, turns []Turn) []Turn {
 		}
 		last = append(last, t)
 		p.Roll.Alone = append(p.Roll.Alone, t.Node)
-		how := "It goes last, and alone"
+		when := "last"
+		if slices.Contains(first, t.Node) {
+			when = "first"
+		}
+		how := "It goes " + when + ", and alone"
 		skips := func(task model.Task) bool { return task.On == c.StepNode(t.Node) && !isFor(c, task, t.Node) }
 		if slices.ContainsFunc(slices.Concat(c.Roll.Drain, healthTasks(c, t.Node), c.Roll.Undrain), skips) {
-			how = "It goes last, alone, and without those steps"
+			how = "It goes " + when + ", alone, and without those steps"
 		}
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-delegate", Subjects: []string{t.Node},
 			Text: model.NodeName(t.Node) + " runs steps for the other hosts. " + how})

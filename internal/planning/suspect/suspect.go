@@ -6,6 +6,7 @@
 package suspect
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,6 +22,8 @@ const (
 	FindingKey = "suspect"
 	// keyHeldBack is the key of the finding that a plan leaves one out.
 	keyHeldBack = "suspect-held"
+	// keyTrial is the key of the finding that a plan tries an unproven one again.
+	keyTrial = "suspect-trial"
 )
 
 // Update is an open item about suspect versions or patches, as it concerns the plans of one cluster.
@@ -28,10 +31,13 @@ type Update struct {
 	machine.ClusterItem
 	// Where names the victim for that cluster's readers, such as "web1" or "web1 of @staging".
 	Where string
+	// Host is the victim's name in that cluster, or "" if it has none.
+	Host string
 }
 
 // Hold says which suspect versions a request leaves out. Two requests may install one, if a person sees the warning:
 // one that names the package, and a retry that begins with a victim which still has the version.
+// Any request may install an unproven version, if it begins with the victim.
 func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s model.Suspects) {
 	isTyped := installs && !c.Scheduled && !c.Unattended
 	s.Unpins = isTyped && len(r.Args) > 0 && !c.History.Rolls.Retry
@@ -53,12 +59,16 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			s.Unpins = len(r.Args) > 0
 		}
 	}
+	if installs {
+		s.Trials = trials(r, c, all)
+		maps.DeleteFunc(s.Trials, func(version, _ string) bool { return allowed[version] })
+	}
 	for _, u := range all {
 		for _, version := range u.Subjects {
 			name, number, isPackage := strings.Cut(version, " ")
 			isNews := !model.IsSeen(c, FindingKey, u.Run)
 			switch one := (model.Software{Name: name, Version: number}); {
-			case isPackage && allowed[version] && !isNews:
+			case isPackage && allowed[version] && !isNews, s.Trials[version] != "":
 				s.Allowed = append(s.Allowed, one)
 			case isPackage:
 				s.Held = append(s.Held, one)
@@ -115,7 +125,7 @@ func Note(p *model.Plan, c model.Cluster, all []Update) {
 		f.Fix = f.Fix.And(openitem.HowToRelease(c.Name, held[0].Subjects))
 		p.Findings = slices.Insert(p.Findings, 0, f)
 	}
-	found := Among(*p, all)
+	found := withoutTrials(p, c, Among(*p, all))
 	if len(found) == 0 {
 		return
 	}
@@ -148,43 +158,6 @@ func warning(key string, found []Update) model.Finding {
 		f.Subjects = append(f.Subjects, u.Run)
 	}
 	return f
-}
-
-// OfferWayBack gives each finding that stops a plan at a victim the victim's way back as its first advice.
-func OfferWayBack(p *model.Plan, c model.Cluster) {
-	for i, f := range p.Findings {
-		isAbout := func(item machine.Shown) bool {
-			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
-		}
-		w, found := openitem.List{Items: c.History.Open}.Where(isAbout).Way()
-		if !found || f.Level != model.Stop {
-			continue
-		}
-		if !w.Silent {
-			p.Findings[i].Fix = Before(w, f.Fix)
-		}
-		if len(w.Versions) > 0 {
-			p.Findings[i].Text += ". It has failed with " + prose.UpToThree(w.Versions)
-		}
-	}
-}
-
-// Before returns the way back, followed by a run's own advice unless an undo does what that advises.
-func Before(w machine.Way, own model.Advice) model.Advice {
-	if w.CanUndo && w.Service != "" {
-		return openitem.WayBack(w)
-	}
-	if w.CanUndo {
-		own.Offers = nil
-		if own = own.Specific(); !own.Empty() {
-			own.Text = "Otherwise, " + prose.Uncapitalized(own.Text)
-		}
-		return model.Offer("To put the old versions back, type %s.", openitem.FirstStep(w)).And(own)
-	}
-	if slices.Contains(own.Offers, string(openitem.FirstStep(w))) {
-		return own
-	}
-	return openitem.WayBack(w).And(own.Specific())
 }
 
 // Clause names the update and its victim.

@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/planning/roll"
 	"alsbot/internal/planning/suspect"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
@@ -32,6 +33,10 @@ type View struct {
 	Headline string
 	// Summary is the verdict, Trouble says why the run has stopped, and Later is what a check after its end has found.
 	Summary, Trouble, Later Statement
+	// Outcome says what has come of an automatic undo of the run. It is the headline then, and the summary is out of date.
+	Outcome string
+	// LogLine is the last entry in the log of a service that an update has cost, or "".
+	LogLine string
 
 	Next model.Advice
 	// These fields say which of the commands `retry`, `acknowledge` and `output` suit the run.
@@ -63,8 +68,13 @@ func Of(r runs.Run) View {
 	if r.LookedAgain != nil {
 		v.Later = about(r, r.LookedAgain.Text)
 	}
+	v.LogLine = logLine(r)
 	switch {
 	case r.Request.Dry:
+	case r.Repair.Over:
+		v.Outcome = v.Later.Recorded
+		v.Headline = v.Later.Sentence
+		v.Later = Statement{}
 	case r.State == runs.Succeeded, r.State == runs.Failed:
 		v.Headline = cmp.Or(v.Summary.Sentence, v.Trouble.Sentence)
 	case r.State == runs.Unconfirmed && r.Plan != nil && len(r.Plan.Verify) > 0: // Such a summary begins with the state.
@@ -72,6 +82,15 @@ func Of(r runs.Run) View {
 	}
 	v.addCommands(r)
 	return v
+}
+
+func logLine(r runs.Run) string {
+	for i := 0; r.Repair.Host != "" && i < len(r.Steps); i++ {
+		if entries, areOwn := roll.LastEntries(r.Steps[i].Services.Journal); areOwn {
+			return entries[len(entries)-1]
+		}
+	}
+	return ""
 }
 
 // ScreenOf returns the screen that takes the place of a run's result, or nil.
@@ -110,7 +129,7 @@ func labelOf(r runs.Run) (icon, label string) {
 		return "⛔", "Plan only: it wouldn't start"
 	case r.MayHaveRun: // The store was restored, so the record of a start may be lost.
 		return words.Icon, words.Label
-	case r.State == runs.Succeeded && hasConcern:
+	case r.State == runs.Succeeded && hasConcern, r.Repair.Works:
 		return Concern, words.Label
 	}
 	return OfState(r.State)
@@ -131,12 +150,13 @@ func (v *View) addCommands(r runs.Run) {
 		return
 	}
 	isFollowUp := r.After != ""
-	hasBetterWay := suggestsChange(r)
-	mayRepeat := !r.Misworded() && !wasReplaced(r) && r.Repeats() && (!hasBetterWay || comparesServices(r))
+	hasBetterWay := r.Next.Buttons != nil || suggestsChange(r)
+	isTakenCareOf := r.Repair.UnderWay() || r.Repair.Works || slices.Contains(r.Offers(), "retry "+r.ID)
+	mayRepeat := !r.Misworded() && !isTakenCareOf && r.Repeats() && (!suggestsChange(r) || comparesServices(r))
 	v.Acknowledge = r.State == runs.Lost && r.Settled == nil
 	wouldSpread := r.Cause.Code == cause.Suspect // A retry is a new request, and would install the suspect update.
 	v.Retry = mayRepeat && !v.Acknowledge && !isFollowUp && !wouldSpread
-	v.Output = r.Printed() > 0 && (v.Acknowledge || !isFollowUp) && !slices.Contains(r.Offers(), "output "+r.ID)
+	v.Output = r.Printed() > 0 && !r.Repair.Works && (v.Acknowledge || !isFollowUp) && !slices.Contains(r.Offers(), "output "+r.ID)
 	v.OffersFirst = hasBetterWay && r.State != runs.Lost
 }
 
@@ -154,11 +174,6 @@ func suggestsChange(r runs.Run) bool {
 // by hand, and the roll goes on only with a retry.
 func comparesServices(r runs.Run) bool {
 	return r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Compares
-}
-
-// wasReplaced reports whether alsbot has replaced a void run by a new request with a new plan.
-func wasReplaced(r runs.Run) bool {
-	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
 }
 
 // Warning returns the sentence that a run installs a suspect update, or "". People get it even if nobody has to approve the run.

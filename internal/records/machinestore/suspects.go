@@ -2,12 +2,12 @@ package machinestore
 
 import (
 	"errors"
-	"maps"
 	"reflect"
 	"slices"
 
 	"alsbot/als/kato"
 	"alsbot/internal/machine"
+	"alsbot/internal/planning/repair"
 	"alsbot/store"
 )
 
@@ -27,7 +27,7 @@ func Suspects(tx store.Tx) (map[string][]machine.ClusterItem, error) {
 }
 
 // SuspectsOf returns one cluster's items about suspect updates, the oldest first.
-func SuspectsOf(tx store.Tx, cluster string) ([]machine.ClusterItem, error) {
+func SuspectsOf(tx store.Tx, cluster string) (repair.State, error) {
 	items, _, err := ClusterItems.Get(tx, cluster)
 	return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }), err
 }
@@ -36,11 +36,37 @@ func SuspectsOf(tx store.Tx, cluster string) ([]machine.ClusterItem, error) {
 func HasSuspects(tx store.Tx, run string) (bool, error) {
 	all, err := Suspects(tx)
 	for _, items := range all {
-		if slices.ContainsFunc(items, func(item machine.ClusterItem) bool { return item.Run == run }) {
+		if slices.ContainsFunc(items, func(item machine.ClusterItem) bool { return item.Run == run || item.Blame.From == run }) {
 			return true, err
 		}
 	}
 	return false, err
+}
+
+// Apply records an event of a repair for one cluster.
+func Apply(tx store.Tx, cluster string, e repair.Event) error {
+	return update(tx, cluster, func(s repair.State) repair.State { return repair.Apply(s, e) })
+}
+
+// ApplyEverywhere records an event for all clusters.
+func ApplyEverywhere(tx store.Tx, e repair.Event) error {
+	all, err := Suspects(tx)
+	for cluster := range all {
+		err = errors.Join(err, Apply(tx, cluster, e))
+	}
+	return err
+}
+
+// update replaces a cluster's items about suspect updates. It writes nothing if they stay the same.
+func update(tx store.Tx, cluster string, change func(repair.State) repair.State) error {
+	all, _, err := ClusterItems.Get(tx, cluster)
+	before := repair.State(slices.DeleteFunc(slices.Clone(all), func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }))
+	after := change(slices.Clone(before))
+	if err != nil || reflect.DeepEqual(after, before) {
+		return err
+	}
+	others := slices.DeleteFunc(all, func(item machine.ClusterItem) bool { return item.Kind == machine.Suspect })
+	return ClusterItems.Put(tx, cluster, append(others, after...))
 }
 
 // ReviseSuspects changes the items about suspect updates, and closes those that have no version left. revise must replace a slice
@@ -48,19 +74,12 @@ func HasSuspects(tx store.Tx, run string) (bool, error) {
 func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.ClusterItem)) error {
 	all, err := Suspects(tx)
 	for cluster := range all {
-		before, _, unread := ClusterItems.Get(tx, cluster)
-		var after []machine.ClusterItem
-		for _, item := range before {
-			if item.Kind == machine.Suspect {
-				revise(cluster, &item)
+		err = errors.Join(err, update(tx, cluster, func(s repair.State) repair.State {
+			for i := range s {
+				revise(cluster, &s[i])
 			}
-			if item.Kind != machine.Suspect || len(item.Subjects) > 0 {
-				after = append(after, item)
-			}
-		}
-		if err = errors.Join(err, unread); err == nil && !reflect.DeepEqual(after, before) {
-			err = ClusterItems.Put(tx, cluster, after)
-		}
+			return slices.DeleteFunc(s, func(item machine.ClusterItem) bool { return len(item.Subjects) == 0 })
+		}))
 	}
 	return err
 }
@@ -86,8 +105,8 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 			victim, unread := Get(tx, machine.Name{Cluster: cluster, Node: item.Victim})
 			err = errors.Join(err, unread)
 			mayBeOffered := !victim.Updates.At.IsZero() && victim.Updates.At.Before(item.Blame.WithdrawnAt)
-			item.Release(func(version string) bool {
-				return !seen[version] && !slices.Contains(onVictim, version) && (!mayBeOffered || !slices.Contains(item.Blame.Withdrawn, version))
+			item = repair.Only(item, func(version string) bool {
+				return seen[version] || slices.Contains(onVictim, version) || mayBeOffered && slices.Contains(item.Blame.Withdrawn, version)
 			})
 		}
 		if len(item.Subjects) > 0 {
@@ -109,40 +128,12 @@ func addSeen(tx store.Tx, seen map[string]bool) error {
 
 // Ways returns the way back of each victim of a cluster that is out of service, by the victim's name as steps have it.
 func Ways(tx store.Tx, cluster string) (map[string]machine.Way, error) {
-	items, err := SuspectsOf(tx, cluster)
-	byVictim := map[string][]machine.ClusterItem{}
-	for _, item := range items {
-		if item.IsAboutPackages() {
-			byVictim[item.Victim] = append(byVictim[item.Victim], item)
-		}
-	}
-	var all []machine.Way
-	for _, victim := range slices.Sorted(maps.Keys(byVictim)) {
-		s, unread := Get(tx, machine.Name{Cluster: cluster, Node: victim})
+	cases, err := SuspectsOf(tx, cluster)
+	ways := cases.Ways(cluster, func(host string) bool {
+		s, unread := Get(tx, machine.Name{Cluster: cluster, Node: host})
 		err = errors.Join(err, unread)
-		w, found := machine.WayOf(cluster, byVictim[victim])
-		if i := slices.IndexFunc(all, w.Joins); found && s.Left.IsOut() && i >= 0 {
-			all[i].Nodes = append(all[i].Nodes, victim)
-		} else if found && s.Left.IsOut() {
-			all = append(all, w)
-		}
-	}
-	for _, item := range items {
-		i := slices.IndexFunc(all, func(w machine.Way) bool { return w.Run == item.Run && w.CanUndo })
-		for _, other := range item.Blame.Others {
-			s, unread := Get(tx, machine.Name{Cluster: cluster, Node: other})
-			err = errors.Join(err, unread)
-			if i >= 0 && s.Left.IsOut() && byVictim[other] == nil {
-				all[i].Nodes = append(all[i].Nodes, other)
-			}
-		}
-	}
-	ways := map[string]machine.Way{}
-	for _, w := range all {
-		for _, node := range w.Nodes {
-			ways[node] = w
-		}
-	}
+		return s.Left.IsOut()
+	})
 	return ways, err
 }
 

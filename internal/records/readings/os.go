@@ -2,6 +2,7 @@ package readings
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"alsbot/internal/machine"
@@ -18,6 +19,9 @@ func SeeNode(s *machine.State, n model.OSNode, read Event, rebooted bool) {
 		need := n.RebootNeed()
 		need.Rebooted = rebooted
 		s.SeeReboot(need, read.At)
+		if n.Pins != nil && !slices.Equal(s.Pins, n.Pins) {
+			s.Pins = n.Pins
+		}
 		if n.Processes != nil {
 			s.SeeProcesses(*n.Processes, n.OldCodeUnknown, read.At)
 		}

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -46,18 +47,22 @@ func suspectsOf(tx store.Tx, r runs.Run) ([]machine.ClusterItem, error) {
 func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err error) {
 	isOwn, err := isOf(tx, *r)
 	var patches []string
+	var accepted repair.Acknowledged
 	err = errors.Join(err, machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
 		switch {
 		case !isOwn(*item):
 			return
 		case item.IsAboutPackages():
-			item.Blame.Accepted = r.State != runs.Lost || r.Settled != nil
+			accepted = append(accepted, item.Run)
 		default:
 			patches = append(patches, item.Subjects...)
 			item.Subjects = nil
 		}
 		hadAny = true
 	}))
+	if r.State != runs.Lost || r.Settled != nil {
+		err = errors.Join(err, machinestore.ApplyEverywhere(tx, accepted))
+	}
 	if len(patches) > 0 {
 		slices.Sort(patches)
 		sentence = " It no longer keeps schedules from installing " + prose.Series(slices.Compact(patches)) + "."
@@ -118,7 +123,7 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 	}
 	for _, item := range after {
 		if w, isOut := ways[item.Victim]; isOut && w.CanUndo && !item.Blame.Accepted {
-			return sentences + " To put the old versions back, type " + openitem.FirstStep(w).String() + ".", err
+			return sentences + " " + repair.Advice(w, model.Advice{}).Text, err
 		}
 	}
 	return sentences, err

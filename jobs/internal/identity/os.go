@@ -3,11 +3,12 @@ package identity
 import (
 	"net"
 	"slices"
+	"strings"
 
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 )
 
 // OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
@@ -15,8 +16,9 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
 		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs, RemoveOldKernels: c.OS.RemoveOldKernels}
 	// A procedure that replaces `os undo` couldn't use the old packages, and no button may lead to it.
-	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return openitem.IsUndo(p.Name + " ") }) {
+	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", repair.UndoName+" ") }) {
 		limits.UndoWithin = c.OS.UndoWithin
+		limits.UndoesFailures = c.OS.UndoesFailures() && c.IsHosts() && c.OS.UndoWithin > 0
 	}
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {
@@ -25,6 +27,7 @@ func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 				continue
 			}
 			other, _ := cfg.Cluster(name.Cluster)
+			limits.UndoesFailures = limits.UndoesFailures && other.OS.UndoesFailures()
 			if !c.IsHosts() && !other.IsHosts() { // Two names for one core have all their nodes in common.
 				limits.Exclude = union(limits.Exclude, other.OS.Exclude...)
 				limits.NeverReboot = union(limits.NeverReboot, other.OS.NeverReboot...)

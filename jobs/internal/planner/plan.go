@@ -166,12 +166,17 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 		}
 	}
 	cluster, plan, err := p.readAndPlan(ctx, op, r, suspects)
+	for again := true; again && err == nil; { // Each round holds at least one more version back.
+		if suspects, again = suspect.WithoutFailedTrials(plan, cluster, suspects); again {
+			cluster, plan, err = p.readAndPlan(ctx, op, r, suspects)
+		}
+	}
 	if err == nil && installs {
 		p.noteTrials(ctx, other, &plan)
 		suspect.Note(&plan, cluster, suspects)
 	}
-	if !ospatch.IsUndo(r.Request) {
-		suspect.OfferWayBack(&plan, cluster)
+	if !ospatch.IsUndo(r.Request) { // What stops an undo changes the next step, so the run's end gives that advice.
+		stopAtBrokenHosts(&plan, cluster)
 	}
 	return cluster, plan, err
 }
@@ -192,7 +197,9 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 			return cluster, model.Plan{}, err
 		}
 	}
-	cluster.Suspects = suspect.Hold(r.Request, cluster, suspects, ospatch.IsPatch(r.Request))
+	if cluster.Suspects, err = p.hold(ctx, op, r, cluster, suspects); err != nil {
+		return cluster, model.Plan{}, err
+	}
 	var found model.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)

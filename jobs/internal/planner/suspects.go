@@ -10,7 +10,10 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/status"
+	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/suspect"
 	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/access"
@@ -128,7 +131,7 @@ func (p *Planner) SuspectsFor(ctx context.Context, cluster string) (found []susp
 		of, isConfigured := p.Config.Cluster(name)
 		visible, unknown := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{of})
 		for _, item := range all[name] {
-			u := suspect.Update{ClusterItem: item}
+			u := suspect.Update{ClusterItem: item, Host: p.nameIn(cluster, name, item.Victim)}
 			switch {
 			case name == cluster:
 				u.Where = model.NodeName(u.Victim)
@@ -143,4 +146,33 @@ func (p *Planner) SuspectsFor(ctx context.Context, cluster string) (found []susp
 		}
 	}
 	return found, err
+}
+
+// hold says which suspect versions a run leaves out. The pins on hosts follow that list, and may be out of date, so they count only
+// where the list can lack something: after an undo, and on a machine that has failed in a cluster which this one may not see.
+func (p *Planner) hold(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster, visible []suspect.Update) (model.Suspects, error) {
+	s := suspect.Hold(r.Request, c, visible, ospatch.IsPatch(r.Request))
+	if !c.IsHosts() || op.Family != ospatch.Patch.Family || ospatch.IsUndo(r.Request) {
+		return s, nil
+	}
+	all, err := p.storedSuspects(ctx)
+	isHidden := func(item machine.ClusterItem) bool {
+		return !slices.ContainsFunc(visible, func(u suspect.Update) bool { return u.Run == item.Run })
+	}
+	s.Unpins = s.Unpins || !slices.ContainsFunc(p.Config.Machines().Sharing(c.Name), func(other string) bool {
+		return slices.ContainsFunc(all[other], isHidden)
+	})
+	return s, err
+}
+
+// stopAtBrokenHosts gives each finding that stops a plan at a broken host the next step of that host's repair.
+func stopAtBrokenHosts(p *model.Plan, c model.Cluster) {
+	for i, f := range p.Findings {
+		isAbout := func(item machine.Shown) bool {
+			return slices.Contains(f.Subjects, item.Node) || slices.Contains(f.Nodes, item.Node)
+		}
+		if w, found := (openitem.List{Items: c.History.Open}).Where(isAbout).Way(); found && f.Level == model.Stop {
+			p.Findings[i] = repair.Finding(w, f)
+		}
+	}
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
-	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -76,7 +76,8 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 	if err != nil {
 		return model.Undoable{}, err
 	}
-	u := &model.Undoable{Hosts: map[string][]changelog.Package{}, Victims: map[string]machine.Blame{}}
+	u := &model.Undoable{Hosts: map[string][]changelog.Package{}, Own: map[string][]changelog.Package{},
+		Victims: map[string]machine.Blame{}, Automatic: r.By == runs.System}
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		id := r.Request.Arg(0)
 		named, kept, err := runs.Get(tx, id)
@@ -94,8 +95,12 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 			return err
 		}
 		u.Ended = named.Ended
-		reached := false
-		for _, one := range slices.Insert(continued, 0, named) {
+		reached := len(reachedBy(named)) > 0
+		p.addInstalled(u, c, named, "")
+		for host, packages := range u.Hosts {
+			u.Own[host] = slices.Clone(packages)
+		}
+		for _, one := range continued {
 			reached = reached || len(reachedBy(one)) > 0
 			p.addInstalled(u, c, one, "")
 		}
@@ -105,7 +110,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		case len(u.Hosts) == 0:
 			return model.Refuse(model.Advise("To see where it ran, type %s.", model.Typed("run "+id)), "run %s installed nothing on @%s", id, c.Name)
 		}
-		return p.addEarlierSuspects(tx, u, c, named, items)
+		return p.addCases(tx, u, c, named, items)
 	})
 	return *u, err
 }
@@ -166,8 +171,8 @@ func withEarlier(packages []changelog.Package, earlier changelog.Package) []chan
 // addVictim notes a host that is out of service as a victim, if its turn in a run has failed or an undo has left it so.
 func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
 	blame := u.Victims[host]
-	hasFailed := slices.ContainsFunc(c.History.Machines[c.StepNode(host)].Items, func(item machine.Item) bool {
-		return item.Run == r.ID || openitem.IsUndo(item.Command)
+	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
+		return item.Node == c.StepNode(host) && item.OutOfService() && (item.Run == r.ID || item.OfUndo)
 	})
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {
@@ -180,37 +185,52 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 	}
 }
 
-// addEarlierSuspects adds what the items of a cluster know of the victims. If a victim had failed before the run, the undo takes
-// back all that it has got since, or it would end at a suspect version.
-func (p *Planner) addEarlierSuspects(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, items []machine.ClusterItem) error {
-	for _, item := range slices.Backward(items) {
-		blame, isVictim := u.Victims[item.Victim]
-		if !isVictim || !item.IsAboutPackages() {
+// addCases adds what the open cases of a cluster know of the victims.
+func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases repair.State) (err error) {
+	for host := range u.Hosts {
+		open := cases.Of(host)
+		blame, isVictim := u.Victims[host]
+		hasCase := slices.ContainsFunc(open, func(one repair.Case) bool { return one.InstalledBy() == named.ID })
+		if !isVictim && (!hasCase || !c.History.Machines[c.StepNode(host)].IsOut()) {
 			continue
 		}
-		earlier, _, err := runs.Get(tx, item.Run)
+		blame.Works = !hasCase // A reading releases the versions of a host that works.
+		for _, one := range slices.Backward(open) {
+			err = errors.Join(err, p.addEarlier(tx, u, c, named, one, host))
+			blame.Lost = prose.Unique(slices.Concat(blame.Lost, one.Blame.Lost))
+			blame.Owners = slices.Concat(blame.Owners, one.Blame.Owners)
+			blame.Withdrawn = slices.Concat(blame.Withdrawn, one.Blame.Withdrawn)
+			blame.Tried = slices.Concat(blame.Tried, one.Blame.Tried)
+			if one.Victim == host && one.InstalledBy() == named.ID {
+				blame.Works, blame.Silent = repair.Works(one), one.Blame.Silent
+			}
+		}
+		u.Victims[host] = blame
+	}
+	return err
+}
+
+// addEarlier adds all that a host has got since it failed, if that was before the named run. The undo would otherwise end at a
+// suspect version.
+func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, one repair.Case, host string) error {
+	if one.Blame.From != "" {
+		return nil
+	}
+	ids := one.Blame.Later
+	if slices.ContainsFunc(one.Subjects, func(version string) bool { return !slices.Contains(one.Blame.Withdrawn, version) }) {
+		ids = slices.Concat([]string{one.Run}, ids)
+	}
+	for _, id := range slices.Backward(ids) {
+		if id == named.ID {
+			continue
+		}
+		earlier, _, err := runs.Get(tx, id)
 		if err != nil {
 			return err
 		}
-		if earlier.Started.After(named.Started) && !item.Blame.Passed {
-			continue
+		if earlier.Started.Before(named.Started) {
+			p.addInstalled(u, c, earlier, host)
 		}
-		for _, id := range slices.Backward(item.Blame.Later) {
-			between, _, err := runs.Get(tx, id)
-			if err != nil {
-				return err
-			}
-			if between.Started.Before(named.Started) {
-				p.addInstalled(u, c, between, item.Victim)
-			}
-		}
-		if len(item.Blame.Withdrawn) < len(item.Subjects) {
-			p.addInstalled(u, c, earlier, item.Victim)
-		}
-		blame.Lost = prose.Unique(slices.Concat(blame.Lost, item.Blame.Lost))
-		blame.Owners = slices.Concat(blame.Owners, item.Blame.Owners)
-		blame.Withdrawn = slices.Concat(blame.Withdrawn, item.Blame.Withdrawn)
-		u.Victims[item.Victim] = blame
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"use --tested-on, or request it once with --at", s.Command)
 	case op.Name == ospatch.Undo.Name && op.Definition == "":
-		return runs.Run{}, fmt.Errorf("%q is never automatic, so it can't be scheduled: remove the schedule", s.Command)
+		return runs.Run{}, fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", model.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:

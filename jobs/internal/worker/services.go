@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/printed"
@@ -157,8 +158,11 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 
 // comparesAfterFailure reports whether step i of a turn is a comparison that runs although the turn has failed. If only the reboot
 // was refused, the installation is complete, and a service that it has stopped must not wait for that reboot.
+// If dpkg has only refused a package, the comparison shows whether anything has to be undone.
 func comparesAfterFailure(r *runs.Run, i int) bool {
-	wasRefused := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Step.If != "" && s.Reboot.State == turn.Refused })
+	wasRefused := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
+		return s.Step.If != "" && s.Reboot.State == turn.Refused || ospatch.LeftDpkgWhole(s.Result())
+	})
 	return r.Steps[i].Step.Turn.Phase == turn.Compare && r.Steps[i].Ended.IsZero() && wasRefused && r.Cancel == nil
 }
 

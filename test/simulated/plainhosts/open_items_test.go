@@ -104,7 +104,9 @@ func TestUndrainDoesNotFinishTheChange(t *testing.T) {
 	bubble.Test(t, onlyHosts(noApproval), func(t *testing.T, b *bubble.Bubble) {
 		roll := leaveDrained(t, b)
 		b.Sleep(11 * time.Minute)
-		b.See(`❌ @web: web2 fails the check .*; web2 is still drained`)
+		if strings.Contains(b.Transcript(), "❌ @web:") {
+			t.Error("an alert repeats what the run has said")
+		}
 		fault(t, b, "unhealthy@web2", "")
 		b.Sleep(6 * time.Minute)
 		b.See(`⚠️ @web passes its checks again, but web2 is still drained`)

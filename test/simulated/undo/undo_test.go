@@ -174,7 +174,7 @@ func TestAnUndoThatFailsIsNotOfferedAgain(t *testing.T) {
 		m.must(m.Web.Fault("apt@web1", "fails"))
 		undo := m.do(m.first(bad), runs.Failed, "apt failed on web1")
 		m.says(m.first(undo), "^output ")
-		m.says(m.first(m.do("status", runs.Succeeded)), "^logs nginx")
+		m.says(m.first(m.do("status", runs.Succeeded)), "^output "+undo.ID)
 		m.must(m.Web.Fault("apt@web1", ""))
 		m.do("retry "+undo.ID, runs.Succeeded)
 		m.has("web1", "1 1 1")
@@ -224,7 +224,7 @@ func TestAnUndoBelievesOnlyDpkg(t *testing.T) {
 		good := m.do("os patch @staging", runs.Succeeded)
 		m.must(m.Web.Fault("apt@web1", "pretends"))
 		m.do("os undo "+good.ID, runs.Failed, "curl.*web1")
-		m.says(m.first(m.do("status @staging", runs.Succeeded)), "^run ")
+		m.says(m.first(m.do("status @staging", runs.Succeeded)), "^output ")
 		m.has("web1", "2 1 1")
 	})
 }

@@ -17,7 +17,7 @@ func TestAUnitThatDoesNotComeBackStopsTheRoll(t *testing.T) {
 	s.Publish(hostbed.Security, s.library("2"))
 
 	id := s.Approve(s.Ask("os patch"))
-	s.warns(s.ends(id, runs.Failed), "shop.*web1", "retry "+id)
+	s.warns(s.ends(id, runs.Failed), "shop.*web1", "Undo on web1", `\[Retry\]`)
 
 	s.happened("web1 drain, web1 shop")
 	if version := s.Nodes[1].Versions()["libshop"]; version != "1" {

@@ -66,13 +66,13 @@ func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
 	s.Restart()
 	const restart, log = "restart nginx.service --node web1 @web", "logs nginx --node web1 @web"
 	undo := "os undo " + id + " nginx nginx-common --node web1 @web"
-	s.warns(s.ends(id, runs.Failed), "nginx didn't come back on web1", "unknown directive", undo+".*"+log)
+	s.warns(s.ends(id, runs.Failed), "nginx didn't come back on web1", "unknown directive", "Undo on web1.*Log")
 	for _, command := range []string{"retry " + id, "os patch --all", "os reboot --all --node web2"} {
-		s.refuses(command, "nginx didn't come back", undo+".*"+log+".*retry "+id)
+		s.refuses(command, "nginx didn't come back", undo+".*"+log)
 	}
 	s.have("nginx", update.Version, old)
 
-	if first := s.firstOffer(s.fails(restart, "nginx didn't start on web1", "unknown directive", log)); first != undo {
+	if first := s.firstOffer(s.fails(restart, "nginx didn't start on web1", "unknown directive", `\[Log\]`)); first != undo {
 		t.Errorf("after a restart that has failed, the first offer is %q", first)
 	}
 	s.web1.Run("rm /etc/nginx/conf.d/new.conf")

@@ -1,0 +1,45 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"alsbot/internal/gate/calls"
+	"alsbot/internal/text/prose"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// slowRepair is how long people hear nothing of a failed patch while alsbot undoes it. A step may wait for a silent host for days.
+const slowRepair = 10 * time.Minute
+
+// reportSlowRepairs raises one alarm for each patch whose automatic undo hasn't ended in time.
+func (u *Upkeep) reportSlowRepairs(ctx context.Context) error {
+	var steps []runs.Run
+	err := u.st.View(ctx, func(tx store.Tx) error {
+		ids, err := runs.Active(tx)
+		for _, id := range ids {
+			r, _, unread := runs.Head(tx, id)
+			err = errors.Join(err, unread)
+			if calls.IsRepairStep(r) {
+				steps = append(steps, r)
+			}
+		}
+		return err
+	})
+	for _, step := range steps {
+		_, unsaid := u.ledger.Transition(ctx, step.Request.Arg(0), runs.System, func(tx store.Tx, patch *runs.Run) error {
+			if !patch.Repair.UnderWay() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
+				return runs.ErrUnchanged
+			}
+			patch.Repair.Late = true
+			text := fmt.Sprintf("❌ `%s` has failed on %s, and its undo hasn't ended after %s. To follow it, type `run %s`.",
+				patch.BriefWithoutTime(), patch.Repair.Host, prose.Duration(time.Since(patch.Ended)), step.ID)
+			return runs.Alarm(tx, patch, text, u.cfg.Notified(string(runs.Failed), patch.Request.Cluster))
+		})
+		err = errors.Join(err, unsaid)
+	}
+	return err
+}
