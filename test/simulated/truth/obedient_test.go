@@ -385,10 +385,11 @@ func (o *obedience) checkFixes() {
 	}
 }
 
-// mayBeBlamed reports whether an undo may take a package along: nginx uses it, or an undo of those that it uses may not have helped.
+// mayBeBlamed reports whether the undo that helps may take a package along. Only the last step does so, which has all that nginx
+// doesn't use.
 func (o *obedience) mayBeBlamed(name string) bool {
 	isUsed := func(name string) bool { return name == "nginx" || name == "openssl" }
-	return isUsed(name) || !isUsed(o.first.bad) || len(o.bad) > 1
+	return !isUsed(name) && !isUsed(o.first.bad) || len(o.bad) > 1
 }
 
 // wasUndone reports whether a machine has had a version, and has it no more.

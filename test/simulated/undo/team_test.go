@@ -51,7 +51,10 @@ func configOf(text string) bubble.Config {
 			}
 			return fmt.Sprintf("{name: %s, address: %q}", m[1], b.Web.Addr(m[2]))
 		})
-		return fmt.Sprintf("%s\nwatch: {every: 0}\ndefaults: {kind: hosts, user: %s, identity_file: %q, known_hosts: %q, channel: %s, reads: channel}\n",
+		if !strings.Contains(text, "\nwatch:") {
+			text += "\nwatch: {every: 0}"
+		}
+		return fmt.Sprintf("%s\ndefaults: {kind: hosts, user: %s, identity_file: %q, known_hosts: %q, channel: %s, reads: channel}\n",
 			strings.TrimPrefix(text, "\n"), b.Web.User, b.Web.IdentityFile, b.Web.KnownHosts, scene.Prod)
 	}}
 }
