@@ -46,7 +46,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
 		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
 		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},
-		{"undo", keepAndUndo, false}, {"weeks", idleWeeks, false},
+		{"undo", keepAndUndo, false}, {"repair", automaticRepair, false}, {"weeks", idleWeeks, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {

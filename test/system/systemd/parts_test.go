@@ -165,7 +165,14 @@ func TestTheResultNamesAServiceWithOldModules(t *testing.T) {
 	s.Publish(hostbed.Security, module("3", "import missing\n"))
 	s.patch("os patch")
 	s.publishRebooting("2")
-	s.patch(s.firstOffer(s.fails("os patch", "shop didn't come back on web1", "first start of shop with the modules")))
+	offer := s.firstOffer(s.fails("os patch", "shop didn't come back on web1", "first start of shop with the modules"))
+	for _, screen := range []string{"status", "os status", "daily"} {
+		if other := s.firstOffer(s.Ask(screen)); other != offer {
+			t.Errorf("%s offers %q, and the result %q", screen, other, offer)
+		}
+	}
+	s.patch(offer)
+	s.have("libshop", "2", "1")
 	s.have("cart", "1", "1")
 	s.onEach("curl -fs http://localhost:8000/")
 }
