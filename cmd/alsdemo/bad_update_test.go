@@ -29,12 +29,24 @@ func TestABadUpdateIsUndone(t *testing.T) {
 
 	f.press("Undo on web1")
 	f.become(scene.Bob, inApprove)
-	f.message("Undo 3 updates", "Reject", "Approve with a comment")
-	f.has(f.fitsOneScreen("Undo 3 updates", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
-	f.approve("Undo 3 updates")
+	f.message("Undo the update of nginx", "Reject", "Approve with a comment")
+	f.has(f.fitsOneScreen("Undo the update of nginx", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
+	f.approve("Undo the update of nginx")
 	f.become(scene.Ann, inWeb)
 	f.has(f.newestWith("web1 is back in service", "bad update, undone"), "back on web1")
 
 	f.say("/als status")
 	f.has(f.newestWith("Updates that are held back", "bad update, status"), "nginx")
+}
+
+// On @web-staging, nobody has to press anything.
+func TestABadUpdateIsUndoneByItself(t *testing.T) {
+	sweep.Slow(t)
+	f := shoot(t)
+	f.do(chromedp.EmulateViewport(390, 700))
+	f.control("Publish a bad update")
+	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
+	f.become(scene.Ann, inWebStaging)
+	f.say("/als os patch")
+	f.has(f.fitsOneScreen("@ann The update", "bad update, outcome"), "broke nginx", "was undone", "runs again", "Held back: nginx 1.28")
 }

@@ -31,6 +31,7 @@ var paths = []workspace.Path{
 		"Press “Add 40 hosts” below. One of them is dead. As Ann, patch the others, ten at once, and approve as Bob: /als os patch @fleet",
 		"Press “Publish a bad update” below. As Ann in #web, install it, and approve as Bob: /als os patch @web",
 		"The roll stops at web1. As Ann in #web, press “Undo on web1”, and approve as Bob. The bad version then stays held back.",
+		"Press “Publish a bad update” again. As Ann in #web-staging, watch alsbot undo it by itself: /als os patch @web-staging",
 		"Press “Delete the orders” below. As Ann in #web, get them back, and approve as Bob: /als restore latest --of shop @web",
 		"As Ann in #web, back up the shop's database, and its files on each host: /als backup @web",
 		"Test that those backups can be restored: /als backups rehearse latest @web",

@@ -61,7 +61,7 @@ type Options struct {
 	Database bool
 	// WebSize gives @web another number of hosts.
 	WebSize int
-	// WebStaging adds @web-staging with its channel. It has one plain host, and needs no approval.
+	// WebStaging adds @web-staging with its channel. It has one plain host, needs no approval, and undoes a bad update by itself.
 	WebStaging bool
 	// Outsiders adds a guest and a person of another organization, who are in
 	// every group.
@@ -272,7 +272,7 @@ func (s *Scene) yaml(o Options) string {
 	}
 	if s.WebStaging != nil {
 		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, WebStaging) + sources)
-		w("    reads: %s\n    approval: {effects: []}", cmp.Or(o.Reads, "channel"))
+		w("    reads: %s\n    approval: {effects: []}\n    os: {on_failure: undo}", cmp.Or(o.Reads, "channel"))
 	}
 	if o.Database {
 		sources = sourcesWithShop
