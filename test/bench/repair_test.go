@@ -30,7 +30,7 @@ func automaticRepair(b *testing.B, f *figures) {
 	updates := host.DebianUpdates(suite)
 	bot.Publish(hostbed.Security, append(updates, shop("2", "exit 1"))...)
 
-	bot.Shown(bot.Ask("os patch"), "was undone")
+	bot.Shown(bot.Ask("os patch"), "outcome of the undo")
 	host.Run("systemctl is-active shop")
 	down, err := strconv.ParseFloat(host.Run(`awk -v lost="$(head -n 1 /var/shop.2)" '{ back = $1 } END { print back - lost }' /var/shop.1`), 64)
 	must(b, err)

@@ -146,7 +146,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if at.TS == "" && thread == "" {
 		err = s.postRun(ctx, r, a, channel, m)
 	} else {
-		err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
+		err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, s.besideCall(ctx, r, a, m), m)
 	}
 	failure := slackapi.Classify(err)
 	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {

@@ -49,24 +49,44 @@ func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 	return err == nil && at.TS == ""
 }
 
+// waitingCalls returns the calls about a run that wait in the outbox.
+func (s *attempt) waitingCalls(ctx context.Context, r runs.Run) (waiting []runs.Outgoing, err error) {
+	if !r.State.Final() || r.State == runs.Succeeded || r.Effect == model.Read {
+		return nil, nil
+	}
+	err = s.st.View(ctx, func(tx store.Tx) error {
+		return runs.EachUnsent(tx, runs.TellFailure, func(row runs.Outgoing) {
+			if row.Run == r.ID {
+				waiting = append(waiting, row)
+			}
+		})
+	})
+	return waiting, err
+}
+
+// besideCall returns what a run's own message shows if that isn't the call itself. m is the whole message.
+func (s *attempt) besideCall(ctx context.Context, r runs.Run, a *runs.Approval, m view.Message) view.Message {
+	if !r.Repair.Over || r.Verdict == nil {
+		return m
+	}
+	// If the store can't be read, the message only repeats the outcome.
+	waiting, _ := s.waitingCalls(ctx, r)
+	if _, isPosted, _ := s.index.find(ctx, failureKey(r.ID)); isPosted || len(waiting) > 0 {
+		return s.render.BesideOutcome(r, a)
+	}
+	return m
+}
+
 // postRun posts the first message of a run. If a call about that run waits in the outbox, this message takes its place.
 func (s *attempt) postRun(ctx context.Context, r runs.Run, a *runs.Approval, channel string, m view.Message) error {
-	var waiting []runs.Outgoing
-	if r.State.Final() && r.State != runs.Succeeded && r.Effect != model.Read {
-		if err := s.st.View(ctx, func(tx store.Tx) error {
-			return runs.EachUnsent(tx, runs.TellFailure, func(row runs.Outgoing) {
-				if row.Run == r.ID {
-					waiting = append(waiting, row)
-				}
-			})
-		}); err != nil {
-			return err
-		}
+	waiting, err := s.waitingCalls(ctx, r)
+	if err != nil {
+		return err
 	}
 	if len(waiting) > 0 {
 		m = s.render.Run(view.RunStatus{Run: r, Approval: a, Called: s.called(r, a)})
 	}
-	err := s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
+	err = s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
 	if err == nil {
 		s.msg.rows = append(s.msg.rows, waiting...)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -86,6 +87,22 @@ func (rd Renderer) Failure(r runs.Run, called []string, text, asOf string) Messa
 	card.context("run "+r.ID, phrase.Shorten(r.BriefWithoutTime(), maxLine), v.State)
 	card.noButtonsHint = "To see more, type `run " + r.ID + "`."
 	addEndButtons(card, r)
+	return card.finish(fallbackText(r))
+}
+
+// BesideOutcome renders the message of a patch whose automatic undo has its outcome in another message. It repeats none of that.
+func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
+	card := rd.newCard()
+	v := runview.Of(r)
+	first, _ := phrase.FirstSentence(v.Summary.Sentence)
+	card.line(card.text(v.Icon+" "), card.boldText(first), card.text(" A later message has the outcome of the undo."))
+	addRequester(card, r, a)
+	card.folded(wordDetails, func() { card.pre(v.Summary.Sentence+"\n\n"+model.ReportForPeople(*r.Verdict), maxReport) })
+	card.context(smallPrint(r)...)
+	if !r.Repair.Works {
+		addNext(card, v.Next)
+		addEndButtons(card, r)
+	}
 	return card.finish(fallbackText(r))
 }
 

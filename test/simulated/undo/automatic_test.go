@@ -265,6 +265,9 @@ func TestOnlyAnApprovalThatSaysSoCoversTheUndo(t *testing.T) {
 				}
 				m.ended(m.Run(r.ID), runs.Failed, "didn't come back")
 				m.took(steps...)
+				if told := strings.Count(m.Transcript(), "and was undone"); told != len(steps) {
+					m.t.Errorf("the channel shows the outcome %d times", told)
+				}
 			})
 		})
 	}
