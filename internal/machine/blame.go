@@ -46,7 +46,7 @@ type Blame struct {
 	// Unproven has the versions that are probably innocent, and Retried those with which the victim has failed a second time.
 	Unproven []string `json:"unproven,omitempty"`
 	Retried  []string `json:"retried,omitempty"`
-	// Together is true if the versions went back together with one that has since got an item of its own.
+	// Together is true if the versions went back together with others that this item doesn't have.
 	Together bool `json:"together,omitempty"`
 	// Replaced has the versions in whose place the victim has newer ones.
 	Replaced []string `json:"replaced,omitempty"`

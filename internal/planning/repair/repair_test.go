@@ -149,6 +149,8 @@ func TestWhatStaysHeld(t *testing.T) {
 		{"a healthy host", []Event{undo(Helped, "cron")}, "cron", "", ""},
 		{"one source is one culprit", []Event{failure("p1", "libssl3 openssl"), undo(Helped, "libssl3 openssl")}, "libssl3 openssl", "", ""},
 		{"several sources", together, all, "", all},
+		{"several runs", []Event{failure("p1", "bash"), failure("p2", "cron", wasFailing), whole(undo(Helped, "bash cron"))},
+			"bash cron", "", "bash cron"},
 		{"one of them is bad", then(together, failure("p2", "cron"), undo(Helped, "cron")), "libc6 libssl3 shop cron", "", "libc6 libssl3 shop"},
 		{"all but one are good", then(together, Proved{Began: later, Named: second("cron libc6 libssl3"), Runs: runsIt}), "shop", "", ""},
 		{"dpkg has refused", []Event{refused}, "forge", "fix", ""},

@@ -57,10 +57,18 @@ func (e Undone) apply(s State) State {
 		a := e.Hosts[host]
 		harmed := a.hasHarmed(s.Of(host))
 		s = e.withCaseFor(s, host)
+		var changed []*Case
 		for _, c := range s.openOf(host) {
-			if c.Victim == host {
-				e.note(c, a, harmed)
+			if c.Victim != host {
+				continue
 			}
+			if len(only(a.Gone, c.OnVictim())) > 0 {
+				changed = append(changed, c)
+			}
+			e.note(c, a, harmed)
+		}
+		for _, c := range changed { // The versions of several runs may have gone back in this one step.
+			c.Blame.Together = c.Blame.Together || a.Result == Helped && len(changed) > 1
 		}
 	}
 	return s

@@ -91,6 +91,7 @@ type obedience struct {
 	first      badNight
 	bad        []release  // the oldest first
 	failures   []runs.Run // the changes that have failed, the newest first
+	retried    []release  // retried has the bad versions that have come back to their victims.
 	calmAt     time.Time  // calmAt is when no run was open for the last time.
 }
 
@@ -356,13 +357,19 @@ func (o *obedience) rescue() bool {
 }
 
 // staysMended holds that a bad version hasn't come back to its victim since a time at which all machines worked.
+// If another bad version has kept the victim broken without it, nobody could know that it is bad, and it may come back once.
 func (o *obedience) staysMended(since time.Time) bool {
 	for _, m := range o.machines {
 		for _, bad := range o.bad {
-			if o.harmed(bad, m, bubble.Monday, since) && o.harmed(bad, m, since, time.Now()) {
+			if !o.harmed(bad, m, bubble.Monday, since) || !o.harmed(bad, m, since, time.Now()) {
+				continue
+			}
+			wasMasked := o.wire.wasEver(m, bubble.Monday, since, func(s state) bool { return !bad.isIn(s) && o.culprit(s) != release{} })
+			if !wasMasked || slices.Contains(o.retried, bad) {
 				o.wrong("%s worked again, and %s has come back to it", m, bad)
 				return false
 			}
+			o.retried = append(o.retried, bad)
 		}
 	}
 	return true
