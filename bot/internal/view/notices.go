@@ -95,7 +95,7 @@ func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
 	card := rd.newCard()
 	v := runview.Of(r)
 	first, _ := phrase.FirstSentence(v.Summary.Sentence)
-	card.line(card.text(v.Icon+" "), card.boldText(first), card.text(" A later message has the outcome of the undo."))
+	card.line(card.text(v.Icon+" "), card.boldText(first), card.text(outcomeFollows))
 	addRequester(card, r, a)
 	card.folded(wordDetails, func() { card.pre(v.Summary.Sentence+"\n\n"+model.ReportForPeople(*r.Verdict), maxReport) })
 	card.context(smallPrint(r)...)

@@ -258,3 +258,6 @@ const (
 
 // textPlanComes explains why a request has no Approve button yet.
 const textPlanComes = "the plan is too long for the request, and its file isn't in the request's thread yet"
+
+// outcomeFollows ends the headline of a patch that alsbot has undone by itself.
+const outcomeFollows = " A later message has the outcome of the undo."
