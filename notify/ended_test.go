@@ -89,3 +89,24 @@ func TestFailuresInARowAreToldOnceADay(t *testing.T) {
 		})
 	}
 }
+
+func TestTargetsHearOnlyTheOutcomeOfAnAutomaticUndo(t *testing.T) {
+	t.Parallel()
+	cfg := &config.Config{Notify: []config.Notify{{Name: "all", On: []string{"failed"}}}}
+	h := newRig(t, cfg)
+	patch := runs.Run{ID: "p1", By: runs.Principal{Source: runs.FromSchedule, ID: "night"}, State: runs.Failed, Effect: model.Restart,
+		Request: model.Request{Operation: "os patch", Cluster: "web"}}
+	patch.Repair.Steps = []string{"u1"}
+	step := runs.Run{ID: "u1", By: runs.System, After: "p1", State: runs.Failed, Request: model.Request{Operation: "os undo", Cluster: "web"}}
+	ends := func(r *runs.Run) {
+		h.write(func(tx store.Tx) error { return errors.Join(runs.Create(tx, &patch), notify.Ended(cfg)(tx, r)) })
+	}
+	ends(&patch)
+	ends(&step)
+	step.State = runs.Succeeded
+	patch.Repair.Over, patch.LookedAgain = true, &runs.Later{Text: "It was undone."}
+	ends(&step)
+	if got, want := h.left(""), []string{"all Failed: os patch @web, run p1. It was undone."}; !slices.Equal(got, want) {
+		t.Errorf("they hear %q, want %q", got, want)
+	}
+}
