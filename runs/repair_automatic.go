@@ -115,6 +115,7 @@ func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
 				t.Reached = append(t.Reached, host)
 			}
 			if a := attempts[host]; a.Result == repair.Helped {
+				t.Passed = append(t.Passed, host)
 				t.Helped = prose.Unique(append(t.Helped, a.Gone...))
 			} else if a.Result == repair.DidNotHelp {
 				t.InVain = prose.Unique(append(t.InVain, a.Gone...))
@@ -133,7 +134,9 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, 
 	attempts, isAnyOut := last.attempts(), false
 	for _, host := range patch.leftHosts(machines) {
 		isOut := machines[host].IsOut()
-		if isOut && !ways[host].Works && attempts[host].Result != repair.Needless {
+		// A host that has left the config has no record, which says nothing about its health.
+		isBack := !isOut && slices.ContainsFunc(taken, func(t repair.Taken) bool { return slices.Contains(t.Passed, host) })
+		if !isBack && !ways[host].Works && attempts[host].Result != repair.Needless {
 			o.Broken = append(o.Broken, host)
 		} else {
 			o.Repaired = append(o.Repaired, host)
@@ -168,7 +171,7 @@ func (r *Run) handOver(o *repair.Outcome, last *Run, ways map[string]machine.Way
 	case last.State != Lost && found:
 		r.Repair.Host = host
 		o.Way, r.Next = w, repair.Advice(w, model.Advice{})
-	case last.State != Lost && !record.Has(machine.Unfinished):
+	case last.State != Lost && record.Has(machine.Drained) && !record.Has(machine.Unfinished):
 		o.OnlyDrained = true
 		r.Next = model.Offer("To put "+host+" back in service, type %s.", r.Cluster.Command("undrain", host))
 	default:

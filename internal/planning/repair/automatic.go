@@ -33,8 +33,8 @@ func (p Progress) UnderWay() bool { return len(p.Steps) > 0 && !p.Over }
 type Taken struct {
 	// Packages and Hosts are what it has named.
 	Packages, Hosts []string
-	// Reached has the hosts whose turns have begun.
-	Reached []string
+	// Reached has the hosts whose turns have begun, and Passed those that were healthy afterwards.
+	Reached, Passed []string
 	// Helped and InVain have the versions that it has taken off hosts which then passed, and off the other hosts.
 	Helped, InVain []string
 }

@@ -80,3 +80,15 @@ approval: {effects: [destroy]}`, func(m team) {
 		})
 	}
 }
+
+func TestAHostThatLeavesTheConfigIsNotCalledRepaired(t *testing.T) {
+	sweep.Slow(t)
+	play(t, selfHealing+quietNights, func(m team) {
+		m.onlyBad("curl")
+		m.publish("2", "curl", "nginx")
+		m.night(func() {
+			m.untilFirstUndoIsJudged()
+			m.Reload(configOf(strings.Replace(selfHealing, "<web1>, ", "", 1) + quietNights))
+		}, "web1 needs you")
+	})
+}
