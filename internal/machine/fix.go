@@ -30,6 +30,8 @@ type FixReading struct {
 	Stale []string
 	// Pending has the updates about which a changelog may still say more.
 	Pending []Pending
+	// Offered has all updates, each as "NAME VERSION".
+	Offered []string
 }
 
 // Clocks returns a machine's clocks after a reading that began at a time, the oldest first. A newer version restarts no clock.

@@ -19,6 +19,8 @@ type UpdateReading struct {
 	OutdatedBy string `json:"outdated_by,omitempty"`
 	// Since is since when each reading has found security updates.
 	Since time.Time `json:"since,omitzero"`
+	// Offers has all waiting versions. An attempt that fails leaves them as they are.
+	Offers Offers `json:"offers,omitempty"`
 
 	Release     string        `json:"release,omitempty"`
 	Unsupported bool          `json:"unsupported,omitempty"`
@@ -65,7 +67,9 @@ func (s *State) SeeUpdates(seen UpdateReading, fixes FixReading) {
 	s.Updates = seen
 	if seen.Unknown != "" {
 		s.Updates.UpdateList = was.UpdateList
+		s.Updates.Offers = was.Offers
 	} else {
+		s.Updates.Offers = was.Offers.After(fixes.Offered, seen.At)
 		s.Left.Close(Updates)
 		s.Left.Fixes = Clocks(s.Left.Fixes, fixes, seen.At)
 	}

@@ -2,6 +2,7 @@ package model
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
@@ -13,6 +14,9 @@ const (
 	FlagTestedOn  = "tested-on"
 	FlagTestedFor = "tested-for"
 )
+
+// FlagWithUntestable adds the packages that the other cluster lacks, once they have been offered for as long as a test takes.
+const FlagWithUntestable = "with-untestable"
 
 // TestedFlags are the flags of the operations that install software.
 var TestedFlags = []Flag{
@@ -36,6 +40,8 @@ type Witness struct {
 type Tested struct {
 	On  string        `json:"on"`
 	For time.Duration `json:"for,omitempty"`
+	// WithUntestable is true if the request has that flag.
+	WithUntestable bool `json:"with_untestable,omitempty"`
 	// Since is when the last of the planned versions began to run there.
 	Since time.Time `json:"since,omitzero"`
 	// Unsure has the planned source packages that may not run there yet. They count from their installation.
@@ -54,6 +60,9 @@ type Tested struct {
 	// Releases has the cluster's software by the release of its nodes. For patches, the only key is kato's version.
 	// It is nil if the plan keeps what an earlier plan has judged.
 	Releases map[string]Trials `json:"-"`
+	// Offered says for how long the run's own cluster has been offered each version, as Software writes it. Ahead is the time until the run.
+	Offered map[string]time.Duration `json:"-"`
+	Ahead   time.Duration            `json:"-"`
 }
 
 // Trials is the software of a cluster's nodes that have the same release.
@@ -84,6 +93,7 @@ const (
 	NotRunning    Omission = "not-running"
 	Interrupted   Omission = "interrupted" // The version would have passed by now, but a service's fault has set its time back.
 	TooNew        Omission = "too-new"
+	NewlyOffered  Omission = "newly-offered" // The package needs no test, but its version is too new.
 	NeedsUntested Omission = "needs-untested"
 	Untested      Omission = "untested" // Release 1.3.0 has stored no closer reason.
 )
@@ -98,7 +108,8 @@ const (
 )
 
 // OmissionsOfTests lists the reasons about the test, in the order of their declaration.
-var OmissionsOfTests = []Omission{Lacking, NotThere, Unread, Harmful, Broken, NotRunning, Interrupted, TooNew, NeedsUntested, Untested}
+var OmissionsOfTests = []Omission{Lacking, NotThere, Unread, Harmful, Broken, NotRunning, Interrupted, TooNew, NewlyOffered,
+	NeedsUntested, Untested}
 
 // IsBetter reports whether a version stands better in one trial than in another.
 func (t Trial) IsBetter(other Trial) bool {
@@ -125,6 +136,36 @@ func (t *Tested) Trial(release string, one Software) Trial {
 	}
 	return Trial{Why: NotThere}
 }
+
+// kernelVersion matches the name of a kernel's package up to the end of the version in it.
+var kernelVersion = regexp.MustCompile(`^((?:linux|proxmox|pve)-(?:.*?-)?)\d+\.\d[^-]*(?:-\d[^-]*)?`)
+
+// Has reports whether a node of any release is known to have a package. Each kernel has a new name, so its earlier names count too.
+func (t *Tested) Has(name string) bool {
+	flavour := kernelVersion.ReplaceAllString(name, "$1")
+	for _, trials := range t.Releases {
+		if trials.Has[name] {
+			return true
+		}
+		if flavour == name {
+			continue
+		}
+		for other, isInstalled := range trials.Has {
+			if isInstalled && kernelVersion.ReplaceAllString(other, "$1") == flavour {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// IsWaived reports whether a package needs no test, because the request says so and the other cluster surely lacks it.
+func (t *Tested) IsWaived(name string) bool {
+	return t.WithUntestable && t.Known && !t.Silent && !t.Partial && !t.Has(name)
+}
+
+// HasBeenOffered reports whether a version that is offered now will have been so for the time of a test when the run starts.
+func (t *Tested) HasBeenOffered(one Software) bool { return t.Offered[one.String()]+t.Ahead >= t.For }
 
 // Explain returns why a version hasn't passed, or "" if it has. It remembers the service that is to blame, for the run's texts.
 func (t *Tested) Explain(release string, one Software) Omission {

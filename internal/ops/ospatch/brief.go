@@ -103,6 +103,7 @@ func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work) model.Br
 		return model.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
 	}
 	b := model.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
+	b.Risk = untestableRisk(c, p, names) + b.Risk
 	if UndoesFailures(p) {
 		b.Risk += " If a host breaks, alsbot undoes its updates by itself."
 	}

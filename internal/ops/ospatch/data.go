@@ -2,6 +2,7 @@ package ospatch
 
 import (
 	"slices"
+	"unique"
 
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
@@ -48,6 +49,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 	}
 	var installable, suspect []string
 	for _, u := range n.Updates {
+		out.Fixes.Offered = append(out.Fixes.Offered, unique.Make(softwareOf(u.Package).String()).Value()) // Hosts share the texts.
 		if u.Security {
 			out.SecurityNames = append(out.SecurityNames, u.Name)
 		}

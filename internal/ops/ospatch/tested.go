@@ -20,6 +20,9 @@ func (n node) testedVersions(t *model.Tested) []apt.Package {
 	}
 	slices.SortFunc(all, func(a, b apt.Package) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.DeleteFunc(slices.Compact(all), func(p apt.Package) bool {
+		if t.IsWaived(p.Name) {
+			return n.whyUntestableWaits(t, p) != ""
+		}
 		return t.Trial(n.Release.String(), softwareOf(p)).Why != ""
 	})
 }
@@ -30,7 +33,11 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) omit.List {
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			if u.Untested && n.asksFor(r, u) {
-				out.Add(cmp.Or(t.Explain(n.Release.String(), softwareOf(u.Package)), model.NeedsUntested), u.Name)
+				why := t.Explain(n.Release.String(), softwareOf(u.Package))
+				if t.IsWaived(u.Name) {
+					why = n.whyUntestableWaits(t, u.Package)
+				}
+				out.Add(cmp.Or(why, model.NeedsUntested), u.Name)
 			}
 		}
 	}

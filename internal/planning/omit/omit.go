@@ -28,7 +28,7 @@ var (
 	dropped  = group{model.Gone, model.NotMissing, model.NeedsDropped, model.KeptBack, model.Unapproved}
 	lacking  = group{model.Lacking}
 	untested = group{model.Untested, model.Harmful, model.Broken, model.Unread, model.NotRunning, model.NotThere, model.TooNew,
-		model.Interrupted, model.NeedsUntested}
+		model.Interrupted, model.NewlyOffered, model.NeedsUntested}
 	reasons = slices.Concat(dropped, lacking, untested)
 )
 
@@ -177,14 +177,15 @@ func inBrackets(why model.Omission, t *model.Tested) string {
 			broken = service + " is failing on @" + t.On
 		}
 		words = map[model.Omission]string{
-			model.Lacking:     "not on @" + t.On,
-			model.NotThere:    "not yet on @" + t.On,
-			model.Unread:      "@" + t.On + " can't be read",
-			model.Harmful:     "suspect on @" + t.On,
-			model.Broken:      broken,
-			model.NotRunning:  "doesn't run on @" + t.On + " yet",
-			model.Interrupted: "tested for less than " + t.Time() + " since " + cmp.Or(service, "a service") + " last failed or restarted",
-			model.TooNew:      "tested for less than " + t.Time(),
+			model.Lacking:      "not on @" + t.On,
+			model.NotThere:     "not yet on @" + t.On,
+			model.Unread:       "@" + t.On + " can't be read",
+			model.Harmful:      "suspect on @" + t.On,
+			model.Broken:       broken,
+			model.NotRunning:   "doesn't run on @" + t.On + " yet",
+			model.Interrupted:  "tested for less than " + t.Time() + " since " + cmp.Or(service, "a service") + " last failed or restarted",
+			model.NewlyOffered: "offered for less than " + t.Time(),
+			model.TooNew:       "tested for less than " + t.Time(),
 		}[why]
 	}
 	if words == "" {

@@ -66,7 +66,9 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	}
 	counts := func(node string) bool { return s.isBound || slices.Contains(read, node) }
 	at := slices.MaxFunc([]time.Time{starts, time.Now()}, time.Time.Compare)
-	err = p.Store.View(ctx, func(tx store.Tx) error { return finder.AddTrials(tx, s.tested, kind, at, counts) })
+	err = p.Store.View(ctx, func(tx store.Tx) error {
+		return errors.Join(finder.AddTrials(tx, s.tested, kind, at, counts), promotion.AddOffers(tx, s.tested, r.Request.Cluster, at))
+	})
 	if kind == running.Patches {
 		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
 	}
@@ -79,7 +81,7 @@ func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error
 		return nil, err
 	}
 	other, _ := p.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
-	t := &model.Tested{On: other.Name}
+	t := &model.Tested{On: other.Name, WithUntestable: r.Request.Has(model.FlagWithUntestable)}
 	t.For, _ = span.ParseWords(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
 	if gate.IsAskedAhead(r) {
 		p.awaitChanges(ctx, other.Name, time.Until(r.At)/4) // The approvers keep most of their time.
@@ -204,7 +206,7 @@ func (p *Planner) noteTrials(ctx context.Context, s staging, plan *model.Plan) {
 	if !s.isBound {
 		p.findUse(ctx, s, *plan)
 	}
-	t.Releases = nil
+	t.Releases, t.Offered = nil, nil
 	if len(t.Unsure) > 0 {
 		plan.Findings.Add(model.Finding{Level: model.Warn, Key: "tested-unsure", Volatile: true,
 			Text: "Installed on @" + t.On + ", but may not run there yet: " + prose.UpToThree(t.Unsure)})

@@ -32,7 +32,7 @@ type Finder struct {
 
 // Check refuses a new run whose --like or --tested-on can't work, on its cluster or on a member of its group.
 func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) model.Catalogue) error {
-	if !slices.ContainsFunc([]string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor}, r.Request.Has) {
+	if !slices.ContainsFunc([]string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor, model.FlagWithUntestable}, r.Request.Has) {
 		return nil
 	}
 	if !r.OnGroup() {

@@ -33,8 +33,10 @@ func noSuchCluster(name string) error {
 // TestedProblem says why a request's --tested-on or --tested-for can't work. It needs only the config.
 func (f Finder) TestedProblem(req model.Request) error {
 	if !IsTested(req) {
-		if als.InstallsSoftware(req) && req.Has(model.FlagTestedFor) {
-			return refuse(model.Advise("Add the cluster, as in --tested-on staging"), "--tested-for needs --tested-on")
+		for _, flag := range []string{model.FlagTestedFor, model.FlagWithUntestable} {
+			if als.InstallsSoftware(req) && req.Has(flag) {
+				return refuse(model.Advise("Add the cluster, as in --tested-on staging"), "--%s needs --tested-on", flag)
+			}
 		}
 		return nil
 	}
@@ -120,6 +122,24 @@ func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind running.Kind, at ti
 	return errors.Join(err, unread)
 }
 
+// AddOffers fills in for how long any machine of a cluster has been offered each update, for a run at a time.
+func AddOffers(tx store.Tx, t *model.Tested, cluster string, at time.Time) error {
+	if !t.WithUntestable {
+		return nil
+	}
+	states, err := machinestore.States(tx, cluster)
+	t.Offered = map[string]time.Duration{}
+	t.Ahead = max(time.Until(at), 0)
+	for _, s := range states {
+		for _, offer := range s.Updates.Offers {
+			for _, version := range offer.Versions {
+				t.Offered[version] = max(t.Offered[version], time.Since(offer.Since))
+			}
+		}
+	}
+	return err
+}
+
 // KindOf says which record has the software that a request installs.
 func KindOf(req model.Request) running.Kind {
 	if als.OperationOf(req).PatchAction == model.InstallsPatches {
@@ -132,7 +152,7 @@ func KindOf(req model.Request) running.Kind {
 func (f Finder) testedSince(ctx context.Context, cluster string, t model.Tested) (string, error) {
 	other, _ := f.Config.Cluster(t.On)
 	visible, err := f.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{other})
-	if len(visible) == 0 {
+	if len(visible) == 0 || t.Since.IsZero() {
 		return "", err
 	}
 	return "Running on @" + t.On + " since " + t.Since.UTC().Format("2006-01-02 15:04 MST") + ".", nil
