@@ -38,6 +38,7 @@ func failedTests(c model.Cluster, name string) map[string]model.Omission {
 			failed[p.Name] = c.Tested.Trial(release, softwareOf(p)).Why
 		}
 	}
+	keepUntestable(c, planned, failed)
 	return failed
 }
 

@@ -60,7 +60,7 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			{Name: flagAll, Help: "install all updates, not only the security updates"},
 			{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
 			likeFlag,
-		}, model.TestedFlags, nodeFlags),
+		}, model.TestedFlags, []model.Flag{untestableFlag}, nodeFlags),
 		Shows:               model.FixedShows("os status", "status"),
 		LeavesPartialChange: func(s model.Step) bool { return s.Key != stepDownload.Key },
 		Checks:              patchChecks,
@@ -203,7 +203,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
-		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w))
+		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w), untestableFact(c, w))
 		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
 		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
 		p.Updates = plannedUpdates(c, w, nodes)
