@@ -158,13 +158,16 @@ func (r *Run) applyTurn(s *machine.State, node string, was, now roll.Trace) {
 		r.noteRebootDue(s, now)
 	}
 	if now.Healthy && !was.Healthy {
+		at := time.Now().UTC().Round(0)
+		if ospatch.IsUndo(r.Request) {
+			s.NoteUndo(at)
+		}
 		record.Baseline = nil
 		// A retry may only have to wait for the health of a machine that the run before it has changed.
 		hasWorked := now.Changed || slices.ContainsFunc(record.Items, func(item machine.Item) bool {
 			return isUnfinishedTurn(item) && item.Procedure != "" && item.CatchUp == "" && item.Command == itemCommand(r.Request)
 		})
 		record.CloseIf(func(item machine.Item) bool { return r.completes(item, hasWorked) })
-		at := time.Now().UTC().Round(0)
 		if r.Cluster.IsHosts() {
 			s.Unwell = s.Unwell.After(false, at)
 		}

@@ -199,7 +199,8 @@ func recordSpells(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
 		passes := func(host string) bool { return slices.Contains(*seen.Healthy, host) }
 		return machinestore.SeeHealth(tx, c.Name, hosts[:min(len(hosts), model.MaxWitnesses)], passes, at)
 	case !c.IsHosts() && c.Busy == "":
-		return machinestore.SeeHealth(tx, c.Name, []string{model.Core}, func(string) bool { return seen.Down == 0 }, at)
+		down := *cmp.Or(seen.NotRunning, new([]string))
+		return machinestore.SeeHealth(tx, c.Name, []string{model.Core}, func(string) bool { return seen.Down == 0 }, at, down...)
 	}
 	return nil
 }

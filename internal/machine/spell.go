@@ -29,6 +29,7 @@ func (s Spell) After(isWrong bool, at time.Time) Spell {
 }
 
 // Absences has the spells from a machine's last answer before an outage to its first answer afterwards, the oldest first.
+// The histories of faults have the same form.
 type Absences []Spell
 
 // maxAbsences is how many absences are told apart. Beyond that, the two oldest count as one, with the time between them.
@@ -45,7 +46,15 @@ func (all Absences) Begin(lastAnswer time.Time) Absences {
 	if len(all) > 0 && lastAnswer.Before(all[len(all)-1].Until) {
 		lastAnswer = all[len(all)-1].Until
 	}
-	next := append(slices.Clone(all), Spell{From: lastAnswer})
+	return all.With(Spell{From: lastAnswer})
+}
+
+// With returns the spells with a newer one, unless that is the zero value.
+func (all Absences) With(newest Spell) Absences {
+	next := slices.Clone(all)
+	if !newest.From.IsZero() {
+		next = append(next, newest)
+	}
 	if len(next) > maxAbsences {
 		next[1].From = next[0].From
 		next = next[1:]
@@ -63,17 +72,20 @@ func (all Absences) End(at time.Time) Absences {
 	return next
 }
 
-// Outside returns how much of a span of time lies in no absence.
+// Outside returns how much of a span of time lies in no absence. The spells may overlap, and have any order.
 func (all Absences) Outside(from, until time.Time) time.Duration {
 	present := until.Sub(from)
-	for _, away := range all {
+	for _, away := range slices.SortedFunc(slices.Values(all), func(a, b Spell) int { return a.From.Compare(b.From) }) {
 		if away.Lasts() || away.Until.After(until) {
 			away.Until = until
 		}
 		if away.From.Before(from) {
 			away.From = from
 		}
-		present -= max(away.Until.Sub(away.From), 0)
+		if away.Until.After(away.From) {
+			present -= away.Until.Sub(away.From)
+			from = away.Until
+		}
 	}
 	return max(present, 0)
 }
@@ -83,9 +95,19 @@ type Fault struct {
 	Spell
 	// First is when the trouble began. It is earlier than From if the service has had one spell shortly after the other.
 	First time.Time `json:"first"`
+	// Earlier has the spells before the last one.
+	Earlier Absences `json:"earlier,omitempty"`
 	// Needs has the packages that the service belongs to or loads. It counts only if NeedsAreKnown.
 	Needs         []string `json:"needs,omitempty"`
 	NeedsAreKnown bool     `json:"needs_known,omitempty"`
+}
+
+// Spells returns all known spells of a fault, the oldest first.
+func (f Fault) Spells() Absences {
+	if len(f.Earlier) == 0 && !f.First.IsZero() && f.First.Before(f.From) { // Release 1.4.0 has kept only the last spell.
+		return Absences{{From: f.First, Until: f.Until}}
+	}
+	return f.Earlier.With(f.Spell)
 }
 
 const (
@@ -116,6 +138,9 @@ func (r ServiceReading) faultsAfter(found map[string]trouble, at time.Time) (fau
 	}
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		fault, known := faults[name]
+		if !fault.Lasts() {
+			fault.Earlier = fault.Spells()
+		}
 		if !fault.Lasts() && at.Sub(fault.Until) > relapseWithin {
 			fault.First = found[name].first
 		}
@@ -135,4 +160,41 @@ func (r ServiceReading) LastFault() (from time.Time) {
 		}
 	}
 	return from
+}
+
+// SeeChecks records whether the machine has passed its checks in a reading. For ALS, down has the roles that don't run on some node.
+func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
+	if !passes && !s.Unwell.Lasts() {
+		s.UnwellBefore = s.UnwellBefore.With(s.Unwell)
+	}
+	s.Unwell = s.Unwell.After(!passes, at)
+	var roles map[string]Spell
+	for _, role := range append(slices.Collect(maps.Keys(s.RolesDown)), down...) {
+		if len(roles) < maxLasting {
+			roles = with(roles, role, s.RolesDown[role].After(slices.Contains(down, role), at))
+		}
+	}
+	s.RolesDown = roles
+}
+
+// curedWithin is how soon after an undo a reading has to find a service running, so that the undo counts as its cure.
+const curedWithin = 10 * time.Minute
+
+// NoteUndo records that an undo has brought the machine back. Call it before the open items are closed: the outage began with the oldest.
+func (s *State) NoteUndo(at time.Time) {
+	began := at
+	for _, item := range s.Left.Items {
+		if item.Kind == Unfinished && item.Since.Before(began) {
+			began = item.Since
+		}
+	}
+	// Old undos are dropped and not merged, because the time between them would excuse other faults.
+	s.Undone = s.Undone[max(len(s.Undone)+1-maxAbsences, 0):].With(Spell{From: began, Until: at})
+}
+
+// WasUndone reports whether a spell has ended during the repair of an update that was undone. That update is to blame for it then.
+func (s State) WasUndone(spell Spell) bool {
+	return slices.ContainsFunc(s.Undone, func(outage Spell) bool {
+		return !spell.Until.Before(outage.From) && !spell.From.After(outage.Until) && spell.Until.Sub(outage.Until) <= curedWithin
+	})
 }

@@ -47,6 +47,8 @@ type RoleCount struct {
 	At time.Time `json:"at,omitzero"`
 	// Running has the roles that run, if others don't. It isn't stored. As a pointer, it keeps counts comparable.
 	Running *RolePairs `json:"-"`
+	// NotRunning has the roles that are down on some node. It isn't stored either.
+	NotRunning *[]string `json:"-"`
 }
 
 // PatchCount is how many patches are not installed.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
@@ -53,7 +54,12 @@ type Tested struct {
 	Hidden bool `json:"hidden,omitempty"`
 	// Services names, for each reason that has one, a service that keeps a wanted version untested.
 	Services map[Omission]string `json:"services,omitempty"`
+	// Roles has the roles that each of that cluster's ALS patches restarts, where kato names them.
+	Roles map[string][]string `json:"roles,omitempty"`
 
+	// Suspended is true if a wanted version is suspended. Troubles has what is wrong on that cluster, to compare with a later reading.
+	Suspended bool     `json:"-"`
+	Troubles  []string `json:"-"`
 	// Partial is true if the cluster may have nodes whose software was never read, and Silent if a node couldn't be read now.
 	Partial bool `json:"-"`
 	Silent  bool `json:"-"`
@@ -78,6 +84,8 @@ type Trial struct {
 	// Why is empty if the version has passed. Service names the failed service, if that is the reason.
 	Why     Omission
 	Service string
+	// Suspended is true if the node is broken, and the version would pass if the node were repaired now.
+	Suspended bool
 }
 
 // Omission is the reason for which a run leaves an update or a patch out. The values are stored in plans.
@@ -114,6 +122,8 @@ var OmissionsOfTests = []Omission{Lacking, NotThere, Unread, Harmful, Broken, No
 // IsBetter reports whether a version stands better in one trial than in another.
 func (t Trial) IsBetter(other Trial) bool {
 	switch {
+	case t.Why != "" && other.Why != "" && t.Suspended != other.Suspended:
+		return t.Suspended
 	case t.Why == other.Why:
 		return t.Since.Before(other.Since)
 	case t.Why == "" || other.Why == "":
@@ -170,6 +180,7 @@ func (t *Tested) HasBeenOffered(one Software) bool { return t.Offered[one.String
 // Explain returns why a version hasn't passed, or "" if it has. It remembers the service that is to blame, for the run's texts.
 func (t *Tested) Explain(release string, one Software) Omission {
 	trial := t.Trial(release, one)
+	t.Suspended = t.Suspended || trial.Suspended
 	if !t.Hidden && trial.Service != "" && t.Services[trial.Why] != trial.Service {
 		services := map[Omission]string{} // The run's earlier plan shares the map.
 		maps.Copy(services, t.Services)
@@ -177,6 +188,17 @@ func (t *Tested) Explain(release string, one Software) Omission {
 		t.Services = services
 	}
 	return trial.Why
+}
+
+// Obstacle says what a request with suspended versions waits for.
+func (t *Tested) Obstacle() string {
+	switch service := printed.Printable(t.Services[Broken], 60); {
+	case t.Hidden:
+		return "alsbot can't confirm the tests on @" + t.On
+	case service != "":
+		return service + " is failing on @" + t.On
+	}
+	return "@" + t.On + " isn't healthy"
 }
 
 // Nothing says that no update or patch of a request has passed.

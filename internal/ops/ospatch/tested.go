@@ -32,6 +32,9 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) omit.List {
 	out := omit.List{}
 	for _, n := range nodes {
 		for _, u := range n.Updates {
+			if t != nil && u.Suspect && n.asksFor(r, u) { // The repair of staging may release the version.
+				t.Suspended = t.Suspended || t.Trial(n.Release.String(), softwareOf(u.Package)).Suspended
+			}
 			if u.Untested && n.asksFor(r, u) {
 				why := t.Explain(n.Release.String(), softwareOf(u.Package))
 				if t.IsWaived(u.Name) {

@@ -71,7 +71,7 @@ func CountRoles(status kato.Status) *model.RoleCount {
 	}
 	count := &model.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
 	if len(bad) > 0 {
-		count.Running = runningRoles(status)
+		count.Running, count.NotRunning = sortRoles(status)
 		count.Brief = nameRolesDown(status)
 	}
 	return count
@@ -105,16 +105,20 @@ func isAway(status kato.Status, node string) bool {
 	return len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() })
 }
 
-func runningRoles(status kato.Status) *model.RolePairs {
+// sortRoles returns where each role runs, and the roles that are down on some node.
+func sortRoles(status kato.Status) (*model.RolePairs, *[]string) {
+	var down []string
 	var running model.RolePairs
 	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range slices.Sorted(maps.Keys(status[node])) {
 			if status.Of(node, role).Healthy() {
 				running = append(running, model.RoleOnNode{Role: role, Node: node})
+			} else if !slices.Contains(down, role) {
+				down = append(down, role)
 			}
 		}
 	}
-	return &running
+	return &running, &down
 }
 
 // describeRolesDown says in one sentence which nodes cannot be reached, how many

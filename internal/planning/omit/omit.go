@@ -172,16 +172,12 @@ func inBrackets(why model.Omission, t *model.Tested) string {
 	}[why]
 	if words == "" && t != nil && !t.Hidden {
 		service := printed.Printable(t.Services[why], 60)
-		broken := "@" + t.On + " isn't healthy"
-		if service != "" {
-			broken = service + " is failing on @" + t.On
-		}
 		words = map[model.Omission]string{
 			model.Lacking:      "not on @" + t.On,
 			model.NotThere:     "not yet on @" + t.On,
 			model.Unread:       "@" + t.On + " can't be read",
 			model.Harmful:      "suspect on @" + t.On,
-			model.Broken:       broken,
+			model.Broken:       t.Obstacle(),
 			model.NotRunning:   "doesn't run on @" + t.On + " yet",
 			model.Interrupted:  "tested for less than " + t.Time() + " since " + cmp.Or(service, "a service") + " last failed or restarted",
 			model.NewlyOffered: "offered for less than " + t.Time(),

@@ -40,12 +40,13 @@ func SeeServices(tx store.Tx, cluster string, seen map[string]baseline.Services,
 }
 
 // SeeHealth records which of some machines have passed their checks in a reading. One that is unreachable has an absence instead.
-func SeeHealth(tx store.Tx, cluster string, nodes []string, passes func(node string) bool, at time.Time) (err error) {
+// down has the roles of ALS that don't run.
+func SeeHealth(tx store.Tx, cluster string, nodes []string, passes func(node string) bool, at time.Time, down ...string) (err error) {
 	for _, node := range nodes {
 		err = errors.Join(err, Update(tx, machine.Name{Cluster: cluster, Node: node}, func(s *machine.State) {
 			isAtWork := s.Left.IsOut() || machine.IsNewer(s.Worked, at, time.Now())
 			if passes(node) || !isAtWork && !s.Absences.Lasts() {
-				s.Unwell = s.Unwell.After(!passes(node), at)
+				s.SeeChecks(passes(node), down, at)
 			}
 		}))
 	}

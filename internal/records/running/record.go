@@ -23,7 +23,8 @@ type batch struct {
 }
 
 func (s Stay) compare(other Stay) int {
-	return cmp.Or(s.Since.Compare(other.Since), s.Until.Compare(other.Until), s.After.Compare(other.After))
+	return cmp.Or(s.Since.Compare(other.Since), s.Until.Compare(other.Until), s.After.Compare(other.After),
+		s.Away.From.Compare(other.Away.From), s.Away.Until.Compare(other.Away.Until))
 }
 
 // pack returns the same record for the same nodes, so that a reading without news writes nothing.

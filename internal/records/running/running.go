@@ -50,6 +50,8 @@ type Stay struct {
 	Until time.Time `json:"until,omitzero"`
 	// After is a time at which the node didn't have the version yet. The version hasn't caused the faults that had begun by then.
 	After time.Time `json:"after,omitzero"`
+	// Away is the time in which newer versions had its place, before they were taken back.
+	Away machine.Spell `json:"away,omitzero"`
 }
 
 // Installation is what a run has just installed. The zero value belongs to any other reading.
@@ -119,6 +121,10 @@ func (n *Node) see(w model.Witness, by Installation, mayCount func(model.Softwar
 	for one, runs := range w.Runs {
 		installed[one.Name] = one.Version
 		stay, known := n.Stays[one]
+		if !stay.Until.IsZero() && runs {
+			stay.Away = machine.Spell{From: cmp.Or(stay.Away.From, stay.Until), Until: now}
+			stay.Until = time.Time{}
+		}
 		if !known || !stay.Until.IsZero() || !machine.IsPlausible(stay.Since, now) {
 			stay = Stay{After: cmp.Or(n.LastFault, machine.LongAgo)}
 			if slices.Contains(by.Versions, one) {

@@ -25,6 +25,7 @@ type reading struct {
 	left    machine.Kind // A run has left this item open.
 	suspect bool
 	gone    bool // The version isn't installed.
+	newer   bool // A newer version has its place.
 	unread  bool
 }
 
@@ -46,6 +47,9 @@ func (r reading) record(tx store.Tx) error {
 	if r.gone {
 		clear(w.Runs)
 	}
+	if r.newer {
+		w.Runs = map[model.Software]bool{{Name: openssl.Name, Version: "3"}: true}
+	}
 	if r.unread {
 		w.Runs = nil
 	}
@@ -66,6 +70,7 @@ func TestAVersionsTimeBeginsWhenItWorks(t *testing.T) {
 		"the turn was unfinished":      {[]reading{{left: machine.Unfinished}, works}, 1},
 		"it was suspect":               {[]reading{{suspect: true}, works}, 1},
 		"it was removed and came back": {[]reading{works, {gone: true}, works}, 2},
+		"its successor was undone":     {[]reading{works, {newer: true}, works}, 0},
 		"one reading has failed":       {[]reading{works, {unread: true}, works}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -60,9 +60,12 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	kind := promotion.KindOf(r.Request)
 	var read []string
 	if !s.isBound || p.isForLater(r) {
-		if read, err = p.checkStaging(ctx, r, &s, kind); err != nil {
-			return s, err
-		}
+		read, err = p.checkStaging(ctx, r, &s, kind)
+	} else if kind == running.Packages && p.findCluster(ctx, r, &s) == nil {
+		err = p.readNeeds(ctx, s) // A service may have failed since the request.
+	}
+	if err != nil {
+		return s, err
 	}
 	counts := func(node string) bool { return s.isBound || slices.Contains(read, node) }
 	at := slices.MaxFunc([]time.Time{starts, time.Now()}, time.Time.Compare)
@@ -71,6 +74,9 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	})
 	if kind == running.Patches {
 		s.tested.Releases = map[string]model.Trials{s.cluster.Version: s.tested.Releases[""]}
+	}
+	if err == nil && s.isBound && p.outwaitsFault(ctx, r, s.tested) {
+		return p.readStaging(ctx, r)
 	}
 	return s, err
 }
@@ -176,24 +182,36 @@ func (p *Planner) readNeeds(ctx context.Context, s staging) error {
 	})
 }
 
+// findCluster sets staging's cluster from the config and the store.
+func (p *Planner) findCluster(ctx context.Context, r runs.Run, s *staging) (err error) {
+	read := runs.Run{Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: s.tested.On}}
+	s.cluster, err = p.clusterOf(ctx, status.Status, read)
+	return err
+}
+
 // readSoftware reads staging's packages or patches, and sets its cluster.
 func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind running.Kind) (
 	found model.Data, seen model.Results, ok bool) {
-	read := runs.Run{Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: s.tested.On}}
-	c, err := p.clusterOf(ctx, status.Status, read)
-	if err == nil && !c.IsHosts() {
-		_, err = p.readSurvey(ctx, &c)
+	err := p.findCluster(ctx, r, s)
+	if err == nil && !s.cluster.IsHosts() {
+		_, err = p.readSurvey(ctx, &s.cluster)
 	}
 	if err != nil {
 		return found, nil, false
 	}
-	s.cluster = c
+	c := s.cluster
 	if kind == running.Packages {
 		seen, err = p.Prober.Probe(ctx, c, ospatch.InventoryProbes(c))
 		return model.Data{PackageInventory: ospatch.ReadInventory(c, seen)}, seen, err == nil
 	}
 	seen, err = p.Prober.Probe(ctx, c, katopatch.InventoryProbes(c))
 	found = judge.Counts(c, seen)
+	if all, _ := judge.AllPatches(c, seen, judge.ReadingBefore); len(all.Patches) > 0 {
+		s.tested.Roles = map[string][]string{}
+		for _, patch := range all.Patches {
+			s.tested.Roles[patch.Name] = patch.Roles
+		}
+	}
 	return found, seen, err == nil && found.PatchInventory != nil && found.PatchInventory.Whole
 }
 

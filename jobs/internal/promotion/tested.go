@@ -97,7 +97,10 @@ func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind running.Kind, at ti
 	t.Partial = len(nodes) == model.MaxWitnesses
 	t.Silent = len(nodes) == 0
 	t.Releases = map[string]model.Trials{}
+	t.Troubles = nil
 	for i, n := range nodes {
+		benches[i].Roles = t.Roles
+		t.Troubles = append(t.Troubles, benches[i].Troubles()...)
 		if _, known := t.Releases[n.Release]; !known {
 			t.Releases[n.Release] = model.Trials{Best: map[model.Software]model.Trial{}, Has: map[string]bool{}}
 		}
