@@ -214,7 +214,11 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 		if ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found); err != nil {
 			return 0, err
 		} else if !ans.Starts() {
-			return starter.PauseFor(ans, r), e.starter.Apply(ctx, r, gate.Planning, found)
+			pause = starter.PauseFor(ans, r)
+			if err := e.starter.Apply(ctx, r, gate.Planning, found); err != nil {
+				return pause, err
+			}
+			return e.planner.AwaitStaging(ctx, d, r, cluster.Tested, pause), nil
 		}
 	}
 	if err != nil {
