@@ -73,7 +73,8 @@ func alarmAbout(r runs.Run) string {
 		return fmt.Sprintf("⛔ `%s` didn't start: %s. %s", r.Brief(), r.Trouble, r.Next.Text)
 	case r.MissedItsTime():
 		return fmt.Sprintf("⛔ `%s` didn't start: %s. To request it again, type `retry %s`.", r.Brief(), r.Trouble, r.ID)
-	case !gate.TimeOf(r).IsZero() && !r.Queued.IsZero() && hasInstalledNothing(r):
+	case !gate.TimeOf(r).IsZero() && !r.Queued.IsZero() && hasInstalledNothing(r),
+		gate.IsAskedAhead(r) && r.Ended.Sub(r.Asked) >= r.At.Sub(r.Asked)/2 && hasInstalledNothing(r): // It has waited for staging in vain.
 		return fmt.Sprintf("⚠️ `%s`: %s %s", r.BriefWithoutTime(), r.Verdict.Summary, r.Verdict.Next.Text)
 	}
 	return ""
