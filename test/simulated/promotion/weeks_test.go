@@ -33,6 +33,11 @@ type week struct{ team }
 // playWeek runs a test with some schedules. more has further keys of the config, and keys has those of both clusters.
 func playWeek(t *testing.T, schedules, more, keys string, test func(week)) {
 	t.Helper()
+	playWeekFrom(t, bubble.Monday.Add(-2*day), schedules, more, keys, test)
+}
+
+func playWeekFrom(t *testing.T, saturday time.Time, schedules, more, keys string, test func(week)) {
+	t.Helper()
 	sweep.Slow(t)
 	t.Parallel()
 	config := bubble.Config{More: more + "schedules:\n" + schedules, Clusters: func(b *bubble.Bubble) string {
@@ -43,7 +48,7 @@ func playWeek(t *testing.T, schedules, more, keys string, test func(week)) {
 			fmt.Sprintf(entry, "production", "web2", b.Web.Addr("web2"), keys) +
 			fmt.Sprintf(shared, b.Web.User, b.Web.IdentityFile, b.Web.KnownHosts, scene.Prod)
 	}}
-	options := bubble.Options{Now: bubble.Monday.Add(-2 * day), Nodes: node.Options{Hosts: true}, Config: config}
+	options := bubble.Options{Now: saturday, Nodes: node.Options{Hosts: true}, Config: config}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		w := week{team{b, t}}
 		w.setPackages(b.Web, update("openssl", "1", "1"), update("curl", "1", "1"), update("agent", "1", "1"))
