@@ -110,14 +110,27 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	}
 	run.Text = model.Command(req)
 	run = e.planner.WithEffectOfBackup(ctx, run)
+	lateNote := e.dropPassedTime(ask, &run)
 	e.chooseReaders(ctx, ask, &run, isClusterGuessed || schedule != "" && chosen != req.Cluster)
 
 	answer, err = e.accept(ctx, run)
-	note := grammar.ReasonNote(ask.Text, commands)
+	note := cmp.Or(lateNote, grammar.ReasonNote(ask.Text, commands))
 	if note != "" && answer.Run != "" && ask.By.Source != runs.FromLocal {
 		answer.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return answer, err
+}
+
+// dropPassedTime lets a button that is pressed after the time of its command request that command for now, and returns a sentence
+// that says so. A run that no approver would see keeps its time, so it is refused with the command for now.
+func (e *Engine) dropPassedTime(ask reply.Ask, r *runs.Run) (note string) {
+	if !ask.Offered || r.OnGroup() || !e.rules.TimeHasPassed(r.Request) || !e.rules.NeedsApproval(*r) {
+		return ""
+	}
+	note = r.Request.Flag(model.FlagAt) + " has passed, so this request is for now. It needs its own approval."
+	r.Request = r.Request.Plain()
+	r.Text = model.Command(r.Request)
+	return note
 }
 
 // address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands

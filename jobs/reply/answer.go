@@ -23,6 +23,8 @@ type Ask struct {
 	Origin runs.Origin
 	// Shown is the plan that a form has shown for the command. It is zero if the command didn't come from a form.
 	Shown Shown
+	// Offered is true if the command is that of a button which a run has offered.
+	Offered bool
 }
 
 // Shown identifies the plan of a Preview.

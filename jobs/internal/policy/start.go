@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"alsbot/als/when"
@@ -38,7 +39,10 @@ func (p Rules) SetStart(r *runs.Run) error {
 	}
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	at, err := FlagTime(r.Request, model.FlagAt, when.Start, c.Now())
-	switch {
+	switch no, refused := errors.AsType[*model.Refusal](err); {
+	case refused && p.TimeHasPassed(r.Request):
+		no.Next = model.Offer("To start it now, type %s. For another time, change --at.", model.Typed(model.Command(r.Request.Plain())))
+		return no
 	case err != nil:
 		return err
 	case time.Until(at) > maxAhead:
@@ -48,6 +52,14 @@ func (p Rules) SetStart(r *runs.Run) error {
 	r.Request = withTime(r.Request, model.FlagAt, at)
 	r.Text = model.Command(r.Request)
 	return nil
+}
+
+// TimeHasPassed reports whether the --at of a request can only mean a time in the past.
+func (p Rules) TimeHasPassed(req model.Request) bool {
+	c, _ := p.Config.Cluster(req.Cluster)
+	_, err := when.Start(req.Flag(model.FlagAt), c.Now())
+	doubt, isTime := errors.AsType[*when.DoubtError](err)
+	return isTime && !slices.ContainsFunc(doubt.Readings, time.Now().Before)
 }
 
 // FlagTime reads the time in a flag. If the time is ambiguous, the refusal offers the command with each meaning that lies in the
