@@ -156,6 +156,7 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 	}
 	a, err := s.engine.Ask(ctx, reply.Ask{
 		Key: d.Key(), By: d.Principal(), Text: text, Origin: origin, Shown: action.ParseShown(d.ShownPlan),
+		Offered: strings.HasPrefix(d.Action, action.OfferPrefix),
 	})
 	if err != nil {
 		return s.failure(d, err)
