@@ -20,6 +20,8 @@ const (
 	// blip is how long a run waits for a node other than the core while that holds up people or other runs.
 	// One of those may be the repair of that node.
 	blip = time.Minute
+	// deadAfter is how long after its time of asking a schedule waits for a host, before it asks for the others.
+	deadAfter = 4 * time.Hour
 )
 
 // needsReading reports whether the cluster may have changed since the run's plan was made.
@@ -55,6 +57,8 @@ func (q question) contactBy() time.Time {
 	switch {
 	case q.Moment == Planning && (!scheduled || r.Effect == model.Read || r.Request.Dry): // Somebody waits for the answer.
 		return time.Time{}
+	case q.Moment == Planning && q.Reading.CanGoOn && q.Reading.SkipsDead: // A late or repeated request still waits out a reboot.
+		return latest(r.At.Add(min(deadAfter, q.AskAhead/2)-q.AskAhead), r.Asked.Add(min(StartBy, r.At.Sub(r.Asked)/2)))
 	case q.Moment == Planning && IsAskedAhead(r) && q.Reading.CanGoOn: // The approvers keep half of their time.
 		return r.Asked.Add(r.At.Sub(r.Asked) / 2)
 	case q.Moment == Planning && IsAskedAhead(r):

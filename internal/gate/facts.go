@@ -38,6 +38,7 @@ type Policy struct {
 	// These are set for the run of a schedule.
 	CatchUp  time.Duration
 	NextSlot time.Time
+	AskAhead time.Duration // AskAhead is the schedule's `ask`.
 }
 
 // Freeze is a time in which no change starts.
@@ -85,6 +86,7 @@ type Reading struct {
 	NoContact string
 	CoreDown  bool // The node that didn't answer is the core.
 	CanGoOn   bool // The new plan does without the machine that didn't answer.
+	SkipsDead bool // That machine is a host of the cluster, and a schedule can ask for the others.
 }
 
 // Windowed reports whether a run may start only in its cluster's maintenance windows. No window keeps a cluster stopped.

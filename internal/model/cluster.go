@@ -8,6 +8,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/text/prose"
 )
 
@@ -95,6 +96,10 @@ type Cluster struct {
 	PatchedBy string `json:"patched_by,omitempty"`
 	// Later is true if the run was planned ahead of its start. Its first plan is an upper bound then, from which updates may be dropped.
 	Later bool `json:"later,omitempty"`
+	// AskedAhead is true if a schedule with `ask` requested the run.
+	AskedAhead bool `json:"-"`
+	// HostChanges has the plain hosts that have changed in the config since the first plan of a roll for later.
+	HostChanges turn.HostChanges `json:"host_changes,omitzero"`
 	// Renewed is true if an earlier alsbot has planned the request, so that approvers are asked again if it does more now.
 	Renewed bool `json:"-"`
 	// ForeignDrains has the runs that have drained machines of this cluster in a way that this run's undrain steps don't undo.

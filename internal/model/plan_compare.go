@@ -23,10 +23,7 @@ func Differences(shown, now Plan) []string {
 	if align := OperationOfPlan(shown).AlignPlan; align != nil {
 		shown = align(shown, now)
 	}
-	if hosts := NewlyLeftOut(shown, now); len(hosts) > 0 {
-		shown = withoutHosts(shown, hosts)
-		now = withoutHosts(now, hosts)
-	}
+	shown, now = onSharedHosts(shown, now)
 	shownFacts := shown.Facts
 	presentFacts := now.Facts
 	otherVersion := shown.Version != now.Version

@@ -3,7 +3,9 @@ package model
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"alsbot/als/state"
 	"alsbot/internal/model/turn"
 )
 
@@ -17,12 +19,37 @@ func NewlyLeftOut(shown, now Plan) []string {
 	return slices.DeleteFunc(slices.Clone(now.Roll.LeftOut), func(host string) bool { return slices.Contains(shown.Roll.LeftOut, host) })
 }
 
+// onSharedHosts returns two plans of a roll without the hosts that the present one newly leaves out, or that have changed in the config.
+// The present plan keeps any step on a changed host, such as a hook, because nobody has approved that step.
+func onSharedHosts(shown, now Plan) (Plan, Plan) {
+	if shown.Roll == nil || now.Roll == nil {
+		return shown, now
+	}
+	leftOut, changed := NewlyLeftOut(shown, now), now.Roll.HostChanges.All()
+	if len(leftOut)+len(changed) == 0 {
+		return shown, now
+	}
+	isOfChanged := func(check Step) bool { return slices.Contains(changed, SubjectOfCheck(check)) }
+	shown.Health = slices.DeleteFunc(slices.Clone(shown.Health), isOfChanged)
+	now.Health = slices.DeleteFunc(slices.Clone(now.Health), isOfChanged)
+	return withoutHosts(shown, slices.Concat(leftOut, changed)), withoutHosts(now, leftOut)
+}
+
+// SubjectOfCheck returns the node that a health check is about, as steps name it.
+func SubjectOfCheck(check Step) string {
+	if _, node, delegated := strings.Cut(check.Key, turn.ForNode); delegated {
+		return node
+	}
+	return check.Node
+}
+
 // withoutHosts returns a plan without the steps for some hosts, and without all that depends on which hosts have turns.
 func withoutHosts(p Plan, hosts []string) Plan {
 	changing := []string{turn.KeyOrder, turn.KeyLeftOut, turn.KeyMinority, factCovered}
 	p.Facts = slices.DeleteFunc(slices.Clone(p.Facts), func(f Fact) bool { return slices.Contains(changing, f.Key) })
 	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), func(f Finding) bool { return slices.Contains(changing, f.Key) })
 	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) })
+	p.Wants = slices.DeleteFunc(slices.Clone(p.Wants), func(w state.Want) bool { return slices.Contains(hosts, w.Subject.Node) })
 	for i, s := range slices.Backward(p.Steps) {
 		if s.Turn.Phase == turn.Pause { // The turn that is now the last has no pause.
 			p.Steps = slices.Delete(p.Steps, i, i+1)

@@ -61,13 +61,15 @@ type Roll struct {
 	Budget int `json:"budget,omitempty"`
 	// Assumed says how many hosts were out in the first plan, for each role that a turn leaves with fewer than half of its hosts.
 	Assumed map[string]int `json:"assumed,omitempty"`
-	// Named has the hosts that --node names one by one, and Skipped those of --skip.
+	// Named has the hosts that --node names one by one, and Skipped those of --skip and of SkippedAs.
 	Named   []string `json:"named,omitempty"`
 	Skipped []string `json:"skipped,omitempty"`
 	// LeftOut has the hosts that the request is about and that get no turn: they are skipped, unfit, or stay drained.
 	// Absences says why each is unfit.
 	LeftOut  []string           `json:"left_out,omitempty"`
 	Absences map[string]Absence `json:"absences,omitempty"`
+	// HostChanges has the hosts that get no turn because the config has changed. They are neither skipped nor left out.
+	HostChanges HostChanges `json:"host_changes,omitzero"`
 	// Ailing has the nodes that may have their turns while they are unhealthy, although that puts them into service.
 	Ailing []string `json:"ailing,omitempty"`
 	// Needed has the nodes at which the same command has stopped before. The roll doesn't go on without them.
@@ -121,7 +123,20 @@ const (
 	AptFails    Absence = "apt"
 	NoBackup    Absence = "backup"
 	RoleIsShort Absence = "role"
+	Down        Absence = "down" // The host was unreachable when its schedule asked for approval.
+	LastOfRole  Absence = "last" // The host was the last to work in a role of an unreachable host.
 )
+
+// SkippedAs returns the hosts that alsbot has skipped by itself for a reason, which is Down or LastOfRole.
+func (r *Roll) SkippedAs(why Absence) []string {
+	if r == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(r.Skipped), func(host string) bool { return r.Absences[host] != why })
+}
+
+// ForNode stands in the key of a delegate's step, before the node for which the step runs. No task has it in its name.
+const ForNode = "@"
 
 // These are the keys of the facts and findings that change when a roll leaves a host out.
 const (

@@ -160,6 +160,29 @@ func missedReboots(r model.Request, c model.Cluster, p model.Plan, nodes []node)
 	return "A reboot is due on " + prose.NameOrCount(namesOf(due, needsReboot), "node"), rebootAdvice(r, c, due)
 }
 
+// hasUpdatesForExcluded reports whether a plan still lists the updates of a host that gets no turn. One of those may have become suspect.
+func hasUpdatesForExcluded(p model.Plan, choice roll.Choice) bool {
+	if p.Updates == nil {
+		return false
+	}
+	for _, group := range p.Updates.Groups {
+		if len(group.Packages) > 0 && slices.ContainsFunc(group.Nodes, choice.Excludes) {
+			return true
+		}
+	}
+	return false
+}
+
+// listsWork reports whether a fact lists what some nodes install or purge.
+func listsWork(f model.Fact) bool { return isPackageFact(f) || strings.HasPrefix(f.Key, purgePrefix) }
+
+// withFactsOf returns a plan that has some of its facts from a later plan.
+func withFactsOf(shown, later model.Plan, follows func(model.Fact) bool) model.Plan {
+	shown.Facts = slices.Concat(slices.DeleteFunc(slices.Clone(shown.Facts), follows),
+		slices.DeleteFunc(slices.Clone(later.Facts), func(f model.Fact) bool { return !follows(f) }))
+	return shown
+}
+
 // restate gives a plan whose work was narrowed the packages and the facts of that work.
 func restate(p *model.Plan, c model.Cluster, w work, old purges) {
 	p.Updates = p.Updates.Only(func(node, name string) bool {
@@ -170,12 +193,15 @@ func restate(p *model.Plan, c model.Cluster, w work, old purges) {
 			packages[slices.IndexFunc(packages, func(p apt.Package) bool { return p.Name == one.Name })].Old = one.Old
 		}
 	}
-	others := slices.DeleteFunc(p.Facts, func(f model.Fact) bool { return isPackageFact(f) || strings.HasPrefix(f.Key, purgePrefix) })
+	others := slices.DeleteFunc(p.Facts, listsWork)
 	p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), others)
 }
 
 // alignNarrowed lets an approval hold for a later plan that does the same with fewer versions.
 func alignNarrowed(shown, later model.Plan) model.Plan {
+	if later.Roll != nil && len(later.Roll.LeftOut)+len(later.Roll.HostChanges.All()) > 0 { // The steps still bind each host's versions.
+		shown = withFactsOf(shown, later, listsWork)
+	}
 	if shown.Version != later.Version || shown.FactByKey(model.FactHeldBack) == later.FactByKey(model.FactHeldBack) &&
 		maps.EqualFunc(omit.Of(shown), omit.Of(later), slices.Equal) {
 		return shown
@@ -199,8 +225,6 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 		}
 	}
 	follows := func(f model.Fact) bool { return strings.HasPrefix(f.Key, keptPrefix) || f.Key == roll.FactOrder }
-	shown.Facts = slices.Concat(slices.DeleteFunc(slices.Clone(shown.Facts), follows),
-		slices.DeleteFunc(slices.Clone(later.Facts), func(f model.Fact) bool { return !follows(f) }))
 	shown.Steps = later.Steps
-	return shown
+	return withFactsOf(shown, later, follows)
 }

@@ -98,7 +98,11 @@ func boundWork(c model.Cluster) (w work, bound bool) {
 	if c.Planned == nil || len(c.Planned.Steps) == 0 {
 		return nil, false
 	}
-	return workOf(*c.Planned), true
+	w = workOf(*c.Planned)
+	for _, host := range c.HostChanges.All() {
+		delete(w, host)
+	}
+	return w, true
 }
 
 // nodes returns the nodes of the work, in the order of a roll.
@@ -180,7 +184,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		delete(w, name)
 	}
 	var restarts []string
-	var dropped drops
+	keepsBrief := bound && !lacksOldVersions(*c.Planned) && len(c.HostChanges.All()) == 0
 	foreseen := roll.Foresee(c, rs)
 	if bound {
 		checkNodes(&p, r, c, nodes)
@@ -190,7 +194,9 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		if lacksOldVersions(*c.Planned) {
 			p.Updates = completeUpdates(c, w, rs)
 		}
-		if dropped = w.narrow(c, nodes); !dropped.isEmpty() {
+		dropped := w.narrow(c, nodes)
+		if !dropped.isEmpty() || hasUpdatesForExcluded(p, choice) {
+			keepsBrief = false
 			restate(&p, c, w, old)
 		}
 		if err := dropped.note(&p, r, c); err != nil {
@@ -229,7 +235,6 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	p.Verify = append(readsOf(c, stepAfter, names, apt.Proof), moduleProbes(c, w)...)
 	p.Notes = p.DurationNote(c)
 	p.Brief = withChecks(withPurges(patchBrief(r, c, p, w), c, p), foreseen.CheckLine(c, p))
-	keepsBrief := bound && dropped.isEmpty() && !lacksOldVersions(*c.Planned)
 	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
@@ -289,7 +294,8 @@ func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []no
 		return c.Tested.Nothing()
 	case slices.ContainsFunc(nodes, node.holdsBack), p.FactByKey(model.FactHeldBack).Value != "":
 		return nothingSafe
-	case slices.ContainsFunc(p.Roll.LeftOut, func(host string) bool { return !slices.Contains(p.Roll.Skipped, host) }):
+	case len(p.Roll.SkippedAs(turn.Down))+len(p.Roll.SkippedAs(turn.LastOfRole)) > 0,
+		slices.ContainsFunc(p.Roll.LeftOut, func(host string) bool { return !slices.Contains(p.Roll.Skipped, host) }):
 		return "apt has none of these updates for the hosts that can have a turn"
 	case c.Like != nil: // With --like, only the versions of another run count.
 		return nothingLike(c, p.Facts)

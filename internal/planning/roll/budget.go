@@ -37,7 +37,8 @@ type Host struct {
 	Returns bool // Its turn has no work, and only puts it back in service.
 	Alone   bool // It runs steps for the turns of others, so no other turn may be at work beside its own.
 	Named   bool // --node names it, so it may go even as the last working host of a role.
-	Skipped bool // --skip names it, so it doesn't use the budget.
+	Skipped bool // It is skipped, or has changed in the config, so it doesn't use the budget.
+	New     bool // It has joined the config since the request, so it counts for its roles only while it works.
 
 	Drained bool // An earlier run has left it drained or without a service, and no turn has brought it back yet.
 	Unwell  bool // It has failed its last check.
@@ -304,6 +305,9 @@ func (f Fleet) count() tally {
 }
 
 func (all *tally) addToRoles(h Host) {
+	if h.New && h.isOut() {
+		return
+	}
 	for _, name := range h.Roles {
 		role := all.roles[name]
 		if role == nil {

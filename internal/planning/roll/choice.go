@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
@@ -23,13 +24,14 @@ type Choice struct {
 
 	named    []string // named has the hosts that --node names one by one.
 	skipped  []string
+	changes  turn.HostChanges
 	absences map[string]turn.Absence
 	command  string // command is the request without its hosts, cluster and time.
 }
 
 // Choose returns the nodes that --node and --skip choose. It refuses an unknown host or role, and a choice that leaves nothing.
 func Choose(r model.Request, c model.Cluster) (Choice, error) {
-	choice := Choice{Nodes: c.NodeNames(), command: withoutHosts(r)}
+	choice := Choice{Nodes: c.NodeNames(), command: withoutHosts(r), changes: c.HostChanges}
 	if !c.IsHosts() {
 		if !r.Has(model.FlagNode) {
 			return choice, nil
@@ -44,6 +46,7 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 		}
 		choice.named = only(choice.Nodes, strings.Split(r.Flag(model.FlagNode), ","))
 	}
+	choice.Nodes = without(choice.Nodes, c.HostChanges.All())
 	if r.Has(model.FlagSkip) {
 		if choice.skipped, err = hostsOf(c, r.Flag(model.FlagSkip)); err != nil {
 			return Choice{}, err
@@ -81,7 +84,8 @@ func hostsOf(c model.Cluster, list string) ([]string, error) {
 	for word := range strings.SplitSeq(list, ",") {
 		role, isRole := strings.CutPrefix(word, model.RolePrefix)
 		switch {
-		case isRole && len(c.NodesWith(role)) == 0:
+		case slices.Contains(c.HostChanges.Retired, word):
+		case isRole && len(c.NodesWith(role)) == 0 && len(c.HostChanges.Retired) == 0:
 			fix := model.Advise("Its roles: %s.", prose.ListOrNone(rolesOf(c)))
 			return nil, model.Refuse(fix, "no host of @%s has the role %s", c.Name, role)
 		case isRole:
@@ -115,9 +119,9 @@ func withoutHosts(r model.Request) string {
 	return model.Command(bare)
 }
 
-// Excludes reports whether the request must do without a host, because it is skipped or unfit.
+// Excludes reports whether the request must do without a host, because it is skipped, is unfit, or has changed in the config.
 func (choice Choice) Excludes(node string) bool {
-	return slices.Contains(choice.skipped, node) || slices.Contains(choice.LeftOut, node)
+	return slices.Contains(choice.skipped, node) || slices.Contains(choice.LeftOut, node) || choice.changes.Has(node)
 }
 
 // noteLeftOut tells approvers which hosts a plan leaves out, and why.
@@ -150,13 +154,15 @@ func leftOutText(r turn.Roll, hosts []string) string {
 	for _, host := range without(hosts, slices.Concat(skipped, drained)) {
 		unfit[r.Absences[host]] = append(unfit[r.Absences[host]], host)
 	}
-	add(unfit[turn.Unreachable], "unreachable")
+	dead, last := only(hosts, r.SkippedAs(turn.Down)), only(hosts, r.SkippedAs(turn.LastOfRole))
+	add(slices.Concat(dead, unfit[turn.Unreachable]), "unreachable")
+	add(last, "last working host of its role")
 	add(unfit[turn.Unhealthy], "unhealthy")
 	add(unfit[turn.AptFails], "apt fails")
 	add(unfit[turn.NoBackup], "backup failed")
 	add(unfit[turn.RoleIsShort], "fewer than half of the role would be in service")
 	add(drained, "still drained")
-	add(skipped, "--skip")
+	add(without(skipped, slices.Concat(dead, last)), "--skip")
 	return "Left out: " + strings.Join(parts, ", ")
 }
 
@@ -169,7 +175,11 @@ func catchUp(c model.Cluster, r turn.Roll, hosts []string) model.Advice {
 	if len(list) > maxTypedHosts {
 		return model.Advise("To see the hosts, type %s.", c.Command("status"))
 	}
-	return model.Offer("To catch up, type %s.", c.Command(r.Command, "--"+model.FlagNode, list))
+	words := "To catch up, type %s."
+	if dead := r.SkippedAs(turn.Down); len(dead) > 0 {
+		words = "If " + nodeList(dead) + " " + prose.IsOrAre(len(dead)) + " back, type %s to catch up now."
+	}
+	return model.Offer(words, c.Command(r.Command, "--"+model.FlagNode, list))
 }
 
 // LeftOut returns the hosts that a roll has left out, in its plan or when their turn had come.
@@ -227,7 +237,18 @@ func OfferSkip(r model.Request, c model.Cluster, hosts []string) (offer model.Ad
 	if len(r.Flag(model.FlagSkip))+len(r.Flag(model.FlagNode)) > maxTypedHosts {
 		return offer
 	}
-	return model.Offer("To go on without "+nodeList(dead)+", type %s.", model.Typed(model.Command(r)))
+	words := "To go on without "
+	if r.Has(model.FlagAt) && isTooLateToAsk(c) {
+		delete(r.Flags, model.FlagAt)
+		words = "To go on now without "
+	}
+	return model.Offer(words+nodeList(dead)+", type %s.", model.Typed(model.Command(r)))
+}
+
+// isTooLateToAsk reports whether a run's time will have passed when people read its advice. Nobody waits for a schedule's message.
+func isTooLateToAsk(c model.Cluster) bool {
+	left := c.Starts.Sub(c.PlannedAt())
+	return left < time.Second || c.Scheduled && left < time.Hour
 }
 
 // only returns those of some nodes that a list has too.

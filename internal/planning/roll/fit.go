@@ -68,6 +68,7 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 	if !c.IsHosts() {
 		return choice
 	}
+	choice = choice.skipDead(c, rs)
 	unfit := map[string]turn.Absence{}
 	for _, host := range only(choice.Nodes, FailedHosts(c, rs)) {
 		if !mayReturn(c, host) {
@@ -80,25 +81,28 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 	for _, host := range withoutApt {
 		unfit[host] = turn.AptFails
 	}
-	for _, host := range without(only(c.NodeNames(), rs.Unreached()), choice.skipped) {
+	for _, host := range only(c.NodeNames(), rs.Unreached()) {
 		unfit[host] = turn.Unreachable
 	}
+	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return choice.Excludes(host) })
 	if len(unfit) >= c.Roll.MaxUnavailable {
 		clear(unfit)
 	}
 	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return isOwnVictim(c, host) })
-	if c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0 {
+	if IsBound(c) {
 		for _, host := range c.Planned.Roll.LeftOut {
 			unfit[host] = c.Planned.Roll.Absences[host]
 		}
 	}
-	absent := slices.Collect(maps.Keys(unfit))
-	if rest := without(choice.Nodes, absent); len(rest) > 0 && len(absent) > 0 {
-		choice.LeftOut = only(c.NodeNames(), slices.Concat(choice.LeftOut, only(choice.Nodes, absent)))
-		choice.Nodes = rest
-		choice.absences = unfit
+	if fewer := choice.leaveOut(c, unfit); len(fewer.Nodes) > 0 {
+		return fewer
 	}
 	return choice
+}
+
+// IsBound reports whether the run already has the plan of a roll with something to do.
+func IsBound(c model.Cluster) bool {
+	return c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0
 }
 
 // noteFitness records which of a plan's nodes may have their turns while they are unhealthy, and which the roll can't do without.

@@ -20,7 +20,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 		}
 	}
 	named := setOf(p.Roll.Named)
-	skipped := setOf(p.Roll.Skipped)
+	skipped := setOf(slices.Concat(p.Roll.Skipped, p.Roll.HostChanges.All()))
 	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
 	trials := trialsOf(p)
 	listed := map[string]bool{}
@@ -33,7 +33,8 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 		f.Hosts = append(f.Hosts, Host{Name: node, Roles: roles[node], Stage: stage, Returns: returns,
 			Alone: slices.Contains(p.Roll.Alone, node), Named: named[node], Skipped: skipped[node], Drained: drained[node],
 			OnlyWell: undrains(c, node) && !slices.Contains(p.Roll.Ailing, node), Needed: slices.Contains(p.Roll.Needed, node),
-			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), First: slices.Contains(p.Roll.First, node), Untried: trials[node]})
+			Elsewhere: slices.Contains(p.Roll.Elsewhere, node), First: slices.Contains(p.Roll.First, node), Untried: trials[node],
+			New: slices.Contains(p.Roll.HostChanges.Added, node)})
 	}
 	for i := range p.Steps {
 		if part := p.Steps[i].Turn; part.Node != "" { // Only a turn with work begins with the check of the other nodes.
@@ -138,8 +139,8 @@ func tryOut(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	warnings := unwellWarnings(c, f)
 	ofRoles, out := roleWarnings(f)
 	p.Roll.Assumed = out
-	if first := c.Planned; first != nil && first.Roll != nil && len(first.Steps) > 0 && !c.Renewed {
-		p.Roll.Assumed = first.Roll.Assumed
+	if IsBound(c) && !c.Renewed {
+		p.Roll.Assumed = c.Planned.Roll.Assumed
 	}
 	f.Assumed = p.Roll.Assumed
 	warnings = append(ofRoles, warnings...)

@@ -99,7 +99,7 @@ func ChecklistOf(c model.Cluster, checks []model.Step) Checklist {
 		if check.Key == probe.RolesID.Key {
 			list.roles = append(list.roles, check)
 		} else {
-			list.ofNode[subjectOf(check)] = append(list.ofNode[subjectOf(check)], check)
+			list.ofNode[model.SubjectOfCheck(check)] = append(list.ofNode[model.SubjectOfCheck(check)], check)
 		}
 	}
 	return list
@@ -139,14 +139,14 @@ func (list Checklist) FollowUps(rs model.Results) (probes []model.Step) {
 func isContact(s model.Step) bool { return s.Key == probeBoot.Key }
 
 // isOwnCheck reports whether a step is a check of the config that runs on the node which it is about.
-func isOwnCheck(s model.Step) bool { return !isContact(s) && s.Node == subjectOf(s) }
+func isOwnCheck(s model.Step) bool { return !isContact(s) && s.Node == model.SubjectOfCheck(s) }
 
 // Read returns the health of some nodes, from the results of their Probes.
 func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health {
 	c := list.cluster
 	about := map[string]model.Results{}
 	for _, r := range rs {
-		subject := subjectOf(model.Step{Key: r.Key, Node: r.Node})
+		subject := model.SubjectOfCheck(model.Step{Key: r.Key, Node: r.Node})
 		about[subject] = append(about[subject], r)
 	}
 	checked := make(map[string]Health, len(nodes))

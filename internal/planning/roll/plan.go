@@ -8,6 +8,7 @@
 //
 // A plan takes what is left to do from the machines' records (left.go). Only work that leaves no trace on a machine uses the progress of
 // the run that a retry names. A later plan may leave out further hosts (fit.go), and the approval still holds.
+// A run for later also outlasts a change of the config's hosts (changes.go), and its schedule may ask without a dead host (dead.go).
 package roll
 
 import (
@@ -94,7 +95,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	}
 	p.Roll = &turn.Roll{Drained: Drained(c), Named: w.Choice.named, Skipped: w.Choice.skipped, LeftOut: slices.Clone(w.Choice.LeftOut),
 		Command: w.Choice.command, Compares: (w.Compares && Compares(c)) || w.Unit != "", Unit: w.Unit, Accepted: w.Accepted,
-		Absences: w.Choice.absences}
+		Absences: w.Choice.absences, HostChanges: c.HostChanges}
 	byNode := rs.ByNode()
 	turns := remaining(p, c, byNode, w)
 	for i := range turns {

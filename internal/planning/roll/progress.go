@@ -286,6 +286,7 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 	if hosts := LeftOut(p, rs); len(hosts) > 0 {
 		v.AddRemark(leftOutText(withAbsences(*p.Roll, rs), hosts), catchUp(c, *p.Roll, hosts))
 	}
+	v.Account.Remarks = append(v.Account.Remarks, changeSentences(c.HostChanges)...)
 	for _, node := range cmp.Or(p.Roll, &turn.Roll{}).Elsewhere {
 		if f, elsewhere := DrainedElsewhere(c, node); elsewhere {
 			v.AddRemark(f.Text, f.Fix)

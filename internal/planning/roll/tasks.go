@@ -7,13 +7,11 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/text/prose"
 )
 
 // This file turns the config's tasks of a roll into steps. A task with `on` runs on another host, its delegate.
-
-// forNode stands in the key of a delegate's step, before the node for which the step runs. No task has it in its name.
-const forNode = "@"
 
 // taskStep returns a task of the config's roll as a step for one node. ok is false if the task isn't for that node. Unless its
 // For says so, a task isn't for the host that runs it for the others: a load balancer isn't taken out of its own pool.
@@ -23,7 +21,7 @@ func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s mo
 		return s, false
 	}
 	if t.On != "" && t.On != on {
-		id = model.StepID{Key: id.Key + forNode + on, Label: id.Label + " (" + model.NodeName(node) + ")"}
+		id = model.StepID{Key: id.Key + turn.ForNode + on, Label: id.Label + " (" + model.NodeName(node) + ")"}
 	}
 	values := model.Placeholders{
 		"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}, "{NODE}": {node}, "{ADDRESS}": {cmp.Or(c.Roll.Addresses[node], node)},
@@ -92,14 +90,6 @@ func stopIfForNobody(p *model.Plan, c model.Cluster) {
 			}
 		}
 	}
-}
-
-// subjectOf returns the node that a health check is about, as steps name it.
-func subjectOf(check model.Step) string {
-	if _, node, delegated := strings.Cut(check.Key, forNode); delegated {
-		return node
-	}
-	return check.Node
 }
 
 // taskSteps returns the steps of the config's tasks for one node.

@@ -17,7 +17,7 @@ import (
 // only on the hosts that its first plan has put first.
 func trials(r model.Request, c model.Cluster, all []Update) map[string]string {
 	hosts := map[string]string{}
-	isBound := c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0
+	isBound := roll.IsBound(c)
 	for _, u := range slices.Backward(all) {
 		unproven := repair.Unproven(u.ClusterItem)
 		works := !u.Blame.Silent && repair.Works(u.ClusterItem)

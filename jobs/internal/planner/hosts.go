@@ -1,16 +1,21 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
 
 	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
 )
 
 // rollOf converts the roll of a cluster in the config to the type that operations use.
@@ -54,14 +59,38 @@ func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	return model.OfCluster(found[0].Node, found[0].Cluster)
 }
 
+// bindHosts keeps a roll to the plain hosts that people have approved, or have planned a time for. Only a run for later goes on without
+// a retired host, because the people of any other run are there to request it again. A run whose hooks have run has fixed steps.
+func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
+	if !c.IsHosts() || !roll.IsBound(*c) || !p.Rules.NeedsApproval(r) && gate.TimeOf(r).IsZero() {
+		return nil
+	}
+	switch {
+	case !c.Later:
+		return roll.RequirePlannedHosts(*c)
+	case r.State == runs.Running:
+		return cmp.Or(roll.RequirePlannedHosts(*c), roll.Bind(c, r.Cluster, nil))
+	}
+	var replaced []string
+	for _, planned := range r.Plan.Targets {
+		t, err := p.Prober.Target(*c, planned.Node) // A retired host has no target.
+		if err == nil && (reach.TargetOf(planned.Node, t).Addr != planned.Addr || !slices.Equal(executor.KnownKeys(t), planned.HostKeys)) {
+			replaced = append(replaced, planned.Node)
+		}
+	}
+	return roll.Bind(c, r.Cluster, replaced)
+}
+
 // offerOtherHosts lets a plan that unreachable hosts have stopped offer the command that goes on without them.
-func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, plan *model.Plan) {
+func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, seen model.Results, plan *model.Plan) {
 	if !c.IsHosts() || len(plan.Findings) == 0 || plan.Findings[0].Key != probe.FindingUnreachable {
 		return
 	}
 	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
 	var offer model.Advice
 	switch {
+	case takesSkip && plan.Effect != model.Read && !op.Archives: // The operation is a roll.
+		offer = roll.OfferSkipOfDead(req, c, seen, plan.Findings[0].Subjects)
 	case takesSkip:
 		offer = roll.OfferSkip(req, c, plan.Findings[0].Subjects)
 	case op.Name == hostbackup.Restore.Name:

@@ -175,6 +175,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 		p.noteTrials(ctx, other, &plan)
 		suspect.Note(&plan, cluster, suspects)
 	}
+	roll.WarnOfDeadFirst(&plan)
 	if !ospatch.IsUndo(r.Request) { // What stops an undo changes the next step, so the run's end gives that advice.
 		stopAtBrokenHosts(&plan, cluster)
 	}
@@ -192,6 +193,10 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	cluster.Tested = r.Cluster.Tested
 	cluster.Later = p.isForLater(r)
 	cluster.Renewed = r.Plan != nil && r.Plan.Version != p.Version && p.Rules.NeedsApproval(r)
+	cluster.AskedAhead = gate.IsAskedAhead(r)
+	if err := p.bindHosts(r, &cluster); err != nil {
+		return cluster, model.Plan{}, err
+	}
 	if ospatch.IsUndo(r.Request) {
 		if cluster.Undoable, err = p.undoable(ctx, r, cluster); err != nil {
 			return cluster, model.Plan{}, err
@@ -246,7 +251,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
 	impact.AddRestart(&plan, cluster, seen)
 	probe.MergeUnreachable(&plan, cluster, seen)
-	offerOtherHosts(op, r.Request, cluster, &plan)
+	offerOtherHosts(op, r.Request, cluster, seen, &plan)
 	plan.Unreached = seen.Unreached()
 	if err := p.recordHosts(ctx, cluster, seen); err != nil {
 		return cluster, plan, err

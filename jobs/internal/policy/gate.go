@@ -35,6 +35,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	if i := p.ScheduleOf(r); i >= 0 {
 		s := p.Config.Schedules[i]
 		out.CatchUp = s.CatchUp
+		out.AskAhead = s.Ask
 		if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil { // The config has checked the line.
 			out.NextSlot = times.Next(slices.MaxFunc([]time.Time{r.Asked, r.Slot}, time.Time.Compare))
 		}

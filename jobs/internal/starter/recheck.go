@@ -14,6 +14,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/omit"
@@ -216,7 +217,8 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 		now = withScriptsOf(*r.Plan, now)
 	}
 	reading := Reading(r, cluster, now, err)
-	if moved := rc.movedNode(r); reading.NoContact != "" && moved != "" { // Contact at the new address would end the run too.
+	if moved := rc.movedNode(r, cluster.HostChanges); reading.NoContact != "" && moved != "" {
+		// Contact at the new address would end the run too.
 		reading.Failed = "the config has changed: " + moved
 		reading.NoContact = ""
 	}
@@ -224,11 +226,12 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 }
 
 // movedNode says how the config now reaches a node of a run's plan otherwise than the plan says; "" if it doesn't.
-func (rc *Rechecker) movedNode(r runs.Run) string {
+// It ignores the hosts that the run has dropped.
+func (rc *Rechecker) movedNode(r runs.Run, dropped turn.HostChanges) string {
 	c := rc.Rules.GatePolicy(r).Cluster
 	for _, planned := range r.Plan.Targets {
 		t, err := reach.Target(c, r.Cluster.Nodes, planned.Node)
-		if moved := r.Plan.Moved(reach.TargetOf(planned.Node, t)); err == nil && moved != "" {
+		if moved := r.Plan.Moved(reach.TargetOf(planned.Node, t)); err == nil && moved != "" && !dropped.Has(planned.Node) {
 			return moved
 		}
 	}
@@ -249,7 +252,7 @@ func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gat
 		out.NoContact, out.CoreDown = missingNodes(r, plan)
 		out.CanGoOn = leavesOutMore(r, plan) && !planner.IsStopped(plan)
 		if r.Plan == nil && gate.IsAskedAhead(r) && out.NoContact == "" {
-			out.NoContact = unreadBeforeAsking(cluster, plan)
+			out.NoContact, out.SkipsDead = unreadBeforeAsking(cluster, plan)
 			out.CanGoOn = !planner.IsStopped(plan) && (cluster.Tested == nil || cluster.Tested.Known)
 		}
 		if out.NoContact != "" && cluster.IsHosts() && len(plan.Unreached) == len(cluster.Nodes) {
@@ -272,11 +275,14 @@ func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gat
 }
 
 // missingNodes names a node that didn't answer the checks of a plan, if that may be why the plan stops or differs from the run's
-// plan. It ignores nodes that didn't answer for the run's plan either.
+// plan. It ignores nodes that didn't answer for the run's plan either, and those that the run does without.
 func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 	missing := plan.Unreached
 	if r.Plan != nil {
-		missing = slices.DeleteFunc(slices.Clone(missing), func(node string) bool { return slices.Contains(r.Plan.Unreached, node) })
+		missing = slices.DeleteFunc(slices.Clone(missing), func(node string) bool {
+			isExcluded := plan.Roll != nil && (slices.Contains(plan.Roll.Skipped, node) || plan.Roll.HostChanges.Has(node))
+			return slices.Contains(r.Plan.Unreached, node) || isExcluded && !planner.IsStopped(plan) && !leavesOutMore(r, plan)
+		})
 	}
 	switch differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || r.Plan != nil && len(model.Differences(*r.Plan, plan)) > 0; {
 	case !differs || len(missing) == 0:
@@ -288,17 +294,19 @@ func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 }
 
 // unreadBeforeAsking says what a schedule's first plan couldn't read, and would have to leave out for the whole week; "" if nothing.
-func unreadBeforeAsking(c model.Cluster, plan model.Plan) string {
+// skipsDead is true if that is a dead host, and the plan has work for the others.
+func unreadBeforeAsking(c model.Cluster, plan model.Plan) (says string, skipsDead bool) {
 	missing := slices.DeleteFunc(slices.Clone(plan.Unreached), func(node string) bool {
 		return plan.Roll == nil || !slices.Contains(plan.Roll.LeftOut, node) || slices.Contains(plan.Roll.Skipped, node)
 	})
+	missing = append(missing, plan.Roll.SkippedAs(turn.Down)...)
 	switch {
-	case len(missing) > 0:
-		return missing[0] + " is unreachable"
 	case len(omit.Of(plan)[model.Unread]) > 0:
-		return "alsbot can't confirm the tests on @" + c.Tested.On
+		return "alsbot can't confirm the tests on @" + c.Tested.On, false
+	case len(missing) > 0:
+		return missing[0] + " is unreachable", plan.Nothing == ""
 	}
-	return ospatch.Unanswered(plan)
+	return ospatch.Unanswered(plan), false
 }
 
 // leavesOutMore reports whether a new plan leaves out a host that the run's plan has.

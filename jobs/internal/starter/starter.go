@@ -208,7 +208,7 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 		r.Waited = true
 		return updateMessage(tx, r)
 	case gate.Slack, gate.Contact:
-		return stall(tx, r, ans)
+		return stall(tx, r, ans, found.Reading)
 	case gate.NewPlan:
 		return s.replan(tx, r, ans, found.Reading)
 	case gate.Approval:
@@ -256,7 +256,7 @@ func hold(tx store.Tx, r *runs.Run) error {
 }
 
 // stall records since when a run has waited for Slack or for a node, and updates the run's message.
-func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
+func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Reading) error {
 	now := time.Now().UTC().Round(0)
 	alreadyRecorded := ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil
 	if alreadyRecorded {
@@ -267,6 +267,9 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	words := "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
 	if isYetToAsk(*r) {
 		words = "%s. alsbot tries again at least each hour until %s, and then asks for approval"
+		if reading != nil && reading.SkipsDead {
+			words += " for the other hosts"
+		}
 	}
 	if ans.For == gate.Slack {
 		r.Unsure = now

@@ -1,0 +1,19 @@
+package turn
+
+import "slices"
+
+// HostChanges says how the config's hosts differ from those of the first plan of a run for later. None of these hosts gets a turn.
+type HostChanges struct {
+	Retired []string `json:"retired,omitempty"`
+	Added   []string `json:"added,omitempty"`
+	// Replaced has the hosts with another address or host key. Each may be another machine than the one that was approved.
+	Replaced []string `json:"replaced,omitempty"`
+}
+
+// All returns all hosts that have changed.
+func (c HostChanges) All() []string { return slices.Concat(c.Retired, c.Added, c.Replaced) }
+
+// Has reports whether a host has changed.
+func (c HostChanges) Has(host string) bool {
+	return slices.Contains(c.Retired, host) || slices.Contains(c.Added, host) || slices.Contains(c.Replaced, host)
+}

@@ -1,0 +1,60 @@
+package roll
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
+)
+
+// This file makes the hosts and the budget of a run's first plan an upper bound for its later plans.
+
+// Bind limits a cluster to what its run was planned for. before is the cluster of c.Planned, and replaced has the hosts that have
+// another address or host key since. Bind refuses if no host with a turn is left.
+func Bind(c *model.Cluster, before model.Cluster, replaced []string) error {
+	earlier, present := before.HostChanges, c.NodeNames()
+	approved := without(before.NodeNames(), earlier.Added)
+	c.HostChanges = turn.HostChanges{
+		Retired:  without(slices.Concat(earlier.Retired, approved), present),
+		Added:    without(present, approved),
+		Replaced: only(present, slices.Concat(earlier.Replaced, replaced)),
+	}
+	c.Roll.MaxUnavailable = min(c.Roll.MaxUnavailable, c.Planned.Roll.Budget)
+	if len(without(hostsWithTurns(*c.Planned), c.HostChanges.All())) > 0 {
+		return nil
+	}
+	return model.Refuse(model.Advice{}, "no host of this request is left: %s", strings.Join(changeSentences(c.HostChanges), ". "))
+}
+
+// RequirePlannedHosts refuses if a host that has a turn in c.Planned has left the config.
+func RequirePlannedHosts(c model.Cluster) error {
+	if gone := without(hostsWithTurns(*c.Planned), c.NodeNames()); len(gone) > 0 {
+		return model.Refuse(model.Advice{}, "%s", changeSentences(turn.HostChanges{Retired: gone})[0])
+	}
+	return nil
+}
+
+func hostsWithTurns(p model.Plan) (hosts []string) {
+	for _, steps := range turnsOf(p) {
+		hosts = append(hosts, steps[0].Turn.Node)
+	}
+	return hosts
+}
+
+// changeSentences says which hosts get no turn because the config has changed.
+func changeSentences(changes turn.HostChanges) (sentences []string) {
+	add := func(hosts []string, one, several string) {
+		if len(hosts) == 1 {
+			sentences = append(sentences, hosts[0]+" "+one)
+		} else if len(hosts) > 1 {
+			sentences = append(sentences, prose.NameOrCount(hosts, "host")+" "+several)
+		}
+	}
+	add(changes.Retired, "has left the config", "have left the config")
+	add(changes.Replaced, "has another address or host key, and waits for the next request",
+		"have other addresses or host keys, and wait for the next request")
+	add(changes.Added, "is new, and waits for the next request", "are new, and wait for the next request")
+	return sentences
+}
