@@ -26,14 +26,20 @@ type ServiceReading struct {
 	CountsServices bool           `json:"counts_services,omitempty"`
 	Looping        []string       `json:"looping,omitempty"`
 	// Restless says since when some services are known to restart by themselves and to go on, as a worker may after each job.
-	// Their restarts are no failure.
+	// Their restarts are no failure, unless the host says that they have crashed.
 	Restless map[string]time.Time `json:"restless,omitempty"`
+	// Periodic has the services that have exited cleanly, or whose loop has ended without a roll. If the host doesn't say how they
+	// exit, their next loop counts as a worker's busy period.
+	Periodic []string `json:"periodic,omitempty"`
 	// Faults has the last time in which each service had failed, or was restarting by itself.
 	Faults map[string]Fault `json:"faults,omitempty"`
 }
 
 // loopingRestarts is how many restarts make a loop, if no reading in between has seen the service run steadily.
 const loopingRestarts = 2
+
+// longestBusyPeriod is how long a periodic service may restart without a rest.
+const longestBusyPeriod = 24 * time.Hour
 
 // uncounted stands in Restarts for a service whose restarts so far don't count. It is more than any real count.
 const uncounted = 1 << 30
@@ -47,23 +53,28 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	}
 	troubled := map[string]trouble{}
 	for _, name := range next.Lasting {
-		isStarting := slices.Contains(seen.Starting, name)
+		isWorker := seen.Exits[name] == baseline.Clean
+		isStarting := slices.Contains(seen.Starting, name) && !isWorker
 		isUnknown := seen.DockerIsBusy && baseline.IsContainer(name)
 		staysFailed := slices.Contains(r.Failed, name) && (isStarting || isUnknown)
 		restlessSince, isRestless := next.Restless[name]
+		mayBeBusy := seen.Exits[name] != baseline.Crashed && (isRestless || r.isInBusyPeriod(name, at))
+		if r.isPeriodic(name, seen) {
+			next.Periodic = append(next.Periodic, name)
+		}
 		loops := isStarting && r.hasRestartedOften(name, seen)
 		switch {
-		case slices.Contains(seen.Failed, name), staysFailed, loops && !isRestless:
+		case slices.Contains(seen.Failed, name), staysFailed, loops && !mayBeBusy:
 			next.Failed = append(next.Failed, name)
 			next.Since = cmp.Or(r.Since, at)
 			troubled[name] = trouble{first: at}
 			if slices.Contains(r.Failed, name) { // Release 1.3.0 has kept no faults.
 				troubled[name] = trouble{first: r.Since}
 			}
-		case loops, seen.Restarts[name] >= max(loopingRestarts, r.Restarts[name]+1):
+		case loops, !isWorker && seen.Restarts[name] >= max(loopingRestarts, r.Restarts[name]+1):
 			troubled[name] = trouble{first: cmp.Or(restlessSince, r.firstSeen(at)), isOver: !loops}
 		}
-		if loops && !isRestless || isUnknown && slices.Contains(r.Looping, name) {
+		if loops && !mayBeBusy || isUnknown && slices.Contains(r.Looping, name) {
 			next.Looping = append(next.Looping, name)
 		}
 		count := seen.Restarts[name]
@@ -78,6 +89,21 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	}
 	next.Faults = next.faultsAfter(troubled, at)
 	return next
+}
+
+// isPeriodic reports whether a service belongs to Periodic after a look.
+func (r ServiceReading) isPeriodic(name string, seen baseline.Services) bool {
+	if exits := seen.Exits[name]; exits != "" {
+		return exits == baseline.Clean
+	}
+	// A turn that has ended a loop has removed the service from Failed.
+	hasComeToRest := slices.Contains(r.Looping, name) && slices.Contains(r.Failed, name) && slices.Contains(seen.Running, name)
+	return hasComeToRest || slices.Contains(r.Periodic, name)
+}
+
+func (r ServiceReading) isInBusyPeriod(name string, at time.Time) bool {
+	fault := r.Faults[name]
+	return slices.Contains(r.Periodic, name) && (!fault.Lasts() || at.Sub(fault.From) < longestBusyPeriod)
 }
 
 // with sets a key of a map that may be nil. A reading has no empty maps, so that it equals its stored form.

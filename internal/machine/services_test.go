@@ -67,6 +67,16 @@ func TestWhenAServiceCountsAsLooping(t *testing.T) {
 	starts := func(restarts int) baseline.Services {
 		return baseline.Services{Starting: []string{name}, Restarts: map[string]int{name: restarts}}
 	}
+	crashes := func(restarts int) baseline.Services {
+		seen := starts(restarts)
+		seen.Exits = map[string]baseline.Exits{name: baseline.Crashed}
+		return seen
+	}
+	works := func(restarts int) baseline.Services {
+		seen := starts(restarts)
+		seen.Exits = map[string]baseline.Exits{name: baseline.Clean}
+		return seen
+	}
 	for story, row := range map[string]struct {
 		known    ServiceReading
 		readings []baseline.Services
@@ -77,7 +87,10 @@ func TestWhenAServiceCountsAsLooping(t *testing.T) {
 		"it begins to crash":             {readings: []baseline.Services{runs(0), starts(9), starts(90)}, failed: true, faultFrom: 1},
 		"it has crashed once":            {readings: []baseline.Services{runs(0), starts(1)}, faultFrom: -1},
 		"it crashes each hour":           {readings: []baseline.Services{runs(0), runs(1), runs(2), runs(3)}, faultFrom: 2},
-		"it recovers, and crashes again": {readings: []baseline.Services{runs(0), starts(9), runs(9), starts(19)}, failed: true, faultFrom: 1},
+		"it recovers, and crashes again": {readings: []baseline.Services{runs(0), crashes(9), runs(0), crashes(19)}, failed: true, faultFrom: 1},
+		"it rests, and restarts again":   {readings: []baseline.Services{runs(0), starts(9), runs(9), starts(19)}, faultFrom: 1},
+		"it exits cleanly":               {readings: []baseline.Services{runs(0), works(9), runs(9), works(19)}, faultFrom: -1},
+		"a worker begins to crash":       {readings: []baseline.Services{runs(0), runs(5), works(9), crashes(19)}, failed: true, faultFrom: 1},
 		"it is a worker":                 {readings: []baseline.Services{runs(50), starts(60), runs(70), starts(80)}, faultFrom: 0},
 		"it turns out to be a worker":    {readings: []baseline.Services{runs(0), runs(5), starts(9)}, faultFrom: 1},
 		"release 1.3.0 knew the worker":  {known: ServiceReading{Lasting: []string{name}}, readings: []baseline.Services{starts(60)}},

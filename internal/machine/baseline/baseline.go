@@ -57,6 +57,9 @@ func Of(services ...string) (b Baseline) {
 // Take returns the baseline of a look from ForeseeCommand. It also has the services in due, whether or not they run.
 func Take(l Look, rules Rules, due ...string) Baseline {
 	b := Of(due...)
+	for i, name := range due {
+		b.Services[i].Worker = l.Unit(name).exits == Clean
+	}
 	for _, p := range parts {
 		if p.take != nil {
 			p.take(&b, l, rules)

@@ -12,13 +12,16 @@ import (
 
 // Services has the names of a host's services and containers, by their states.
 type Services struct {
-	// Running has only the lasting ones. A container, and a service that has restarted by itself, have to have run for a while.
+	// Running has only the lasting ones. A container, and a service that has restarted by itself, have to have run for a while,
+	// unless their exits are clean.
 	Running  []string
 	Starting []string
 	Failed   []string
 
 	// Restarts says how often systemd or Docker has restarted each by itself.
 	Restarts map[string]int
+	// Exits says how those with several restarts have ended, where the host knows.
+	Exits map[string]Exits
 	// HasContainers is true if Docker has listed its containers. DockerIsBusy is true if it hasn't, and isn't off either.
 	HasContainers, DockerIsBusy bool
 }
@@ -30,7 +33,7 @@ func (l Look) Services() Services {
 		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
 		isYoung := u.runs() && (u.isContainer() && u.age < usualMaturity || u.hasRestarted() && u.age < usualRecovery)
 		switch {
-		case l.isLasting(*u) && !isYoung:
+		case l.isLasting(*u) && (!isYoung || u.exits == Clean):
 			s.Running = append(s.Running, name)
 		case u.hasFailed():
 			s.Failed = append(s.Failed, name)
@@ -40,8 +43,10 @@ func (l Look) Services() Services {
 		if count, _ := strconv.Atoi(u.properties["NRestarts"]); count > 0 { // A unit without restarts lacks the property.
 			if s.Restarts == nil {
 				s.Restarts = map[string]int{}
+				s.Exits = map[string]Exits{}
 			}
 			s.Restarts[name] = count
+			s.Exits[name] = u.exits
 		}
 	}
 	return s

@@ -106,7 +106,7 @@ func (b Baseline) IsWhole(l Look, ignore Patterns) bool {
 func (b Baseline) Recheck(l Look, rules Rules) []Loss {
 	lost, _ := b.Compare(l, rules.Ignore)
 	for _, s := range b.watched(l, rules.Ignore) {
-		if u := l.Unit(s.Name); u.runs() && !s.Restless && u.hasRestarted() && u.age < rules.Recovery() {
+		if u := l.Unit(s.Name); u.runs() && !s.Restless && !s.worksAs(u) && u.hasRestarted() && u.age < rules.Recovery() {
 			lost = slices.Insert(lost, 0, s.loss(Crashing))
 		}
 	}

@@ -110,14 +110,14 @@ func (l *Look) readContainers(all sections) {
 		l.Gaps = append(l.Gaps, DockerFails)
 	default:
 		l.hasDocker = true
-		l.addContainers(found, now, all["starters"])
+		l.addContainers(found, now, all)
 	}
 }
 
-// addContainers adds a unit for each container that is meant to last. Each of starters is a unit, and a word of its command.
-func (l *Look) addContainers(found []container, now time.Time, starters []string) {
+// addContainers adds a unit for each container that is meant to last.
+func (l *Look) addContainers(found []container, now time.Time, all sections) {
 	started := map[string]bool{}
-	for _, line := range starters {
+	for _, line := range all["starters"] { // Each line has a unit, and a word of its command.
 		if unit, word, _ := strings.Cut(line, " "); l.Unit(unit).Boots && word != "" {
 			started[word] = true
 		}
@@ -132,6 +132,7 @@ func (l *Look) addContainers(found []container, now time.Time, starters []string
 		}
 		c.stoppedWithDocker = c.Status == "exited" && !c.persists() && c.Finished.Before(dockerStarted)
 		u := c.unit(now)
+		u.exits = c.exitsIn(all["containers"])
 		u.Boots = c.persists() || started[Plain(u.Name)] || started[c.Project]
 		l.units = append(l.units, u)
 		l.byName[u.Name] = u
@@ -192,7 +193,7 @@ func (s Service) fateOf(u Unit) LossKind {
 		return Starting
 	case u.runs() && s.Healthy && c.Health == unhealthy:
 		return Unhealthy
-	case u.runs():
+	case u.runs(), s.isBetweenJobs(u):
 		return ""
 	case s.Optional:
 		return Foreseen

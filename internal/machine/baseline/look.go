@@ -76,6 +76,7 @@ func Read(output []byte) Look {
 		return Look{Unread: "the answer is incomplete"}
 	}
 	l.FullDisks = fullDisks(all["disks"])
+	l.readExits(all["exits"])
 	l.markBootSet()
 	for _, line := range all["owners"] {
 		if m := ownerLine.FindStringSubmatch(line); m != nil {

@@ -24,6 +24,8 @@ type Service struct {
 	Healthy      bool `json:"healthy,omitempty"`
 	// Restless is true if the service had just restarted by itself, as a worker may after each job. Further restarts are no fault.
 	Restless bool `json:"restless,omitempty"`
+	// Worker is true if the service had been exiting cleanly and starting again. Further clean exits are no fault.
+	Worker bool `json:"worker,omitempty"`
 	// Optional is true if approvers were told that the service won't be back. Its loss is only reported.
 	Optional bool `json:"optional,omitempty"`
 	// MayExit is true for a service that needs no process to be active, and had none.
@@ -51,7 +53,7 @@ func (s Service) loss(kind LossKind) Loss { return Loss{Kind: kind, Part: s.part
 func (l Look) serviceOf(u Unit) Service {
 	return Service{Name: u.Name, Invocation: u.invocation(), PID: u.mainPID(), ConfigPassed: u.config.passed,
 		Healthy: u.container.Health == healthy, MayExit: !u.runs() && (u.IsActive() || u.is("RemainAfterExit", "yes")),
-		OnDemand: l.partOf(u) == PartOnDemand}
+		OnDemand: l.partOf(u) == PartOnDemand, Worker: u.exits == Clean}
 }
 
 var (
@@ -181,7 +183,7 @@ func (b Baseline) compareService(s Service, l Look) Loss {
 	switch {
 	case s.isUpAs(u) && u.Name != s.Name:
 		return Loss{Kind: Renamed, Name: s.Name, Detail: u.Name}
-	case s.isUpAs(u):
+	case s.isUpAs(u), s.isBetweenJobs(u):
 		return Loss{}
 	case !u.Exists():
 		return s.loss(Removed)

@@ -20,6 +20,7 @@ type Unit struct {
 	properties map[string]string
 	age        time.Duration // age is how long ago the unit became active.
 	since      time.Time
+	exits      Exits
 	config     configTest
 	container  container
 }

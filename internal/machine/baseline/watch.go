@@ -166,7 +166,7 @@ func (w *Watch) follow(l Look) (restartedAgain []Loss) {
 		for _, heir := range w.Baseline.possibleHeirs(u, l) {
 			w.files = append(w.files, u.file(), heir.file())
 		}
-		if s.Restless {
+		if s.Restless || s.worksAs(u) {
 			continue
 		}
 		w.sawCrash = w.sawCrash || u.hasFailed() || u.awaitsRestart()

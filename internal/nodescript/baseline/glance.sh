@@ -1,6 +1,7 @@
 #: name alsbot-glance
 # Prints a host's units and containers, and how full its disks are. It changes nothing, and ends with 0 whatever it finds.
 . baseline/parts/containers.sh
+. baseline/parts/exits.sh
 
 export LC_ALL=C
 echo host:disks
@@ -15,4 +16,5 @@ units=$("$@" 2>/dev/null) || units=$(sudo -n "$@" 2>/dev/null) || exit 0
 if [ -w /run/docker.sock ]; then list_containers env; else list_containers sudo -n; fi
 # The age of a unit matters only if it has restarted by itself.
 case $units in *NRestarts=[1-9]*) now=$(date +%s) ;; *) now=0 ;; esac
+list_exits
 printf '%s\n' host:clock "$now" host:units "$units" host:end | grep -vE '^[A-Za-z]*=0?$'

@@ -3,6 +3,7 @@
 . baseline/parts/needs_systemd.sh
 #: as root
 . baseline/parts/containers.sh
+. baseline/parts/exits.sh
 . baseline/parts/services.sh
 . baseline/parts/firewall.sh
 

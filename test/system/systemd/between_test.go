@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/machine/baseline"
+	"alsbot/test/system/hostbed"
 )
 
 func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
@@ -67,4 +68,39 @@ func TestThePackagesOfAServiceThatIsDown(t *testing.T) {
 	if slices.Contains(needs["job.service"], "libssl3") || len(needs["absent.service"]) > 0 {
 		t.Errorf("some packages are too many: %q", needs)
 	}
+}
+
+func TestCleanExitsAreNoFaultUnlessAnUpdateBeginsThem(t *testing.T) {
+	s := newDockerSite(t, 1, brief)
+	// A job ends with the status in a file. Without that file, or with the file "idle", there is nothing to do.
+	const job = `until test -s /srv/jobs/$1 -a ! -e /srv/jobs/idle; do sleep 1; done; sleep 1; read status </srv/jobs/$1; exit $status`
+	s.web1.Run("mkdir /srv/jobs")
+	s.web1.Write("/srv/jobs/run", job)
+	for _, name := range []string{"worker", "shop"} {
+		s.web1.Write("/etc/systemd/system/"+name+".service", "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=always\n"+
+			"ExecStart=/bin/sh /srv/jobs/run "+name+"\n[Install]\nWantedBy=multi-user.target\n")
+	}
+	s.web1.Run("systemctl enable --now worker shop")
+	s.Install(hostbed.Package{Name: "app", Version: "1"})
+	s.contain("--name mailer --restart always -v /srv/jobs:/srv/jobs box sh /srv/jobs/run worker")
+	s.green(s.ask("status"))
+	const threeJobs = `echo $1 >/srv/jobs/worker
+		for count in 'docker inspect --format {{.RestartCount}} mailer' 'systemctl show --value -p NRestarts worker'; do
+			enough=$(($($count) + 3)); until [ $($count) -ge $enough ]; do sleep 0.5; done
+		done`
+	s.web1.Run(threeJobs, "0")
+	s.green(s.ask("status"))
+
+	// The workers are idle before the roll, and get busy during it.
+	s.web1.Run("touch /srv/jobs/idle; sleep 20")
+	s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "2", Postinst: "rm /srv/jobs/idle; systemctl restart nginx; sleep 2"})
+	s.green(s.patch("os patch"))
+	s.green(s.ask("status")) // After a turn, restarts count from the next reading.
+
+	s.web1.Run(threeJobs, "3")
+	s.warns(s.ask("status"), "worker", "mailer", "keep restarting")
+	s.web1.Run("docker rm -f mailer; systemctl disable --now worker")
+
+	s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "3", Postinst: "echo 0 >/srv/jobs/shop; sleep 5"})
+	s.fails("os patch", "shop keeps crashing on web1")
 }

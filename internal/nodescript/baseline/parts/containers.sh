@@ -17,8 +17,14 @@ format=$format'"Network":{{json .NetworkMode}},{{end}}'
 format=$format'"OneOff":{{json (index .Config.Labels "com.docker.compose.oneoff")}},'
 format=$format'"Project":{{json (index .Config.Labels "com.docker.compose.project.working_dir")}},'
 format=$format'"Labels":[{{if .State.Running}}{{range $key, $value := .Config.Labels}}{{json $key}},{{end}}{{end}}""]}'
-[ -z "$ids" ] || docker inspect --type container --format "$format" $(echo "$ids" | sort -u) || echo partial
+[ -z "$ids" ] || found=$(docker inspect --type container --format "$format" $(echo "$ids" | sort -u)) || echo partial
+printf '%s\n' "$found"
 date '+now %s'
+# Docker forgets an exit status at the next start, but remembers its last events.
+case $found in *'"Restarts":'[2-9]* | *'"Restarts":1'[0-9]*)
+  timeout 2 docker events --since 1 --until "$(date +%s.%N)" --filter type=container --filter event=die \
+    --format 'exit {{.Actor.ID}} {{index .Actor.Attributes "exitCode"}}' 2>/dev/null || true ;;
+esac
 DOCKER
   echo "status $?"
 }

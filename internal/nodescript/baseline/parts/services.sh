@@ -23,6 +23,7 @@ echo host:clock
 date +%s
 echo host:units
 printf '%s\n' "$units" | grep -vE '^[A-Za-z]+=(no|0|)$'
+list_exits
 
 if [ -n "$asks_docker" ]; then
   containers=$(list_containers env)
