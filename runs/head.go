@@ -24,6 +24,7 @@ type head struct {
 	Members               []Member
 	Trouble               string
 	RetryOf               string `json:"retry_of"`
+	MakesUpIn             string `json:"makes_up_in"`
 	Verdict               struct{ Summary string }
 }
 
@@ -37,7 +38,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	why := Run{State: h.State, Trouble: h.Trouble, Verdict: &model.Verdict{Summary: h.Verdict.Summary}}.Why()
 	return Run{ID: h.ID, Trouble: why, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked,
 		Started: h.Started, Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members,
-		RetryOf: h.RetryOf}, ok, err
+		RetryOf: h.RetryOf, MakesUpIn: h.MakesUpIn}, ok, err
 }
 
 // UnmarshalJSON reads the head of a record. Lists read the same few records again and again, so it remembers the result.

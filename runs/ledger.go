@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/ops/backup"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
@@ -312,6 +313,8 @@ func (r *Run) nextAdvice() model.Advice {
 		// The cause is unknown if the advice is only the generic sentence about reading the output.
 		causeUnknown := r.Next.Generic && r.Next.Specific().Empty()
 		switch {
+		case r.After != "" && r.Request.Operation == backup.Fetch.Name:
+			return backup.CopyAgain(model.Typed(r.Text))
 		case r.Printed() > 0:
 			return model.Advise("To see the output, type %s.", model.Typed("output "+r.ID))
 		case !r.Repeats() || causeUnknown:

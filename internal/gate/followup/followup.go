@@ -1,5 +1,6 @@
 // Package followup creates the runs that follow a new backup without a request: the backup is copied off its node, and
 // retention removes what it replaces. Each is a run of its own, shown in the thread of the run that made the backup.
+// A copy that is still missing later gets a make-up run, which has no message.
 package followup
 
 import (

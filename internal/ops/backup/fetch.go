@@ -179,13 +179,13 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (model.Finding, bool) {
 	if to.Silent {
 		return model.Finding{Level: model.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
-			Fix: model.Advise("Check its server, then try again.")}, true
+			Fix: model.Advise("Check its server.")}, true
 	}
 	if disk := lastCopy(c.History, to.Dir).Unmounted(to.Point); disk != "" {
 		return model.Finding{Level: model.Stop,
 			Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount",
 				disk, to.Dir),
-			Fix: model.Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
+			Fix: model.Advise("Mount it again, or set another directory in backup.fetch.")}, true
 	}
 	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
 	if still := a.Size - to.Parts[copyName(c, a, to.Dir)]; to.Free >= 0 && to.Free-SpareRoom < still {
@@ -194,6 +194,25 @@ func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (mode
 				prose.Size(to.Free), to.Dir, prose.Size(still), prose.Size(SpareRoom)), Fix: model.Advise("Make room there.")}, true
 	}
 	return model.Finding{}, false
+}
+
+// Fitting returns those of some archives that a place can take now, one after the other.
+func Fitting(c model.Cluster, all []backups.Archive, to model.Host) (fitting []backups.Archive) {
+	for _, a := range all {
+		if _, bad := destinationProblem(c, a, to); bad {
+			continue
+		}
+		fitting = append(fitting, a)
+		if to.Free > 0 {
+			to.Free = max(0, to.Free-a.Size)
+		}
+	}
+	return fitting
+}
+
+// CopyAgain is the advice after a copy has failed for a reason that may pass.
+func CopyAgain(command model.Typed) model.Advice {
+	return model.Advise("alsbot tries missing copies again by itself. To try at once, type %s.", command)
 }
 
 // lastCopy returns the newest copy in a directory; the zero Copy if there is none.
@@ -285,7 +304,7 @@ func fetchedCopy(c model.Cluster, a backups.Archive, want model.Save, res model.
 	case res.Trouble != "":
 		f, _ := failure.Why(res, failure.CleanExit)
 		return backups.Copy{}, printed.Printable(res.Trouble, 300),
-			f.Fix.And(model.Advise("When that is fixed, resume with %s.", c.Command("backups", "fetch", a.Run)))
+			f.Fix.And(CopyAgain(c.Command("backups", "fetch", a.Run)))
 	case res.Exit == exitFileGone:
 		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), model.Advise("To see others, type %s.", c.Command("backups"))
 	case res.Exit == exitFileDiffers || seen["state"] == "different":

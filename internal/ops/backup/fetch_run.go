@@ -107,7 +107,7 @@ func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p 
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
 		}
 		if why != "" {
-			fail(a.Series()+": "+why, res.Fix.AsSentence().And(model.Advise("When that is fixed, type %s.", c.Command(r.Operation, r.Arg(0)))))
+			fail(a.Series()+": "+why, res.Fix.AsSentence().And(CopyAgain(c.Command(r.Operation, r.Arg(0)))))
 			continue
 		}
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Copies: []backups.Copy{made}})

@@ -12,6 +12,7 @@ var (
 	Changed        = declare("runs.changed")
 	ClusterItems   = declare("clusters.items")
 	Contacts       = declare("contacts")
+	CopyAlerts     = declare("alerts.copies")
 	Cores          = declare("cores")
 	CoresHosts     = declare("cores.hosts")
 	DailyMet       = declare("daily.met")

@@ -2,13 +2,13 @@ package planner
 
 import (
 	"context"
-	"os"
 	"slices"
 	"time"
 
 	"alsbot/backups"
 	"alsbot/copies"
 	"alsbot/internal/model"
+	"alsbot/internal/offsite"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
@@ -253,30 +253,11 @@ const diskLimit = 5 * time.Second
 // in time, as with a file server that is down.
 func (p *Planner) copyDirectory(dir string) model.Host {
 	select {
-	case r := <-p.disks.DoChan(dir, func() (any, error) { return readCopyDirectory(dir), nil }):
+	case r := <-p.disks.DoChan(dir, func() (any, error) { return offsite.ReadDirectory(dir), nil }):
 		return r.Val.(model.Host)
 	case <-time.After(diskLimit):
 		return model.Host{Dir: dir, Free: -1, Silent: true}
 	}
-}
-
-func readCopyDirectory(dir string) model.Host {
-	h := model.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return h // The fetch will report what is wrong with the directory.
-	}
-	for _, entry := range entries {
-		whole, ok := copies.PartOf(entry.Name())
-		info, err := entry.Info()
-		if ok && err == nil && info.Mode().IsRegular() {
-			if h.Parts == nil {
-				h.Parts = map[string]int64{}
-			}
-			h.Parts[whole] = info.Size()
-		}
-	}
-	return h
 }
 
 // nightly has the operations of each night's backup. Their verdicts read only the backups that their plans name, and the records of

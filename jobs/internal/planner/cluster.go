@@ -13,6 +13,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/gate/followup"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/undrain"
@@ -88,6 +89,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
+	followup.Narrow(r, &cluster)
 	// An archive of an unknown cluster may be this cluster's, under a former name.
 	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
 		of, known := p.Config.Cluster(a.Cluster)
