@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/gate"
+	"alsbot/internal/gate/followup"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
@@ -25,7 +26,7 @@ import (
 type Call struct {
 	// About is the run that they hear about. After an automatic undo, that is the patch.
 	About *runs.Run
-	// Waits is true if they hear nothing yet, because alsbot is repairing by itself.
+	// Waits is true if they hear nothing yet, because alsbot is repairing by itself, or is going to try a copy again.
 	Waits bool
 	// Due is true if they have to be called.
 	Due bool
@@ -41,7 +42,7 @@ func After(tx store.Tx, r *runs.Run) (Call, error) {
 			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, err
 		}
 	}
-	call := Call{About: r, Waits: r.Repair.UnderWay()}
+	call := Call{About: r, Waits: r.Repair.UnderWay() || followup.IsMakeUp(*r) && r.State != runs.Lost}
 	// A sequence has its own alarm for a later cluster whose run never began.
 	if r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero() && r.Started.IsZero() {
 		return call, nil
@@ -52,6 +53,7 @@ func After(tx store.Tx, r *runs.Run) (Call, error) {
 	}
 	repeats, err := repeatsFailure(tx, *r)
 	call.Due = !repeats
+	call.Waits = repeats && followup.IsCopy(*r)
 	return call, err
 }
 
@@ -118,12 +120,12 @@ func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
 const maxSearched = 2000
 
 // lastLike returns the last run that the same schedule has requested, or the last follow-up run of the same operation.
-// Runs that were called off don't count.
+// Runs that were called off don't count, nor do the failures of make-up runs, of which nobody has heard.
 func lastLike(tx store.Tx, r runs.Run) (last runs.Run, err error) {
 	searched := 0
 	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
 		isLike := other.ID != r.ID && other.By == r.By && other.Request.Operation == r.Request.Operation
-		if isLike && (other.State == runs.Succeeded || hasFailed(other)) {
+		if isLike && (other.State == runs.Succeeded || hasFailed(other) && !followup.IsMakeUp(other)) {
 			last = other
 		}
 		searched++
