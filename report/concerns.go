@@ -64,9 +64,9 @@ const (
 )
 
 // Quiet reports whether a run's own message has already reported a concern. Such a concern is posted in the cluster's channel only
-// if it lasts, and its end isn't posted.
+// if it lasts, and its end isn't posted. Missing copies are quiet too, because they have an alert of their own.
 func (c Concern) Quiet() bool {
-	return c.Reported || slices.Contains([]string{Change, export, archives, oldCode}, c.Kind)
+	return c.Reported || slices.Contains([]string{Change, export, archives, oldCode, copies}, c.Kind)
 }
 
 // Watches holds each concern of a cluster until it is solved. The key is cluster/kind.

@@ -137,7 +137,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		at = slackapi.MessageRef{}
 	}
 	s.renewFailure(ctx, r, a)
-	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r)) {
+	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)) {
 		return nil
 	}
 	if news, err := s.isNews(ctx, r, channel); err != nil || at.TS == "" && !news {

@@ -7,6 +7,7 @@ import (
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/internal/gate/calls"
+	"alsbot/internal/gate/followup"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -47,6 +48,20 @@ func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 	}
 	at, _, err := s.index.find(ctx, runKey(r.After))
 	return err == nil && at.TS == ""
+}
+
+// isSilentCopy reports whether an automatic copy gets no message, because people already know that copies are missing.
+func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) bool {
+	switch {
+	case !followup.IsCopy(r), r.State == runs.Lost, r.Verdict != nil && r.Verdict.News:
+		return false
+	case followup.IsMakeUp(r):
+		return true
+	case r.State != runs.Failed || thread != "":
+		return false
+	}
+	waiting, err := s.waitingCalls(ctx, r)
+	return err == nil && len(waiting) == 0
 }
 
 // waitingCalls returns the calls about a run that wait in the outbox.
