@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -160,7 +159,6 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 			if was.Away.IsZero() || !u.opens(ctx, c, was) {
 				continue
 			}
-			message = cmp.Or(message, "alsbot can reach the copies in "+where+" again")
 		case !was.Good() || probeErr != nil && !was.Away.IsZero(): // The problem is already on record.
 			continue
 		case probeErr != nil:
@@ -170,7 +168,11 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 		}
 		news = append(news, runs.Backup{Run: recorded[i].Run, Copies: []backups.Copy{found}})
 	}
-	return there, gone, errors.Join(unreachableErr, u.tellOfCopies(ctx, c, news, message, now))
+	away := ""
+	if unreachableErr != nil {
+		away = where
+	}
+	return there, gone, errors.Join(unreachableErr, u.tellOfCopies(ctx, c, news, message, away, now))
 }
 
 // opens reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.
@@ -182,15 +184,24 @@ func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one backups.Co
 	return err == nil
 }
 
-// tellOfCopies records news of a cluster's copies, and tells its channel.
-func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said string, now time.Time) error {
+// tellOfCopies records news of a cluster's copies, and posts what is said of them. away is the location if it is unreachable, which is
+// announced only once.
+func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said, away string, now time.Time) error {
 	if news == nil {
 		return nil
 	}
 	return u.st.Update(ctx, func(tx store.Tx) error {
-		return errors.Join(runs.RecordBackupReadings(tx, c.Name, news, now),
-			tellChannel(tx, u.cfg, c, runs.Outgoing{
-				Text: fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)}))
+		if err := runs.RecordBackupReadings(tx, c.Name, news, now); err != nil || said == "" {
+			return err
+		}
+		text := fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)
+		if away != "" {
+			if isNew, err := openCopyAlert(tx, c.Name, away); !isNew || err != nil {
+				return err
+			}
+			text += " " + triesAgain
+		}
+		return tellChannel(tx, u.cfg, c, runs.Outgoing{Text: text})
 	})
 }
 
@@ -203,7 +214,7 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 	}
 	return errors.Join(fmt.Errorf("%w. Retention removes no copies now", err),
 		u.tellOfCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Altered, SeenAt: now}}}},
-			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", now))
+			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", "", now))
 }
 
 // removeCopy removes a copy if it is still the file that alsbot wrote, and records that in the audit log. A copy that its bucket

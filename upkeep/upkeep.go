@@ -1,7 +1,8 @@
 // Package upkeep does what needs no request: it removes old records and
 // copies, cleans up what runs leave on nodes, checks contact and roles, warns of
 // old backups and of maintenance mode that was left on, starts what follows an
-// export, and compares the nodes with the store. It changes a cluster only by runs.
+// export, makes up missing copies, and compares the nodes with the store.
+// It changes a cluster only by runs.
 package upkeep
 
 import (
@@ -13,6 +14,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/jobs"
 	"alsbot/report"
@@ -31,6 +33,8 @@ type Upkeep struct {
 	prober *jobs.Prober
 	log    *slog.Logger
 	logged logOnce
+	// copiesChanged wakes the goroutine that makes up missing copies.
+	copiesChanged chan struct{}
 }
 
 // Options are the parts of an Upkeep.
@@ -56,13 +60,13 @@ func New(o Options) *Upkeep {
 	return &Upkeep{
 		reconciler: reconciler{o.Config, o.Store, o.Runner, prober},
 		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Runner, engine: o.Engine,
-		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}},
+		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}}, copiesChanged: make(chan struct{}, 1),
 	}
 }
 
 // Hooks returns the hooks that the ledger calls in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
-	return []runs.EndHook{followUp(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
+	return []runs.EndHook{followUp(cfg), noteFailedCopy(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
 		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
 		report.RecordInstalled, jobs.TellOwners(cfg)}
 }
@@ -71,6 +75,9 @@ func Hooks(cfg *config.Config) []runs.EndHook {
 // people can inspect them.
 func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
 	u.kickFollowers(r)
+	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
+		u.lookForMissingCopies()
+	}
 	if ospatch.IsPatch(r.Request) && len(r.Cluster.Suspects.Allowed) > 0 {
 		u.logUnlessDone(ctx, liftingPins, u.liftPins(ctx))
 	}
@@ -93,9 +100,11 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		keeper := &copyKeeper{cfg: u.cfg, st: u.st, log: u.log, logged: &u.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
+			u.lookForMissingCopies()
 		})
 		return nil
 	})
+	g.Go(func() error { u.makeUpCopies(gctx); return nil })
 	if len(u.cfg.Store.Snapshots.To) > 0 {
 		g.Go(func() error {
 			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {

@@ -21,26 +21,6 @@ func (m team) files(want int, pattern string) []string {
 	return all
 }
 
-func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "copies")
-	play(t, site(2, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly), func(m team) {
-		m.must(os.Mkdir(dir, 0o700))
-		m.Sleep(day)
-		m.matches(m.concerns(), "^$")
-		m.must(os.Rename(dir, dir+".away"))
-		m.Sleep(3*day - 5*time.Hour - 45*time.Minute) // The third backup without a copy is 15 minutes old.
-		m.matches(m.concerns(), `has 0 of 1 copies \(also /srv/shop on web2\)`)
-		m.told(0, "Solved")
-		m.must(os.Rename(dir+".away", dir))
-		m.Sleep(time.Hour)
-		m.matches(m.concerns(), `the newest copy in .*/copies is 3 d`)
-		m.do(string(m.known().Concerns(time.Now())[0].Do), runs.Succeeded)
-		m.matches(m.concerns(), "^$")
-		m.Sleep(time.Hour)
-		m.told(1, "Solved")
-	})
-}
-
 func TestAHostThatTheSchedulesSkipBecomesOverdue(t *testing.T) {
 	const onlyOne = `
   - {name: backup, cluster: web, cron: "0 3 * * *", command: backup --node web1}`

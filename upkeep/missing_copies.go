@@ -1,0 +1,117 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/gate/followup"
+	"alsbot/internal/offsite"
+	"alsbot/internal/ops/backup"
+	"alsbot/internal/planning/archives"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file starts the runs that make up missing copies. A cluster has one at a time, and each success leads to the next.
+
+func (u *Upkeep) lookForMissingCopies() {
+	select {
+	case u.copiesChanged <- struct{}{}:
+	default: // A look is already due.
+	}
+}
+
+// makeUpCopies looks for missing copies whenever it is woken, until ctx ends.
+func (u *Upkeep) makeUpCopies(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-u.copiesChanged:
+		}
+		for _, c := range u.cfg.Clusters {
+			if len(c.Backup.Fetch) > 0 {
+				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.makeUpNext(ctx, c))
+			}
+		}
+	}
+}
+
+// makeUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
+func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster) error {
+	var all []runs.Backup
+	due := map[string][]followup.Gap{}
+	bad := u.st.View(ctx, func(tx store.Tx) (err error) {
+		all, err = runs.Backups(tx, c.Name)
+		for _, where := range c.Backup.Fetch {
+			gaps, unread := followup.Gaps(tx, c, all, where, time.Now())
+			due[where] = followup.Due(gaps, time.Now())
+			err = errors.Join(err, unread)
+		}
+		return err
+	})
+	if bad != nil {
+		return bad
+	}
+	var gap followup.Gap
+	for _, where := range c.Backup.Fetch {
+		if len(due[where]) == 0 || len(gap.Files) > 0 {
+			continue
+		}
+		var err error
+		if gap, err = u.firstPossible(ctx, c, all, where, due[where]); err != nil {
+			u.log.Debug("missing copies have to wait", "cluster", c.Name, "location", where, "reason", err)
+		}
+	}
+	id := ""
+	bad = u.st.Update(ctx, func(tx store.Tx) (err error) {
+		if len(gap.Files) > 0 {
+			id, err = gap.Create(tx, c.Name)
+		}
+		if id != "" || err != nil {
+			return err
+		}
+		return u.followCopyAlert(tx, c)
+	})
+	if id != "" && bad == nil {
+		u.engine.Kick(id)
+	}
+	return bad
+}
+
+// firstPossible returns the first gap with files that their nodes have, and that the location can take. The result has only those files.
+// Asking first keeps an outage from filling the store with failed runs.
+func (u *Upkeep) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
+	gaps []followup.Gap) (none followup.Gap, err error) {
+	place, err := offsite.Open(u.cfg, where)
+	if err == nil {
+		err = place.TryWriting(ctx)
+	}
+	if err != nil {
+		return none, err
+	}
+	to := offsite.ReadDirectory(where)
+	var silent []string
+	for _, g := range gaps {
+		cluster := g.Maker.Cluster
+		cluster.Name = c.Name
+		cluster.History.Archives = all
+		files := backup.Fitting(cluster, slices.DeleteFunc(g.Files, func(a runs.Backup) bool { return slices.Contains(silent, a.Node) }), to)
+		results, unread := u.prober.Probe(ctx, cluster, archives.Probes(cluster, archives.ListID, files))
+		err = errors.Join(err, unread)
+		for _, r := range results {
+			if !r.OK() {
+				silent = append(silent, r.Node)
+			}
+		}
+		states := archives.States(results, archives.ListID, files)
+		g.Files = slices.DeleteFunc(files, func(a runs.Backup) bool { return !archives.IsPresent(states[a.Run]) })
+		if len(g.Files) > 0 {
+			return g, nil
+		}
+	}
+	return none, err
+}
