@@ -199,7 +199,7 @@ func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []
 			if isNew, err := openCopyAlert(tx, c.Name, away); !isNew || err != nil {
 				return err
 			}
-			text += " " + triesAgain
+			text = "⚠️ " + text + " " + triesAgain
 		}
 		return tellChannel(tx, u.cfg, c, runs.Outgoing{Text: text})
 	})

@@ -24,7 +24,7 @@ var copyAlerts = store.Bucket[[]string]{Name: clusterkeys.CopyAlerts} // The key
 
 const (
 	copiesConcern = "copies"
-	triesAgain    = "alsbot tries missing copies again by itself."
+	triesAgain    = "Check that location. When it is back, alsbot tries missing copies again by itself."
 )
 
 func openCopyAlert(tx store.Tx, cluster, where string) (isNew bool, err error) {

@@ -8,9 +8,11 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate/followup"
+	"alsbot/internal/model"
 	"alsbot/internal/offsite"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/backupstore"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -26,6 +28,7 @@ func (u *Upkeep) lookForMissingCopies() {
 
 // makeUpCopies looks for missing copies whenever it is woken, until ctx ends.
 func (u *Upkeep) makeUpCopies(ctx context.Context) {
+	complete := map[string]string{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -34,22 +37,30 @@ func (u *Upkeep) makeUpCopies(ctx context.Context) {
 		}
 		for _, c := range u.cfg.Clusters {
 			if len(c.Backup.Fetch) > 0 {
-				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.makeUpNext(ctx, c))
+				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.makeUpNext(ctx, c, complete))
 			}
 		}
 	}
 }
 
 // makeUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
-func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster) error {
+// complete has, by cluster, the digest of records that lack no copy, so that those aren't decoded each hour.
+func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
 	var all []runs.Backup
 	due := map[string][]followup.Gap{}
-	bad := u.st.View(ctx, func(tx store.Tx) (err error) {
+	bad := u.st.View(ctx, func(tx store.Tx) error {
+		digest, err := backupstore.Digest(tx, c.Name)
+		if err != nil || digest == complete[c.Name] {
+			return err
+		}
+		complete[c.Name] = digest
 		all, err = runs.Backups(tx, c.Name)
 		for _, where := range c.Backup.Fetch {
 			gaps, unread := followup.Gaps(tx, c, all, where, time.Now())
 			due[where] = followup.Due(gaps, time.Now())
-			err = errors.Join(err, unread)
+			if err = errors.Join(err, unread); err != nil || len(gaps) > 0 {
+				delete(complete, c.Name)
+			}
 		}
 		return err
 	})
@@ -86,14 +97,10 @@ func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster) error {
 // Asking first keeps an outage from filling the store with failed runs.
 func (u *Upkeep) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
 	gaps []followup.Gap) (none followup.Gap, err error) {
-	place, err := offsite.Open(u.cfg, where)
-	if err == nil {
-		err = place.TryWriting(ctx)
-	}
+	to, err := u.tryLocation(ctx, where)
 	if err != nil {
 		return none, err
 	}
-	to := offsite.ReadDirectory(where)
 	var silent []string
 	for _, g := range gaps {
 		cluster := g.Maker.Cluster
@@ -114,4 +121,26 @@ func (u *Upkeep) firstPossible(ctx context.Context, c config.Cluster, all []runs
 		}
 	}
 	return none, err
+}
+
+// locationLimit is how long a location may take for its test. A dead file server holds each call, and mustn't stop the other copies.
+const locationLimit = time.Minute
+
+// tryLocation writes to a location, and reads its free space.
+func (u *Upkeep) tryLocation(ctx context.Context, where string) (model.Host, error) {
+	ctx, cancel := context.WithTimeout(ctx, locationLimit)
+	defer cancel()
+	tried := u.locations.DoChan(where, func() (any, error) {
+		place, err := offsite.Open(u.cfg, where)
+		if err == nil {
+			err = place.TryWriting(ctx)
+		}
+		return offsite.ReadDirectory(where), err
+	})
+	select {
+	case r := <-tried:
+		return r.Val.(model.Host), r.Err
+	case <-ctx.Done():
+		return model.Host{}, ctx.Err()
+	}
 }

@@ -212,7 +212,7 @@ func Fitting(c model.Cluster, all []backups.Archive, to model.Host) (fitting []b
 
 // CopyAgain is the advice after a copy has failed for a reason that may pass.
 func CopyAgain(command model.Typed) model.Advice {
-	return model.Advise("alsbot tries missing copies again by itself. To try at once, type %s.", command)
+	return model.Advise("Remove the cause. alsbot then tries missing copies again by itself. To try at once, type %s.", command)
 }
 
 // lastCopy returns the newest copy in a directory; the zero Copy if there is none.

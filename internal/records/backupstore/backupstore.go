@@ -2,6 +2,7 @@
 package backupstore
 
 import (
+	"crypto/sha256"
 	"errors"
 	"slices"
 	"strings"
@@ -107,4 +108,14 @@ func Index(tx store.Tx, cluster string) error {
 func ClusterOf(key string) string {
 	cluster, _, _ := strings.Cut(key, "/")
 	return cluster
+}
+
+// Digest returns a value that changes with any record of a cluster's backups. It decodes none.
+func Digest(tx store.Tx, cluster string) (string, error) {
+	sum := sha256.New()
+	err := tx.Scan(Records.Name, cluster+"/", "", false, func(_ string, record []byte) bool {
+		sum.Write(record)
+		return true
+	})
+	return string(sum.Sum(nil)), err
 }

@@ -69,7 +69,7 @@ func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
 	play(t, site(1, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(2 * day)
 		before := len(m.Slack.Messages(scene.Prod))
-		first := m.files(2, dir+"/alsbot-*")[0]
+		first := m.files(1, dir+"/alsbot-*20270110T*")[0] // The health judges only the newest copy.
 		obstacle := filepath.Join(dir, "."+filepath.Base(first)+".part")
 		m.must(os.Remove(first))
 		m.must(os.Mkdir(obstacle, 0o700))
