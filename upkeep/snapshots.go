@@ -3,6 +3,7 @@ package upkeep
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"alsbot/config"
@@ -31,16 +32,20 @@ func (u *Upkeep) takeSnapshots(ctx context.Context) error {
 // snapshotsTold holds one row while the snapshots are in trouble: when the channels were last told.
 var snapshotsTold = store.Bucket[time.Time]{Name: "snapshots.told"}
 
-// watchSnapshots posts that the snapshots are in trouble, once a day, and that the trouble has ended.
+// watchSnapshots posts that the snapshots are in trouble, and that the trouble has ended. Without a daily report, it posts once a day.
 func (u *Upkeep) watchSnapshots(ctx context.Context) error {
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		now := time.Now().UTC().Round(0)
 		standing, err := series.ReadSnapshots(tx, u.cfg, now)
 		told, isKnown, unread := snapshotsTold.Get(tx, "at")
+		isReported := isKnown && slices.ContainsFunc(u.cfg.Clusters, func(c config.Cluster) bool {
+			reported, unknown := u.inDaily(tx, c.Name)
+			return reported && unknown == nil
+		})
 		switch trouble := standing.Trouble(); {
 		case err != nil || unread != nil:
 			return errors.Join(err, unread)
-		case trouble != "" && !lately(told, now):
+		case trouble != "" && !isReported && !lately(told, now):
 			text := "alsbot itself: " + trouble + ". When that is fixed, run `alsbot snapshot` on the alsbot host."
 			return errors.Join(snapshotsTold.Put(tx, "at", now), u.tellOfSnapshots(tx, "⚠️ ", text, false))
 		case trouble == "" && isKnown && standing.Newest() != nil:
