@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -17,6 +18,8 @@ type Fix struct {
 	Rules int `json:"rules,omitempty"`
 	// From is the version that the machine had when the update was last seen waiting.
 	From string `json:"from,omitempty"`
+	// Packages has the binary packages that wait, separated by blanks. It is empty in a record of an earlier release.
+	Packages string `json:"packages,omitempty"`
 	// Held is true if the update is held back, and Installed if it only waits for a restart or a reboot.
 	Held      bool `json:"held,omitempty"`
 	Installed bool `json:"installed,omitempty"`
@@ -72,6 +75,11 @@ func withFix(list []Fix, fix Fix) []Fix {
 		list[i].Since = fix.Since
 		list[i].Dated = fix.Dated
 		list[i].Rules = fix.Rules
+	}
+	if list[i].Held == fix.Held {
+		list[i].Packages = strings.Join(slices.Compact(slices.Sorted(strings.FieldsSeq(list[i].Packages+" "+fix.Packages))), " ")
+	} else if list[i].Held || list[i].Installed { // What can be installed doesn't wait for the rest.
+		list[i].Packages = fix.Packages
 	}
 	list[i].Held = list[i].Held && fix.Held
 	list[i].Installed = false

@@ -40,6 +40,16 @@ type Shown struct {
 	Way *Way `json:"way_back,omitempty"`
 	// Next is the command to type next.
 	Next string `json:"next,omitempty"`
+	// Outlook is set only for the screens of people.
+	Outlook Outlook `json:"-"`
+}
+
+// Outlook is what package outlook has decided about an item.
+type Outlook struct {
+	// Plan says in a clause when the item will end. It is "" unless the item is on plan.
+	Plan string
+	// Why says why the schedules won't end the item in time, and Do is the command that helps. Both may be "".
+	Why, Do string
 }
 
 // OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.

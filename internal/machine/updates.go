@@ -3,6 +3,7 @@ package machine
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/internal/machine/changelog"
@@ -96,7 +97,8 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 		list.sort(p, fixes)
 		if p.Security || len(fixes.CVEs) > 0 {
 			s.Left.Fixes = withFix(s.Left.Fixes, Fix{Source: changelog.NameOf(p.Span.Source), From: p.Span.From, Held: p.Held,
-				Since: cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read), Dated: !fixes.Since.IsZero(), Rules: fixes.Rules})
+				Since: cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read), Dated: !fixes.Since.IsZero(), Rules: fixes.Rules,
+				Packages: strings.Join(p.Packages, " ")})
 		}
 	}
 	slices.SortFunc(s.Left.Fixes, oldestFirst)

@@ -89,7 +89,7 @@ func (n node) withChangelogs(c model.Cluster) node {
 		}
 		if u.Security {
 			n.fixes.Waiting = append(n.fixes.Waiting, machine.Fix{Source: n.sourceOf(u.Package), Since: fixes.Since, Rules: fixes.Rules,
-				From: n.SpanOf(u.Package).From, Held: u.Held != ""})
+				From: n.SpanOf(u.Package).From, Held: u.Held != "", Packages: u.Name})
 		}
 	}
 	n.clocks = machine.Clocks(c.History.Clocks[c.StepNode(n.listedName)], n.fixes, c.PlannedAt())

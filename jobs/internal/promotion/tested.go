@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"alsbot/als"
-	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/running"
@@ -75,19 +73,9 @@ func (f Finder) CheckTested(ctx context.Context, r runs.Run) error {
 // Benches returns the nodes of the cluster that --tested-on names, and what the store knows of each one's machine.
 func (f Finder) Benches(tx store.Tx, cluster string, kind running.Kind) ([]running.Node, []running.Bench, error) {
 	c, _ := f.Config.Cluster(cluster)
-	nodes, err := running.Get(tx, c.Name, kind)
-	items, unread := report.OpenItems(tx, f.Config, c)
-	err = errors.Join(err, unread)
-	benches := make([]running.Bench, len(nodes))
-	for i, n := range nodes {
-		state, unread := machinestore.Get(tx, machine.Name{Cluster: c.Name, Node: n.Name})
-		err = errors.Join(err, unread)
-		isOut := slices.ContainsFunc(items, func(item machine.Shown) bool {
-			return (item.Node == n.Name || kind == running.Patches) && item.OutOfService() && !item.AtWork
-		})
-		benches[i] = running.Bench{Name: n.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
-	}
-	return nodes, benches, err
+	items, err := report.OpenItems(tx, f.Config, c)
+	nodes, benches, unread := running.Benches(tx, c, kind, items)
+	return nodes, benches, errors.Join(err, unread)
 }
 
 // AddTrials fills in how the software of the other cluster will stand at a time. Only the nodes that counts accepts can pass a version.
