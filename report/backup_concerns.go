@@ -39,7 +39,7 @@ func (c Cluster) backupConcerns(now time.Time) (list concerns) {
 	switch bad, old := st.With(series.Unloadable, series.Doubtful), st.With(series.Unrehearsed); {
 	case len(bad) > 0:
 		list.add(rehearsal, "backups rehearse "+bad[0].Unrestorable+" @"+c.Name,
-			"backup %s of %s didn't load in its rehearsal%s", bad[0].Unrestorable, bad[0], andMore(bad))
+			"backup %s of %s didn't load in its rehearsal%s", bad[0].Unrestorable, bad[0], andMore(bad)).isLoss = true
 	case len(old) > 0 && old[0].IsWhole():
 		list.add(rehearsal, "backups @"+c.Name, "its backups haven't been rehearsed for %s", prose.Age(now, old[0].Rehearsed))
 	case len(old) > 0:
@@ -109,6 +109,8 @@ func (c Cluster) wordCopies(list *concerns, st series.Standing) {
 		about.Text += fmt.Sprintf(", and the newest copy in %s is %s old", l.Place, prose.Age(st.Now, l.Newest))
 	}
 	about.brief = "a backup has " + count
+	about.isLoss = true
+	about.byHand = "Check that " + s.Behind(st.Now)[0].Place + " is reachable, and has room."
 }
 
 // andMore returns the end of a clause about the first of some series.

@@ -2,7 +2,8 @@
 // the cluster's channel all print the same Health.
 //
 // Health reads no history. A run that reads, fails to read or changes a subject updates that subject's one reading. Health reads only
-// those readings, the runs that are open or lost, and the runs that an item names.
+// those readings, the runs that are open or lost, and the runs that an item names. While updates wait, it also reads the last run of
+// each schedule that patches, and what has made up for a failure of that run.
 //
 // What other clusters have installed is no part of a plan. installed.go records it, and each message reads those records again. A message
 // mentions another cluster only if package audience finds that all its readers may see that cluster.
@@ -16,6 +17,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/outlook"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
@@ -83,7 +85,12 @@ type Cluster struct {
 	// Own says what else is wrong with alsbot itself.
 	Own string `json:"own,omitempty"`
 
-	sources []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
+	// Outlook says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
+	Outlook *outlook.Outlook `json:"-"`
+
+	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
+	suspectsAreJudged bool
+	sources           []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
 }
 
 // Run is a run in a report.
@@ -98,11 +105,17 @@ type Run struct {
 	Why     string       `json:"why,omitempty"`
 	// After is the run that this one has followed without a request, to copy its backup or to remove old ones.
 	After string `json:"after,omitempty"`
+
+	again model.Typed // again runs the run's schedule once more.
 }
 
 // RunOf returns what a report says of a run.
 func RunOf(r runs.Run) Run {
-	return Run{ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
+	var again model.Typed
+	if r.By.Source == runs.FromSchedule && r.State == runs.Failed && r.Request.Cluster != "" {
+		again = model.Cluster{Name: r.Request.Cluster}.Command("schedule", "run", r.By.ID)
+	}
+	return Run{again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
 		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why(), After: r.After}
 }
 
@@ -122,21 +135,33 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 	return c, errors.Join(err, bad)
 }
 
-// ReadAll is Read and ReadLooks for several clusters. It goes through the open runs once, however many clusters there are.
+// ReadWhole is ReadAll for one cluster.
+func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
+	all, err := ReadAll(tx, cfg, []config.Cluster{in}, now)
+	if err != nil {
+		return Cluster{}, err
+	}
+	return all[0], nil
+}
+
+// ReadAll is Read and ReadLooks for several clusters, with the outlook of each.
+// It goes through the open runs once, however many clusters there are.
 func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
 	unheard, err := unheardRuns(tx, now)
 	if err != nil {
 		return nil, err
 	}
+	routines := routineReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*outlook.Staging{}}
 	all := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
 		c, err := readRecords(tx, cfg, in, unheard[in.Name], now)
 		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
 			return nil, err
 		}
+		routines.addOutlook(in, &c)
 		all = append(all, c)
 	}
-	return all, nil
+	return all, routines.err
 }
 
 // unheardRuns returns, by cluster, a run whose node hasn't answered for a long time.

@@ -22,13 +22,19 @@ type Concern struct {
 	Late     bool        `json:"late,omitempty"` // Late is true for a fix that has waited beyond os.max_age.
 	// Series has a line for each overdue series, so that the channel hears of a further one.
 	Series string `json:"series,omitempty"`
-	// Reported is true if the result of a failed update has said the same.
+	// Reported is true if the message of a run or a schedule has said the same.
 	Reported bool `json:"reported,omitempty"`
 
 	// The other fields serve the daily report's message.
 	brief string // brief takes the place of Text, if that has addresses, IDs or limits.
 	topic topic  // topic is the line that states the concern anyway.
 	doubt bool   // doubt is true if something is only unknown.
+	// byHand says in a sentence what to do outside alsbot, if Do doesn't end the concern.
+	byHand string
+	// isBusy is true if something is unknown only because a run is at work.
+	isBusy bool
+	// isLoss is true if data has no backup or no copy that alsbot could restore.
+	isLoss bool
 	// isAlwaysShown is true if the concern names an update that has cost a host its service.
 	isAlwaysShown bool
 }
@@ -114,7 +120,7 @@ func (c Cluster) recorded(now time.Time) []Concern {
 	list := slices.Concat(c.drainedConcerns(), c.unfinishedConcerns())
 	list = append(list, c.backupConcerns(now)...)
 	if len(c.Archives) > 0 {
-		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))
+		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives)).isLoss = true
 	}
 	list = append(list, c.oldCodeConcerns()...)
 	if c.Unheard != "" {

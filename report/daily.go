@@ -27,6 +27,10 @@ type Daily struct {
 	// Snapshot describes the newest snapshot of alsbot's store, if store.snapshots has one.
 	Snapshot string `json:"snapshot,omitempty"`
 
+	// Settled has the IDs of the unsuccessful runs, and the schedules with a missed time, that need nobody any more.
+	Settled []string `json:"-"`
+	// Lasting has the successful runs that got no message, because their warning is no news. Why has that warning.
+	Lasting []Run `json:"-"`
 	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
 	Zone *time.Location `json:"-"`
 }

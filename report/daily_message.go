@@ -51,7 +51,7 @@ func (d Daily) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
 	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
-	v.Concern = len(fineOf(clusters)) < len(clusters) || len(d.events()) > 0
+	v.Concern = len(fineOf(clusters)) < len(clusters) || len(d.setbacks().open) > 0
 	v.Report = prose.Table(v.Table)
 
 	room := screenPixels
@@ -92,7 +92,7 @@ func (d Daily) title(clusters []judgedDay) string {
 	switch {
 	case needy == 0 && d.Own != "":
 		result = "alsbot itself needs you"
-	case needy == 0 && len(d.events()) > 0:
+	case needy == 0 && len(d.setbacks().open) > 0:
 		result = "not everything ran as planned"
 	case needy == 0 && len(fineOf(clusters)) < len(clusters):
 		result = "nothing needs you"
@@ -110,7 +110,7 @@ func (d Daily) title(clusters []judgedDay) string {
 func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []model.Line {
 	lines := []model.Line{{Text: title, Head: title, Opens: true}}
 	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
-	closing := d.closingLines(w)
+	closing := d.closingLines(w, len(fineOf(clusters)) == len(clusters))
 
 	var fine, rest []judgedDay
 	if len(clusters) > fewClusters {
@@ -129,13 +129,23 @@ func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []m
 	return slices.Concat(lines, w.shared(rest), w.shared(fine), closing)
 }
 
-// closingLines says what else has happened, and what comes next.
-func (d Daily) closingLines(w sectionWriter) (lines []model.Line) {
+// closingLines says what else has happened, and what comes next. They get a button only if all clusters are fine.
+func (d Daily) closingLines(w sectionWriter, areFine bool) (lines []model.Line) {
 	say := func(format string, args ...any) {
 		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
 	}
-	if events := d.events(); len(events) > 0 {
-		lines = append(lines, model.Line{Icon: concernIcon, Text: strings.Join(events, ". "), Wrong: true})
+	s := d.setbacks()
+	if len(s.open) > 0 {
+		lines = append(lines, model.Line{Icon: concernIcon, Text: strings.Join(s.open, ". "), Wrong: true})
+		if areFine {
+			lines[0].Do = s.do
+		}
+	}
+	if len(s.settled) > 0 && areFine {
+		say("%s. That needs nothing more.", strings.Join(s.settled, ". "))
+	}
+	if d.Late > time.Minute {
+		say("This report is %s late.", prose.Duration(d.Late))
 	}
 	if !w.commonFreeze.IsZero() {
 		say("All clusters are frozen until %s.", shortTime(w.commonFreeze, d.now()))

@@ -85,6 +85,7 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 	d := report.Daily{From: eight.AddDate(0, 0, -1), To: eight, Clusters: []report.Day{prod, test, us, goodDay("eu")}, Runs: day}
 	wantLines(t, d, "Daily report, Sun 15 Nov: 3 of 4 clusters need you",
 		"❌ @us is unreachable since 01:53 [status @us]", "Backup: failed at 03:00; last good one 29 h old", "Patches: unknown",
+		"To do: Check the machines, the network and the login.",
 		"⚠️ @test: backup failed at 03:00 [run f-test]", "Backup: last good one 29 h old", "Patches: none",
 		"⚠️ @prod: 1 urgent patch [patch status @prod]", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: fix",
 		"✅ @eu", "Backup: verified at 03:04, 1.2 GiB, 2 copies", "Patches: none")

@@ -40,6 +40,10 @@ func (w *sectionWriter) patchesLine(d Day, headline Concern) string {
 	names, count := d.waiting()
 	above := w.patchesAbove
 	w.patchesAbove = names
+	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && d.Health(w.now).Patches.State != Unknown {
+		w.patchesAbove = nil
+		return printed.Printable(plan, 2*maxHeadline)
+	}
 	if count == 0 {
 		return w.nothingWaits(d, headline)
 	}

@@ -10,7 +10,9 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
+	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/runs"
 )
 
 // concerns returns the problems of the cluster's health, and then what only the daily report finds out. Without contact,
@@ -28,6 +30,7 @@ func (d Day) concerns(now time.Time) []Concern {
 	case len(doubts) > 0 && !needSomebody(list): // A cluster with an unknown part must not count as fine.
 		unknown := list.add(other, string(CheckAgain(d.Name)), "%s", some(doubts))
 		unknown.doubt = true
+		unknown.isBusy = len(doubts) == 1 && h.AtWork != ""
 		if d.IsHosts() && h.Patches.State == Unknown {
 			unknown.Do = h.Patches.Check
 			unknown.topic = topicPatches
@@ -36,6 +39,7 @@ func (d Day) concerns(now time.Time) []Concern {
 	for i, about := range list {
 		if slices.Contains(d.Forbidden, about.Do) {
 			list[i].Do = ""
+			list[i].byHand = cmp.Or(about.byHand, "Lift the freeze, or wait for its end.")
 		}
 	}
 	return list
@@ -86,30 +90,56 @@ func named(names []string, total, most int, separator string) string {
 	return text
 }
 
-// events lists what went wrong during the day and isn't a current problem of any cluster.
-func (d Daily) events() (said []string) {
-	ended := map[string]int{}
+// setbacks is what went wrong during the day, and isn't a current problem of any cluster.
+type setbacks struct {
+	// open has a clause for each kind that needs somebody, and settled for each that doesn't.
+	open, settled []string
+	do            model.Typed
+}
+
+func (d Daily) setbacks() (s setbacks) {
+	var failed, unconfirmed int
+	var settled []string
 	for _, r := range d.Runs {
-		if !slices.ContainsFunc(d.Clusters, func(c Day) bool { return c.explains(r, d.To) }) {
-			ended[r.State]++
+		mayHaveWorked := r.State == string(runs.Lost) || r.State == string(runs.Unconfirmed)
+		switch {
+		case r.State != string(runs.Failed) && !mayHaveWorked, slices.ContainsFunc(d.Clusters, func(c Day) bool { return c.explains(r, d.To) }):
+			continue
+		case slices.Contains(d.Settled, r.ID):
+			settled = append(settled, printed.Printable(r.Text, maxProblem))
+			continue
+		case mayHaveWorked:
+			unconfirmed++
+		default:
+			failed++
+		}
+		s.do = cmp.Or(s.do, r.again, model.Typed("run "+r.ID))
+	}
+	note := func(clauses *[]string, count int, noun, what string) {
+		if count > 0 {
+			*clauses = append(*clauses, prose.Count(count, noun)+what)
 		}
 	}
-	if n := ended["failed"]; n > 0 {
-		said = append(said, prose.Count(n, "run")+" failed")
+	note(&s.open, failed, "run", " failed")
+	note(&s.open, unconfirmed, "run", " not confirmed")
+	note(&s.settled, len(settled), "run", " failed ("+named(settled, len(settled), 1, "")+")")
+	missed := &s.open
+	if i := slices.IndexFunc(d.Slots.Misses, func(name string) bool { return !slices.Contains(d.Settled, name) }); i >= 0 {
+		s.do = cmp.Or(s.do, model.Typed("schedule run "+d.Slots.Misses[i]))
+	} else if len(d.Slots.Misses) > 0 {
+		missed = &s.settled
 	}
-	if n := ended["lost"] + ended["unconfirmed"]; n > 0 { // A lost or unconfirmed run may have worked.
-		said = append(said, prose.Count(n, "run")+" not confirmed")
-	}
-	if n := d.Slots.Missed; n > 0 {
-		said = append(said, prose.Count(n, "scheduled run")+" didn't start")
+	note(missed, d.Slots.Missed, "scheduled run", " didn't start")
+	if len(d.Lasting) > 0 {
+		first := d.Lasting[0]
+		s.open = append(s.open, first.By+" still warns: "+strings.TrimSuffix(printed.Printable(first.Why, maxHeadline), "."))
+		note(&s.open, len(d.Lasting)-1, "other schedule", " too")
+		s.do = cmp.Or(s.do, model.Typed("run "+first.ID))
 	}
 	if d.Own != "" {
-		said = append(said, "alsbot itself: "+d.Own)
+		s.open = append(s.open, "alsbot itself: "+d.Own)
 	}
-	if d.Late > time.Minute {
-		said = append(said, "This report is "+prose.Duration(d.Late)+" late")
-	}
-	return said
+	return s
 }
 
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
@@ -120,6 +150,8 @@ func (d Day) explains(r Run, now time.Time) bool {
 	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
 	case d.Contact.Lost():
 		return r.Cluster == d.Name && r.Effect == model.Read
+	case d.IsHosts() && d.Roles != nil && d.Roles.Down > 0 && r.Cluster == d.Name && r.Effect == model.Read:
+		return true
 	}
 	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished)
 }

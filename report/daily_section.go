@@ -38,6 +38,7 @@ type sectionWriter struct {
 	// commonFreeze is the end of a freeze that holds on all clusters. The message states it once, and no section does.
 	commonFreeze time.Time
 
+	hasAdvised   bool          // Only the first section with a problem says what to do by hand. The details say that of each.
 	offered      []model.Typed // offered has the buttons so far. Clusters that share a machine may have the same next step.
 	patchesAbove []string      // patchesAbove has the patches or updates that the last section has.
 }
@@ -86,7 +87,12 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 		w.offered = append(w.offered, visible[i].Do)
 		lines[0].Do = visible[i].Do
 	}
-	return append(lines, w.topicLines(c, worst)...)
+	lines = append(lines, w.topicLines(c, worst)...)
+	if worst.byHand != "" && !w.hasAdvised {
+		lines = append(lines, model.Line{Text: "To do: " + printed.Printable(worst.byHand, 2*maxHeadline)})
+	}
+	w.hasAdvised = true
+	return lines
 }
 
 // topicLines returns the lines about a cluster's backup and patches, without what its headline says.
@@ -114,7 +120,7 @@ func (w *sectionWriter) problemsOf(c judgedDay) (list []Concern) {
 			about.brief = c.backupTrouble(w.now).headline
 			about.topic = topicBackup
 		case about.Kind == service && len(list) > 0 && list[len(list)-1].Kind == Roles && c.servicesExplainChecks():
-			list[len(list)-1].brief = about.briefly()
+			list[len(list)-1].brief, list[len(list)-1].byHand = about.briefly(), about.byHand
 			continue
 		}
 		list = append(list, about)

@@ -18,6 +18,9 @@ import (
 // keep their names and their order.
 func (d Daily) table() [][]string {
 	clusters := slices.Clone(d.Clusters)
+	for i := range clusters {
+		clusters[i].Outlook = nil // For programs, work that is on plan counts too.
+	}
 	slices.SortStableFunc(clusters, func(a, b Day) int { return cmp.Compare(len(b.concerns(d.To)), len(a.concerns(d.To))) })
 	rows := [][]string{{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"}}
 	for _, c := range clusters {

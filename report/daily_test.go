@@ -61,7 +61,7 @@ func TestAFortnightOfReports(t *testing.T) {
 		9:  {needed + "its last backup has 100 MiB, and 1005 MiB are usual [backups @prod]\nBackup: verified at 03:00\n"},
 		12: {"nothing needs you\n• @prod: maintenance mode is on"},
 		13: {unplanned, "⚠️ 1 run failed. 2 runs not confirmed"},
-		14: {unplanned, "⚠️ This report is 3 h late"},
+		14: {unplanned, "⚠️ 1 scheduled run didn't start [schedule run nightly]\nThis report is 3 h late"},
 	}
 	nights := fortnight(map[int]func(*report.Daily, *report.Day){
 		3:  func(_ *report.Daily, c *report.Day) { c.Newest.Verdict = "failed" },
@@ -71,7 +71,10 @@ func TestAFortnightOfReports(t *testing.T) {
 		13: func(n *report.Daily, _ *report.Day) {
 			n.Runs = []report.Run{{State: "lost"}, {State: "failed"}, {State: "unconfirmed"}}
 		},
-		14: func(n *report.Daily, _ *report.Day) { n.Late = 3 * time.Hour },
+		14: func(n *report.Daily, _ *report.Day) {
+			n.Late = 3 * time.Hour
+			n.Slots = report.Slots{Came: 1, Missed: 1, Misses: []string{"nightly"}}
+		},
 	})
 	for i, n := range nights {
 		parts, wrong := said[i+1]

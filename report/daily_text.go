@@ -28,6 +28,9 @@ func (d Daily) Text() string {
 				advice = ": " + string(w.Do)
 			}
 			say("  %s %s%s", icon, w.Text, advice)
+			if w.byHand != "" {
+				say("    %s", w.byHand)
+			}
 		}
 		if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
 			say("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
@@ -49,6 +52,9 @@ func (d Daily) Text() string {
 			why = ": " + strings.TrimSuffix(printed.Printable(r.Why, 150), ".")
 		}
 		say("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
+	}
+	for _, r := range d.Lasting {
+		say("  %s still warns: %s (run %s)", printed.Printable(r.Text, 60), printed.Printable(r.Why, maxListedUpdates), r.ID)
 	}
 	if routine > 0 {
 		say("  %s of alsbot's own copied or pruned backups", prose.Count(routine, "run"))

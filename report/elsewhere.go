@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,8 +59,8 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 	for _, in := range clusters {
 		h, err := HoldingOf(tx, in.Name, list)
 		if err == nil && h.Count > 0 {
-			c, unread := Read(tx, cfg, in, now)
-			err = errors.Join(unread, c.ReadLooks(tx))
+			var c Cluster
+			c, err = ReadWhole(tx, cfg, in, now)
 			have = append(have, h)
 			health[in.Name] = c.Health(now)
 		}

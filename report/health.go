@@ -45,7 +45,8 @@ type Part struct {
 type Health struct {
 	Contact, Roles, Backup, Patches, Queue, Freeze, Maintenance Part
 
-	// Problems lists what is wrong, the worst first. For an unreachable cluster, the lost contact is the only problem.
+	// Problems lists what needs a person, the worst first. For an unreachable cluster, the lost contact is the only problem.
+	// Work that is on plan is only among the concerns of its part, which monitoring reads.
 	Problems []Concern
 	// AtWork says, as a clause, on which machines a run is at work; "" if on none. That is no problem, and raises no alert.
 	AtWork string
@@ -61,7 +62,7 @@ const (
 // hasn't found left on. Screens show it, and it raises no alarm.
 func (c Concern) Intended() bool {
 	// A concern about maintenance mode has a Since only if the hourly watch has recorded it.
-	return c.Kind == Frozen || c.Kind == Maintenance && c.Since.IsZero()
+	return c.isBusy || c.Kind == Frozen || c.Kind == Maintenance && c.Since.IsZero()
 }
 
 // A part of the health becomes unknown when its last reading is older than these limits.
@@ -80,12 +81,12 @@ func (h Health) Parts() []Part {
 // Unreachable reports whether there is no contact with the cluster's core, or with any of its plain hosts.
 func (h Health) Unreachable() bool { return h.Contact.State == Bad }
 
-// State is Bad if there is a problem, Good if every part is good and no run is at work on a machine, and Unknown otherwise.
+// State is Bad if there is a problem, Good if every part is known and no run is at work on a machine, and Unknown otherwise.
 func (h Health) State() State {
 	switch {
 	case len(h.Problems) > 0:
 		return Bad
-	case h.AtWork != "", slices.ContainsFunc(h.Parts(), func(p Part) bool { return p.State != Good }):
+	case h.AtWork != "", slices.ContainsFunc(h.Parts(), func(p Part) bool { return p.State == Unknown }):
 		return Unknown
 	}
 	return Good
@@ -143,6 +144,8 @@ const (
 	rankRoles
 	rankDrained
 	rankBackup
+	rankLoss
+	rankLate
 	rankChange
 	rankPatches
 	rankRest
@@ -151,7 +154,8 @@ const (
 )
 
 // Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a drained machine or a failed service;
-// a backup that failed, is late or is missing, or a fix that is late; a change that broke off; urgent patches; the rest.
+// a backup that failed, is late or is missing; a lost archive or copy; a fix that is late;
+// a change that broke off; urgent patches; the rest.
 func (c Concern) Rank() int {
 	switch {
 	case c.Kind == Unreachable:
@@ -162,8 +166,12 @@ func (c Concern) Rank() int {
 		return rankRoles
 	case c.Kind == Drained, c.Kind == service:
 		return rankDrained
-	case c.Kind == Backup, c.Kind == export, c.Late:
+	case c.Kind == Backup, c.Kind == export:
 		return rankBackup
+	case c.isLoss:
+		return rankLoss
+	case c.Late:
+		return rankLate
 	case c.Kind == Change:
 		return rankChange
 	case c.Kind == Patches && c.Critical:
@@ -180,8 +188,7 @@ func (c Cluster) Concerns(now time.Time) []Concern { return c.Health(now).Proble
 
 // Health judges what is known of a cluster. Times in its texts are in the zone of now.
 func (c Cluster) Health(now time.Time) Health {
-	all := c.allConcerns(now)
-	slices.SortStableFunc(all, func(a, b Concern) int { return cmp.Compare(a.Rank(), b.Rank()) })
+	all := worstFirst(c.allConcerns(now))
 	part := func(name string, at time.Time, why string, kinds ...string) Part {
 		p := Part{Name: name, State: Good, At: at, Why: why}
 		p.Concerns = slices.DeleteFunc(slices.Clone(all), func(w Concern) bool { return !slices.Contains(kinds, w.Kind) })
@@ -204,7 +211,7 @@ func (c Cluster) Health(now time.Time) Health {
 		Queue:       part("queue", now, "", Lost, Node, other),
 		Freeze:      part("freeze", now, "", Frozen),
 		Maintenance: part("maintenance", c.Mode.at(), c.doubt(c.Mode, "maintenance status", hourlyFresh, now), Maintenance),
-		Problems:    all,
+		Problems:    c.needsYou(all, now),
 		AtWork:      c.atWork(),
 	}
 	h.Contact.busy = c.isRebooting()
@@ -290,6 +297,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		w := list.add(Unreachable, string(CheckAgain(c.Name)), "unreachable since %s: %s", clock(c.Contact.Since, now), c.Contact.Cause)
 		w.Since = c.Contact.Since
 		w.Critical = true
+		w.byHand = "Check the machines, the network and the login."
 	}
 	for _, id := range c.Lost {
 		list.add(Lost, "run "+id, "nobody knows how run %s ended, so changes wait", id)
@@ -298,6 +306,10 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		down := list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, "."))
 		down.Critical = true
 		down.brief = n.Brief
+		down.byHand = "Find out what has stopped the roles, and start them."
+		if c.IsHosts() {
+			down.byHand = "Start or repair the host. If it is gone, remove it from the config."
+		}
 	}
 	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
 	review := "An approver should read it"

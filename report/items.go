@@ -37,7 +37,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	for _, item := range suspects {
 		items = append(items, repair.Shown(item, machines[item.Victim].Left.IsOut())...)
 	}
-	patchedBy := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in) })
+	patchedBy := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in).Name })
 	for _, item := range items {
 		run, known := heads[item.Run]
 		if !known {
@@ -167,7 +167,7 @@ func itemConcerns(items openitem.List, kind machine.Kind, as string) (list conce
 	for _, s := range items.Statements() {
 		// The operating system of ALS nodes is no problem of the cluster. Only Updates reports it.
 		if s.Kind == kind && !s.AtWork && (s.Problem || as == Patches) {
-			about := Concern{Kind: as, Text: s.Text, Do: s.Do, brief: s.Brief}
+			about := Concern{Kind: as, Text: s.Text, Do: s.Do, brief: s.Brief, byHand: s.ByHand}
 			if s.Installable {
 				about.topic = topicPatches
 			}
@@ -187,7 +187,7 @@ func asOne(list concerns) concerns {
 		clauses = append(clauses, about.Text)
 		briefs = append(briefs, about.briefly())
 	}
-	return concerns{{Kind: list[0].Kind, Text: some(clauses), Do: list[0].Do, brief: some(briefs)}}
+	return concerns{{Kind: list[0].Kind, Text: some(clauses), Do: list[0].Do, brief: some(briefs), byHand: list[0].byHand}}
 }
 
 // hasItemOf reports whether a run has left an item of a kind.
@@ -226,6 +226,9 @@ func (c Cluster) withRepair(list concerns) concerns {
 	for i, about := range list {
 		if found && slices.Contains([]string{Roles, service, Drained, Change}, about.Kind) {
 			list[i].Do = repair.Next(w).Command()
+			if !w.Silent {
+				list[i].byHand = ""
+			}
 		}
 	}
 	return list

@@ -101,6 +101,9 @@ func (c Cluster) lastUpdates() (u Updates) {
 		unread[host] = true
 	}
 	for _, n := range seen.Nodes {
+		if c.suspectsAreJudged {
+			n.Security, n.SuspectSecurity = n.Security-n.SuspectSecurity, 0
+		}
 		if !c.IsHosts() || unread[n.Node] {
 			u.add(n)
 		}
@@ -164,10 +167,11 @@ func (u Updates) concerns() (list concerns) {
 		list[i].Critical = true
 	}
 	if len(u.Unsupported) > 0 {
-		list.add(Patches, status, "the release on %s is no longer supported", on(u.Unsupported)).Critical = true
+		ended := list.add(Patches, status, "the release on %s is no longer supported", on(u.Unsupported))
+		ended.Critical, ended.byHand = true, "Upgrade to a supported release."
 	}
 	if len(u.Held) > 0 {
-		list.add(Patches, status, "security updates are held back on %s", on(u.Held))
+		list.add(Patches, status, "security updates are held back on %s", on(u.Held)).byHand = "Lift the hold, or install the updates by hand."
 	}
 	if len(u.unsorted) > 0 {
 		list.add(Patches, status, "updates from %s are waiting, and may be security updates", prose.UpToThree(u.unsorted))

@@ -16,7 +16,7 @@ type Row struct {
 	Name  string
 	State State
 	Rank  int // Rank is the Rank of the cluster's Health.
-	// Text is a clause with the worst problem, or with what is unknown. For a healthy cluster it counts the waiting patches, if any.
+	// Text is a clause with the worst problem, or with what is unknown. For a healthy cluster it has the work that waits, if any.
 	Text string
 	// Unreachable is when the contact was lost, and is zero for a cluster that can be reached. Text then has only the cause.
 	Unreachable time.Time
@@ -61,6 +61,8 @@ func (c Cluster) Row(h Health) Row {
 	case h.Unreachable():
 		row.Unreachable = c.Contact.Since
 		row.Text = printed.Printable(c.Contact.Cause, maxHeadline)
+	case row.State == Good && c.Outlook.Plan(0) != "":
+		row.Text = printed.Printable(c.Outlook.Plan(0), maxHeadline)
 	case row.State == Good && patches != nil && patches.Waiting > 0:
 		row.Text = prose.Count(patches.Waiting, "patch") + " waiting"
 	case row.State == Good:
@@ -98,7 +100,7 @@ func (r Row) class() int {
 // Tally counts clusters by their health, in one sentence. A cluster that is frozen or in maintenance mode counts as such even if
 // it has a problem too.
 func Tally(rows []Row) string {
-	if !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good }) {
+	if len(rows) != 1 && !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good }) {
 		return fmt.Sprintf("All %d clusters are healthy.", len(rows))
 	}
 	var parts []string

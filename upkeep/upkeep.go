@@ -72,7 +72,7 @@ func New(o Options) *Upkeep {
 func Hooks(cfg *config.Config) []runs.EndHook {
 	return []runs.EndHook{followUp(cfg), noteFailedCopy(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
 		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
-		report.RecordInstalled, jobs.TellOwners(cfg)}
+		report.RecordInstalled, judgeNews(cfg), jobs.TellOwners(cfg)}
 }
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that

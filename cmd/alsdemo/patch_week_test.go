@@ -29,4 +29,8 @@ func TestThePatchWeekInstallsWhatIsTested(t *testing.T) {
 	f.control("Skip to the patch night")
 	f.become(scene.Bob, inApprove)
 	f.has(f.fitsOneScreen("Install bash", "patch week, request"), "schedule weekly", "Running on @web-staging since")
+
+	f.become(scene.Ann, inWeb)
+	f.say("/als daily @web")
+	f.has(f.fitsOneScreen("Daily report", "patch week, report"), "no schedule brings")
 }

@@ -92,7 +92,7 @@ type Cluster struct {
 	Scheduled bool `json:"scheduled,omitempty"`
 	// Unattended is true if a sequence has requested the run by itself, after an earlier cluster.
 	Unattended bool `json:"-"`
-	// PatchedBy names the schedule that patches the cluster, for a read that a schedule reports.
+	// PatchedBy names the schedule that patches the cluster, if a read should offer it in the place of the bare command.
 	PatchedBy string `json:"patched_by,omitempty"`
 	// Later is true if the run was planned ahead of its start. Its first plan is an upper bound then, from which updates may be dropped.
 	Later bool `json:"later,omitempty"`

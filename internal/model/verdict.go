@@ -37,6 +37,8 @@ type Verdict struct {
 	Unseen bool `json:"unseen,omitempty"`
 	// Concern is true if the run succeeded but found something that needs attention.
 	Concern bool `json:"concern,omitempty"`
+	// Warnings has the remarks that have made it a concern, without those about updates that only wait. It is never stored.
+	Warnings []string `json:"-"`
 	// Idle is true of a success that found nothing to change.
 	Idle bool `json:"idle,omitempty"`
 	// News is true if a reading of a backup found another state than is on

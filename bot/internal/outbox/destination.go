@@ -77,9 +77,9 @@ func isChangeByDirectMessage(r runs.Run) bool {
 }
 
 // onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and
-// their follow-up runs, as long as nothing is wrong. The first success after failures always gets a message.
+// their follow-up runs, as long as nothing new is wrong. The first success after failures always gets a message.
 func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
-	succeededCleanly := r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern)
+	succeededCleanly := r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern || r.Attention.Announced)
 	if r.State.Final() && !succeededCleanly {
 		return false
 	}

@@ -91,7 +91,7 @@ func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement
 		label = buttonOutput
 	case strings.HasPrefix(label, "backups fetch ") && hasScreen:
 		label = "Make the copy"
-	case strings.HasPrefix(label, "run ") || inShortReport:
+	case strings.HasPrefix(label, "run ") || inShortReport, r.By.Source == runs.FromSchedule && r.State != runs.Failed:
 		label = action.Label(label)
 	}
 	if r.Next.Undo {

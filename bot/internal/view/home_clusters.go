@@ -19,6 +19,7 @@ import (
 const (
 	buttonCheckAgain = "Check again"
 	chooseCluster    = "Details of a cluster"
+	wordOnPlan       = "On plan: "
 	maxPatchNames    = 3
 )
 
@@ -104,13 +105,21 @@ func (c clusterHealth) addDetails(card *card) {
 
 // firstAid returns the one button that helps with a cluster's worst problem.
 func (c clusterHealth) firstAid() slack.BlockElement {
-	fix := string(c.health.Problems[0].Do)
+	fix := c.commandFor(c.health.Problems[0])
 	status := action.HomeCommand(action.Status, c.Name)
 	forbiddenBackup := fix == string(c.BackUp()) && !c.mayBackUp
 	if fix == "" || fix == status || forbiddenBackup {
 		return button(action.Status, action.NoRun+" "+c.Name, action.Label(status), false)
 	}
 	return button(action.FormPrefix+"-do", action.NoRun+" "+fix, action.Label(fix), false)
+}
+
+// commandFor returns the command that helps with a problem. A person who may not patch gets the list of patches.
+func (c clusterHealth) commandFor(about report.Concern) string {
+	if about.Kind == report.Patches && !c.operator {
+		return string(c.health.Patches.Check)
+	}
+	return string(about.Do)
 }
 
 // isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
@@ -147,7 +156,7 @@ func (c clusterHealth) buttons() []slack.BlockElement {
 func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
 	var commands []string
 	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
-		commands = append(commands, string(about.Do))
+		commands = append(commands, c.commandFor(about))
 	}
 	for _, p := range c.health.Parts() {
 		if p.State == report.Unknown && len(c.health.Problems) == 0 {
@@ -217,7 +226,9 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	if showRoles {
 		lines = append(lines, append([]span{card.text(prose.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
 	}
-	if showPatches && c.IsHosts() {
+	if plan := c.Outlook.Plan(maxPatchNames); showPatches && plan != "" && c.Outlook.IsOnPlan() {
+		lines = append(lines, append([]span{card.text(wordOnPlan + plan + ".")}, seenAt(card, c.health.Patches)...))
+	} else if showPatches && c.IsHosts() {
 		lines = append(lines, append([]span{card.text(prose.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
 	} else if showPatches && c.Patches.Data.Patches != nil {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))

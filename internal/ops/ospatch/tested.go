@@ -77,6 +77,10 @@ func remarkOnOmitted(v *model.Verdict, r model.Request, c model.Cluster, p model
 		return installer(r, c)(names)
 	}
 	for _, f := range still.Findings(c, install) {
-		v.AddRemark(f.Text, f.Fix)
+		if still.OnlyAwaitsTests() {
+			model.RemarkOnWaiting(v, f.Text, f.Fix)
+		} else {
+			v.AddRemark(f.Text, f.Fix)
+		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 // This file has --with-untestable. For a package that staging lacks, the time in the archive takes the place of the test.
 
 var untestableFlag = model.Flag{Name: model.FlagWithUntestable,
-	Help: "also install packages that the --tested-on cluster lacks, once they have been offered for the time of --tested-for"}
+	Help: "also install what that cluster lacks, once it was offered for that long"}
 
 // factUntestable names the packages that a run's first plan has taken without a test.
 const factUntestable = keptPrefix + "untestable"

@@ -48,6 +48,7 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 		after = append(after, moreToDo(more))
 	}
 	v.Summary = strings.Join(slices.Concat(before, slices.DeleteFunc([]string{v.Summary}, isEmpty), after), " ")
+	statements = items.Unplanned().Statements()
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		v.Concern = v.Concern || statements[i].Kind.IsUnwell()
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
@@ -56,6 +57,8 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 			v.Next = repair.Advice(w, v.Next)
 		case hasWay:
 			v.Next = repair.Advice(w, model.Advice{})
+		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && needOf(items).Do != "":
+			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
 		case len(before) > 0 && !statements[i].OnlyShows:
@@ -64,6 +67,16 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	}
 	v.Data.OpenItems = items.WithNext()[:min(len(items.Items), maxStoredItems)]
 	return v
+}
+
+// needOf returns why the schedules won't install a cluster's updates in time. It is empty if they will, or if there is none.
+func needOf(items openitem.List) machine.Outlook {
+	for _, item := range items.Items {
+		if item.Outlook.Why != "" {
+			return item.Outlook
+		}
+	}
+	return machine.Outlook{}
 }
 
 func isEmpty(text string) bool { return text == "" }

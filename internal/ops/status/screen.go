@@ -115,7 +115,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		return row
 	}
 	var needs []string
-	for _, s := range statements {
+	for _, s := range h.items.Unplanned().Statements() {
 		switch reboot, _ := h.item(machine.NeedsReboot); {
 		case s.Kind == machine.NeedsReboot && len(reboot.Blockers) > 0:
 			needs = append(needs, "needs a reboot, but "+prose.Series(reboot.Blockers)+" wouldn't start again")
@@ -125,10 +125,17 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	}
 	needs = slices.Concat(needs[:min(len(needs), maxSmallNeed)], remarks)
 	if len(needs) == 0 {
-		return model.Line{Icon: model.IconGood, Head: h.name, Text: h.works(c)}
+		clauses := []string{h.works(c)}
+		for _, item := range h.items.Items {
+			if item.Kind != machine.Suspect {
+				clauses = append(clauses, item.Outlook.Plan)
+			}
+		}
+		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}
 	}
 	_, isLeftOut := h.item(machine.LeftOut)
-	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "), Wrong: isLeftOut}
+	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "),
+		Wrong: isLeftOut || needOf(h.items).Why != ""}
 }
 
 // works says that a host works, as far as anything was checked.
@@ -200,6 +207,9 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 	}
 	if len(held) > 0 {
 		notes = append(notes, model.Line{Text: "Updates that are held back: " + prose.UpToThree(held) + "."})
+	}
+	if why := needOf(items).Why; why != "" {
+		notes = append(notes, model.Line{Text: "This needs you: " + why + "."})
 	}
 	return append(notes, notesOf(items.Where(func(item machine.Shown) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
 }

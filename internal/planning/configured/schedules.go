@@ -1,26 +1,52 @@
 package configured
 
 import (
+	"slices"
+
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 )
 
-// PatchSchedule returns the name of a schedule that installs whatever waits on all machines of a cluster, or "". Reports offer that
-// schedule, because the bare command would install what the team's routine hasn't tested.
-func PatchSchedule(cfg *config.Config, c config.Cluster) string {
+// Schedule is a schedule with its parsed command.
+type Schedule struct {
+	config.Schedule
+	Request model.Request
+}
+
+// Schedules returns the schedules of a cluster that run one of some built-in operations.
+func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (found []Schedule) {
+	var catalogue model.Catalogue
+	for _, name := range operations {
+		replaces := func(p config.Procedure) bool {
+			return p.Name == name && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name))
+		}
+		if !slices.ContainsFunc(cfg.Procedures, replaces) {
+			catalogue = append(catalogue, model.Lookup(name, Kind(c)))
+		}
+	}
+	for i := range cfg.Schedules {
+		if s := &cfg.Schedules[i]; s.Cluster == c.Name {
+			if r, err := grammar.Parse(s.Command, catalogue); err == nil && !r.Dry && slices.Contains(operations, r.Operation) {
+				r.Cluster = c.Name
+				found = append(found, Schedule{*s, r})
+			}
+		}
+	}
+	return found
+}
+
+// PatchSchedule returns a schedule that installs whatever waits on all machines of a cluster. Without one, the result has no name.
+// Reads offer that schedule, because the bare command would install what the team's routine hasn't tested.
+func PatchSchedule(cfg *config.Config, c config.Cluster) Schedule {
 	name := "patch install"
 	if c.IsHosts() {
 		name = "os patch"
 	}
-	installs := model.Catalogue{model.Lookup(name, Kind(c))}
-	for _, s := range cfg.Schedules {
-		if s.Cluster != c.Name {
-			continue
-		}
-		if r, err := grammar.Parse(s.Command, installs); err == nil && r.Operation == name && len(r.Args) == 0 && !r.Has(model.FlagNode) {
-			return s.Name
+	for _, s := range Schedules(cfg, c, name) {
+		if len(s.Request.Args) == 0 && !s.Request.Has(model.FlagNode) {
+			return s
 		}
 	}
-	return ""
+	return Schedule{}
 }

@@ -87,6 +87,12 @@ func IsAboutUntested(f model.Finding) bool { return f.Key == keyOf(untested[0]) 
 // Waits reports whether a plan leaves out something that its request asks for, also as suspect.
 func Waits(p model.Plan) bool { return len(Of(p)) > 0 || p.FactByKey(model.FactHeldBack).Value != "" }
 
+// inTest has the reasons that end by themselves while staging works.
+var inTest = group{model.NotThere, model.TooNew, model.Interrupted, model.NewlyOffered}
+
+// OnlyAwaitsTests reports whether all that stays out only needs more time.
+func (l List) OnlyAwaitsTests() bool { return len(l.names(inTest)) == len(l.names(reasons)) }
+
 // Installer returns the command that installs some packages or patches now. It returns "" if there is none.
 type Installer func(names []string) model.Typed
 
@@ -107,7 +113,11 @@ func (l List) Findings(c model.Cluster, install Installer) (found []model.Findin
 	add := func(g group, text, offer string, first model.Advice) {
 		isHarmful := func(name string) bool { return slices.Contains(l[model.Harmful], name) }
 		if names := slices.DeleteFunc(l.names(g), isHarmful); len(names) > 0 && install(names) != "" {
-			first = first.And(model.Offer(offer, install(names)))
+			advice := model.Offer(offer, install(names))
+			if c.Tested != nil && g[0] != model.Lacking { // No button skips a test that staging could still give.
+				advice = model.Advise(offer, install(names))
+			}
+			first = first.And(advice)
 		}
 		found = append(found, model.Finding{Level: model.Warn, Key: keyOf(g[0]), Volatile: true, Text: text, Fix: first})
 	}

@@ -83,6 +83,7 @@ func (l List) wordFailedService(s *Statement, g group) {
 	s.Label = failedLabel(g.subjects, g.first.Looping)
 	s.beginsWithName = slices.ContainsFunc(g.subjects, func(name string) bool { return !baseline.IsContainer(name) })
 	s.Text = s.Label + " on " + g.nodes
+	s.ByHand = "Read the log, remove the cause, and start " + baseline.Plain(g.subjects[0]) + " again."
 	s.show("To read the log", l.command("logs", g.subjects[0], "--"+model.FlagNode, g.first.Node))
 }
 
@@ -127,6 +128,7 @@ func (l List) wordReboot(s *Statement, g group) {
 	case g.first.Futile:
 		s.Label = "a reboot didn't help"
 		s.Text = "a reboot didn't help on " + g.nodes + ", and is still needed"
+		s.ByHand = "Check which kernel the boot loader starts."
 		s.next("Check which kernel the boot loader starts. Afterwards", l.command("os", "status"))
 	case g.first.ByHand:
 		s.Label = "needs a reboot by hand"
@@ -135,10 +137,12 @@ func (l List) wordReboot(s *Statement, g group) {
 			why = "alsbot runs there, and leaves that to you"
 		}
 		s.Text += " (" + why + ")"
+		s.ByHand = "Reboot " + g.nodes + " by hand."
 		s.next("After you have rebooted "+g.nodes, l.command("os", "status"))
 	case len(g.first.Blockers) > 0:
 		s.Label = "reboot left out"
 		s.Text += " (left out, because " + prose.Series(g.first.Blockers) + " wouldn't start again)"
+		s.ByHand = "Repair " + prose.Series(g.first.Blockers) + " first."
 		s.next("To see the cure, or to go on after it", l.patch(g.first))
 	default:
 		s.next("To reboot", l.command("os", "reboot"))
@@ -163,6 +167,7 @@ func (l List) wordOldCode(s *Statement, g group) {
 		s.next("To reboot", l.command("os", "reboot"))
 	case g.first.Remedy != "":
 		s.Text += " (alsbot leaves that to you)"
+		s.ByHand = "Restart " + services + " by hand."
 		s.next("After you have restarted "+services, l.command("os", "status"))
 	default:
 		s.next("To run the new code", l.patch(g.first))

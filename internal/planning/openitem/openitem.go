@@ -41,6 +41,8 @@ type Statement struct {
 	// Do is the command to type next, and Advice is a sentence that offers it.
 	Do     model.Typed
 	Advice model.Advice
+	// ByHand says in a sentence what a person has to do on the machine, if no command can end the item.
+	ByHand string
 	// OnlyShows is true if Do only shows or accepts the item, and is no step of a repair.
 	OnlyShows bool
 	// Installable is true for security updates that are known to wait, and that `os patch` would install.
@@ -115,6 +117,11 @@ func (l List) sorted() []machine.Shown {
 func (l List) Where(keep func(machine.Shown) bool) List {
 	l.Items = slices.DeleteFunc(slices.Clone(l.Items), func(item machine.Shown) bool { return !keep(item) })
 	return l
+}
+
+// Unplanned returns the list without the items that are on plan.
+func (l List) Unplanned() List {
+	return l.Where(func(item machine.Shown) bool { return item.Outlook.Plan == "" })
 }
 
 // Rebooting returns the nodes that a run has told to reboot, and still waits for.

@@ -16,7 +16,7 @@ import (
 // that approvers have yet to see. It stays skipped in the later plans of its run, even if it is back.
 func (choice Choice) skipDead(c model.Cluster, rs model.Results) Choice {
 	dead := without(only(c.NodeNames(), rs.Unreached()), c.HostChanges.Added)
-	fewer := choice
+	var fewer Choice
 	switch {
 	case IsBound(c) && c.Later:
 		for _, why := range []turn.Absence{turn.Down, turn.LastOfRole} {

@@ -20,8 +20,8 @@ import (
 const (
 	// FindingKey is the key of the finding that a plan installs a suspect update.
 	FindingKey = "suspect"
-	// keyHeldBack is the key of the finding that a plan leaves one out.
-	keyHeldBack = "suspect-held"
+	// FindingHeldBack is the key of the finding that a plan leaves one out.
+	FindingHeldBack = "suspect-held"
 	// keyTrial is the key of the finding that a plan tries an unproven one again.
 	keyTrial = "suspect-trial"
 )
@@ -121,7 +121,7 @@ func about(subjects []string, all []Update) (found []Update) {
 func Note(p *model.Plan, c model.Cluster, all []Update) {
 	_, isStopped := p.Stopped()
 	if held := about(p.FactByKey(model.FactHeldBack).Items(), all); len(held) > 0 && !isStopped {
-		f := warning(keyHeldBack, held)
+		f := warning(FindingHeldBack, held)
 		f.Fix = f.Fix.And(openitem.HowToRelease(c.Name, held[0].Subjects))
 		p.Findings = slices.Insert(p.Findings, 0, f)
 	}

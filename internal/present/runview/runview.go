@@ -65,6 +65,10 @@ func Of(r runs.Run) View {
 			v.Summary.Sentence = model.Advice{Text: r.Verdict.Summary}.Ended().Text
 		}
 	}
+	if r.Attention.Text != "" {
+		v.Summary.Sentence += " " + r.Attention.Text
+		v.Next = r.Next
+	}
 	if r.LookedAgain != nil {
 		v.Later = about(r, r.LookedAgain.Text)
 	}
@@ -115,7 +119,7 @@ func about(r runs.Run, text string) Statement {
 
 func labelOf(r runs.Run) (icon, label string) {
 	words := statewords.Of(r.State)
-	hasConcern := r.LookedAgain != nil || (r.Verdict != nil && r.Verdict.Concern)
+	hasConcern := r.LookedAgain != nil || (r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan)
 	switch {
 	case r.Verifying():
 		return "🔎", "Steps finished, verifying"

@@ -39,6 +39,8 @@ type listedCluster struct {
 	row   report.Row
 	cells []string
 	todo  []string // sentences that say what a person has to do
+	// forPrograms is the same cluster with its planned work as a problem, as pipes and JSON have it.
+	forPrograms *listedCluster
 }
 
 // listClusters lists the clusters that a person may see, the worst first: where each is, what is in its queue, how old
@@ -59,6 +61,10 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+	var screen []model.Line
+	if c.By.Source != runs.FromSlack {
+		screen, list = screenOfClusters(list), listForPrograms(list, seen)
+	}
 	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	var rows []report.Row
 	var lines []string
@@ -68,6 +74,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		lines = append(lines, one.todo...)
 	}
 	ans := t.answer("")
+	ans.Screen = screen
 	if len(rows) > reply.FewClusters {
 		ans.Clusters = rows
 		lines = append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
@@ -99,16 +106,61 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		h := known.Health(seen[i].Now())
 		one := listedCluster{row: known.Row(h),
 			cells: []string{"@" + known.Name, where(seen[i]), queueText, lastBackupWords(known), h.Headline()}}
+		if plan := known.Outlook.Plan(0); plan != "" && one.row.State == report.Good {
+			one.cells[healthCell] += "; " + plan
+		}
 		if next != "" {
 			one.todo = append(one.todo, next)
 		}
 		for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
 			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, id)+".")
 		}
+		known.Outlook = nil
+		h = known.Health(seen[i].Now())
+		one.forPrograms = &listedCluster{row: known.Row(h), cells: append(slices.Clone(one.cells[:healthCell]), h.Headline()), todo: one.todo}
 		list = append(list, one)
 	}
 	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
 	return list, nil
+}
+
+// These are the positions of some cells in a cluster's row.
+const queueCell, backupCell, healthCell = 2, 3, 4
+
+// listForPrograms returns the clusters as pipes and JSON list them, the worst first.
+func listForPrograms(list []listedCluster, seen access.Clusters) (theirs []listedCluster) {
+	byName := map[string]listedCluster{}
+	for _, one := range list {
+		byName["@"+one.row.Name] = *one.forPrograms
+	}
+	for _, name := range seen.Names() {
+		theirs = append(theirs, byName[name])
+	}
+	slices.SortStableFunc(theirs, func(a, b listedCluster) int { return a.row.Compare(b.row) })
+	return theirs
+}
+
+// screenOfClusters returns what a terminal shows, if the table for programs doesn't say the same.
+func screenOfClusters(list []listedCluster) (screen []model.Line) {
+	if !slices.ContainsFunc(list, func(one listedCluster) bool { return !slices.Equal(one.cells, one.forPrograms.cells) }) {
+		return nil
+	}
+	var rows []report.Row
+	var notes []model.Line
+	for _, one := range list {
+		line := model.Line{Icon: model.IconWarn, Head: "@" + one.row.Name,
+			Text: one.cells[healthCell] + ". Backup: " + one.cells[backupCell] + ". Queue: " + one.cells[queueCell]}
+		if one.row.State == report.Good {
+			line.Icon = model.IconGood
+		} else if one.row.Urgent() {
+			line.Icon = model.IconBad
+		}
+		rows, screen = append(rows, one.row), append(screen, line)
+		for _, todo := range one.todo {
+			notes = append(notes, model.Line{Text: todo})
+		}
+	}
+	return slices.Concat([]model.Line{{Text: report.Tally(rows)}}, screen, notes)
 }
 
 // groupsSentence lists the groups with those of their clusters that the person may see. If the call names a group, it lists all

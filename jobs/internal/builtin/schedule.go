@@ -202,7 +202,7 @@ type lastResult struct {
 // withConcern adds whether the run has found something wrong. It reads the whole run.
 func (last lastResult) withConcern(tx store.Tx) (lastResult, error) {
 	r, _, err := runs.Get(tx, last.run)
-	if last.hasConcern = r.Verdict != nil && r.Verdict.Concern; last.hasConcern {
+	if last.hasConcern = r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan; last.hasConcern {
 		last.words += ", with a warning"
 	}
 	return last, err

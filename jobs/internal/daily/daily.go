@@ -134,14 +134,13 @@ func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.
 // in the meantime.
 func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *report.Daily, began time.Time) error {
 	return rp.Store.View(ctx, func(tx store.Tx) (err error) {
-		for i, in := range seen {
+		all, err := report.ReadAll(tx, rp.Config, seen, day.To)
+		if err != nil {
+			return err
+		}
+		for i := range seen {
 			c := &day.Clusters[i]
-			if c.Cluster, err = report.Read(tx, rp.Config, in, day.To); err != nil {
-				return err
-			}
-			if err := c.ReadLooks(tx); err != nil {
-				return err
-			}
+			c.Cluster = all[i]
 			own := c.Roles
 			c.Roles, c.Patches = c.SeenSince(began)
 			if own != nil && c.Roles != nil && own.At.Equal(c.Roles.At) { // The store doesn't keep which hosts have passed.

@@ -47,6 +47,11 @@ func (rp *Reporter) runFor(tx store.Tx, cluster string, command model.Typed) (r 
 	case op.Builtin && op.Name == "retry" && len(req.Args) > 0:
 		before, kept, err := runs.Head(tx, req.Args[0])
 		return newRun(before.Request.Plain(), before.Effect), kept, err
+	case op.Builtin && op.Name == "schedule run":
+		if i := rp.Config.ScheduleOn(req.Arg(0), cmp.Or(req.Cluster, cluster)); i >= 0 {
+			own, invalid := policy.ScheduledRun(rp.Config, rp.Commands, rp.Config.Schedules[i])
+			return newRun(own.Request, own.Effect), invalid == nil, nil
+		}
 	case !op.Builtin:
 		req.Cluster = cmp.Or(req.Cluster, cluster)
 		return newRun(req, op.Effect(req)), true, nil

@@ -112,6 +112,7 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 // requested weeks before, and there may be any number of reads among them.
 func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
 	const everyCluster = ""
+	newest := map[string]time.Time{}
 	return runs.EachTouched(tx, everyCluster, d.From.Add(-touchedBefore), func(r runs.Run) {
 		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name
@@ -126,6 +127,9 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 			}
 		}
 		told := report.RunOf(r)
+		if !r.Ended.Before(d.From) {
+			rp.noteLasting(d, r, newest)
+		}
 		switch {
 		case r.State == runs.Awaiting && !r.Stalled(): // A stalled run is already approved.
 			d.Waiting = append(d.Waiting, told)
@@ -136,6 +140,9 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 			d.Looks++
 		default:
 			d.Runs = append(d.Runs, told)
+			if settled, _ := isSettled(tx, r); settled { // Without an answer, the run still needs somebody.
+				d.Settled = append(d.Settled, r.ID)
+			}
 		}
 	})
 }
@@ -189,6 +196,9 @@ func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, c
 		since := slices.MaxFunc([]time.Time{st.Since, d.From}, time.Time.Compare)
 		if err := d.Count(tx, s.Key(), since); err != nil {
 			return err
+		}
+		if settled, _ := rp.isMadeUp(tx, s, st, *d); settled { // Without an answer, the missed time still needs somebody.
+			d.Settled = append(d.Settled, s.Key())
 		}
 		times, more := timetable.Between(ctx, at, since.Add(-time.Nanosecond), d.To.Add(-time.Nanosecond))
 		d.Slots.Came += len(times) + more

@@ -25,12 +25,12 @@ func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster
 		return w, &NotClusterError{cluster}
 	}
 	return w, b.Store.View(ctx, func(tx store.Tx) (err error) {
-		if w, err = report.Read(tx, b.Config, c, time.Now()); err != nil {
+		if w, err = report.ReadWhole(tx, b.Config, c, time.Now()); err != nil {
 			return err
 		}
 		snapshots, err := series.ReadSnapshots(tx, b.Config, time.Now())
 		w.Own = snapshots.Trouble()
-		return errors.Join(err, w.ReadLooks(tx))
+		return err
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/gate/followup"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/planning/configured"
 	"alsbot/jobs/internal/identity"
@@ -29,9 +30,9 @@ import (
 
 // patchSchedule returns the schedule that patches a cluster. Finding it parses all schedules of the cluster, which mustn't happen for
 // each of their runs.
-func (p *Planner) patchSchedule(c config.Cluster) string {
-	find, _ := p.patchSchedules.LoadOrStore(c.Name, sync.OnceValue(func() string { return configured.PatchSchedule(p.Config, c) }))
-	return find.(func() string)()
+func (p *Planner) patchSchedule(c config.Cluster) configured.Schedule {
+	find, _ := p.patchSchedules.LoadOrStore(c.Name, sync.OnceValue(func() configured.Schedule { return configured.PatchSchedule(p.Config, c) }))
+	return find.(func() configured.Schedule)()
 }
 
 // clusterOf returns what the config and the store know of a run's cluster.
@@ -58,8 +59,12 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if c.IsHosts() {
 		cluster.Kato = ""
 	}
-	if cluster.Scheduled && !als.InstallsSoftware(r.Request) {
-		cluster.PatchedBy = p.patchSchedule(c)
+	// In Slack, an offer is a button, which mustn't lead around a test.
+	s := p.patchSchedule(c)
+	hasButton := r.By.Source == runs.FromSlack && !r.Request.Has(model.FlagNode) && !r.Request.Has(model.FlagSkip)
+	readsItsWork := !als.InstallsSoftware(r.Request) && (c.IsHosts() || op.Family != ospatch.Patch.Family) // kato installs no packages.
+	if readsItsWork && (cluster.Scheduled || hasButton && s.Request.Has(model.FlagTestedOn)) {
+		cluster.PatchedBy = s.Name
 	}
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)

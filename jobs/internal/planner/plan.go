@@ -171,6 +171,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 			cluster, plan, err = p.readAndPlan(ctx, op, r, suspects)
 		}
 	}
+	if err == nil && cluster.Scheduled && op.Family == ospatch.Patch.Family {
+		err = p.readNeedsAhead(ctx, cluster)
+	}
 	if err == nil && installs {
 		p.noteTrials(ctx, other, &plan)
 		suspect.Note(&plan, cluster, suspects)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
@@ -62,7 +63,7 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	if !s.isBound || p.isForLater(r) {
 		read, err = p.checkStaging(ctx, r, &s, kind)
 	} else if kind == running.Packages && p.findCluster(ctx, r, &s) == nil {
-		err = p.readNeeds(ctx, s) // A service may have failed since the request.
+		err = p.readNeeds(ctx, s.cluster, 2*s.tested.For) // A service may have failed since the request.
 	}
 	if err != nil {
 		return s, err
@@ -151,31 +152,44 @@ func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind
 			read = append(read, w.Node)
 		}
 	}
-	return read, p.readNeeds(ctx, *s)
+	return read, p.readNeeds(ctx, s.cluster, 2*s.tested.For)
 }
 
 var stepNeeds = model.StepID{Key: "tested-needs", Label: "find the packages of failed services"}
 
+// readNeedsAhead is readNeeds for a cluster on which a schedule tests. Until then, reports must count a fault against every version.
+func (p *Planner) readNeedsAhead(ctx context.Context, c model.Cluster) error {
+	const recently = 2 * 24 * time.Hour
+	hasFaults := slices.ContainsFunc(c.NodeNames(), func(host string) bool { return len(c.History.Services[host].Faults) > 0 })
+	testsHere := func(other config.Cluster) bool {
+		return p.patchSchedule(other).Request.Flag(model.FlagTestedOn) == c.Name
+	}
+	if !hasFaults || !slices.ContainsFunc(p.Config.Clusters, testsHere) {
+		return nil
+	}
+	return p.readNeeds(ctx, c, recently)
+}
+
 // readNeeds records which packages the services with recent faults on staging belong to or load.
-func (p *Planner) readNeeds(ctx context.Context, s staging) error {
+func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Duration) error {
 	var benches []running.Bench
 	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
-		_, benches, err = p.Promotions().Benches(tx, s.cluster.Name, running.Packages)
+		_, benches, err = p.Promotions().Benches(tx, c.Name, running.Packages)
 		return err
 	})
 	var probes []model.Step
 	for _, b := range benches {
-		if services := b.Faulty(time.Now().Add(-2 * s.tested.For)); len(services) > 0 {
+		if services := b.Faulty(time.Now().Add(-within)); len(services) > 0 {
 			probes = append(probes, stepNeeds.Probe(b.Name, baseline.NeedsCommand(services...)).Tolerated())
 		}
 	}
 	if err != nil || len(probes) == 0 {
 		return err
 	}
-	seen, _ := p.Prober.Probe(ctx, s.cluster, probes) // A service whose packages are unknown counts against all.
+	seen, _ := p.Prober.Probe(ctx, c, probes) // A service whose packages are unknown counts against all.
 	return p.Store.Update(ctx, func(tx store.Tx) (err error) {
 		for _, r := range seen {
-			name := machine.Name{Cluster: s.cluster.Name, Node: r.Node}
+			name := machine.Name{Cluster: c.Name, Node: r.Node}
 			err = errors.Join(err, machinestore.SeeNeeds(tx, name, baseline.ReadNeeds(string(r.Output))))
 		}
 		return err

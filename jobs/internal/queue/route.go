@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/omit"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/planning/suspect"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -114,6 +115,10 @@ func installedNothing(p model.Plan) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true}
 	sentences := []string{"Nothing was installed, although updates are waiting.", prose.Sentence(p.Nothing)}
 	for i, f := range p.WorstFirst() {
+		onlyWaits := omit.IsKey(f.Key) && omit.Of(p).OnlyAwaitsTests() || f.Key == suspect.FindingHeldBack
+		if f.Level == model.Warn && !onlyWaits {
+			v.Warnings = append(v.Warnings, f.Text)
+		}
 		if i == 0 || omit.IsKey(f.Key) || f.Key == ospatch.FindingOldCode {
 			sentences = append(sentences, prose.Sentence(f.Text))
 			v.Said = append(v.Said, f.Text)

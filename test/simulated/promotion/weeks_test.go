@@ -262,6 +262,8 @@ func TestReportsOfferTheScheduleThatPatches(t *testing.T) {
 		if text := w.Transcript(); strings.Contains(text, "os patch @production") {
 			t.Errorf("a report offers the bare command:\n%s", text)
 		}
+		w.See("✅ 1 security update is waiting.*on plan: 1 fix goes out on Thursday")
+		w.Say(scene.Ann, "os status @production")
 		w.obey("security update is waiting.*schedule run weekly @production")
 		w.productionHas("openssl", "2")
 	})
