@@ -62,6 +62,8 @@ type Options struct {
 	// Web adds the cluster @web of package scene, which has three plain hosts and shares the channel #prod. With Nodes.Hosts,
 	// @web is the only cluster, and both Bubble.Nodes and Bubble.Web.
 	Web bool
+	// WebHosts takes the place of those three hosts, beside an ALS cluster.
+	WebHosts []node.Spec
 	// SlackDelay is how long Slack takes for each answer to alsbot.
 	SlackDelay time.Duration
 	// Between, if set, returns what alsbot calls instead of the nodes. A test can watch the commands with it.
@@ -131,7 +133,7 @@ func (b *Bubble) startNodes(o Options) {
 	if o.Nodes.Hosts {
 		b.Web = b.Nodes
 	} else if o.Web {
-		b.Web = start(node.Options{Hosts: true}, "web")
+		b.Web = start(node.Options{Hosts: true, Nodes: o.WebHosts}, "web")
 	}
 	b.toNodes = b.fleet
 }

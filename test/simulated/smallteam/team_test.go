@@ -3,11 +3,13 @@
 package smallteam
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +34,8 @@ const (
 	monday
 	tuesday
 	wednesday
+	thursday
+	friday
 )
 
 // at returns an hour of a day in UTC. The schedules are in Berlin's time, which is an hour ahead until the end of March.
@@ -56,15 +60,30 @@ type team struct {
 	nas string // nas is the directory that stands for /mnt/nas/alsbot.
 }
 
+// spare is a host that a test can add to production.
+const spare = "web3"
+
 // play runs a slow test on hosts that lack no update.
 func play(t *testing.T, test func(m team)) {
 	t.Helper()
+	playWith(t, bubble.Options{}, test)
+}
+
+// playWith is play with options. With Web, the hosts stand beside the ALS cluster @als.
+func playWith(t *testing.T, options bubble.Options, test func(m team)) {
+	t.Helper()
 	sweep.Slow(t)
 	t.Parallel()
-	nas := t.TempDir()
-	options := bubble.Options{Now: at(saturday, 9), Nodes: node.Options{Hosts: true}, Config: configOfTheREADME(t, nas)}
-	for _, host := range hosts {
-		options.Nodes.Nodes = append(options.Nodes.Nodes, node.Spec{IP: host})
+	nas := filepath.Join(t.TempDir(), "nas")
+	if err := os.Mkdir(nas, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	options.Now, options.Config = at(saturday, 9), configOfTheREADME(t, nas)
+	for _, host := range append(slices.Clone(hosts), spare) {
+		options.WebHosts = append(options.WebHosts, node.Spec{IP: host})
+	}
+	if !options.Web {
+		options.Nodes = node.Options{Hosts: true, Nodes: options.WebHosts}
 	}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		m := team{b, t, nas}
@@ -79,23 +98,44 @@ func play(t *testing.T, test func(m team)) {
 }
 
 // configOfTheREADME returns the README's snapshots, defaults, clusters and schedules, with the simulator's addresses and paths.
-func configOfTheREADME(t *testing.T, nas string) bubble.Config {
+// edits has pairs of a regular expression and its replacement.
+func configOfTheREADME(t *testing.T, nas string, edits ...string) bubble.Config {
 	t.Helper()
 	page, err := os.ReadFile("../../../README.md")
 	text := strings.ReplaceAll(string(page), "/mnt/nas/alsbot", nas)
+	for edit := range slices.Chunk(edits, 2) {
+		old := regexp.MustCompile(edit[0])
+		if !old.MatchString(text) {
+			t.Fatalf("the README lacks %s", old)
+		}
+		text = old.ReplaceAllString(text, edit[1])
+	}
 	parts := regexp.MustCompile("(?s)(snapshots: {.*?}).*?\n(defaults:.*?)clusters:\n(.*?)```").FindStringSubmatch(text)
 	if parts == nil {
 		t.Fatalf("the README has no config with snapshots, defaults and clusters in this order: %v", err)
 	}
 	return bubble.Config{Store: parts[1], More: "watch: {every: " + *watch + "}", Clusters: func(b *bubble.Bubble) string {
 		var addresses []string
-		for _, host := range hosts {
-			addresses = append(addresses, host, fmt.Sprintf("{name: %s, address: %q}", host, b.Web.Addr(host)))
+		for _, host := range append(slices.Clone(hosts), spare) {
+			keys := fmt.Sprintf("name: %s, address: %q", host, b.Web.Addr(host))
+			addresses = append(addresses, "name: "+host, keys, host, "{"+keys+"}")
 		}
-		clusters := regexp.MustCompile(`hosts: \[.*?\]`).ReplaceAllStringFunc(parts[3], strings.NewReplacer(addresses...).Replace)
+		clusters := regexp.MustCompile(`hosts: \[.*\]`).ReplaceAllStringFunc(parts[3], strings.NewReplacer(addresses...).Replace)
+		if b.Nodes != b.Web {
+			clusters = withALS(b, clusters, nas)
+		}
 		return strings.NewReplacer("/etc/alsbot/id_ecdsa", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
 			"C0OPS", scene.Prod).Replace(clusters + parts[2])
 	}}
+}
+
+// withALS adds an ALS cluster to the README's clusters, with a nightly backup and a weekly patch.
+func withALS(b *bubble.Bubble, clustersAndSchedules, nas string) string {
+	addresses, _ := json.Marshal(b.Nodes.Addresses())
+	return fmt.Sprintf("  - {name: als, kind: als, core: %q, user: %s, identity_file: %q, known_hosts: %q, addresses: %s, backup: {fetch: %q}}\n",
+		b.Nodes.Addr(b.Nodes.Core), b.Nodes.User, b.Nodes.IdentityFile, b.Nodes.KnownHosts, addresses, nas) + clustersAndSchedules +
+		"  - {name: export, cluster: als, cron: '0 3 * * *', command: export cluster, report: daily}\n" +
+		"  - {name: patches, cluster: als, cron: '0 3 * * Thu', command: patch install, ask: 24h}\n"
 }
 
 func (m team) must(err error) {
