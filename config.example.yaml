@@ -534,7 +534,7 @@ schedules:
     one_at_a_time: false
     # Where successful runs are reported. Failures and missed times are always posted at once.
     # channel: a message for each run.
-    # daily: only in the daily report.
+    # daily: only in the daily report, unless the run has a new warning that needs you.
     # both: a message, and the daily report.
     # changes: a message only if the result differs from the last one that was posted.
     # Default: channel.
