@@ -174,6 +174,9 @@ func newHost(l *life, week int) {
 		l.must(err)
 		l.must(l.Web.SetPackages(spare, like))
 		l.joined[spare] = time.Now()
+		for _, f := range l.fixes { // The new host is a clone, and has never lacked what web1 runs.
+			f.runs[spare] = f.runs["web1"]
+		}
 		l.edit(`\{name: db1`, "{name: "+spare+", roles: [web]}, $0")
 	})
 }

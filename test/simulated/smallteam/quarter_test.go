@@ -49,7 +49,8 @@ type quarter struct {
 	evening        map[string][]string
 }
 
-// playWeeks plays some weeks with their events. Without any, it plays two calm weeks, and then eleven with all events in a random order.
+// playWeeks plays some weeks with their events. Without any, it plays two weeks of fixes,
+// and then eleven with all events in a random order.
 func playWeeks(m team, seed uint64, weeks [][]event) {
 	q := quarter{life: newLife(m, seed, append([]string{"libc6", "openssl", "nginx", kernel, database}, ordinary...)...)}
 	defer m.writeChannel()
@@ -64,12 +65,13 @@ func playWeeks(m team, seed uint64, weeks [][]event) {
 		for _, plan := range special {
 			plan(q.life, week)
 		}
+		greenBefore := q.green
 		began, cpu := time.Now(), m.processorTime()
 		for day := 7 * week; day < 7*(week+1); day++ {
 			q.playDay(day)
 		}
 		posted := len(m.postedSince(began))
-		if isCalm := week < 2 && special == nil; isCalm && !q.hasALS() && posted > 9 {
+		if isCalm := special == nil && q.green == greenBefore+7; isCalm && !q.hasALS() && posted > 9 {
 			m.t.Errorf("the calm week %d has %d messages", week+1, posted)
 		}
 		m.t.Logf("week %d: %d messages, %.2f s a day, a store of %d KiB", week+1, posted, (m.processorTime()-cpu).Seconds()/7,

@@ -66,7 +66,7 @@ func (l *life) look() {
 			f.runs[host] = time.Now()
 			if host == "stage1" {
 				f.testedFrom = time.Now()
-			} else if host != spare && l.readyAt(f).After(time.Now()) {
+			} else if l.readyAt(f).After(time.Now()) {
 				l.t.Errorf("%s: %s has %s %d before its test has ended", today(), host, f.name, f.version)
 			}
 		}
