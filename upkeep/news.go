@@ -115,7 +115,9 @@ func followHealth(r *runs.Run, c report.Cluster) (warnings []string) {
 	case c.Outlook == nil:
 	case len(problems) == 0 && c.Outlook.Plan(0) != "":
 		r.Attention = runs.Attention{OnPlan: true, Text: "All is on plan: " + c.Outlook.Plan(0) + "."}
-		r.Next = model.Advice{}
+		if len(r.Next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
+			r.Next = model.Advice{}
+		}
 	case len(problems) > 0 && problems[0].Kind == report.Patches:
 		if need, found := c.Outlook.Need(); found {
 			r.Attention.Text = "This needs you: " + need.Why + "."

@@ -138,14 +138,17 @@ func (c Cluster) read() model.Typed {
 
 // sooner returns the quickest way for a fix that keeps its test.
 func (o *Outlook) sooner(f Fate) (do model.Typed, byHand string) {
+	if isReplaced := f.by.Test != nil && f.Seen.Sub(f.Since) > f.by.Test.For; isReplaced {
+		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", o.untested(f)).Text
+	}
 	switch bringer := f.ready.bringer; {
 	case bringer != nil && bringer.Schedule != "":
-		return bringer.command("run"), ""
+		return bringer.command("run"), byHand
 	case !f.ready.at.After(o.now):
 		return f.by.command("run"), ""
 	case bringer == nil && f.by.Schedule != "":
 		if night := f.by.Night(f.ready.at); !night.IsZero() && (f.At.IsZero() || night.Before(f.At)) {
-			return model.Typed(model.Command(withFlag(f.by.Request, model.FlagAt, when.Full(night.In(o.now.Location()))))), ""
+			return model.Typed(model.Command(withFlag(f.by.Request, model.FlagAt, when.Full(night.In(o.now.Location()))))), byHand
 		}
 	}
 	return "", model.Advise("Decide whether it can wait for its test. If not, type %s.", o.untested(f)).Text

@@ -162,3 +162,14 @@ func TestALastingWarningIsPostedOnceAndThenStandsInTheReport(t *testing.T) {
 		}
 	})
 }
+
+func TestAPackageThatChangesDailyNeedsSomebodyBeforeItIsLate(t *testing.T) {
+	playPatches(t, func(l *life) {
+		l.edit("on_failure: undo", "$0, max_age: 7d")
+		for day := saturday; day < wednesday; day++ {
+			l.publish("curl", "")
+			l.SleepUntil(at(day+1, 9))
+		}
+		l.shows(l.report().Text(), "curl would go out too late.*To do: If a newer version.*os patch curl @production")
+	})
+}
