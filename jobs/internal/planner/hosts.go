@@ -70,6 +70,8 @@ func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
 		return roll.RequirePlannedHosts(*c)
 	case r.State == runs.Running:
 		return cmp.Or(roll.RequirePlannedHosts(*c), roll.Bind(c, r.Cluster, nil))
+	case c.Renewed: // Approvers see the request anew, with each address and host key that has changed.
+		return roll.Bind(c, r.Cluster, nil)
 	}
 	var replaced []string
 	for _, planned := range r.Plan.Targets {
