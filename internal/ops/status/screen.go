@@ -56,6 +56,9 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		headline = "A run is at work on " + prose.Count(busy, "host") + "."
 	}
 	first := model.Line{Text: headline}
+	if why := needOf(items).Why; why != "" && needy+busy == 0 { // A broken host comes before any update.
+		first = model.Line{Icon: model.IconWarn, Text: headline + " The updates need you: " + why + "."}
+	}
 	if slices.ContainsFunc(rows, func(row model.Line) bool { return row.Icon == model.IconBad }) {
 		first.Icon = model.IconBad
 	}
@@ -134,8 +137,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}
 	}
 	_, isLeftOut := h.item(machine.LeftOut)
-	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "),
-		Wrong: isLeftOut || needOf(h.items).Why != ""}
+	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "), Wrong: isLeftOut}
 }
 
 // works says that a host works, as far as anything was checked.
@@ -207,9 +209,6 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 	}
 	if len(held) > 0 {
 		notes = append(notes, model.Line{Text: "Updates that are held back: " + prose.UpToThree(held) + "."})
-	}
-	if why := needOf(items).Why; why != "" {
-		notes = append(notes, model.Line{Text: "This needs you: " + why + "."})
 	}
 	return append(notes, notesOf(items.Where(func(item machine.Shown) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
 }
