@@ -89,7 +89,8 @@ func configOfTheManual(t *testing.T) bubble.Config {
 	return bubble.Config{More: "watch: {every: 0}", Clusters: func(b *bubble.Bubble) string {
 		b.Web.ReplayApt()
 		host := func(name string) string { return fmt.Sprintf("{name: %s, address: %q}", name, b.Web.Addr(name)) }
-		return strings.NewReplacer("stage1", host("web1"), "web1, web2, db1", host("web2")+", "+host("web3"),
+		production := regexp.MustCompile(`\{name: web1.*\}`).FindString(parts[2])
+		return strings.NewReplacer("stage1", host("web1"), production, host("web2")+", "+host("web3"),
 			"{postgresql: all, on: db1}, {paths: [/etc]}", "{paths: [/srv/shop]}", "/mnt/nas/alsbot", t.TempDir(),
 			"deploy", b.Web.User, "/etc/alsbot/id_ecdsa", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
 			"C0OPS", scene.Prod).Replace(parts[2] + parts[1])
@@ -109,17 +110,16 @@ func TestTheWeekOfTheManual(t *testing.T) {
 		m.must(m.Web.SetPackages("web1", []node.Package{update("openssl", "2", "2"), update("curl", "1", "2")}))
 
 		id := m.at(saturday.Add(4*day), "weekly", runs.Awaiting)
-		m.See("Install openssl on @production.*@staging lacks redis.*os patch redis.*untested: curl.*Running on @staging since 2027-01-10")
+		m.See("Install openssl and redis on @production.*redis goes out untested.*untested: curl.*Running on @staging since 2027-01-10")
 		m.Press(scene.Bob, "Approve", "run "+id)
 		m.at(saturday.Add(5*day), "weekly", runs.Succeeded)
 		packages, err := m.Web.Packages("web3")
 		m.must(err)
-		m.says(fmt.Sprint(packages), "openssl 2.*curl 1.*redis 1")
+		m.says(fmt.Sprint(packages), "openssl 2.*curl 1.*redis 2")
 		if backup := m.runsOf("backup")[4]; backup.State != runs.Succeeded || backup.Ended.After(m.Run(id).Started) {
 			t.Errorf("the backup of the night is %s at %s, and should have succeeded first", backup.State, backup.Ended)
 		}
-		m.installsNothing("os patch --tested-on staging --tested-for 2d @production",
-			"lacks redis.*untested: curl.*os patch redis.*os patch curl")
+		m.installsNothing("os patch --tested-on staging --tested-for 2d @production", "untested: curl.*os patch curl")
 	})
 }
 
