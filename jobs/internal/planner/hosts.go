@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
@@ -91,7 +92,7 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 	takesSkip := slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == model.FlagSkip })
 	var offer model.Advice
 	switch {
-	case takesSkip && plan.Effect != model.Read && !op.Archives: // The operation is a roll.
+	case takesSkip && plan.Effect != model.Read && !op.Archives && !ospatch.IsUndo(req): // The operation is a roll, and no repair.
 		offer = roll.OfferSkipOfDead(req, c, seen, plan.Findings[0].Subjects)
 	case takesSkip:
 		offer = roll.OfferSkip(req, c, plan.Findings[0].Subjects)
