@@ -29,18 +29,20 @@ type Need struct {
 func (n Need) IsReported() bool { return n.Cause > OnPlan && n.Cause <= LeftOut }
 
 // Need returns the first need. found is false if there is none, or if the lack of a schedule is all that there is to say.
-func (o *Outlook) Need() (n Need, found bool) {
+func (o *Outlook) Need() (n Need, found bool) { return o.need, o.need.Cause != OnPlan }
+
+func (o *Outlook) firstNeed() (n Need) {
 	needy := o.where(func(f Fate) bool {
 		return f.Cause != OnPlan && f.Cause != Unscheduled && !f.CanWait && f.Kind != Reboot && f.Kind != Restart
 	})
 	if len(needy) == 0 {
-		return n, false
+		return n
 	}
 	first := slices.MinFunc(needy, func(a, b Fate) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), a.ready.at.Compare(b.ready.at)) })
 	alike := o.where(func(f Fate) bool { return f.Cause == first.Cause && f.by == first.by && f.Name != "" })
 	n = Need{Cause: first.Cause, Why: o.why(first, alike)}
 	n.Do, n.ByHand = o.remedy(first, alike)
-	return n, true
+	return n
 }
 
 func (o *Outlook) where(keep func(Fate) bool) (some []Fate) {

@@ -88,10 +88,12 @@ type Outlook struct {
 	Fates []Fate
 
 	cluster Cluster
+	need    Need
 	now     time.Time
 }
 
 // Judge decides about each piece of work. Commands have their times in the zone of now.
+// Only Judge calls the functions of routines, so those may read from a transaction that the outlook outlives.
 func Judge(c Cluster, all []Work, now time.Time) *Outlook {
 	o := &Outlook{cluster: c, now: now, Fates: make([]Fate, 0, len(all))}
 	for _, w := range all {
@@ -104,6 +106,7 @@ func Judge(c Cluster, all []Work, now time.Time) *Outlook {
 		}
 		o.Fates = append(o.Fates, f)
 	}
+	o.need = o.firstNeed()
 	return o
 }
 
