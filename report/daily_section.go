@@ -89,7 +89,7 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 	}
 	lines = append(lines, w.topicLines(c, worst)...)
 	if worst.byHand != "" && !w.hasAdvised {
-		lines = append(lines, model.Line{Text: "To do: " + printed.Printable(worst.byHand, 2*maxHeadline)})
+		lines = append(lines, model.Line{Text: "To do: " + worst.byHand})
 	}
 	w.hasAdvised = true
 	return lines

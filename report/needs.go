@@ -60,6 +60,9 @@ func (c Cluster) needsYou(all []Concern, now time.Time) []Concern {
 		} else if i >= 0 {
 			about.Text, about.brief = list[i].Text+"; "+need.Why, need.Why
 		}
+		if need.Cause == outlook.Uncorrected { // That clause has the age already.
+			about.brief = need.Why
+		}
 		if need.Cause == outlook.LeftOut && list.find(Roles) != nil { // The host that was left out is probably still down.
 			about.Do = ""
 		}

@@ -83,7 +83,7 @@ func (l List) wordFailedService(s *Statement, g group) {
 	s.Label = failedLabel(g.subjects, g.first.Looping)
 	s.beginsWithName = slices.ContainsFunc(g.subjects, func(name string) bool { return !baseline.IsContainer(name) })
 	s.Text = s.Label + " on " + g.nodes
-	s.ByHand = "Read the log, remove the cause, and start " + baseline.Plain(g.subjects[0]) + " again."
+	s.ByHand = "Read the log, remove the cause, and start " + printed.Printable(baseline.Plain(g.subjects[0]), maxCommand) + " again."
 	s.show("To read the log", l.command("logs", g.subjects[0], "--"+model.FlagNode, g.first.Node))
 }
 

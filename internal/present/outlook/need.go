@@ -94,7 +94,10 @@ func (o *Outlook) why(f Fate, alike []Fate) string {
 func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
 	switch f.Cause {
 	case Uncorrected:
-		return "", model.Advise("Ask the maintainer for a correction. If the version is safe, type %s.", o.untested(f)).Text
+		if slices.ContainsFunc(o.Fates, func(other Fate) bool { return other.Kind == Fix && other.Cause == Unscheduled }) {
+			do = model.Cluster{Name: o.cluster.Name}.Command(patchHosts) // The other fixes needn't wait for the correction.
+		}
+		return do, model.Advise("Ask the maintainer for a correction. If the version is safe, type %s.", o.untested(f)).Text
 	case Paused:
 		return f.by.command("resume"), ""
 	case LeftOut:

@@ -173,3 +173,29 @@ func TestAPackageThatChangesDailyNeedsSomebodyBeforeItIsLate(t *testing.T) {
 		l.shows(l.report().Text(), "curl would go out too late.*To do: If a newer version.*os patch curl @production")
 	})
 }
+
+func TestALateHeldFixDoesNotHideTheButtonForOthers(t *testing.T) {
+	playPatches(t, func(l *life) {
+		l.edit("on_failure: undo", "$0, max_age: 1d")
+		l.edit(`(?m)^  - \{name: weekly,.*\n`, "")
+		l.publish("nginx", "breaks=nginx")
+		l.publish("curl", "")
+		l.morning(tuesday, `@staging: no corrected version.*type /als os patch nginx.*\[Patch @production now\]`)
+		l.pressFirst(l.report())
+		l.productionRuns("curl", true)
+		l.productionRuns("nginx", false)
+	})
+}
+
+func TestTheForecastWaitsForAWindow(t *testing.T) {
+	playPatches(t, func(l *life) {
+		l.edit(`\* \* Thu.*`, `* * Mon", command: os patch}`)
+		l.edit("  - name: production\n", "$0    windows: [Mon 22:00-24:00 UTC]\n")
+		l.publish("curl", "")
+		l.morning(sunday, "all is well.*1 fix goes out on Monday")
+		l.morning(monday, "all is well.*1 fix goes out today")
+		l.productionRuns("curl", false)
+		l.morning(tuesday, "all is well")
+		l.productionRuns("curl", true)
+	})
+}
