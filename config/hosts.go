@@ -31,7 +31,7 @@ type Roll struct {
 	Pause   time.Duration `koanf:"pause"` // Pause is the time between two nodes.
 	// MaxUnavailable is how many plain hosts may be out of service at once, as a number or a percentage. Empty means 1.
 	MaxUnavailable string `koanf:"max_unavailable" json:",omitempty"`
-	// Ignore has patterns of the units, ports and mounts that needn't be back after a plain host's turn.
+	// Ignore has patterns of the units, sites, ports and mounts that needn't be back after a plain host's turn.
 	Ignore []string `koanf:"ignore" json:",omitempty"`
 	// Observe is how long restarted services must keep running on the first host. 0 stands for the default.
 	Observe time.Duration `koanf:"observe" json:",omitempty"`

@@ -38,7 +38,7 @@ func (c Cluster) checkComparison(r *report, p string) {
 			r.add(own, `%s isn't a unit, a port or a mount point: write it like "worker*", 8080 or /mnt/usb, one in each entry`, shown(entry))
 		case strings.HasSuffix(entry, ".mount"):
 			r.add(own, "%s is the unit of a mount: write its mount point, such as /mnt/usb", shown(entry))
-		case isHost:
+		case isHost && !strings.Contains(entry, "."): // A site may have the full name of its host.
 			r.add(own, "%s is a host, and this key lists units: write %s.service if a service has that name", shown(entry), entry)
 		}
 	}

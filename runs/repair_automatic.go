@@ -65,10 +65,12 @@ func (r *Run) mayBeFollowed() bool {
 	return !r.Started.IsZero()
 }
 
-// brokenHosts returns the hosts that were healthy before a patch, and have failed with its packages.
+// brokenHosts returns the hosts that were healthy before a patch, and have failed with its packages. A site that was lost during
+// the turn of another host may depend on that one.
 func (r *Run) brokenHosts() (hosts []string) {
 	for host, got := range r.packagesOfVictims() {
-		if len(got) > 0 && !r.wasUnhealthy(host) {
+		isShared := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Turn.Node == host && len(s.Services.Beside) > 0 })
+		if len(got) > 0 && !r.wasUnhealthy(host) && !isShared {
 			hosts = append(hosts, host)
 		}
 	}

@@ -75,7 +75,8 @@ func (r *Run) attempts() map[string]repair.Attempt {
 			a.Lost = blame.Lost
 			a.Silent = blame.Silent
 			a.Compared = ran && (compared.OK() || len(compared.Services.LostServices()) > 0)
-			a.Ran, a.WasHealthy = r.Plan.Roll.NotedOn(host), !r.wasUnhealthy(host)
+			a.Ran = slices.Concat(r.Plan.Roll.NotedOn(host), r.Plan.Roll.SitesOn(host).Names())
+			a.WasHealthy = !r.wasUnhealthy(host)
 		}
 		attempts[host] = a
 	}

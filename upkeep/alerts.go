@@ -266,7 +266,7 @@ func (a *alerter) tellRecovery(check rolesCheck) error {
 	}
 	text := recovered(a.cluster, check)
 	if a.ServicesDown {
-		text += " No service or container is failing any more."
+		text += " No service, container or site is failing any more."
 	}
 	a.RolesDown, a.ServicesDown = false, false
 	if !items.HasProblem() {

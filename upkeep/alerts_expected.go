@@ -12,6 +12,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
@@ -40,7 +41,10 @@ func notRunning(table [][]string) roleStates {
 	return down
 }
 
-// failedServices returns the failed services and containers among the open items of a `status`, in the place of roles.
+// siteDown is the state of a site that has failed.
+const siteDown kato.Condition = "site down"
+
+// failedServices returns the failed services, containers and sites among the open items of a `status`, in the place of roles.
 func failedServices(items []machine.Shown) roleStates {
 	down := roleStates{}
 	for _, item := range items {
@@ -48,7 +52,11 @@ func failedServices(items []machine.Shown) roleStates {
 			continue
 		}
 		for _, name := range item.Subjects {
-			down["service "+name+" on "+item.Node] = "failed"
+			state := kato.Condition("failed")
+			if baseline.IsSite(name) {
+				state = siteDown
+			}
+			down["service "+name+" on "+item.Node] = state
 		}
 	}
 	return down
@@ -61,10 +69,11 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 	if c.down == nil && len(atWork) == 0 && !hasPrimary(stopped) {
 		return []string{unreadable}
 	}
-	// A guarded roll explains only the nodes whose turn it is.
+	// A guarded roll explains only the nodes whose turn it is. It waits for lost sites itself.
+	isRolling := slices.ContainsFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil && r.Plan.Roll.Compares })
 	atWork = slices.DeleteFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil })
 	for role, state := range c.down {
-		if c.inTurn(role) {
+		if c.inTurn(role) || isRolling && state == siteDown {
 			continue
 		}
 		if !slices.Contains(stopped, role) && !slices.ContainsFunc(atWork, func(r runs.Run) bool { return restarts(r, role, state) }) {

@@ -56,8 +56,11 @@ type Item struct {
 	Owed bool `json:"owed,omitempty"`
 	// WasUnwell is true if the machine was already unhealthy when it was drained, so somebody else may have taken it out.
 	WasUnwell bool `json:"was_unwell,omitempty"`
-	// Subjects has the packages, services or roles that the item is about. A container has the suffix ".container".
+	// Subjects has the packages, services or roles that the item is about. A container has the suffix ".container", and a
+	// site ".site".
 	Subjects []string `json:"subjects,omitempty"`
+	// Status is the status of HTTP with which all failed sites answer, or 0.
+	Status int `json:"status,omitempty"`
 	// Looping is true if the failed services all keep restarting.
 	Looping bool `json:"looping,omitempty"`
 	// ALS is set if the item is about ALS roles. Package leftroles opens and closes those items.

@@ -12,8 +12,8 @@ import (
 // maxLasting is how many lasting services are remembered of a host. The instances of a template may come and go for ever.
 const maxLasting = 500
 
-// ServiceReading is what alsbot knows of a host's services and containers between rolls. It changes only if they do, so it has
-// no time of reading.
+// ServiceReading is what alsbot knows of a host's services, containers and sites between rolls. It changes only if they do, so it
+// has no time of reading.
 type ServiceReading struct {
 	// Lasting has the lasting services that alsbot has seen running.
 	Lasting []string `json:"lasting,omitempty"`
@@ -33,6 +33,8 @@ type ServiceReading struct {
 	Periodic []string `json:"periodic,omitempty"`
 	// Faults has the last time in which each service had failed, or was restarting by itself.
 	Faults map[string]Fault `json:"faults,omitempty"`
+	// Sites has the requests that alsbot has seen working, each with its last answer.
+	Sites baseline.Sites `json:"sites,omitempty"`
 }
 
 // loopingRestarts is how many restarts make a loop, if no reading in between has seen the service run steadily.
@@ -46,7 +48,10 @@ const uncounted = 1 << 30
 
 // After returns the reading after a look at all services, which began at a time.
 func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReading {
-	next := ServiceReading{Lasting: r.Lasting, CountsServices: true, Faults: r.Faults}.withRunning(seen.Running)
+	sites := r.sitesAfter(seen)
+	seen = withSites(seen, sites)
+	next := ServiceReading{Lasting: r.Lasting, CountsServices: true, Faults: r.Faults, Sites: sites}.withRunning(seen.Running)
+	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool { return baseline.IsSite(name) && len(sites.Named(name)) == 0 })
 	next.Restless = r.restlessAfter(seen, at)
 	if seen.HasContainers {
 		next.seeContainers(seen)
@@ -159,6 +164,7 @@ func (r *ServiceReading) seeContainers(seen baseline.Services) {
 // forgotten, so that a reboot doesn't make it look as if it had died.
 func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading {
 	next := r.withRunning(running)
+	next.Sites = r.sitesAfterTurn(running)
 	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool {
 		return baseline.IsContainer(name) && !slices.Contains(running, name) && !slices.Contains(next.Failed, name)
 	})
@@ -209,10 +215,15 @@ func (r ServiceReading) withRunning(running []string) ServiceReading {
 func (r ServiceReading) Item(ignore baseline.Patterns) (item Item, open bool) {
 	item = Item{Kind: FailedService, Since: r.Since, Looping: true}
 	for _, name := range r.Failed {
-		if !ignore.HasService(name) {
-			item.Looping = item.Looping && slices.Contains(r.Looping, name)
+		if !r.Ignores(name, ignore) {
+			item.Looping = item.Looping && (slices.Contains(r.Looping, name) || baseline.IsSite(name))
 			item.Subjects = append(item.Subjects, baseline.Short(name))
 		}
 	}
+	// The services come first, because they may explain the sites.
+	services := slices.DeleteFunc(slices.Clone(item.Subjects), baseline.IsSite)
+	item.Subjects = append(services, r.Sites.Named(item.Subjects...).Names()...)
+	item.Looping = item.Looping && len(services) > 0
+	item.Status = r.statusOf(item.Subjects)
 	return item, len(item.Subjects) > 0
 }

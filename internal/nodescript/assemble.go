@@ -16,8 +16,8 @@ const (
 var (
 	partLine = regexp.MustCompile(`^\. ([\w/]+\.sh)$`)
 	// quotedFiles matches the words that stand for the text of some files, and quotedFile matches each of those files.
-	quotedFiles = regexp.MustCompile(`-f [\w/]+\.awk( -f [\w/]+\.awk)*|\$\(cat \w[\w/]*\.(awk|txt)\)`)
-	quotedFile  = regexp.MustCompile(`[\w/]+\.(awk|txt)`)
+	quotedFiles = regexp.MustCompile(`-f [\w/]+\.awk( -f [\w/]+\.awk)*|\$\(cat \w[\w/]*\.(awk|pl|txt)\)`)
+	quotedFile  = regexp.MustCompile(`[\w/]+\.(awk|pl|txt)`)
 )
 
 // The text between beforeRoot and afterRoot runs as root. It travels on the input, because sudo writes its arguments into the log.
@@ -63,9 +63,9 @@ func assemble(from fs.FS, file string) string {
 	return text.String() + ending
 }
 
-// quoteFiles replaces the awk programs and lists that a line names by their texts.
+// quoteFiles replaces the programs and lists that a line names by their texts.
 func quoteFiles(from fs.FS, line string) string {
-	if !strings.Contains(line, ".awk") && !strings.Contains(line, ".txt") {
+	if !strings.Contains(line, ".awk") && !strings.Contains(line, "$(cat ") {
 		return line
 	}
 	return quotedFiles.ReplaceAllStringFunc(line, func(words string) string {

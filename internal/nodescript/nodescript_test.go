@@ -59,7 +59,7 @@ func TestAMistakeInAScriptIsNamed(t *testing.T) {
 }
 
 func TestEveryScriptIsComplete(t *testing.T) {
-	needsAFile := regexp.MustCompile(`(?m)\w+/(parts|awk)/\w+\.(sh|awk)|\$\(cat \w[\w/]*\.txt`)
+	needsAFile := regexp.MustCompile(`(?m)\w+/(parts|awk|perl)/\w+\.(sh|awk|pl)|\$\(cat \w[\w/]*\.txt`)
 	for entry, s := range scripts {
 		text := s.Command()[2]
 		inner := strings.NewReplacer("<<'SCRIPT'", "", "\nSCRIPT", "").Replace(text) // The shell doesn't parse a here-document.

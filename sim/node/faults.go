@@ -21,6 +21,7 @@ import (
 //	restart    SERVICE              the service fails when systemctl restarts it, and stays down until its next restart or a boot
 //	update     stops|breaks|loops=SERVICE  an installation stops the service; or from then on it fails at each start; or it keeps crashing
 //	                                until the packages of those installations go back. Package.Bad does the same for one version
+//	site       STATUS|closed|hangs  what the site of a plain host answers
 //	apt        offline|fails|pretends  apt can't refresh its lists; an installation fails; one reports success and does nothing
 //	missing    yes                  bin/kato is gone: not found, status 127
 //	slow       DURATION             kato waits before every line
@@ -56,7 +57,7 @@ import (
 func faultNames() []string {
 	return []string{"down", "hang", "missing", "slow", "stall", "silent", "prompt", "pretend", "exit", "crash", "busy", "core-only",
 		"forget", "unknown-ok", "manifest", "fatal", "starting", "export", "import", "redeploy", "upgrade", "vanish", "relocate",
-		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart", "update"}
+		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart", "update", "site"}
 }
 
 // named returns the value of a fault that is limited to this exact command.

@@ -25,7 +25,8 @@ type Package struct {
 	// CVEs has the IDs that the candidate's entry in the changelog names. That entry is Waited days old.
 	CVEs   []string `json:"cves,omitempty"`
 	Waited int      `json:"waited,omitempty"`
-	// Bad has versions, separated by blanks, that do Harm for as long as they are installed. Harm is a value of the fault update.
+	// Bad has versions, separated by blanks, that do Harm for as long as they are installed. Harm is a value of the fault update,
+	// or STATUS=site.
 	Bad  string `json:"bad,omitempty"`
 	Harm string `json:"harm,omitempty"`
 }

@@ -11,7 +11,7 @@ import (
 func systemTools() map[string]func(*tool) int {
 	return map[string]func(*tool) int{
 		"shutdown": (*tool).shutdown, "reboot": (*tool).reboot, "systemctl": (*tool).systemctl, "journalctl": (*tool).journalctl,
-		"ss": (*tool).ss, "nft": (*tool).nft, "ldd": (*tool).ldd, "busctl": (*tool).unsimulated,
+		"ss": (*tool).ss, "nft": (*tool).nft, "ldd": (*tool).ldd, "perl": (*tool).perl, "busctl": (*tool).unsimulated,
 		"poweroff": (*tool).unsimulated, "halt": (*tool).unsimulated,
 	}
 }

@@ -4,7 +4,7 @@
 // Afterwards, a Watch compares further looks with it. Look.Hazards says beforehand which restart or reboot would fail.
 // Each part of a baseline is one row of the table in parts.go. The package is pure.
 //
-// A container is a unit with the suffix .container, so that the rules for services hold for it.
+// A container is a unit with the suffix .container, so that the rules for services hold for it. A site's name has the suffix .site.
 package baseline
 
 import (
@@ -21,8 +21,12 @@ type Baseline struct {
 	Mounts   []Mount   `json:"mounts,omitempty"`
 	Programs []Program `json:"programs,omitempty"`
 	Tables   []Table   `json:"tables,omitempty"`
+	Sites    Sites     `json:"sites,omitempty"`
 	// Neighbours has the other Unix sockets in the directories of the services' own. They needn't be back.
 	Neighbours []string `json:"neighbours,omitempty"`
+
+	// lacksBackend is true if Without has removed a service that used to listen.
+	lacksBackend bool
 }
 
 // Rules has the config's settings for the comparison.
@@ -73,10 +77,13 @@ func (b Baseline) index(service string) int {
 	return slices.IndexFunc(b.Services, func(s Service) bool { return s.Name == service })
 }
 
-// Has reports whether a service belongs to the baseline.
-func (b Baseline) Has(service string) bool { return b.index(service) >= 0 }
+// Has reports whether a service or a site belongs to the baseline.
+func (b Baseline) Has(name string) bool { return b.index(name) >= 0 || len(b.Sites.Named(name)) > 0 }
 
-// Names returns the baseline's services and containers, as subjects for LookCommand.
+// Subjects returns the subjects with which LookCommand reads all that Compare needs.
+func (b Baseline) Subjects() []string { return append(b.Names(), b.Sites.Subjects()...) }
+
+// Names returns the baseline's services and containers.
 func (b Baseline) Names() (names []string) {
 	for _, s := range b.Services {
 		names = append(names, s.Name)
@@ -100,9 +107,13 @@ func (b *Baseline) Keep(earlier Baseline, now Look) {
 	b.Mounts = union(b.Mounts, earlier.Mounts)
 	b.Programs = union(b.Programs, earlier.Programs)
 	b.Tables = union(b.Tables, earlier.Tables)
+	b.Sites = slices.Concat(earlier.Sites, b.Sites.Where(func(s Site) bool {
+		_, isKept := earlier.Sites.Find(s.Request)
+		return !isKept
+	}))
 }
 
-func union[T comparable](all, more []T) []T {
+func union[S ~[]T, T comparable](all, more S) S {
 	for _, one := range more {
 		if !slices.Contains(all, one) {
 			all = append(all, one)
@@ -150,12 +161,12 @@ func (b *Baseline) Accept(h Hazard, now Look) {
 	}
 }
 
-// Required returns the services and containers that run on a host which has passed its comparison.
+// Required returns the services, containers and sites that work on a host which has passed its comparison.
 func (b Baseline) Required(ignore Patterns) (names []string) {
 	for _, s := range b.Services {
 		if !s.Optional && !s.MayExit && !ignore.HasService(s.Name) {
 			names = append(names, s.Name)
 		}
 	}
-	return names
+	return append(names, b.Sites.Where(func(s Site) bool { return s.Only == "" && !ignore.HasSite(s) }).Names()...)
 }

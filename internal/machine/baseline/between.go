@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,11 +25,31 @@ type Services struct {
 	Exits map[string]Exits
 	// HasContainers is true if Docker has listed its containers. DockerIsBusy is true if it hasn't, and isn't off either.
 	HasContainers, DockerIsBusy bool
+
+	// HasSites is true if the look has searched for sites. Sites has their answers, and WebPorts says which of their ports listen.
+	HasSites bool
+	Sites    Sites
+	WebPorts []int
+}
+
+// Excusing returns the services with the failures of some sites made unknown, because alsbot's own work may explain them.
+func (s Services) Excusing(isExcused func(Site) bool) Services {
+	s.Sites = slices.Clone(s.Sites)
+	for i, site := range s.Sites {
+		if site.Fails() && isExcused(site) {
+			s.Sites[i].Status = Unasked
+		}
+	}
+	return s
 }
 
 // Services returns the states of the host's services.
 func (l Look) Services() Services {
 	s := Services{HasContainers: l.hasDocker, DockerIsBusy: !l.hasDocker && (l.docker().IsActive() || l.docker().isStarting())}
+	s.HasSites, s.Sites = l.hasSites, l.sites
+	s.WebPorts = slices.DeleteFunc([]int{80, 443}, func(port int) bool {
+		return !slices.ContainsFunc(l.listeners, func(on listener) bool { return on.Number == port })
+	})
 	for _, u := range l.units {
 		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
 		isYoung := u.runs() && (u.isContainer() && u.age < usualMaturity || u.hasRestarted() && u.age < usualRecovery)
@@ -78,7 +99,8 @@ func fullDisks(lines []string) (full []Disk) {
 	return full
 }
 
-// Starts returns a text that changes with each new start of some services. allRun is false if one of them is down.
+// Starts returns a text that changes with each new start of some services. allRun is false if one of them is down, or if
+// a site that the look has asked doesn't work.
 func (l Look) Starts(services []string) (starts string, allRun bool) {
 	for _, name := range services {
 		u := l.Unit(name)
@@ -88,5 +110,5 @@ func (l Look) Starts(services []string) (starts string, allRun bool) {
 		}
 		starts += u.invocation() + " "
 	}
-	return starts, true
+	return starts, !slices.Contains(l.Gaps, NoSites) && !slices.ContainsFunc(l.sites, func(s Site) bool { return !s.Works() && s.Status != Away })
 }

@@ -8,14 +8,17 @@ import (
 type Loss struct {
 	Kind LossKind `json:"kind"`
 	Part Part     `json:"part,omitempty"` // A loss that release 1.3.0 stored has none.
-	// Name is a unit, a container, a program, a table or a mount point.
+	// Name is a unit, a container, a site, a program, a table or a mount point.
 	Name string `json:"name,omitempty"`
 	Port int    `json:"port,omitempty"`
-	// Detail is the complaint of a config test, the new name or host of a service, the path of a socket, the family of a table, or
-	// why the host couldn't be read.
+	// Detail is the complaint of a config test, the new name or host of a service, the path of a socket, the family of a table, the
+	// server of a site, or why the host couldn't be read.
 	Detail string `json:"detail,omitempty"`
+	// Was and Is are the statuses of a site.
+	Was Status `json:"was,omitempty"`
+	Is  Status `json:"is,omitempty"`
 
-	// MayBeSlow is true if a service runs, and may not have got as far as to listen.
+	// MayBeSlow is true if a service runs, and may not have got as far as to listen or to answer.
 	MayBeSlow bool `json:"-"`
 	// MayHaveMoved is true if a disabled service was stopped cleanly, as a cluster manager does it.
 	MayHaveMoved bool `json:"-"`
@@ -40,7 +43,10 @@ const (
 	SocketGone  LossKind = "socket"
 	ProgramGone LossKind = "program"
 	TableGone   LossKind = "table"
-	InputGone   LossKind = "input"  // A table has rules, but no longer any for the packets to the host itself.
+	InputGone   LossKind = "input" // A table has rules, but no longer any for the packets to the host itself.
+	SiteFails   LossKind = "site"  // A site answers with 500 or above.
+	SiteSilent  LossKind = "site-silent"
+	SiteUnasked LossKind = "site-unasked"
 	ConfigFails LossKind = "config" // The service still runs, but wouldn't survive its next restart.
 )
 
@@ -55,17 +61,17 @@ const (
 
 // failing has the kinds of loss that fail a host. Each may be the cause of those after it.
 var failing = []LossKind{Unreadable, Unmounted, Crashing, Failed, Silent, Starting, Stopped, Missing, Unstarted, Unhealthy, PortClosed,
-	SocketGone, ProgramGone, TableGone, InputGone, ConfigFails}
+	SocketGone, ProgramGone, TableGone, InputGone, ConfigFails, SiteFails, SiteSilent, SiteUnasked}
 
 // IsOfService reports whether a loss names a service or a container, which has a log.
 func (loss Loss) IsOfService() bool {
-	return loss.Part != PartLogins && loss.Part != PartFirewall && Plain(loss.Name) != loss.Name
+	return loss.Part != PartLogins && loss.Part != PartFirewall && !loss.IsOfSite() && Plain(loss.Name) != loss.Name
 }
 
 // HasLog reports whether the journal of what a loss names may explain it.
 func (loss Loss) HasLog() bool {
 	isUnit := loss.Part != PartLogins && loss.Part != PartFirewall
-	return isUnit && !slices.Contains([]LossKind{Unreadable, Missing, ConfigFails}, loss.Kind)
+	return isUnit && !slices.Contains([]LossKind{Unreadable, Missing, ConfigFails, SiteUnasked}, loss.Kind)
 }
 
 // NeedsStart reports whether only a person can end a loss, whichever versions the host has.
@@ -95,10 +101,11 @@ func (b Baseline) Compare(l Look, ignore Patterns) (lost, reported []Loss) {
 	return lost, reported
 }
 
-// IsWhole reports whether each service is active, and nothing else is lost.
+// IsWhole reports whether each service is active, and nothing but sites is lost.
 func (b Baseline) IsWhole(l Look, ignore Patterns) bool {
 	lost, _ := b.Compare(l, ignore)
-	return len(lost) == 0 && !slices.ContainsFunc(b.Services, func(s Service) bool { return !l.Unit(s.Name).IsActive() })
+	isDown := func(s Service) bool { return !l.Unit(s.Name).IsActive() }
+	return (len(lost) == 0 || OnlySites(lost)) && !slices.ContainsFunc(b.Services, isDown)
 }
 
 // Recheck returns the losses of a host that has passed. A service in a crash loop runs at most looks, so a service also counts as
@@ -113,10 +120,15 @@ func (b Baseline) Recheck(l Look, rules Rules) []Loss {
 	return lost
 }
 
-// Without returns the baseline without the services whose loss a host has passed with.
+// Without returns the baseline without the services and sites whose loss a host has passed with.
 func (b Baseline) Without(reported []Loss) Baseline {
-	b.Services = slices.DeleteFunc(slices.Clone(b.Services), func(s Service) bool {
-		return slices.ContainsFunc(reported, func(loss Loss) bool { return loss.Name == s.Name })
-	})
+	for _, loss := range reported {
+		isGone := loss.Kind == Moved || loss.Kind == Foreseen
+		if i := b.index(loss.Name); i >= 0 {
+			b.lacksBackend = b.lacksBackend || isGone && b.Services[i].listens()
+			b.Services = slices.Concat(b.Services[:i], b.Services[i+1:])
+		}
+		b.Sites = b.Sites.Where(func(s Site) bool { return !isGone || s.Name != loss.Name && s.Server != loss.Name })
+	}
 	return b
 }

@@ -9,7 +9,7 @@ import (
 
 // This file has the part that is about the firewall.
 
-// Table is a table of nftables or iptables that has rules, besides those of fail2ban.
+// Table is a table of nftables or iptables that has rules, besides those of fail2ban and sshguard.
 type Table struct {
 	Family string `json:"family"`
 	Name   string `json:"name"`

@@ -63,6 +63,7 @@ func (l Look) Hazards(rules Rules) (found []Hazard) {
 // Foresee returns what a plan says about a host: its hazards, and what can't be compared or tested there.
 func (l Look) Foresee(rules Rules) Check {
 	check := Check{Hazards: l.Hazards(rules), Gaps: l.GapsFor(rules.Ignore)}
+	check.UnaskedSites, check.BrokenSites = l.unseenSites(rules.Ignore)
 	for _, name := range l.Untested {
 		if !rules.Ignore.hasPart(PartConfigs) && !rules.Ignore.hasUnit(l.Unit(name)) {
 			check.Untested = append(check.Untested, name)

@@ -31,6 +31,9 @@ type Look struct {
 	holders    []holder
 	users      map[string]user // The key is the user's ID.
 	sockets    []string        // sockets has the paths of the Unix sockets that listen.
+	sites      Sites
+	unasked    []string // unasked has the names in the web servers' configs for which no request was sent.
+	hasSites   bool     // hasSites is true if the host has asked its sites.
 	tables     []Table
 	mounts     map[string]string // mounts has the type of each mounted filesystem, by its mount point.
 	automatic  []string          // automatic has the directories in which filesystems are mounted on demand.
@@ -50,6 +53,7 @@ const (
 	DockerHangs Gap = "docker-hangs"
 	DockerFails Gap = "docker"
 	NoFirewall  Gap = "firewall"
+	NoSites     Gap = "sites"
 )
 
 // sections has the lines of an answer, by the name in the line "host:NAME" above them. A section that is missing is nil.

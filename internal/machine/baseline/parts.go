@@ -18,6 +18,7 @@ const (
 	PartSockets    Part = "sockets"
 	PartConfigs    Part = "configs"
 	PartLogins     Part = "logins"
+	PartSites      Part = "sites"
 	PartFirewall   Part = "firewall"
 	PartMounts     Part = "mounts"
 	PartDisks      Part = "disks"
@@ -122,6 +123,16 @@ var parts = []part{{
 				"runuser -u {detail} -- env XDG_RUNTIME_DIR=/run/user/$(id -u {detail}) systemctl --user enable {plain}", Entry: "{port}"},
 	},
 }, {
+	name: PartSites, read: (*Look).readSites, take: (*Baseline).takeSites, compare: Baseline.compareSites,
+	losses: map[LossKind]Words{
+		SiteFails:   {Clause: "{name} answers {is} {where}, and answered {was} before", Cure: repairSite},
+		SiteSilent:  {Clause: "{name} doesn't answer {where}, and answered {was} before", Cure: repairSite},
+		SiteUnasked: {Clause: "{name} can no longer be asked {where}", Cure: "Check that perl and apt work on {host}."},
+		Moved:       {Clause: "{name} wasn't asked {where}, because its address has left that host"},
+		Foreseen:    {Clause: "{name} answers {is} {where}, probably for lack of a service that needn't be back"},
+	},
+	gaps: map[Gap]string{NoSites: "Sites can't be asked {where}: perl has failed"},
+}, {
 	name: PartFirewall, read: (*Look).readTables, take: (*Baseline).takeTables, compare: Baseline.compareTables,
 	losses: map[LossKind]Words{
 		TableGone: {Clause: "the firewall has lost its table {detail} {name} {where}", Cure: reloadRules},
@@ -145,5 +156,7 @@ var parts = []part{{
 			IfRebooted: "A reboot may then wait at the console"},
 	},
 }}
+
+const repairSite = "Repair {name} on {host}."
 
 const reloadRules = "Load the rules again on {host}, so that a boot loads them too. Docker loads its own when it restarts."

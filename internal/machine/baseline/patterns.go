@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/nodescript"
 )
 
-// Patterns are names of units, containers, ports, paths and tables, in which * and ? stand for any characters.
+// Patterns are names of units, containers, sites, ports, paths and tables, in which * and ? stand for any characters.
 type Patterns []string
 
 // Unsafe has the services whose restart could cut a host off, or end sessions, containers or virtual machines.
@@ -33,8 +33,12 @@ func (all Patterns) HasUnit(units ...string) bool {
 	return false
 }
 
-// HasService reports whether a pattern matches a lasting service or a container, or is the name of its whole part.
+// HasService reports whether a pattern matches a lasting service, a container or a site, or is the name of its whole part.
+// The name of a site stands for that name with "www." too.
 func (all Patterns) HasService(name string) bool {
+	if bare := strings.TrimPrefix(name, "www."); IsSite(name) {
+		return all.hasPart(PartSites) || all.HasUnit(name, Plain(name), bare, Plain(bare))
+	}
 	if IsContainer(name) {
 		return all.hasPart(PartContainers) || all.HasUnit(name, Plain(name))
 	}

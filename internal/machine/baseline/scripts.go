@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/internal/nodescript"
 )
@@ -16,7 +17,8 @@ var (
 )
 
 // LookCommand returns the command whose output Read takes. A subject is a unit to read even if systemd hasn't loaded it, or a
-// unit's file whose package is wanted. Docker is asked only if a subject is a container.
+// unit's file whose package is wanted. Docker is asked only if a subject is a container. Sites are asked only for the subjects from
+// Sites.Subjects and AllSites.
 func LookCommand(subjects ...string) []string {
 	return lookScript.Command(arguments(subjects, slices.ContainsFunc(subjects, IsContainer))...)
 }
@@ -27,7 +29,9 @@ func OnlyActive(command []string) []string { return append(command, "active") }
 
 // arguments returns the arguments of look.sh.
 func arguments(subjects []string, asksDocker bool) []string {
-	args := slices.DeleteFunc(slices.Clone(subjects), IsContainer)
+	args := slices.DeleteFunc(slices.Clone(subjects), func(name string) bool {
+		return (IsContainer(name) || IsSite(name)) && !strings.Contains(name, "=")
+	})
 	if asksDocker {
 		return append(args, "containers")
 	}
@@ -40,7 +44,8 @@ func ForeseeCommand(subjects ...string) []string {
 }
 
 // GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Look.Services and Look.FullDisks.
-func GlanceCommand() []string { return glanceScript.Command() }
+// The subjects are those of sites, whose comparison it serves too.
+func GlanceCommand(sites ...string) []string { return glanceScript.Command(sites...) }
 
 // StartCommand returns the command that orders the start of some units.
 func StartCommand(units ...string) []string { return startScript.Command(units...) }
@@ -53,5 +58,5 @@ func RestartCommand(unit string, onlyStart bool) []string {
 	return restartScript.Command("restart", unit)
 }
 
-// JournalCommand returns the command that prints the end of a unit's journal, or of a container's log.
+// JournalCommand returns the command that prints the end of a unit's journal, or of the log of a container or a site.
 func JournalCommand(unit string) []string { return journalScript.Command(unit) }

@@ -15,6 +15,9 @@ type Check struct {
 	Hazards   []Hazard `json:"hazards,omitempty"`
 	// Untested has the services whose config couldn't be tested.
 	Untested []string `json:"untested,omitempty"`
+	// UnaskedSites and BrokenSites are only for plans. They have the sites that can't be asked, and those that fail already.
+	UnaskedSites []string `json:"-"`
+	BrokenSites  []string `json:"-"`
 
 	// The other fields are set by the step that compares. Lost has the losses that have failed the host.
 	Lost     []Loss `json:"lost,omitempty"`
@@ -29,17 +32,20 @@ type Check struct {
 	Observed bool `json:"observed,omitempty"`
 	// Relapsed is true if the host had passed, and a later look has found the losses.
 	Relapsed bool `json:"relapsed,omitempty"`
+	// Beside has the other hosts whose turns were at work when a site was lost. The site may depend on them.
+	Beside []string `json:"beside,omitempty"`
 
 	// Revivals has starts between turns, on any hosts of the roll. Each is stored before its order is sent, with the last step of a
 	// complete turn, because a host that waits has no step with a result.
 	Revivals []Revival `json:"revivals,omitempty"`
 }
 
-// LostServices returns the services and containers among the losses.
+// LostServices returns the services and containers among the losses. If there are none that would explain them, it returns the sites.
 func (c Check) LostServices() (names []string) {
+	hasService := slices.ContainsFunc(c.Lost, Loss.IsOfService)
 	for _, loss := range c.Lost {
-		if loss.IsOfService() && !slices.Contains(names, loss.Name) {
-			names = append(names, loss.Name)
+		if loss.IsOfService() || loss.IsOfSite() && !hasService {
+			names = union(names, []string{loss.Name})
 		}
 	}
 	return names
@@ -81,6 +87,7 @@ type Watch struct {
 	// cleanSince is the time of the first in the present series of clean looks, or zero.
 	cleanSince  time.Time
 	invocations map[string][]string // invocations has the starts that were seen of each service.
+	answers     map[Request]Site    // answers has the last answer of each site that no rate limit has given.
 	sawCrash    bool
 	files       []string // files has the unit files whose packages the next look has to name.
 }
@@ -92,7 +99,9 @@ type Next struct {
 }
 
 // Subjects returns the subjects of the next look.
-func (w *Watch) Subjects() []string { return append(w.Baseline.Names(), w.files...) }
+func (w *Watch) Subjects() []string {
+	return slices.Concat(w.Baseline.Names(), w.files, w.sitesToAsk().Subjects())
+}
 
 // See takes the next look.
 func (w *Watch) See(l Look, now time.Time) Next {
@@ -100,8 +109,11 @@ func (w *Watch) See(l Look, now time.Time) Next {
 		w.began = now
 		w.deadline = now.Add(w.Patience)
 		w.invocations = map[string][]string{}
+		w.answers = map[Request]Site{}
 	}
+	l = w.withLastAnswers(l)
 	w.Check.Lost, w.Check.Reported = w.Baseline.Without(w.Settled).Compare(l, w.Ignore)
+	w.Check.Lost = append(w.Check.Lost, w.refusedIn(l, now)...)
 	w.Check.Reported = append(w.Check.Reported, w.Settled...)
 	restartedAgain := w.follow(l)
 	// Most services are back within seconds, so the first looks follow each other quickly.
@@ -112,9 +124,9 @@ func (w *Watch) See(l Look, now time.Time) Next {
 		soon.Start = w.startable(l)
 		w.Check.Started = append(w.Check.Started, soon.Start...)
 	}
-	isSlow := starting || len(w.Check.Lost) > 0 && !slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool { return !loss.MayBeSlow })
+	isSlow := starting || w.isSlow()
 	isTooSlow := isSlow && now.Sub(w.began) >= max(StartLimit, w.Patience)
-	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) {
+	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) {
 		w.deadline = now.Add(w.Patience)
 	}
 	overdue := !now.Before(w.deadline)

@@ -2,12 +2,14 @@ package baseline
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file fills in the words of the table of parts. No decision depends on them.
@@ -15,7 +17,7 @@ import (
 // Words says what a loss or a hazard is, and what to do about it.
 //
 // The table's texts have placeholders: {name} is what a person calls the thing, and {plain} is its name in a command. {where} is
-// "on web1" or "there", and {host} is "web1". {port}, {detail} and {quotation} are the further facts.
+// "on web1" or "there", and {host} is "web1". {port}, {detail}, {quotation}, {was} and {is} are the further facts.
 type Words struct {
 	Clause string
 	// Cure is "" if the cure is a restart of the service. If there is a Command to run on the host, Cure is a format with one %s.
@@ -39,16 +41,37 @@ const (
 // maxQuotation is how many characters a sentence quotes from a host.
 const maxQuotation = 140
 
-// Called returns what a sentence calls a unit or a container.
+// CalledSites returns what a sentence calls one or several sites.
+func CalledSites(names []string) string {
+	var plain []string
+	for _, name := range names {
+		plain = append(plain, Plain(name))
+	}
+	switch {
+	case len(names) > 1:
+		return "the sites " + prose.UpToThree(plain)
+	case names[0] == defaultSite:
+		return "the default site"
+	}
+	return "the site " + plain[0]
+}
+
+// Called returns what a sentence calls a unit, a container or a site.
 func Called(name string) string {
+	if IsSite(name) {
+		return CalledSites([]string{name})
+	}
 	if IsContainer(name) {
 		return "the container " + Plain(name)
 	}
 	return Short(name)
 }
 
-// Plain returns the name of a service or a container without its suffix.
+// Plain returns the name of a service, a container or a site without its suffix.
 func Plain(name string) string {
+	if IsSite(name) {
+		return strings.TrimSuffix(name, siteSuffix)
+	}
 	if plain, isContainer := strings.CutSuffix(name, containerSuffix); isContainer {
 		return plain
 	}
@@ -60,7 +83,15 @@ func (loss Loss) Subject() string {
 	if loss.Part == PartFirewall {
 		return "the firewall"
 	}
-	return cmp.Or(Plain(loss.Name), "systemd")
+	return cmp.Or(Brief(loss.Name), "systemd")
+}
+
+// Brief is Plain for a sentence.
+func Brief(name string) string {
+	if name == defaultSite {
+		return Called(name)
+	}
+	return Plain(name)
 }
 
 // Words returns the words for a loss. where is "on web1", or "there".
@@ -73,6 +104,9 @@ func (loss Loss) Words(where, host string) Words {
 	}
 	if loss.Kind == Unreadable {
 		loss.Detail = cmp.Or(loss.Detail, "systemd gives no usable answer")
+	}
+	if loss.IsOfSite() {
+		words.Entry = entryFor(loss.Name)
 	}
 	return words.filled(loss, where, host)
 }
@@ -89,6 +123,7 @@ func (h Hazard) Words(where string) Words {
 
 func (w Words) filled(facts Loss, where, host string) Words {
 	fill := strings.NewReplacer("{name}", Called(facts.Name), "{plain}", Plain(facts.Name), "{where}", where, "{host}", host,
+		"{was}", fmt.Sprint(facts.Was), "{is}", fmt.Sprint(facts.Is),
 		"{port}", strconv.Itoa(facts.Port), "{detail}", Short(facts.Detail), "{quotation}", printed.Quotation(facts.Detail, maxQuotation))
 	w.Entry = cmp.Or(w.Entry, "{plain}")
 	for _, text := range []*string{&w.Clause, &w.Cure, &w.Command, &w.Entry} {

@@ -95,6 +95,24 @@ type Roll struct {
 	Accepted map[string][]baseline.Hazard `json:"accepted,omitempty"`
 	// Noted has the services that ran when the plan was made. A run is planned again when it starts.
 	Noted []Noted `json:"noted,omitempty"`
+	// Sites has the sites that answered then.
+	Sites []NotedSites `json:"sites,omitempty"`
+}
+
+// NotedSites has some hosts whose sites give the same answers.
+type NotedSites struct {
+	Hosts []string       `json:"hosts"`
+	Sites baseline.Sites `json:"sites"`
+}
+
+// SitesOn returns the sites that answered on a host when the roll started.
+func (r *Roll) SitesOn(host string) baseline.Sites {
+	for _, group := range r.Sites {
+		if slices.Contains(group.Hosts, host) {
+			return group.Sites
+		}
+	}
+	return nil
 }
 
 // Noted has some hosts that run the same services and containers.

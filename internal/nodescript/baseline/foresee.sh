@@ -6,6 +6,7 @@
 #: as root
 . baseline/parts/containers.sh
 . baseline/parts/exits.sh
+. baseline/parts/sites.sh
 . baseline/parts/services.sh
 . baseline/parts/firewall.sh
 . baseline/parts/owners.sh

@@ -1,9 +1,12 @@
 #: name alsbot-glance
-# Prints a host's units and containers, and how full its disks are. It changes nothing, and ends with 0 whatever it finds.
+# Prints a host's units, containers and sites, and how full its disks are. It changes nothing, and ends with 0 whatever it finds.
+# The arguments are for sites.sh.
 . baseline/parts/containers.sh
 . baseline/parts/exits.sh
+. baseline/parts/sites.sh
 
 export LC_ALL=C
+sites=$*
 echo host:disks
 timeout 5 df -Pl --exclude-type=squashfs --exclude-type=iso9660 --exclude-type=erofs --exclude-type=efivarfs 2>/dev/null
 [ -d /run/systemd/system ] || { echo host:no-systemd; exit 0; }
@@ -17,4 +20,8 @@ if [ -w /run/docker.sock ]; then list_containers env; else list_containers sudo 
 # The age of a unit matters only if it has restarted by itself.
 case $units in *NRestarts=[1-9]*) now=$(date +%s) ;; *) now=0 ;; esac
 list_exits
+if [ -n "$sites" ] && ports=$(ss -Hlnt --cgroup 2>/dev/null || ss -Hlnt 2>/dev/null); then
+  printf '%s\n' host:ports "$ports"
+  list_sites
+fi
 printf '%s\n' host:clock "$now" host:units "$units" host:end | grep -vE '^[A-Za-z]*=0?$'

@@ -1,12 +1,25 @@
 #: name alsbot-last-words
 # shellcheck shell=sh
-# Prints the end of the journal of the unit $1, or of the log of a container. The lines of a container begin with "| ".
+# Prints the end of the journal of the unit $1, or of the log of a container or a site. The lines of such a log begin with "| ".
 #: as root
+
+export DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin"
+
+# A site without an error log has the log of what listens on its port.
+case $1 in *.site)
+  # shellcheck disable=SC2046
+  printf '%s\n' $(cat baseline/perl/servers.pl) $(cat baseline/perl/error_log.pl) | timeout 20 perl - "${1%.site}" 2>/dev/null && exit
+  server=$(ss -Hlnt --cgroup 2>/dev/null | sed -nE 's,.*:(80|443) .*/([^/ ]+[.]service).*,\2,p' | head -n 1)
+  case $server in docker.service | snap.docker.dockerd.service)
+    server=$(timeout 10 docker ps --format '{{.Names}} {{.Ports}}' | sed -nE 's/ .*:(80|443)->.*/.container/p' | head -n 1) ;;
+  esac
+  [ -n "$server" ] || exit 0
+  set -- "$server" ;;
+esac
 
 case $1 in
   *.container)
     systemctl -q is-active docker.service snap.docker.dockerd.service || exit 0
-    export DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin"
     # A container that Docker couldn't start has written nothing about that.
     {
       timeout 10 docker logs --tail 19 "${1%.container}" &&

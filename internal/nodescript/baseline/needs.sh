@@ -6,13 +6,22 @@
 
 set -f
 cd /proc/ || exit
+
+# Prints the services that may answer for a site: those that listen, apart from the system's own.
+listening_services() {
+  for pid in $(ss -Hlntxp | grep -o 'pid=[0-9]*' | sort -u); do cat "${pid#pid=}/cgroup"; done 2>/dev/null |
+    sed -n 's,.*:/system[.]slice.*/\([^/]*[.]service\)$,\1,p' | grep -vE '^(sshd?[.]|systemd-|dbus)' | sort -u | grep .
+}
+
 for unit; do
-  shown=$(systemctl show --property=FragmentPath,ExecStart,MainPID -- "$unit") || continue
-  files='' programs='' pid=0
+  case $unit in *.site) services=$(listening_services) || continue ;; *) services=$unit ;; esac
+  # shellcheck disable=SC2086 # Each service is a word.
+  shown=$(systemctl show --property=FragmentPath,ExecStart,MainPID -- $services) || continue
+  files='' programs='' pids=''
   while IFS= read -r line; do
     case $line in
       FragmentPath=/*) files="$files ${line#*=}" ;;
-      MainPID=*) pid=${line#*=} ;;
+      MainPID=*) pids="$pids ${line#*=}" ;;
       'ExecStart={ path=/'*) line=${line#*path=}; programs="$programs ${line%% *}" ;;
     esac
   done <<END
@@ -28,7 +37,9 @@ END
     files="$files $program $(readlink -f "$program") $(timeout 10 setpriv --reuid 65534 --regid 65534 --clear-groups --no-new-privs \
       ldd "$program" 2>/dev/null | sed -n 's/.* => \(\/[^ ]*\) .*/\1/p')"
   done
-  files="$files $(awk '$2 ~ /x/ && $6 ~ /^\// && !seen[$6]++ { print $6 }' "$pid/maps" 2>/dev/null)"
+  for pid in $pids; do
+    files="$files $(awk '$2 ~ /x/ && $6 ~ /^\// && !seen[$6]++ { print $6 }' "$pid/maps" 2>/dev/null)"
+  done
   paths=''
   for file in $files; do paths="$paths ${file#/usr} /usr${file#/usr}"; done
   printf 'host:needs %s\n' "$unit"

@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `logs` for plain hosts, which reads systemd's journal, or the log of one of Docker's containers.
+// This file has `logs` for plain hosts, which reads systemd's journal, or the log of a container or a site.
 
 var journalScript = nodescript.Load("host/journal.sh")
 
@@ -24,7 +24,8 @@ var logsOnHosts = model.Operation{
 	Summary: "show the end of a service's journal or a container's log, with passwords hidden",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the end of a service's journal"},
 	Detail: "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host.\n" +
-		"If a unit and a container have the same name, NAME means the unit, and NAME.container the container.",
+		"If a unit and a container have the same name, NAME means the unit, and NAME.container the container. " +
+		"NAME.site means the web server's error log for that site.",
 	Example: "logs nginx --node web1 @prod",
 	Params:  []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a unit of systemd or a container of Docker, such as nginx"}},
 	Flags:   []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only this host; default: all hosts"}},
@@ -43,6 +44,9 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 	}
 	for _, host := range hosts {
 		argv := journalScript.Command(r.Arg(0), "200")
+		if baseline.IsSite(r.Arg(0)) {
+			argv = baseline.JournalCommand(r.Arg(0))
+		}
 		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}
 	return p, nil
@@ -62,6 +66,9 @@ func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		res, _ := rs.Of(stepJournal, s.Node)
 		// journalctl begins its own remarks, such as "-- No entries --", with two dashes.
 		lines := slices.DeleteFunc(printed.Lines(res.Output), func(line string) bool { return line == "" || strings.HasPrefix(line, "-- ") })
+		for i := 0; i < len(lines) && baseline.IsSite(r.Arg(0)); i++ {
+			lines[i] = strings.TrimPrefix(lines[i], "| ")
+		}
 		switch f, bad := failure.Why(res, failure.ExpectationOf(s)); {
 		case bad && missed == nil:
 			missed = []string{s.Node}
@@ -81,7 +88,7 @@ func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		said = slices.Insert(said, 0, "Not read: "+prose.List(missed)+".")
 	}
 	name := r.Arg(0)
-	if baseline.IsContainer(name) {
+	if baseline.IsContainer(name) || baseline.IsSite(name) {
 		name = baseline.Called(name)
 	}
 	shown := min(len(found), maxLogNodes)
@@ -95,6 +102,10 @@ func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", name, prose.List(empty)))
 		if name != r.Arg(0) {
 			said[0] = fmt.Sprintf("There is no log of %s on %s.", name, prose.List(empty))
+		}
+		if baseline.IsSite(r.Arg(0)) {
+			v.Next = v.Next.Or(model.Advise("Check that its web server runs, and read the log of its app."))
+		} else if baseline.IsContainer(r.Arg(0)) {
 			v.Next = v.Next.Or(model.Advise("Check its name, and that Docker runs."))
 		}
 		if slices.Contains(c.NodeNames(), r.Arg(0)) {

@@ -54,6 +54,7 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	blameByDpkg(&b, UpdatesOf(c, p).On(host), install, after)
 	blameByServices(&b, kept, apt.ReadSearch(resultOf(stepModules)))
 	compared, ran := roll.Compared(rs, on)
+	blameBySites(&b, compared.Services, kept, apt.ReadSearch(resultOf(stepModules)))
 	b.Works = len(b.Refused) > 0 && LeftDpkgWhole(install) && (ran && compared.OK() || !roll.Compares(c)) && c.IsHosts()
 	return b
 }
@@ -97,27 +98,32 @@ func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Re
 	}
 }
 
-// blameByServices blames the packages that own a lost service, those that it had loaded, and those with modules of its language.
+// blameByServices blames the packages of the lost services.
 func blameByServices(b *machine.Blame, kept apt.UndoFacts, modules apt.Search) {
 	b.Uses = map[string][]string{}
 	for _, lost := range b.Lost {
-		var owners, loaded []string
-		units := []string{lost}
-		if baseline.IsContainer(lost) { // A container has its own files, and needs only Docker from its host.
-			units = []string{"docker.service", "containerd.service"}
-			owners = slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return !runtimes[name] })
-		}
-		for _, unit := range units {
-			owners, loaded = append(owners, kept.Owners[unit]...), append(loaded, kept.Loaded[unit]...)
-		}
-		for _, hit := range modules.Hits {
-			if (apt.Process{Code: kept.Programs[lost]}).Interprets(hit.Contents.Languages) {
-				loaded = append(loaded, KeptOfSource(*b, hit.Source)...)
-			}
-		}
+		owners, loaded := packagesOfService(*b, lost, kept, modules)
 		b.Owners, b.Loaded = prose.Unique(append(b.Owners, owners...)), prose.Unique(append(b.Loaded, loaded...))
 		b.Uses[lost] = prose.Unique(append(owners, loaded...))
 	}
+}
+
+// packagesOfService returns the kept packages that own a service, and those that it had loaded or that have modules of its language.
+func packagesOfService(b machine.Blame, service string, kept apt.UndoFacts, modules apt.Search) (owners, loaded []string) {
+	units := []string{service}
+	if baseline.IsContainer(service) { // A container has its own files, and needs only Docker from its host.
+		units = []string{"docker.service", "containerd.service"}
+		owners = slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return !runtimes[name] })
+	}
+	for _, unit := range units {
+		owners, loaded = append(owners, kept.Owners[unit]...), append(loaded, kept.Loaded[unit]...)
+	}
+	for _, hit := range modules.Hits {
+		if (apt.Process{Code: kept.Programs[service]}).Interprets(hit.Contents.Languages) {
+			loaded = append(loaded, KeptOfSource(b, hit.Source)...)
+		}
+	}
+	return owners, loaded
 }
 
 // KeptOfSource returns the kept packages of a source, or all of them for "".

@@ -293,7 +293,7 @@ func failedServices(c model.Cluster, host string, services machine.ServiceReadin
 	never := roll.NeverRestarted(c, host)
 	slices.Sort(units)
 	return slices.DeleteFunc(slices.Compact(units), func(unit string) bool {
-		return never.HasUnit(unit) || baseline.Unsafe.HasUnit(unit) || baseline.IsContainer(unit)
+		return never.HasUnit(unit) || baseline.Unsafe.HasUnit(unit) || baseline.IsContainer(unit) || baseline.IsSite(unit)
 	})
 }
 

@@ -76,7 +76,7 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		}
 	}
 	v.Account.Result = whatWentBack(prose.Unique(returned), prose.Unique(removed)) + " on " +
-		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + runningAgain(rs) + ". " + restartResult(c, p, rs)
+		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + runningAgain(c, p, rs) + ". " + restartResult(c, p, rs)
 	remarkOnUndo(&v, r, c, p, rs, undone, after)
 	v = conclude(v, r, c, p, rs)
 	return withUndone(v, c, p, rs, prose.Unique(gone))
@@ -110,8 +110,9 @@ func Refusals(p model.Plan) map[string]repair.Attempt {
 
 // runningAgain returns the end of the sentence for an undo that has succeeded, with the lost services that it has started.
 // It names only those in the host's baseline, because the comparison has seen them run.
-func runningAgain(rs model.Results) string {
+func runningAgain(c model.Cluster, p model.Plan, rs model.Results) string {
 	var services []string
+	sites := sitesBack(c, p, rs)
 	for _, started := range rs {
 		unit, isRestart := strings.CutPrefix(started.Key, stepRestore.Key+":")
 		hasUnit := func(r model.Result) bool {
@@ -120,6 +121,13 @@ func runningAgain(rs model.Results) string {
 		if isRestart && started.OK() && slices.ContainsFunc(rs, hasUnit) {
 			services = append(services, baseline.Short(unit))
 		}
+	}
+	// The services behind a lost site have run all along, and were only restarted.
+	ranBefore := func(service string) bool {
+		return !slices.ContainsFunc(p.Roll.Lacking, func(host string) bool { return !slices.Contains(p.Roll.NotedOn(host), service+".service") })
+	}
+	if len(sites) > 0 && len(slices.DeleteFunc(slices.Clone(services), ranBefore)) == 0 {
+		return ", and " + baseline.CalledSites(sites) + agree(sites, " works", " work") + " again"
 	}
 	if services = prose.Unique(services); len(services) == 0 {
 		return ""

@@ -54,7 +54,7 @@ func unitChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, err := roll.ChooseForWork(r, c)
 	checks := roll.Checks(c)
 	for _, host := range choice.Nodes {
-		checks = append(checks, roll.LookProbe(host, baseline.ForeseeCommand(unitOf(r))))
+		checks = append(checks, roll.LookProbe(host, roll.ForesightCommand(c, host, unitOf(r))))
 	}
 	return checks, err
 }

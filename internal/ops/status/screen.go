@@ -186,6 +186,8 @@ func (h listedHost) doubt() string {
 		return "its services can't be read"
 	case h.lacksDocker:
 		return "Docker doesn't answer, so its containers are unknown"
+	case h.lacksSites:
+		return "its sites can't be asked"
 	case isUnfinished:
 		what := "run " + change.Run
 		if change.Command != "" {

@@ -18,8 +18,8 @@ import (
 type glance struct {
 	services *baseline.Services // services is nil unless systemd has answered.
 	// isUnknown is true if systemd hasn't answered, although it has before. lacksDocker is the same for Docker, and is also true if
-	// Docker hangs.
-	isUnknown, lacksDocker bool
+	// Docker hangs. lacksSites is the same for the program that asks the sites.
+	isUnknown, lacksDocker, lacksSites bool
 	// failures is the host's open item after this reading, if it has any Subjects.
 	failures machine.Item
 	// remarks has clauses about what is only named, each without the host.
@@ -45,7 +45,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		}
 		return g
 	}
-	seen := look.Services()
+	seen := look.Services().Excusing(func(s baseline.Site) bool { return mayBeOwnWork(c, answer.Node, s) })
 	now := c.History.Services[answer.Node].After(seen, answer.Began)
 	g.services = &seen
 	g.failures, _ = now.Item(ignore)
@@ -56,6 +56,9 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	case slices.Contains(gaps, baseline.DockerFails):
 		g.remarks = append(g.remarks, "the containers couldn't be read")
 	}
+	if slices.Contains(look.GapsFor(ignore), baseline.NoSites) {
+		g.lacksSites = len(now.Sites) > 0
+	}
 	for _, unit := range seen.Failed {
 		// Hosts keep many containers that have ended long ago.
 		if !slices.Contains(now.Failed, unit) && !ignore.HasUnit(unit) && !baseline.IsContainer(unit) {
@@ -63,6 +66,15 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		}
 	}
 	return g
+}
+
+// mayBeOwnWork reports whether alsbot's own work may be why a site fails. A site may depend on any host that has its turn, and the roll
+// decides about it. A drain may put up a page of maintenance, or stop the app.
+func mayBeOwnWork(c model.Cluster, host string, s baseline.Site) bool {
+	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
+		isDrained := item.Kind == machine.Drained && item.Node == host
+		return item.AtWork && (item.Kind == machine.Drained || item.Kind == machine.Unfinished) || isDrained && (s.Status.IsOfGateway() || !s.Status.IsAnswer())
+	})
 }
 
 // servicesOf returns the services of the hosts whose systemd has answered, for their machines' readings.
@@ -78,7 +90,7 @@ func servicesOf(hosts []hostState) *map[string]baseline.Services {
 
 // doubtAbout says on which hosts systemd or Docker no longer answers, and which command shows that. Both are "" if there is none.
 func doubtAbout(hosts []hostState) (clause string, check model.Typed) {
-	var noSystemd, noDocker []string
+	var noSystemd, noDocker, noSites []string
 	for _, h := range hosts {
 		switch {
 		case h.rebooting:
@@ -86,6 +98,8 @@ func doubtAbout(hosts []hostState) (clause string, check model.Typed) {
 			noSystemd = append(noSystemd, h.name)
 		case h.lacksDocker:
 			noDocker = append(noDocker, h.name)
+		case h.lacksSites:
+			noSites = append(noSites, h.name)
 		}
 	}
 	switch {
@@ -93,6 +107,8 @@ func doubtAbout(hosts []hostState) (clause string, check model.Typed) {
 		return "the services of " + prose.NameOrCount(noSystemd, "host") + " couldn't be read", "systemctl status"
 	case len(noDocker) > 0:
 		return "Docker doesn't answer on " + prose.NameOrCount(noDocker, "host") + ", so the containers are unknown", "docker ps"
+	case len(noSites) > 0:
+		return "the sites of " + prose.NameOrCount(noSites, "host") + " couldn't be asked", "sudo perl -v"
 	}
 	return "", ""
 }

@@ -28,7 +28,7 @@ var statusOnHosts = model.Operation{
 	Summary: "show whether each host answers and is healthy",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which hosts are healthy"},
 	Detail: "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
-		"A service or container that has failed since alsbot saw it running is a warning, and so is one that keeps restarting.\n" +
+		"A service, container or site that has failed since alsbot saw it working is a warning, and so is a service that keeps restarting.\n" +
 		"Each host has one row with its worst problem, and the worst host comes first. The healthy hosts of a large cluster are counted.",
 	Example: "status @prod",
 	Plan:    planHostStatus,
@@ -41,7 +41,7 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 	for _, host := range c.NodeNames() {
 		contact := probe.Contact(host)
 		if roll.Compares(c) { // One session proves the contact, and reads the services.
-			contact.Argv = baseline.GlanceCommand()
+			contact.Argv = baseline.GlanceCommand(roll.AllSites(c, host)...)
 		}
 		p.Steps = append(p.Steps, contact)
 		for _, t := range c.Roll.Healthy {

@@ -80,10 +80,13 @@ func (l List) wordDrained(s *Statement, g group) {
 }
 
 func (l List) wordFailedService(s *Statement, g group) {
-	s.Label = failedLabel(g.subjects, g.first.Looping)
-	s.beginsWithName = slices.ContainsFunc(g.subjects, func(name string) bool { return !baseline.IsContainer(name) })
+	s.Label = failedLabel(g.subjects, g.first.Item)
+	s.beginsWithName = slices.ContainsFunc(g.subjects, func(name string) bool { return baseline.Plain(name) == name })
 	s.Text = s.Label + " on " + g.nodes
 	s.ByHand = "Read the log, remove the cause, and start " + printed.Printable(baseline.Plain(g.subjects[0]), maxCommand) + " again."
+	if baseline.IsSite(g.subjects[0]) {
+		s.ByHand = "Read the log, and repair the site."
+	}
 	s.show("To read the log", l.command("logs", g.subjects[0], "--"+model.FlagNode, g.first.Node))
 }
 

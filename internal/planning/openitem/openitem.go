@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
@@ -76,7 +78,7 @@ func (l List) Statements() []Statement {
 		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.Kind == machine.Suspect, item.Foreign, item.ALS != nil:
 			key.run = item.Run
 		case item.Kind == machine.FailedService:
-			key.services = failedLabel(item.Subjects, item.Looping) + prose.JoinAll(item.Subjects)
+			key.services = failedLabel(item.Subjects, item.Item) + prose.JoinAll(item.Subjects)
 		}
 		if groups[key] == nil {
 			order = append(order, key)
@@ -129,8 +131,25 @@ func (l List) Rebooting() []string {
 	return l.Where(func(item machine.Shown) bool { return item.Rebooting }).Nodes()
 }
 
-// failedLabel says that some services and containers have failed.
-func failedLabel(subjects []string, isLooping bool) string {
+// failedLabel says that some services, containers and sites have failed in the way of an item.
+func failedLabel(subjects []string, item machine.Item) string {
+	services := slices.DeleteFunc(slices.Clone(subjects), baseline.IsSite)
+	sites := slices.DeleteFunc(slices.Clone(subjects), func(name string) bool { return !baseline.IsSite(name) })
+	var clauses []string
+	if len(services) > 0 {
+		clauses = append(clauses, servicesLabel(services, item.Looping))
+	}
+	if len(sites) > 0 {
+		fate := prose.IsOrAre(len(sites)) + " down"
+		if item.Status != 0 {
+			fate = fmt.Sprint(english.PluralWord(len(sites), "answers ", "answer "), item.Status)
+		}
+		clauses = append(clauses, printed.Printable(baseline.CalledSites(sites), 2*maxCommand)+" "+fate)
+	}
+	return strings.Join(clauses, ", and ")
+}
+
+func servicesLabel(subjects []string, isLooping bool) string {
 	var names, containers []string
 	for _, subject := range subjects {
 		if baseline.IsContainer(subject) {

@@ -86,7 +86,7 @@ func (o Outcome) String() string {
 		helped = union(helped, t.Helped)
 	}
 	for _, unit := range o.Lost {
-		lost = append(lost, baseline.Plain(unit))
+		lost = append(lost, baseline.Brief(unit))
 	}
 	services := prose.Series(lost)
 	what := prose.NameOrCount(union(o.Broken, o.Repaired), "host")
@@ -108,6 +108,9 @@ func (o Outcome) String() string {
 	default:
 		say(TheUpdate(helped), "broke", what+", and was undone")
 		if len(lost) > 0 {
+			if baseline.IsSite(o.Lost[0]) && len(lost) == 1 {
+				services = prose.Capitalized(baseline.Called(o.Lost[0]))
+			}
 			say(services, agree(lost, "was", "were"), "down for at most", prose.Duration(o.Down)+", and", agree(lost, "runs", "run"), "again")
 		}
 	}

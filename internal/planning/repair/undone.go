@@ -175,6 +175,9 @@ func inVain(c *Case, gone []string, a Attempt) []string {
 		return nil
 	}
 	back := without(b.Lost, union(a.Lost, b.Back))
+	if !slices.ContainsFunc(a.Lost, baseline.IsSite) && len(a.Lost) > 0 { // A lost service hides the lost sites.
+		back = slices.DeleteFunc(back, baseline.IsSite)
+	}
 	if !a.Compared || len(back) == 0 {
 		return gone
 	}

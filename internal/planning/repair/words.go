@@ -186,7 +186,7 @@ func byHand(w machine.Way) (advice model.Advice) {
 // Consequences returns the sentences that end the result of the run in which a way's host has failed. held is what that run holds back.
 func Consequences(w machine.Way, held []string) (sentences []string) {
 	if w.Earlier && w.FailedUndo == "" {
-		sentences = append(sentences, "It was the first start of "+baseline.Short(w.Service)+" with the modules of run "+w.Run+".")
+		sentences = append(sentences, "It was the first start of "+baseline.Called(w.Service)+" with the modules of run "+w.Run+".")
 	}
 	if w.Works {
 		sentences = append(sentences, w.Nodes[0]+" has lost no service, so there is nothing to undo.")

@@ -22,7 +22,7 @@ func ForesightProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 		return nil
 	}
 	for _, host := range hosts {
-		probes = append(probes, LookProbe(host, baseline.ForeseeCommand()))
+		probes = append(probes, LookProbe(host, ForesightCommand(c, host)))
 	}
 	return probes
 }
@@ -41,7 +41,8 @@ func Foresee(c model.Cluster, rs model.Results) Foresight {
 	return f
 }
 
-// ServicesIn returns, by host, the services that the looks among a plan's checks have seen.
+// ServicesIn returns, by host, the services that the looks among a plan's checks have seen. Only `status` finds that a site has
+// failed, because it knows what alsbot's own work explains.
 func ServicesIn(rs model.Results) map[string]baseline.Services {
 	seen := map[string]baseline.Services{}
 	for _, r := range rs {
@@ -49,7 +50,9 @@ func ServicesIn(rs model.Results) map[string]baseline.Services {
 			continue
 		}
 		if l := LookIn(r); l.HasUnits() {
-			seen[r.Node] = l.Services()
+			services := l.Services().Excusing(func(baseline.Site) bool { return true })
+			services.HasSites = services.HasSites && r.Key == probeLook.Key // The other look has asked only a baseline's sites.
+			seen[r.Node] = services
 		}
 	}
 	return seen
@@ -179,8 +182,8 @@ func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
 	if len(own) > 1 {
 		own = []string{prose.Count(len(own), "health check")}
 	}
-	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers")
-	return strings.Join(append([]string{line}, f.gapClauses(hosts)...), ". ") + "."
+	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers") + askedClause(p.Roll, hosts)
+	return strings.Join(slices.Concat([]string{line}, f.gapClauses(hosts), f.unseenClauses(hosts)), ". ") + "."
 }
 
 // gapClauses says what can't be compared or tested on some hosts.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
@@ -33,7 +35,7 @@ func LostClause(where string, lost []baseline.Loss) string {
 		case loss.Part == baseline.PartFirewall && first.Part != loss.Part:
 			others = append(others, "the firewall")
 		case loss.Name != first.Name:
-			others = append(others, baseline.Plain(loss.Name))
+			others = append(others, baseline.Brief(loss.Name))
 		}
 	}
 	if len(others) > 0 {
@@ -46,7 +48,9 @@ func LostClause(where string, lost []baseline.Loss) string {
 func lostSentence(host string, check baseline.Check) string {
 	first := check.Lost[0]
 	switch {
-	case !check.Relapsed:
+	case first.IsOfSite() && len(check.Beside) > 0:
+		return beginning(first, LostClause("on "+host, check.Lost)) + ". That began while the roll was at work on " + nodeList(check.Beside)
+	case !check.Relapsed, first.IsOfSite():
 		return beginning(first, LostClause("on "+host, check.Lost))
 	case check.Baseline != nil: // Only the check of a host that waits for its turn has both a baseline and losses.
 		return beginning(first, baseline.Called(first.Name)) + " failed on " + host + " while the roll was at work on other hosts"
@@ -63,19 +67,23 @@ func beginning(loss baseline.Loss, clause string) string {
 		return clause
 	case loss.IsOfService() && !baseline.IsContainer(loss.Name):
 		return "The service " + clause
-	case loss.IsOfService(), loss.Part == baseline.PartLogins, loss.Part == baseline.PartFirewall:
+	case loss.IsOfService(), loss.IsOfSite(), loss.Part == baseline.PartLogins, loss.Part == baseline.PartFirewall:
 		return prose.Capitalized(clause)
 	}
 	return clause
 }
 
-// keyFor names the key of the config that would let a roll accept a loss.
-func keyFor(loss baseline.Loss) string {
-	words := loss.Words("", "")
+// keyFor names the key of the config that would let a roll accept the first of some losses, or all lost sites.
+func keyFor(lost []baseline.Loss) string {
+	words := lost[0].Words("", "")
 	if words.Key == baseline.Observe {
 		return "To let rolls wait longer, raise roll.observe"
 	}
-	return "To turn this check off, add " + words.Entry + " to roll.ignore"
+	entries := []string{words.Entry}
+	for i := 1; i < len(lost) && baseline.OnlySites(lost); i++ {
+		entries = append(entries, lost[i].Words("", "").Entry)
+	}
+	return "To turn this check off, add " + english.WordSeries(prose.Unique(entries), "and") + " to roll.ignore"
 }
 
 // cureOfLoss returns the next step for the first loss of the first victim. restarted is a service whose restart has just failed, or "".
@@ -83,7 +91,7 @@ func cureOfLoss(c model.Cluster, victims []victim, restarted string) model.Advic
 	host := victims[0].host
 	first := victims[0].lost[0]
 	switch words := first.Words("", host); {
-	case baseline.IsContainer(first.Name) && first.Kind != baseline.Missing:
+	case baseline.IsContainer(first.Name) && first.Kind != baseline.Missing, first.IsOfSite() && first.HasLog():
 		return cureOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host)).
 			And(model.Offer("To read its log, type %s.", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
 	case words.Cure != "":
@@ -127,7 +135,7 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 		}
 		v.Next = cureOfLoss(c, victims, requested)
 		if loss := check.Lost[0]; loss.Name != requested || loss.Part != baseline.PartServices { // Nothing exempts a requested service.
-			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(loss)) + ".\n"
+			v.Report = strings.TrimSpace(v.Report+"\n"+keyFor(check.Lost)) + ".\n"
 		}
 		QuoteJournal(v, check.Journal)
 	case first.step.Guard == turn.StopsTurn && len(check.Hazards) > 0:
@@ -136,9 +144,9 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 	}
 }
 
-// journalLine matches an entry as journalctl prints it, or a line of a container's log. Its last group is the message, with its
-// program if there is one.
-var journalLine = regexp.MustCompile(`^(?:[A-Z][a-z]{2} +\d+ [0-9:]{8} \S+|\|) (.*)$`)
+// journalLine matches an entry as journalctl prints it, or a line in the log of a container or a site. Its last group is the message,
+// with its program if there is one.
+var journalLine = regexp.MustCompile(`^(?:[A-Z][a-z]{2} +\d+ [0-9:]{8} \S+|\|(?: (?:[\d/]{10}|[A-Z][a-z]{2} \d\d) [0-9:]{8})?) (.*)$`)
 
 // journalLines is how many entries of a journal fit on a phone, below a failure.
 const journalLines = 3
@@ -169,6 +177,7 @@ func LastEntries(lines []string) (entries []string, areOwn bool) {
 			own = append(own, entry)
 		}
 	}
+	own = slices.Compact(own) // Each of alsbot's requests repeats the error of a site.
 	if len(own) == 0 {
 		return all[max(0, len(all)-journalLines):], false
 	}

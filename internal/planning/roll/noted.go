@@ -22,7 +22,9 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 		if r.Key != probeLook.Key {
 			continue
 		}
-		services := LookIn(r).Steady(RulesOf(c))
+		look := LookIn(r)
+		noteSites(p.Roll, r.Node, look.Answering(c.Roll.Ignore))
+		services := look.Steady(RulesOf(c))
 		same := strings.Join(services, " ")
 		if _, exists := group[same]; !exists {
 			group[same] = len(p.Roll.Noted)
@@ -32,10 +34,12 @@ func noteServices(p *model.Plan, c model.Cluster, rs model.Results) {
 	}
 }
 
-// FailedWhileWaiting returns a loss for each noted service that has failed on a host which waits for its turn.
+// FailedWhileWaiting returns a loss for each noted service or site that has failed on a host which waits for its turn.
 func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.Look) (lost []baseline.Loss) {
-	if failed := l.FailedAmong(r.NotedOn(host)); len(failed) > 0 {
-		lost, _ = baseline.Of(failed...).Compare(l, c.Roll.Ignore)
+	if l.HasUnits() {
+		b := baseline.Of(l.FailedAmong(r.NotedOn(host))...)
+		b.Sites = r.SitesOn(host)
+		lost, _ = b.Compare(l, c.Roll.Ignore)
 	}
 	return lost
 }

@@ -59,8 +59,8 @@ func compareStep(c model.Cluster, host string, starts bool) model.Step {
 
 // WatchOf returns the watch that carries out a step of the phase Compare. The caller sets its IsTrial.
 func WatchOf(c model.Cluster, s model.Step, b baseline.Baseline) *baseline.Watch {
-	return &baseline.Watch{Rules: RulesOf(c), Baseline: b, Patience: s.Patience, NeverStart: NeverRestarted(c, s.Node),
-		OnlyTries: !slices.Contains(s.Argv, startsServices)}
+	return &baseline.Watch{Rules: RulesOf(c), Baseline: b.While(baseline.Drained), Patience: s.Patience,
+		NeverStart: NeverRestarted(c, s.Node), OnlyTries: !slices.Contains(s.Argv, startsServices)}
 }
 
 // LookProbe returns the probe that runs a command of package baseline on a host.
@@ -97,6 +97,7 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, he
 		due = append(due, l.FailedAmong(r.NotedOn(host))...)
 	}
 	b := baseline.Take(l, RulesOf(c), due...)
+	b.AddNoted(r.SitesOn(host), l, len(c.Roll.Drain) > 0)
 	if held != nil {
 		b.Keep(*held, l)
 	}
@@ -114,14 +115,17 @@ func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run st
 	if !isLeft || !Compares(c) {
 		return nil, ""
 	}
-	return c.History.Machines[host].Baseline, item.Run
+	if held = c.History.Machines[host].Baseline; held != nil {
+		held = new(held.While(stageOf(c, host)))
+	}
+	return held, item.Run
 }
 
 // heldProbes returns a look at each of some hosts that has a held baseline.
 func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	for _, host := range hosts {
 		if held, _ := heldBaseline(c, host); held != nil {
-			probes = append(probes, probeHeld.Probe(host, baseline.ForeseeCommand(held.Names()...)).Tolerated())
+			probes = append(probes, probeHeld.Probe(host, baseline.ForeseeCommand(held.Subjects()...)).Tolerated())
 		}
 	}
 	return probes
@@ -180,7 +184,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	return model.Finding{Level: model.Stop, Key: FindingUnwell, Subjects: []string{host},
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", victims[0].lost),
 		Fix: cureOfLoss(c, victims, "").And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
-			And(model.Advise("%s.", keyFor(victims[0].lost[0])))}, true
+			And(model.Advise("%s.", keyFor(victims[0].lost)))}, true
 }
 
 // stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. Work may be the host's repair.

@@ -37,7 +37,8 @@ func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 		return append(probes, oldcode.Probes(c)...)
 	}
 	if lost := item.Blame.Lost; len(lost) > 0 {
-		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.LookCommand(lost...)).Tolerated())
+		sites := c.History.Services[on].Sites.Named(lost...).Subjects()
+		probes = append(probes, idFor(probeLost, item).Probe(on, baseline.LookCommand(slices.Concat(lost, sites)...)).Tolerated())
 	}
 	read := apt.ReadCommand(apt.State, c.OS.Exclude, machine.PackagesOf(item.Subjects)...)
 	return append(probes, idFor(probeVersions, item).Probe(on, apt.WithNeverRestart(read, roll.NeverRestarted(c, item.Victim))).Tolerated())

@@ -108,7 +108,7 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 			if spell.From.After(stay.Since) && !b.State.WasUndone(spell) {
 				count++
 			}
-			all = append(all, setback{Spell: spell, service: baseline.Short(service), isOwn: isOwn, isRepeated: count >= repeatedAt})
+			all = append(all, setback{Spell: spell, service: baseline.Called(service), isOwn: isOwn, isRepeated: count >= repeatedAt})
 		}
 	}
 	add("", false, b.State.UnwellBefore.With(b.State.Unwell)...)
@@ -120,7 +120,7 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 	came := cmp.Or(stay.After, stay.Since) // Release 1.3.0 has stored only Since.
 	for service, fault := range b.State.Services.Faults {
 		switch {
-		case b.Ignore.HasService(service):
+		case b.State.Services.Ignores(service, b.Ignore):
 		case concerns(service, fault, one):
 			add(service, true, fault.Spells()...)
 		case fault.First.After(came):
@@ -137,7 +137,7 @@ func (b Bench) Troubles() (found []string) {
 	for service, fault := range b.State.Services.Faults {
 		_, isRestless := b.State.Services.Restless[service]
 		hasFailed := !isRestless || slices.Contains(b.State.Services.Failed, service)
-		lasts[service] = fault.Lasts() && hasFailed && !b.Ignore.HasService(service)
+		lasts[service] = fault.Lasts() && hasFailed && !b.State.Services.Ignores(service, b.Ignore)
 	}
 	for trouble, isThere := range lasts {
 		if isThere {
@@ -156,7 +156,7 @@ func concerns(service string, fault machine.Fault, one model.Software) bool {
 // Faulty returns the services that have had a fault since a time, and whose packages matter.
 func (b Bench) Faulty(since time.Time) (services []string) {
 	for service, fault := range b.State.Services.Faults {
-		if (fault.Lasts() || fault.Until.After(since)) && !baseline.IsContainer(service) && !b.Ignore.HasService(service) {
+		if (fault.Lasts() || fault.Until.After(since)) && !baseline.IsContainer(service) && !b.State.Services.Ignores(service, b.Ignore) {
 			services = append(services, service)
 		}
 	}

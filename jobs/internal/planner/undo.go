@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
@@ -174,10 +175,12 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
 		return item.Node == c.StepNode(host) && item.OutOfService() && (item.Run == r.ID || item.OfUndo)
 	})
+	before := &baseline.Baseline{}
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {
+			before = cmp.Or(s.Services.Baseline, before)
 			hasFailed = hasFailed || s.Bad()
-			blame.Lost = prose.Unique(append(blame.Lost, s.Services.LostServices()...))
+			blame.Lost = prose.Unique(slices.Concat(blame.Lost, s.Services.LostServices(), before.Apps(s.Services.BehindSites())))
 		}
 	}
 	if hasFailed {

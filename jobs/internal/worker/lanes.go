@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"alsbot/executor"
@@ -26,6 +27,8 @@ type lane struct {
 	survived map[string]bool
 	// revived has the services that the roll has started while the host waited for its turn.
 	revived []string
+	// turnsAtWork is that of the lane's roll.
+	turnsAtWork *sync.Map
 
 	// The lane's goroutine sets these fields before it ends.
 	lost     *lostStep

@@ -49,12 +49,13 @@ func (ro *rolling) noteTrials(steps []runs.StepRecord) {
 	ro.survived = survived
 }
 
-// checkedHost is a host that a roll looks at outside its turn. It has a baseline only if it has passed that turn.
+// checkedHost is a host that a roll looks at outside its turn. Until it has passed that turn, its baseline has only sites.
 type checkedHost struct {
 	name     string
 	host     int // host is its index in the fleet.
 	baseline baseline.Baseline
 	lost     []baseline.Loss
+	beside   []string // beside is that of baseline.Check.
 }
 
 // passedAmong returns those of some hosts that were back at their baselines, and have completed their turns.
@@ -66,7 +67,8 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 		}
 		steps := ro.run.Steps[at.first:at.end]
 		if before := checkIn(steps, turn.Baseline).Baseline; before != nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad) {
-			passed = append(passed, checkedHost{name: h.Name, host: i, baseline: before.Without(checkIn(steps, turn.Compare).Reported)})
+			due := before.Without(checkIn(steps, turn.Compare).Reported).While(baseline.InService)
+			passed = append(passed, checkedHost{name: h.Name, host: i, baseline: due})
 		}
 	}
 	return passed
@@ -74,7 +76,7 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 
 func looksAt(hosts []checkedHost) (probes []model.Step) {
 	for _, h := range hosts {
-		probes = append(probes, roll.LookProbe(h.name, baseline.OnlyActive(baseline.LookCommand(h.baseline.Names()...))))
+		probes = append(probes, roll.LookProbe(h.name, baseline.OnlyActive(baseline.LookCommand(h.baseline.Subjects()...))))
 	}
 	return probes
 }
@@ -83,9 +85,10 @@ func looksAt(hosts []checkedHost) (probes []model.Step) {
 func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen model.Results) (relapsed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
-		h.lost = h.baseline.Recheck(roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster))
-		for _, move := range ro.w.movesAmong(ctx, ro.run, h.name, h.lost) {
-			h.lost = slices.DeleteFunc(h.lost, func(loss baseline.Loss) bool { return loss.Name == move.Name })
+		look, rules := roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster)
+		h.lost = h.baseline.Recheck(look, rules)
+		if moved := ro.w.movesAmong(ctx, ro.run, h.name, h.lost); len(moved) > 0 {
+			h.lost = h.baseline.Without(moved).Recheck(look, rules)
 		}
 		if len(h.lost) > 0 {
 			relapsed = append(relapsed, h)
@@ -135,18 +138,26 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 		if ro.halted.Load() { // The run has failed already, and a host that doesn't answer shows no loss.
 			hosts = slices.DeleteFunc(hosts, func(h checkedHost) bool { return h.lost[0].Kind == baseline.Unreadable })
 		}
-		switch hasWaited, err := ro.revive(ctx, hosts); {
-		case err != nil, len(hosts) == 0:
+		switch hasWaited, err := ro.awaitReturn(ctx, hosts); {
+		case err != nil, len(withoutLostSites(hosts)) == 0 && !hasWaited:
 			return err
 		case hasWaited:
 			hosts, began = ro.passedAmong(ro.run.Cluster.NodeNames()), time.Now()
 		case time.Since(began) > ro.recoveryPatience():
-			return ro.failOutsideTurns(ctx, hosts...)
+			return ro.failOutsideTurns(ctx, withoutLostSites(hosts)...)
 		default:
 			sleep(ctx, verifyPause)
 		}
 	}
 	return nil
+}
+
+// awaitReturn gives the services and sites that some hosts have lost their chance to return. It returns true if it has waited.
+func (ro *rolling) awaitReturn(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
+	if hasWaited, err := ro.revive(ctx, failed); hasWaited || err != nil {
+		return hasWaited, err
+	}
+	return ro.awaitSites(ctx, failed)
 }
 
 // failOutsideTurns fails some hosts with their losses, and halts the roll.
@@ -156,7 +167,7 @@ func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) e
 		if ro.fleet.Hosts[h.host].Stage == roll.Waiting {
 			fail = ro.failBeforeTurn
 		}
-		if err := fail(ctx, h.host, h.lost); err != nil {
+		if err := fail(ctx, h); err != nil {
 			return err
 		}
 	}
@@ -164,12 +175,12 @@ func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) e
 }
 
 // failAfterTurn fails the comparison of a host that had passed. That leaves the baseline in the host's record.
-func (ro *rolling) failAfterTurn(ctx context.Context, host int, lost []baseline.Loss) error {
+func (ro *rolling) failAfterTurn(ctx context.Context, h checkedHost) error {
 	ro.halted.Store(true)
-	s := ro.comparisonOf(host)
-	s.Services.Lost = lost
+	s := ro.comparisonOf(h.host)
+	s.Services.Lost, s.Services.Beside = h.lost, h.beside
 	s.Services.Relapsed = true
-	s.Trouble = ro.w.explainLosses(ctx, ro.run, ro.fleet.Hosts[host].Name, &s.Services)
+	s.Trouble = ro.w.explainLosses(ctx, ro.run, h.name, &s.Services)
 	return ro.w.putStep(ctx, ro.run.ID, *s)
 }
 

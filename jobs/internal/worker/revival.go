@@ -198,7 +198,7 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 		}
 	}
 	for _, p := range open {
-		if err := ro.failOutsideTurns(ctx, checkedHost{host: p.host, lost: p.lost}); err != nil {
+		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, host: p.host, lost: p.lost}); err != nil {
 			return err
 		}
 	}

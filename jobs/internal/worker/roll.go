@@ -50,6 +50,10 @@ type rolling struct {
 	delegates delegateLocks
 	// survived has the trials that hosts have passed: see trialsOf. It is replaced and never changed, because lanes share it.
 	survived map[string]bool
+	// turnsAtWork has the name of each host whose turn is at work as a key. Lanes read it.
+	turnsAtWork sync.Map
+	// sitesAwaited has the hosts whose lost sites have had their wait since the last turn ended.
+	sitesAwaited map[string]bool
 	// noTurnFollows is closed once no further turn will begin, which ends the pauses.
 	noTurnFollows chan struct{}
 	endPauses     func()
@@ -63,7 +67,7 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 	ro := &rolling{
 		lanes: w.newLanes(d, r), fleet: roll.FleetOf(r.Cluster, *r.Plan), hostOf: map[int]int{},
 		checklist: roll.ChecklistOf(r.Cluster, r.Plan.Health), health: map[string]roll.Health{}, checkedAt: map[string]time.Time{},
-		delegates: delegateLocksOf(r), noTurnFollows: make(chan struct{}),
+		delegates: delegateLocksOf(r), noTurnFollows: make(chan struct{}), sitesAwaited: map[string]bool{},
 	}
 	ro.endPauses = sync.OnceFunc(func() { close(ro.noTurnFollows) })
 	for i := first; i < end; i++ {
@@ -151,6 +155,7 @@ func (ro *rolling) noteEnd(l *lane) {
 	ro.noteTrials(l.run.Steps)
 	ro.finished = append(ro.finished, h.Name)
 	delete(ro.health, h.Name)
+	clear(ro.sitesAwaited)
 	for _, s := range l.run.Steps {
 		if s.Step.Turn.Phase == turn.Healthy {
 			ro.checkedAt[h.Name] = s.Ended
@@ -224,7 +229,7 @@ func (ro *rolling) isOpen(ctx context.Context) (bool, error) {
 	return !ro.halted.Load() && ro.run.Cancel == nil && !inDoubt, nil
 }
 
-// errOutdated says that a check before a turn has waited for a lost service, and has to be made anew.
+// errOutdated says that a check before a turn has waited for a lost service or site, and has to be made anew.
 var errOutdated = errors.New("the check of the hosts is outdated")
 
 // checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes for whose
@@ -253,14 +258,14 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 		return nil, err
 	}
 	failed, relapsed := ro.failedAmong(waiting, seen), ro.relapsedAmong(ctx, passed, seen)
-	if hasWaited, err := ro.revive(ctx, slices.Concat(failed, relapsed)); hasWaited || err != nil {
+	if hasWaited, err := ro.awaitReturn(ctx, slices.Concat(failed, relapsed)); hasWaited || err != nil {
 		return nil, cmp.Or(err, errOutdated)
 	}
-	if err := ro.failOutsideTurns(ctx, failed...); err != nil || ro.halted.Load() {
+	if err := ro.failOutsideTurns(ctx, withoutLostSites(failed)...); err != nil || ro.halted.Load() {
 		return nil, err
 	}
 	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
-	for _, h := range relapsed {
+	for _, h := range withoutLostSites(relapsed) {
 		if ro.health[h.name].Why == "" {
 			ro.health[h.name] = roll.Health{Why: roll.LostClause("there", h.lost)}
 		}

@@ -88,7 +88,7 @@ func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err err
 	if inPhase(s.run.Steps, turn.Work) < 0 { // The turn only brings its host back, and restarts nothing.
 		plan.Unit = ""
 	}
-	command := baseline.ForeseeCommand(strings.Fields(plan.Unit)...)
+	command := baseline.ForeseeCommand(append(strings.Fields(plan.Unit), baseline.AllSites(s.run.Cluster.Roll.Ignore, plan.SitesOn(host))...)...)
 	return await(waiting, s.record.Step.Patience, func() (string, bool, error) {
 		look := s.look(waiting, command)
 		if wait := look.Immaturity(roll.RulesOf(s.run.Cluster)); wait > 0 && sleep(waiting, wait) {
@@ -135,6 +135,11 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 			look = s.look(waiting, command(watch.Subjects()...))
 		}
 		next := watch.See(look, time.Now())
+		if !baseline.OnlySites(watch.Check.Lost) {
+			watch.Check.Beside = nil
+		} else if len(watch.Check.Beside) == 0 {
+			watch.Check.Beside = s.othersAtWork(host)
+		}
 		if moved := s.w.movesAmong(waiting, &s.run, host, watch.Check.Lost); len(moved) > 0 {
 			watch.Settled = append(watch.Settled, moved...)
 			next.Wait = time.Second

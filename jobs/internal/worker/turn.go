@@ -26,7 +26,13 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	l.run.Plan = &plan
 	l.survived = ro.survived
 	l.revived = revivedOn(h.Name, ro.revivals())
-	ro.start(l, func() error { return ro.runTurn(ctx, l) })
+	l.turnsAtWork = &ro.turnsAtWork
+	name := h.Name
+	ro.turnsAtWork.Store(name, true)
+	ro.start(l, func() error {
+		defer ro.turnsAtWork.Delete(name)
+		return ro.runTurn(ctx, l)
+	})
 }
 
 // runTurn runs the steps of a turn in their order.

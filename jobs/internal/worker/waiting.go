@@ -31,28 +31,29 @@ func (ro *rolling) waitingAmong(hosts []string) (waiting []int) {
 
 func (ro *rolling) glancesAt(waiting []int) (probes []model.Step) {
 	for _, host := range waiting {
-		probes = append(probes, roll.LookProbe(ro.fleet.Hosts[host].Name, baseline.GlanceCommand()))
+		name := ro.fleet.Hosts[host].Name
+		probes = append(probes, roll.LookProbe(name, baseline.GlanceCommand(ro.run.Plan.Roll.SitesOn(name).Subjects()...)))
 	}
 	return probes
 }
 
-// failedAmong returns those of some waiting hosts that have lost a service. seen has the results of glancesAt.
+// failedAmong returns those of some waiting hosts that have lost a service or a site. seen has the results of glancesAt.
 func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, host := range waiting {
 		name := ro.fleet.Hosts[host].Name
 		if lost := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.LookOf(byNode[name], name)); len(lost) > 0 {
-			failed = append(failed, checkedHost{name: name, host: host, lost: lost})
+			failed = append(failed, checkedHost{name: name, host: host, lost: lost, baseline: baseline.Baseline{Sites: ro.run.Plan.Roll.SitesOn(name)}})
 		}
 	}
 	return failed
 }
 
 // failBeforeTurn stops the roll at the turn of a waiting host. The lost services stay in the host's record until they run again.
-func (ro *rolling) failBeforeTurn(ctx context.Context, host int, lost []baseline.Loss) error {
-	check := baseline.Check{Lost: lost, Relapsed: true}
-	check.Baseline = new(baseline.Of(check.LostServices()...))
-	why := ro.w.explainLosses(ctx, ro.run, ro.fleet.Hosts[host].Name, &check)
-	ro.run.Steps[ro.turns[host].first].Services = check
-	return ro.stop(ctx, host, errors.New(why))
+func (ro *rolling) failBeforeTurn(ctx context.Context, h checkedHost) error {
+	check := baseline.Check{Lost: h.lost, Relapsed: true, Beside: h.beside}
+	check.Baseline = new(roll.BaselineOfWaiting(ro.run.Cluster, ro.run.Plan.Roll, h.name, check.LostServices()))
+	why := ro.w.explainLosses(ctx, ro.run, h.name, &check)
+	ro.run.Steps[ro.turns[h.host].first].Services = check
+	return ro.stop(ctx, h.host, errors.New(why))
 }

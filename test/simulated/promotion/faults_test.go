@@ -150,3 +150,15 @@ func TestTuesdaysKernelGoesOutOnThursday(t *testing.T) {
 		})
 	}
 }
+
+func TestASiteThatFailsOnStagingKeepsItsVersionsFromProduction(t *testing.T) {
+	playWeek(t, twoHoursApart, withoutWatch, "", func(w week) {
+		w.publish("openssl", "2")
+		w.until("Wed 03:30")
+		w.approveWeekly("Install openssl")
+		w.must(w.Web.Fault("site@web1", "500"))
+		w.until("Thu 04:00")
+		w.productionHas("openssl", "1")
+		w.See("site shop.example.com is failing on @staging")
+	})
+}

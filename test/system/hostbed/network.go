@@ -33,6 +33,19 @@ func (n *Node) connect() {
 // Forward lets a node with systemd reach one address of the test, such as another node's sshd.
 // It carries each connection to the loopback address inside to the address that outside returns at that moment.
 func (n *Node) Forward(inside string, outside func() string) {
+	n.bed.t.Helper()
+	n.carryFrom(inside, func() (net.Conn, error) { return dial(outside()) })
+}
+
+// Link is Forward to an address inside another node.
+func (n *Node) Link(inside string, other *Node, there string) {
+	n.bed.t.Helper()
+	n.carryFrom(inside, func() (net.Conn, error) {
+		return within(other.disk.handles["net"], func() (net.Conn, error) { return dial(there) })
+	})
+}
+
+func (n *Node) carryFrom(inside string, connect func() (net.Conn, error)) {
 	t := n.bed.t
 	t.Helper()
 	listener, err := within(n.disk.handles["net"], func() (net.Listener, error) {
@@ -40,7 +53,7 @@ func (n *Node) Forward(inside string, outside func() string) {
 	})
 	must(t, err)
 	t.Cleanup(func() { _ = listener.Close() })
-	go carry(listener, func() (net.Conn, error) { return dial(outside()) })
+	go carry(listener, connect)
 }
 
 func dial(address string) (net.Conn, error) {

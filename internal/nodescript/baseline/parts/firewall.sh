@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Prints "FAMILY TABLE HOOK RULES BANS" for the chains of each table and hook. RULES counts a policy that drops as one rule.
-# BANS counts the rules that name a chain or a set of fail2ban. The line "failed" says that a program gave no answer.
+# BANS counts the rules that name a chain or a set of fail2ban or sshguard. The line "failed" says that a program gave no answer.
 list_rules() {
   if command -v nft >/dev/null; then
     timeout 10 nft --terse list ruleset || timeout 10 nft list ruleset || echo failed

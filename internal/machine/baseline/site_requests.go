@@ -1,0 +1,179 @@
+package baseline
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file has the requests that a host sends to its own sites, and reads their answers. sites.pl describes the lines.
+
+const siteSuffix = ".site"
+
+// defaultSite is the name of what answers a request without a name, unless the config has a name for that server.
+const defaultSite = "default" + siteSuffix
+
+// IsSite reports whether a name is that of a site.
+func IsSite(name string) bool { return strings.HasSuffix(name, siteSuffix) && name[0] != '/' }
+
+// Request is one GET for the path /. A site may have several: on each port, with and without its name.
+type Request struct {
+	Name string `json:"name"` // Name has the suffix ".site".
+	// Host is the name that is sent, if there is one. It is never looked up.
+	Host    string `json:"host,omitempty"`
+	Address string `json:"address"`
+	Port    int    `json:"port"`
+}
+
+// Status is a status of HTTP, or the reason why there is none.
+type Status int
+
+// The reasons.
+const (
+	Unasked Status = -iota // The host couldn't send the request.
+	Closed                 // The connection was refused, or ended without an answer.
+	Hangs
+	Away // The address isn't the host's at present, so nothing was sent.
+)
+
+// IsAnswer reports whether a status is one of HTTP.
+func (s Status) IsAnswer() bool { return s > 0 }
+
+// IsGood reports whether a site has answered below 500.
+func (s Status) IsGood() bool { return s.IsAnswer() && s < http.StatusInternalServerError }
+
+// IsOfGateway reports whether a server says that what stands behind it doesn't answer.
+func (s Status) IsOfGateway() bool {
+	return s >= http.StatusBadGateway && s <= http.StatusGatewayTimeout
+}
+
+// Site is a request with its answer.
+type Site struct {
+	Request
+	Status Status `json:"status"`
+	// Server is the service, container or program that listens, if that is known.
+	Server string `json:"server,omitempty"`
+	// Only is set in a baseline if the drain steps decide whether the site answers.
+	Only Stage `json:"only,omitempty"`
+
+	// isRefused is true if the status may come from a rate limit, and says nothing about the site.
+	isRefused bool
+}
+
+// Fails reports whether a site was asked, and doesn't work.
+func (s Site) Fails() bool {
+	return !s.Status.IsGood() && !s.isRefused && s.Status != Unasked && s.Status != Away
+}
+
+// Works reports whether a site itself has answered below 500.
+func (s Site) Works() bool { return s.Status.IsGood() && !s.isRefused }
+
+// Sites are the sites of one host.
+type Sites []Site
+
+// Find returns the site with a request. Without one, its status is Unasked.
+func (all Sites) Find(r Request) (_ Site, found bool) {
+	if i := slices.IndexFunc(all, func(s Site) bool { return s.Request == r }); i >= 0 {
+		return all[i], true
+	}
+	return Site{}, false
+}
+
+// Where returns the sites for which keep is true.
+func (all Sites) Where(keep func(Site) bool) (kept Sites) {
+	for _, s := range all {
+		if keep(s) {
+			kept = append(kept, s)
+		}
+	}
+	return kept
+}
+
+// Named returns the sites that have one of some names.
+func (all Sites) Named(names ...string) Sites {
+	return all.Where(func(s Site) bool { return slices.Contains(names, s.Name) })
+}
+
+// Names returns each name once.
+func (all Sites) Names() (names []string) {
+	for _, s := range all {
+		names = union(names, []string{s.Name})
+	}
+	return names
+}
+
+// Subjects returns the subjects with which a look sends these requests.
+func (all Sites) Subjects() (subjects []string) {
+	for _, s := range all {
+		subjects = append(subjects, fmt.Sprintf("site=%s,%s,%s,%d", Plain(s.Name), s.Host, s.Address, s.Port))
+	}
+	return subjects
+}
+
+// AllSites returns the subjects with which a look finds and asks the sites of its host. The known ones get more time to answer.
+func AllSites(ignore Patterns, known Sites) []string {
+	if ignore.HasAll() || ignore.hasPart(PartSites) {
+		return nil
+	}
+	subjects := append(known.Subjects(), "find=sites")
+	for _, pattern := range ignore {
+		if !strings.HasPrefix(pattern, "/") {
+			subjects = append(subjects, "skip="+pattern)
+		}
+	}
+	return subjects
+}
+
+// MaxRequests limits the requests of a host, which asks for 20 names and for 4 addresses on each of two ports.
+const MaxRequests = 48
+
+var (
+	siteLine = regexp.MustCompile(`^site ([a-z0-9][a-z0-9._-]{0,252}),([a-z0-9._-]{0,253}),([0-9a-f:.]{2,45}),(80|443) ` +
+		`([2-5]\d\d|[a-z]+)( limited)?$`)
+	// notInPattern matches the characters of a name that a message doesn't repeat.
+	notInPattern = regexp.MustCompile(`[^\w.*~^$\\()\[\]+?-]`)
+	reasons      = map[string]Status{"closed": Closed, "hangs": Hangs, "away": Away}
+)
+
+func (l *Look) readSites(all sections) {
+	lines := all["sites"]
+	l.hasSites = slices.Contains(lines, "end")
+	if lines != nil && !l.hasSites {
+		l.Gaps = append(l.Gaps, NoSites)
+	}
+	for _, line := range lines {
+		if name, isUnasked := strings.CutPrefix(line, "unasked "); isUnasked {
+			l.unasked = append(l.unasked, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
+		}
+		m := siteLine.FindStringSubmatch(strings.Clone(line)) // A site must not keep the whole answer in memory.
+		if m == nil || len(l.sites) >= 2*MaxRequests {
+			continue
+		}
+		s := Site{Request: Request{Name: m[1] + siteSuffix, Host: m[2], Address: m[3]}, Status: reasons[m[5]]}
+		s.Port, _ = strconv.Atoi(m[4]) // The pattern has matched a number.
+		if status, err := strconv.Atoi(m[5]); err == nil {
+			s.Status = Status(status)
+		}
+		s.Server = strings.Clone(l.serverOn(s.Port))
+		s.isRefused = s.Status == http.StatusTooManyRequests || s.Status == http.StatusServiceUnavailable && m[6] != ""
+		l.sites = append(l.sites, s)
+	}
+}
+
+// serverOn returns the service, container or program that listens on a port, or "".
+func (l Look) serverOn(port int) string {
+	for _, p := range l.loginPrograms() {
+		if p.Port == port {
+			return p.Name
+		}
+	}
+	for _, on := range l.listeners {
+		if on.Number == port && l.Unit(on.unit).Exists() {
+			return on.unit
+		}
+	}
+	return ""
+}

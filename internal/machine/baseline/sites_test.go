@@ -1,0 +1,100 @@
+package baseline
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+const shopListens = "LISTEN 0 1 *:8000 *:* cgroup:/system.slice/shop.service\n"
+
+// withSite returns a look at a host whose nginx gives an answer for the service shop, which has some properties.
+func withSite(said, shop string) Look {
+	ports := "LISTEN 0 1 *:80 *:* cgroup:/system.slice/nginx.service\n"
+	if shop == enabled {
+		ports += shopListens
+	}
+	return Read(answer(shop, "\nId=nginx.service\n"+strings.ReplaceAll(enabled, " ", "\n")+"host:ports\n"+ports+
+		"host:sites\nsite a.example,a.example,127.0.0.1,80 "+said+"\nend"))
+}
+
+const crashed = "LoadState=loaded ActiveState=failed UnitFileState=disabled"
+
+func TestHowLongAWatchWaitsForASite(t *testing.T) {
+	const never = time.Hour
+	for name, row := range map[string]struct {
+		first, then string
+		changes     time.Duration
+		shop        string
+		beside      []string
+		lost        []LossKind
+		minutes     int
+	}{
+		"another status below 500":     {first: "404", changes: never},
+		"an error":                     {first: "500", changes: never, lost: []LossKind{SiteFails}, minutes: 1},
+		"an error beside another turn": {first: "500", then: "200", changes: 10 * time.Minute, beside: []string{"db1"}, minutes: 10},
+		"a slow start":                 {first: "502", then: "200", changes: 14 * time.Minute, minutes: 14},
+		"no start":                     {first: "504", changes: never, lost: []LossKind{SiteFails}, minutes: 15},
+		"a failed service":             {first: "502", changes: never, shop: crashed, lost: []LossKind{Failed, SiteFails}, minutes: 1},
+		"a silent start":               {first: "hangs", then: "200", changes: 2 * time.Minute, minutes: 2},
+		"silence":                      {first: "hangs", changes: never, lost: []LossKind{SiteSilent}, minutes: 3},
+		"a limit after an answer":      {first: "200", then: "503 limited", changes: time.Second},
+		"a limit after an error":       {first: "500", then: "429", changes: time.Second, lost: []LossKind{SiteFails}, minutes: 1},
+		"a limit before an error":      {first: "429", then: "500", changes: 5 * time.Second, lost: []LossKind{SiteFails}, minutes: 1},
+		"only a limit":                 {first: "429", changes: never, minutes: 1},
+		"an address that has moved":    {first: "away", changes: never},
+		"no client":                    {first: "unasked", changes: never, lost: []LossKind{SiteUnasked}, minutes: 3},
+	} {
+		w := Watch{Rules: usual, Baseline: Take(withSite("200", enabled), usual), Patience: time.Minute, Check: Check{Beside: row.beside},
+			IsTrial: func([]string) bool { return true }}
+		passed := time.Duration(0)
+		for next := (Next{Wait: 1}); next.Wait > 0 && passed < never; passed += next.Wait {
+			said := map[bool]string{true: row.first, false: row.then}[passed < row.changes]
+			next = w.See(withSite(said, cmp.Or(row.shop, enabled)), time.Unix(1, 0).Add(passed))
+		}
+		const betweenLooks = 10 * time.Second
+		if !slices.Equal(kinds(w.Check.Lost), row.lost) || int((passed+betweenLooks).Minutes()) != row.minutes {
+			t.Errorf("%s leaves the losses %v after %s", name, w.Check.Lost, passed)
+		}
+	}
+}
+
+func TestWhatExcusesASite(t *testing.T) {
+	b := Take(withSite("200", enabled), usual)
+	for entry, excuses := range map[string]bool{"a.example": true, "*.EXAMPLE": true, "a.example.site": true, "sites": true, "nginx": true,
+		"80": true, "443": false, "shop": false, "a": false} {
+		if lost, _ := b.Compare(withSite("500", enabled), Patterns{entry}); (len(lost) == 0) != excuses {
+			t.Errorf("with %s in roll.ignore, the losses are %v", entry, lost)
+		}
+	}
+	down := withSite("502", crashed)
+	if lost, reported := b.Compare(down, Patterns{"shop"}); len(lost) > 0 || len(reported) != 1 {
+		t.Errorf("without an ignored app, the losses are %v and %v", lost, reported)
+	}
+	if lost, _ := b.Without([]Loss{{Kind: Moved, Name: "shop.service"}}).Compare(down, nil); len(lost) > 0 {
+		t.Errorf("after the app's failover, the losses are %v", lost)
+	}
+	if lost, _ := b.Without([]Loss{{Kind: Moved, Name: "nginx.service"}}).Compare(withSite("closed", enabled), nil); len(lost) > 0 {
+		t.Errorf("after the server's failover, the losses are %v", lost)
+	}
+	if lost, _ := b.Compare(down, nil); !slices.Equal(Check{Lost: lost}.LostServices(), []string{"shop.service"}) {
+		t.Errorf("the repair isn't only about the failed app: %v", lost)
+	}
+}
+
+func TestAPageOfMaintenanceHidesNothingForGood(t *testing.T) {
+	for _, row := range []struct {
+		before, drained string
+		isLost          bool
+	}{{"200", "503", true}, {"200", "200", true}, {"500", "200", false}, {"500", "503", false}} {
+		drained := withSite(row.drained, enabled)
+		b := Take(drained, usual)
+		b.AddNoted(withSite(row.before, enabled).Answering(nil), drained, true)
+		inTurn, _ := b.While(Drained).Compare(drained, nil)
+		if after := b.While(InService).Recheck(withSite("500", enabled), usual); len(inTurn) > 0 || (len(after) > 0) != row.isLost {
+			t.Errorf("%+v has the losses %v, and then %v", row, inTurn, after)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+# Reads the virtual servers from the configs of the host's running nginx and Apache. It runs neither program, so it changes no file.
+# These programs use only perl-base, which every Debian and Ubuntu has.
+use strict;
+use Fcntl;
+use File::Glob qw(bsd_glob GLOB_ERR GLOB_ERROR GLOB_NOMAGIC);
+
+# A server has names, listens, logs, is_limited, and main. That is a record of the same kind, for the settings outside all servers.
+my @servers;
+# This is true if the user may not read something.
+my $denied;
+# A config may include itself.
+my ($files_left, $deepest) = (20000, 10);
+
+sub open_file {
+  sysopen(my $file, $_[0], O_RDONLY | O_NONBLOCK) or do { $denied ||= $!{EACCES}; return };
+  return -f $file ? $file : undef;
+}
+
+sub text_of {
+  my $file = open_file($_[0]) or return "";
+  read($file, my $text, 4 << 20);
+  return $text;
+}
+
+sub absolute { my ($main, $path) = @_; return $path =~ m{^/} ? $path : "$main->{root}/$path" }
+
+sub included {
+  my ($main, $pattern, $depth) = @_;
+  return if $depth > $deepest || $files_left < 0;
+  my @found = bsd_glob(absolute($main, $pattern), GLOB_ERR | GLOB_NOMAGIC);
+  $denied ||= GLOB_ERROR && $!{EACCES};
+  $files_left -= @found;
+  return map { -d $_ ? included($main, "$_/*", $depth + 1) : $_ } @found;
+}
+
+# The server is $main->{open} until its block ends.
+sub begin_server {
+  my ($main) = @_;
+  push @servers, $main->{open} = { main => $main, names => [], listens => [], logs => [] };
+}
+
+# Takes PORT, ADDRESS or ADDRESS:PORT. A name in the place of the address stands for any address, because it is never looked up.
+sub listen_of {
+  my ($text, $usual_port, $is_default) = @_;
+  my $port = $text =~ s/(?:^|:)(\d+)$// ? $1 : $usual_port;
+  my ($address) = $text =~ /^\[?([1-9][\d.]+|[\da-f:]*:[\da-f]+)\]?(?::\*)?$/i;
+  return { port => $text =~ /^unix:/ ? 0 : $port, address => lc $address, is_default => $is_default };
+}
+
+sub read_nginx {
+  my ($main, $pattern, $depth, @blocks) = @_;
+  for my $file (included($main, $pattern, $depth)) {
+    my ($text, @words) = text_of($file);
+    while ($text =~ /\G\s*(?:\#[^\n]*|([;{}])|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|((?:\$\{\w+\}|\\.|[^\s;{}])+))/gs) {
+      my $end = $1 or do { push @words, $2 // $3 // $4 // (); next };
+      my ($key, @values) = splice @words;
+      my $owner = $blocks[1] eq "server" ? $main->{open} : $main;
+      if    ($end eq "}")                     { pop @blocks }
+      elsif ($end eq "{")                     { push @blocks, $key; begin_server($main) if "@blocks" eq "http server" }
+      elsif (@blocks && $blocks[0] ne "http") { next }
+      elsif ($key eq "include")               { read_nginx($main, $values[0], $depth + 1, @blocks) }
+      elsif ($key eq "server_name")           { push @{ $owner->{names} }, map { lc s/^[.]//r } @values }
+      elsif ($key eq "listen")                { push @{ $owner->{listens} }, listen_of($values[0], 80, scalar grep /^default/, @values) }
+      elsif ($key eq "error_log")             { push @{ $owner->{logs} }, $values[0] }
+      elsif ($key =~ /^limit_(req|conn)$/)    { $owner->{is_limited} = 1 }
+    }
+  }
+}
+
+sub read_apache {
+  my ($main, $pattern, $depth) = @_;
+  for my $line (map { split /\n/, text_of($_) =~ s/\\\r?\n//gr } included($main, $pattern, $depth)) {
+    $line =~ s/\$\{(\w+)\}/$main->{variables}{$1} || $1/ge;
+    my ($key, @values) = map { tr/"'//dr } $line =~ /("[^"]*"|[^\s>]+)/g;
+    $key = lc $key;
+    my $owner = $main->{open} || $main;
+    if    ($key eq "<virtualhost")         { begin_server($main); $main->{open}{listens} = [map { listen_of($_, "any") } @values] }
+    elsif ($key eq "</virtualhost")        { delete $main->{open} }
+    elsif ($key =~ /^include(optional)?$/) { read_apache($main, $values[0], $depth + 1) }
+    elsif ($key eq "servername")           { unshift @{ $owner->{names} }, lc $values[0] =~ s{^\w+://|:\d+$}{}gr }
+    elsif ($key eq "serveralias")          { push @{ $owner->{names} }, map { lc } @values }
+    elsif ($key eq "errorlog")             { $owner->{logs} = [absolute($main, $values[0])] }
+    elsif ($key eq "serverroot")           { $main->{root} = $values[0] }
+    elsif ($key eq "define")               { $main->{variables}{ $values[0] } = $values[1] }
+  }
+}
+
+# Only a service of the host counts, and only a process of root may name another config than the usual one.
+sub read_servers {
+  my %is_read;
+  $denied = !-r "/proc/1/comm";
+  for my $process (grep { text_of("$_/comm") =~ /^(nginx|apache2)$/ } bsd_glob("/proc/[0-9]*")) {
+    next if text_of("$process/cgroup") !~ m{:/system[.]slice/(?:[^/\n]+[.]slice/)*[^/\n]+[.]service$}m;
+    my $command = text_of("$process/cmdline") =~ tr/\0/ /r;
+    my %options = text_of("$process/status") =~ /^Uid:\s+0\s/m ? $command =~ m{ -([cdf]) ?(/\S+)}g : ();
+    if ($command =~ /^nginx: master/) {
+      my $config = $options{c} || "/etc/nginx/nginx.conf";
+      read_nginx({ root => $config =~ s{/[^/]*$}{}r, usual_log => "/var/log/nginx/error.log" }, $config, 0) if !$is_read{$config}++;
+    } elsif ($command =~ /^\S*apache2 /) {
+      my $main = { root => $options{d} || "/etc/apache2", variables => { APACHE_LOG_DIR => "/var/log/apache2" } };
+      my $config = absolute($main, $options{f} || "apache2.conf");
+      next if $is_read{$config}++;
+      read_apache($main, $config, 0);
+      # Without a virtual host, the main server answers.
+      push @servers, { main => $main, names => $main->{names} || [], listens => [listen_of("", "any")], logs => [] }
+        if !grep { $_->{main} == $main } @servers;
+    }
+  }
+  @{ $_->{listens} } or $_->{listens} = [listen_of(80)] for @servers;
+}
+
+# Only such a name is ever sent.
+sub is_plain { return $_[0] =~ /^[a-z0-9][a-z0-9._-]{0,252}\z/ }
+
+sub plain_names { return grep { is_plain($_) } @{ $_[0]{names} } }

@@ -1,0 +1,116 @@
+# Follows servers.pl and request.pl, and asks the host's sites. A request is written NAME,HOST,ADDRESS,PORT. HOST is empty for the
+# request without a name, whose NAME is that of the server which gets it, or "default". These are the arguments:
+#
+#   listener=ADDRESS:PORT   A socket that listens, as ss prints it.
+#   site=REQUEST            A request to send.
+#   find=sites              The requests come from the configs instead. Those of site= only get more time.
+#   skip=PATTERN            A name or a port that find= leaves out.
+#
+# It prints "site REQUEST ANSWER" for each request, with the further word "limited" if its server has a rate limit. The answer is
+# "away" if the address isn't the host's now. "unasked NAME" is a name without a request, and "end" is the last line.
+my %given = map { $_ => [] } qw(listener site find skip);
+/^(\w+)=(.*)/ and push @{ $given{$1} }, $2 for @ARGV;
+my ($most_names, $most_addresses, $seconds_if_new, $seconds_if_known, $seconds_of_repeats) = (20, 4, 5, 15, 10);
+my @unasked;
+
+# A server can listen on a floating address while another machine has it.
+my $own_addresses;
+sub is_own { return $_[0] =~ /^(127[.]|::1$)/ || ($own_addresses //= qx(ip -o address show)) =~ m{ inet6? \Q$_[0]\E[/ ]} }
+
+sub is_skipped {
+  my @forms = map { ($_, "$_.site") } $_[0], $_[0] =~ s/^www[.]//r;
+  return grep { my $pattern = quotemeta(lc) =~ s/\\\*/.*/gr =~ s/\\\?/./gr; grep /^$pattern$/, @forms } @{ $given{skip} };
+}
+
+sub listens_of { my ($server, $port) = @_; return grep { $_->{port} eq $port || $_->{port} eq "any" } @{ $server->{listens} } }
+
+# Returns the addresses at which a port listens. Loopback stands for "any", unless that has a server of its own, such as a status page.
+sub addresses_of {
+  my ($port) = @_;
+  my %bound = map { /^\[?(?:::ffff:)?([^\]%]+).*:$port$/ ? ($1 => 1) : () } @{ $given{listener} };
+  my $is_taken = grep { $_->{address} eq "127.0.0.1" } map { listens_of($_, $port) } @servers;
+  return $is_taken ? "127.0.0.2" : "127.0.0.1" if $bound{"*"} || $bound{"0.0.0.0"};
+  return sort { is_own($b) <=> is_own($a) || $a cmp $b } map { $_ eq "::" ? "::1" : $_ } keys %bound;
+}
+
+sub default_name {
+  my ($address, $port) = @_;
+  for my $wanted ($address, "") {
+    my @there = grep { grep { $_->{address} eq $wanted } listens_of($_, $port) } @servers or next;
+    my @marked = grep { grep { $_->{address} eq $wanted && $_->{is_default} } listens_of($_, $port) } @there;
+    return (plain_names($marked[0] || $there[0]))[0] || "default";
+  }
+  return "default";
+}
+
+# Returns, by name and port, the address at which to ask. The names come too, the first one of each server before all others.
+sub find_names {
+  my (%addresses) = @_;
+  my (%in_front, %places, %listed, @first, @further);
+  for my $port (keys %addresses) { $in_front{ $_->{main} } ||= listens_of($_, $port) for @servers }
+  for my $server (sort { $in_front{ $b->{main} } <=> $in_front{ $a->{main} } } @servers) {
+    # A program that has neither port may stand behind one that has.
+    my $is_behind = !$in_front{ $server->{main} };
+    my @names = grep { /\w/ && $_ ne "_" && !is_skipped($_) && !($is_behind && $places{$_}) } @{ $server->{names} };
+    for my $port (grep { !is_skipped($_) } keys %addresses) {
+      my @all = map { $_->{address} || $addresses{$port}[0] } $is_behind ? {} : listens_of($server, $port) or next;
+      $places{$_}{$port} ||= (grep({ is_own($_) } @all), @all)[0] for @names;
+    }
+    push @unasked, grep { $places{$_} && !is_plain($_) } @names;
+    @names = grep { $places{$_} && is_plain($_) } @names;
+    push @first, splice @names, 0, 1;
+    push @further, @names;
+  }
+  return \%places, grep { !$listed{$_}++ } @first, @further;
+}
+
+sub find_requests {
+  my %addresses = map { my @all = addresses_of($_); @all ? ($_ => \@all) : () } 443, 80;
+  my ($places, @names) = find_names(%addresses);
+  push @unasked, splice @names, $most_names;
+  my (@named, @unnamed);
+  for my $port (grep { $addresses{$_} && !is_skipped($_) } 443, 80) {
+    push @named, map { "$_,$_,$places->{$_}{$port},$port" } grep { $places->{$_}{$port} } @names;
+    for my $address (splice @{ $addresses{$port} }, 0, $most_addresses) {
+      my $name = default_name($address, $port);
+      push @unnamed, "$name,,$address,$port" if !is_skipped($name);
+    }
+  }
+  return @named, @unnamed;
+}
+
+sub request_of {
+  my %request = (text => $_[0], answer => "away");
+  @request{qw(name host address port)} = split /,/, $request{text};
+  $request{seconds} = (grep { $_ eq $request{text} } @{ $given{site} }) ? $seconds_if_known : $seconds_if_new;
+  my @limited = grep { $_->{is_limited} || $_->{main}{is_limited} } @servers;
+  $request{is_limited} = grep { $_ eq $request{name} } map { plain_names($_) ? plain_names($_) : "default" } @limited;
+  return \%request;
+}
+
+sub refused { return grep { $_->{answer} == 429 || $_->{answer} == 503 && $_->{is_limited} } @_ }
+
+read_servers();
+# This status asks for a second try as root.
+exit 77 if $denied && $> != 0;
+my @requests = map { request_of($_) } @{ $given{find} } ? find_requests() : @{ $given{site} };
+my @due = grep { is_own($_->{address}) } @requests;
+
+# What a site answers is read without the rights of root.
+%ENV = ();
+if ($> == 0) {
+  ($(, $)) = (65534, "65534 65534");
+  ($<, $>) = (65534, 65534);
+}
+ask_all(@due);
+# Sites may share a rate limit. The refused requests are repeated for as long as each second lets some through.
+my $until = time + $seconds_of_repeats;
+while ((@due = refused(@due)) && time < $until) {
+  select undef, undef, undef, 1.05;
+  ask_all(@due);
+  last if refused(@due) == @due;
+}
+
+print "site $_->{text} $_->{answer}", $_->{is_limited} ? " limited\n" : "\n" for @requests;
+print "unasked ", substr(tr/!-~/?/cr, 0, 80), "\n" for splice @unasked, 0, 1000;
+print "end\n";

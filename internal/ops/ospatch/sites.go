@@ -1,0 +1,78 @@
+package ospatch
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
+)
+
+// This file ties a lost site to packages, and to the other hosts that it may depend on.
+
+// blameBySites blames the packages that own the server of a lost site. The site loads what that server, PHP and the restarted services
+// belong to or load.
+func blameBySites(b *machine.Blame, check baseline.Check, kept apt.UndoFacts, modules apt.Search) {
+	sites := slices.DeleteFunc(check.LostServices(), func(name string) bool { return !baseline.IsSite(name) })
+	if len(sites) == 0 {
+		return
+	}
+	php := slices.DeleteFunc(slices.Sorted(maps.Keys(kept.Programs)), func(unit string) bool { return !baseline.IsPHP(unit) })
+	var uses []string
+	for _, unit := range slices.Concat(check.SiteServers(), check.BehindSites(), php) {
+		owners, loaded := packagesOfService(*b, unit, kept, modules)
+		uses = slices.Concat(uses, owners, loaded)
+		if slices.Contains(check.SiteServers(), unit) {
+			b.Owners = prose.Unique(append(b.Owners, owners...))
+		}
+	}
+	uses = prose.Unique(uses)
+	b.Loaded = prose.Unique(append(b.Loaded, uses...))
+	for _, site := range sites {
+		b.Uses[site] = uses
+	}
+	b.NeedsStart = lacksUpstream(check)
+}
+
+// lacksUpstream reports whether a host had passed its turn, and has only been unable to reach its upstream since another host's turn.
+// An undo on the proxy is then unlikely to help.
+func lacksUpstream(check baseline.Check) bool {
+	return check.Relapsed && len(check.Beside) > 0 && check.Lost[0].Is.IsOfGateway()
+}
+
+// offerUndoBeside offers the undo on the host during whose turn another has lost a site, if that turn has brought packages.
+func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
+	i := slices.IndexFunc(rs, func(r model.Result) bool { return len(r.Services.Beside) > 0 && len(r.Services.Lost) > 0 })
+	if i < 0 || c.OS.UndoWithin == 0 {
+		return
+	}
+	failed := roll.Failed(p, rs)
+	for _, host := range rs[i].Services.Beside {
+		if len(UpdatesOf(c, p).On(host)) > 0 && !slices.Contains(failed, host) {
+			// A host without its site uses up the budget, unless it is skipped.
+			skipped := strings.Join(prose.Unique(append(failed, rs[i].Node)), ",")
+			undo := c.Command(undoName, c.Run, "--"+model.FlagNode, host, "--"+model.FlagSkip, skipped)
+			v.Next = model.Offer("If the site depends on "+host+", type %s.", undo).And(v.Next)
+			return
+		}
+	}
+}
+
+// sitesBack returns the sites that an undo has compared, and that didn't answer when it began.
+func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string) {
+	for _, r := range rs {
+		if r.Services.Baseline == nil || !r.Services.Inherited {
+			continue
+		}
+		names = append(names, r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {
+			_, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.Request)
+			return !hadAnswered && s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
+		}).Names()...)
+	}
+	return prose.Unique(names)
+}

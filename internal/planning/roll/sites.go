@@ -1,0 +1,84 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/text/prose"
+)
+
+// This file has what a roll plans and says about the sites of its hosts.
+
+// ForesightCommand returns the look that a plan or a baseline needs. It finds the host's sites, and also reads some units.
+func ForesightCommand(c model.Cluster, host string, units ...string) []string {
+	return baseline.ForeseeCommand(append(units, AllSites(c, host)...)...)
+}
+
+// AllSites returns the subjects with which a look finds and asks the sites of a host.
+func AllSites(c model.Cluster, host string) []string {
+	return baseline.AllSites(c.Roll.Ignore, c.History.Services[host].Sites)
+}
+
+// noteSites notes in a plan which sites answer on a host.
+func noteSites(r *turn.Roll, host string, sites baseline.Sites) {
+	if i := slices.IndexFunc(r.Sites, func(group turn.NotedSites) bool { return slices.Equal(group.Sites, sites) }); i >= 0 {
+		r.Sites[i].Hosts = append(r.Sites[i].Hosts, host)
+	} else if len(sites) > 0 {
+		r.Sites = append(r.Sites, turn.NotedSites{Hosts: []string{host}, Sites: sites})
+	}
+}
+
+// stageOf says whether a host is drained between rolls.
+func stageOf(c model.Cluster, host string) baseline.Stage {
+	if c.History.Machines[host].Has(machine.Drained) {
+		return baseline.Drained
+	}
+	return baseline.InService
+}
+
+// BaselineOfWaiting returns what a host has to get back, if it has lost something while it waited for its turn.
+func BaselineOfWaiting(c model.Cluster, r *turn.Roll, host string, lost []string) baseline.Baseline {
+	b := baseline.Of(slices.DeleteFunc(slices.Clone(lost), baseline.IsSite)...)
+	if b.Sites = r.SitesOn(host).Named(lost...); len(c.Roll.Drain) > 0 {
+		for i := range b.Sites {
+			b.Sites[i].Only = baseline.InService
+		}
+	}
+	return b
+}
+
+// askedClause ends the sentence about a plan's checks with the number of the sites on some hosts. It returns "" if they have none.
+func askedClause(r *turn.Roll, hosts []string) string {
+	var names []string
+	for _, group := range r.Sites {
+		if len(only(group.Hosts, hosts)) > 0 {
+			names = append(names, group.Sites.Names()...)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ", and asks " + prose.Count(len(prose.Unique(names)), "site")
+}
+
+// unseenClauses names the sites of some hosts whose loss the roll wouldn't see.
+func (f Foresight) unseenClauses(hosts []string) (clauses []string) {
+	say := func(of func(baseline.Check) []string, what string) {
+		var sites, on []string
+		for _, host := range hosts {
+			if own := of(f[host]); len(own) > 0 {
+				sites, on = append(sites, own...), append(on, host)
+			}
+		}
+		if len(on) > 0 {
+			clauses = append(clauses, prose.Capitalized(baseline.CalledSites(prose.Unique(sites)))+fmt.Sprintf(what, nodeList(on)))
+		}
+	}
+	say(func(c baseline.Check) []string { return c.UnaskedSites }, " can't be asked on %s")
+	say(func(c baseline.Check) []string { return c.BrokenSites }, " can't be compared on %s: the status is 500 or above already")
+	return clauses
+}

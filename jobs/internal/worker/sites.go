@@ -1,0 +1,116 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/roll"
+)
+
+// This file waits for the sites that hosts have lost outside their turns. A proxy loses its site whenever its upstream has a turn.
+
+// othersAtWork returns the hosts whose turns are at work beside that of a lane.
+func (l *lane) othersAtWork(host string) (others []string) {
+	l.turnsAtWork.Range(func(name, _ any) bool {
+		if name != host {
+			others = append(others, fmt.Sprint(name))
+		}
+		return true
+	})
+	slices.Sort(others)
+	return others
+}
+
+// lastAtWork returns the host whose turn was at work last, if that was after the comparison of the host h.
+func (ro *rolling) lastAtWork(h checkedHost) (last []string) {
+	latest := ro.comparisonOf(h.host).Ended
+	for i := range ro.run.Steps {
+		s := &ro.run.Steps[i]
+		at := s.Step.Turn
+		if (at.Disturbs() || at.Phase == turn.Healthy) && at.Node != h.name && s.Sent && !s.Ended.Before(latest) {
+			latest, last = s.Ended, []string{at.Node}
+		}
+	}
+	return last
+}
+
+// withoutLostSites returns those of some hosts that have lost more than sites.
+func withoutLostSites(hosts []checkedHost) []checkedHost {
+	return slices.DeleteFunc(slices.Clone(hosts), func(h checkedHost) bool { return baseline.OnlySites(h.lost) })
+}
+
+// siteWait is a host whose sites have yet to answer again.
+type siteWait struct {
+	checkedHost
+	watch *baseline.Watch
+}
+
+// awaitSites waits until the sites that some hosts have lost are back, and fails each host whose sites aren't. It returns true if it has
+// waited, so that the caller's looks are outdated. It leaves the sites alone while any of the hosts has lost more, which may be the cause.
+func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
+	// A site that comes and goes gets one wait after each turn, so that the roll comes to an end.
+	failed = slices.DeleteFunc(slices.Clone(failed), func(h checkedHost) bool { return ro.sitesAwaited[h.name] && baseline.OnlySites(h.lost) })
+	if len(failed) == 0 || len(withoutLostSites(failed)) > 0 {
+		return false, nil
+	}
+	for len(ro.atWork) > 0 {
+		ro.awaitTurn()
+	}
+	var open []*siteWait
+	for _, h := range failed {
+		ro.sitesAwaited[h.name] = true
+		if h.beside = ro.lastAtWork(h); len(h.beside) == 0 || !ro.halted.Load() { // A turn that has failed explains the loss.
+			patience := ro.comparisonOf(h.host).Step.Patience
+			open = append(open, &siteWait{h, baseline.WatchSites(h.baseline, roll.RulesOf(ro.run.Cluster), patience, h.beside)})
+		}
+	}
+	if len(open) == 0 {
+		return true, nil
+	}
+	clear(ro.checkedAt)
+	err = ro.remark(ctx, "waiting until "+baseline.Called(open[0].lost[0].Name)+" works again on "+open[0].name)
+	for len(open) > 0 && err == nil && ro.run.Cancel == nil {
+		open, err = ro.askSites(ctx, open)
+	}
+	for _, h := range open { // People often cancel because of such a loss, so it stays on record.
+		if err == nil {
+			err = ro.failOutsideTurns(ctx, h.checkedHost)
+		}
+	}
+	return true, cmp.Or(err, ro.remark(ctx, ""))
+}
+
+// askSites takes one look for each wait, and sleeps until the next is due. It returns the waits that go on.
+func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*siteWait, err error) {
+	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
+	defer stop()
+	var probes []model.Step
+	for _, h := range open {
+		probes = append(probes, roll.LookProbe(h.name, baseline.GlanceCommand(h.watch.Subjects()...)))
+	}
+	seen := ro.askEach(waiting, probes)
+	if waiting.Err() != nil {
+		return open, cmp.Or(ctx.Err(), ro.w.refresh(ctx, ro.run))
+	}
+	var pause time.Duration
+	for _, h := range open {
+		next := h.watch.See(roll.LookOf(seen[h.name], h.name), time.Now())
+		if baseline.OnlySites(h.watch.Check.Lost) { // A host that doesn't answer keeps the losses that it had.
+			h.lost = h.watch.Check.Lost
+		}
+		if next.Wait > 0 {
+			left, pause = append(left, h), next.Wait
+		} else if len(h.watch.Check.Lost) > 0 {
+			err = errors.Join(err, ro.failOutsideTurns(ctx, h.checkedHost))
+		}
+	}
+	sleep(waiting, pause)
+	return left, cmp.Or(err, ctx.Err(), ro.noteAttendance(ctx), ro.w.refresh(ctx, ro.run))
+}

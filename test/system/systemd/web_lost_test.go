@@ -1,0 +1,101 @@
+//go:build full
+
+package systemd
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"alsbot/internal/machine/baseline"
+	"alsbot/runs"
+	"alsbot/test/system/hostbed"
+	"alsbot/test/system/hostbot"
+)
+
+// This file has updates that cost a host its site, while all services run.
+
+func TestAnExtensionOfPHPThatNoLongerLoadsStopsAtTheFirstHost(t *testing.T) {
+	s := newWeb(t, hostbot.Options{Hosts: 2, Cluster: brief})
+	for _, host := range s.Nodes {
+		withNginx(host, shopBehindRedirect...)
+	}
+	s.Publish(hostbed.Security, s.badCart(), s.library("2"))
+	id := s.request("os patch", `and asks 1 site\. One after`)
+	text := s.ends(id, runs.Failed)
+	s.warns(text, "The site shop.example.com answers 500 on web1, and answered 200 before", "Uncaught Error: no cart at")
+	s.shopAnswers("500", "200")
+	s.warns(s.ask("status"), "web1  the site shop.example.com answers 500")
+	log := s.ask(s.End(id).Next.Offers[1])
+	s.says(log, "no cart at")
+	if strings.Contains(text+log, "hunter2secret") {
+		t.Error("a password from the log is shown")
+	}
+
+	s.says(s.patch(s.firstOffer(id)), "Put php-cart 1 back", "shop.example.com")
+	s.shopAnswers("200", "200")
+	s.patch("os patch")
+	s.have("php-cart", "1", "1")
+	s.have("libshop", "2", "2")
+}
+
+func TestASiteThatAPageOfMaintenanceHidesIsRepairedWithoutAPerson(t *testing.T) {
+	s := newWeb(t, hostbot.Options{Hosts: 2, Cluster: maintenance + "  observe: 3s\n" + undoing})
+	for _, host := range s.Nodes {
+		withApache(host, virtualHost(443, "shop.example.com", apacheTLS+apacheMaintenance+apachePHP+"ErrorLog ${APACHE_LOG_DIR}/shop.log"))
+	}
+	s.Publish(hostbed.Security, s.badCart(), s.library("2"))
+	s.outcome(s.Approve(s.Ask("os patch")), "php-cart 2 broke shop.example.com on web1, and was undone")
+	s.shopAnswers("200", "200")
+	s.have("php-cart", "1", "1")
+	s.have("libshop", "2", "1")
+	s.says(s.ask("logs shop.example.com.site --node web1"), `\d PHP Fatal error: +Uncaught Error: no cart`)
+
+	command := baseline.NeedsCommand("shop.example.com.site")
+	needs := baseline.ReadNeeds(s.web1.Run(command[2], command[4:]...))["shop.example.com.site"]
+	if !slices.Contains(needs, "php-cart") || !slices.Contains(needs, "apache2") || slices.Contains(needs, "openssh-server") {
+		t.Errorf("the site needs %q", needs)
+	}
+}
+
+// The shop is the default server too, so the request without a name reaches it.
+func TestAnIgnoredSiteStopsNoRoll(t *testing.T) {
+	s := newWeb(t, hostbot.Options{Hosts: 1, Cluster: brief})
+	withNginx(s.web1, "server { server_name shop.example.com www.shop.example.com; "+nginxPHP+" }")
+	s.Publish(hostbed.Security, s.badCart())
+	id := s.fails("os patch", "Also affected: www.shop.example.com")
+	s.says(s.End(id).Verdict.Report, "add shop.example.com .*to roll.ignore")
+	for _, entry := range []string{"nginx", "80", "sites", "shop.example.com"} {
+		s.ignore(entry)
+		if status := s.ask("status"); strings.Contains(status, "answers 500") {
+			t.Errorf("%s doesn't ignore the site", entry)
+		}
+	}
+	s.patch("retry " + id)
+}
+
+func TestASiteInAContainerIsSeen(t *testing.T) {
+	s := newDockerSite(t, 1, brief)
+	s.web1.Run("systemctl disable --now nginx; mkdir -p /srv/www/cgi-bin")
+	s.web1.Write("/srv/www/cgi-bin/index.cgi", "#!/bin/sh\nread status </www/status; echo \"the status is $status\" >&2\n"+
+		`printf 'HTTP/1.0 %s Said\r\n\r\n' $status`)
+	s.web1.Run("echo 200 >/srv/www/status")
+	s.contain("--name shop --restart always -p 80:80 -v /srv/www:/www box httpd -f -h /www")
+	s.publishDoing("2", "echo 500 >/srv/www/status")
+	s.fails("os patch", "The default site answers 500 on web1", "the status is 500")
+}
+
+// `ufw disable` leaves jumps into empty chains, which no boot brings back.
+func TestAFirewallThatWasSwitchedOffIsNoLoss(t *testing.T) {
+	s := newPlainSite(t, 1, brief)
+	s.Publish(hostbed.Main, s.web1.DebianUpdates(suite, "ufw", "nftables")...)
+	s.web1.Run("apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ufw nftables; ufw logging off")
+	s.web1.Run("ufw --force enable; ufw disable; iptables -S INPUT | grep ufw-before-input")
+	s.publishRebooting("2")
+	s.green(s.patch("os patch"))
+	s.rebooted("web1")
+
+	s.web1.Run("ufw --force enable")
+	s.publishDoing("3", "ufw disable")
+	s.fails("os patch", "The firewall has lost its table")
+}
