@@ -2,7 +2,6 @@ package baseline
 
 import (
 	"fmt"
-	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -39,15 +38,23 @@ const (
 	Away // The address isn't the host's at present, so nothing was sent.
 )
 
+const (
+	tooManyRequests Status = 429
+	serverError     Status = 500
+	badGateway      Status = 502
+	unavailable     Status = 503
+	gatewayTimeout  Status = 504
+)
+
 // IsAnswer reports whether a status is one of HTTP.
 func (s Status) IsAnswer() bool { return s > 0 }
 
 // IsGood reports whether a site has answered below 500.
-func (s Status) IsGood() bool { return s.IsAnswer() && s < http.StatusInternalServerError }
+func (s Status) IsGood() bool { return s.IsAnswer() && s < serverError }
 
 // IsOfGateway reports whether a server says that what stands behind it doesn't answer.
 func (s Status) IsOfGateway() bool {
-	return s >= http.StatusBadGateway && s <= http.StatusGatewayTimeout
+	return s >= badGateway && s <= gatewayTimeout
 }
 
 // Site is a request with its answer.
@@ -158,7 +165,7 @@ func (l *Look) readSites(all sections) {
 			s.Status = Status(status)
 		}
 		s.Server = strings.Clone(l.serverOn(s.Port))
-		s.isRefused = s.Status == http.StatusTooManyRequests || s.Status == http.StatusServiceUnavailable && m[6] != ""
+		s.isRefused = s.Status == tooManyRequests || s.Status == unavailable && m[6] != ""
 		l.sites = append(l.sites, s)
 	}
 }

@@ -43,7 +43,8 @@ func stageOf(c model.Cluster, host string) baseline.Stage {
 // BaselineOfWaiting returns what a host has to get back, if it has lost something while it waited for its turn.
 func BaselineOfWaiting(c model.Cluster, r *turn.Roll, host string, lost []string) baseline.Baseline {
 	b := baseline.Of(slices.DeleteFunc(slices.Clone(lost), baseline.IsSite)...)
-	if b.Sites = r.SitesOn(host).Named(lost...); len(c.Roll.Drain) > 0 {
+	b.Sites = r.SitesOn(host).Named(lost...)
+	if len(c.Roll.Drain) > 0 {
 		for i := range b.Sites {
 			b.Sites[i].Only = baseline.InService
 		}

@@ -54,7 +54,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			}
 		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.Victim):
 			for _, version := range u.OnVictim() {
-				allowed[version] = true
+				allowed[version] = allowed[version] || !wasUndoneSince(all, u, version)
 			}
 			s.Unpins = len(r.Args) > 0
 		}
@@ -78,6 +78,13 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 	s.Held = model.SortedSoftware(s.Held)
 	s.Allowed = slices.DeleteFunc(model.SortedSoftware(s.Allowed), func(one model.Software) bool { return slices.Contains(s.Held, one) })
 	return s
+}
+
+// wasUndoneSince reports whether a person has taken a version off a healthy host after it became suspect. No retry brings it back.
+func wasUndoneSince(all []Update, failure Update, version string) bool {
+	return slices.ContainsFunc(all, func(u Update) bool {
+		return u.Blame.Passed && u.Since.After(failure.Since) && slices.Contains(u.Subjects, version)
+	})
 }
 
 // bare returns the name of a package without its architecture.

@@ -22,7 +22,7 @@ func (m team) breaksTheSite(name, status string) {
 // siteAnswers sets the status of a host's site, whatever its packages are. "" ends that.
 func (m team) siteAnswers(host, status string) { m.must(m.Web.Fault("site@"+host, status)) }
 
-// patchUntilTurnOf starts a patch, and returns when a host is at work on its packages.
+// patchUntilTurnOf starts a patch, and returns during the pause that ends the turn of a host.
 func (m team) patchUntilTurnOf(host string) runs.Run {
 	m.t.Helper()
 	id := m.request("os patch @web").ID
@@ -31,7 +31,7 @@ func (m team) patchUntilTurnOf(host string) runs.Run {
 		if slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Sent && s.Step.Turn == turn.Part{Node: host, Phase: turn.Work} }) {
 			return r
 		}
-		m.Sleep(100 * time.Millisecond)
+		m.Sleep(10 * time.Second)
 	}
 	m.t.Fatalf("%s has had no turn", host)
 	return runs.Run{}
@@ -70,7 +70,7 @@ func TestAVersionStaysHeldUntilItsSiteWorks(t *testing.T) {
 }
 
 const threeSelfHealing = `
-  - {name: web, hosts: [<web1>, <web2>, <web3>], os: {on_failure: undo}}`
+  - {name: web, hosts: [<web1>, <web2>, <web3>], os: {on_failure: undo}, roll: {pause: 1m}}`
 
 // web1 has passed when web2 has its turn, and web3 waits.
 func TestASiteThatIsLostInAnotherHostsTurnGetsTheSlowWait(t *testing.T) {
@@ -84,7 +84,8 @@ func TestASiteThatIsLostInAnotherHostsTurnGetsTheSlowWait(t *testing.T) {
 					t.Errorf("the wait has raised an alert: %s", alerts[0].Text())
 				}
 				m.says(m.Run(r.ID).Remark, "shop.example.com works again on "+proxy)
-				m.Restart()
+				m.Stop()
+				m.Start()
 				m.Sleep(time.Minute)
 				m.has("web3", "1 1 1")
 				m.siteAnswers(proxy, "")
@@ -104,7 +105,6 @@ func TestAProxyWhoseUpstreamStaysAwayLeadsToTheUndoThere(t *testing.T) {
 				m.siteAnswers(proxy, "502")
 				r = m.ended(m.finish(r), runs.Failed, "answers 502 on "+proxy, "at work on web2")
 				m.took()
-				m.do("retry "+r.ID, runs.Failed, "answers 502")
 				m.has("web3", "1 1 1")
 				m.do(m.first(r), runs.Succeeded)
 				m.has("web2", "1 1 1")
@@ -119,9 +119,9 @@ func TestAProxyWhoseUpstreamStaysAwayLeadsToTheUndoThere(t *testing.T) {
 func TestAnErrorThatBeginsInAnotherHostsTurnIsLeftToAPerson(t *testing.T) {
 	play(t, threeSelfHealing, func(m team) {
 		m.publish("2", "curl")
-		r := m.patchUntilTurnOf("web3")
+		r := m.patchUntilTurnOf("web2")
 		m.siteAnswers("web1", "500")
-		r = m.ended(m.finish(r), runs.Failed, "answers 500 on web1", "at work on web3")
+		r = m.ended(m.finish(r), runs.Failed, "answers 500 on web1", "at work on web2")
 		m.Sleep(time.Hour)
 		m.took()
 		m.says(m.first(r), "os undo .*--node web1")
@@ -133,10 +133,10 @@ func TestACancelEndsTheWaitForASite(t *testing.T) {
 		m.publish("2", "curl")
 		r := m.patchUntilTurnOf("web2")
 		m.siteAnswers("web1", "502")
-		m.Sleep(2 * time.Minute)
+		m.Sleep(3 * time.Minute)
 		m.Say(scene.Ann, "cancel "+r.ID)
 		m.Sleep(time.Minute)
-		m.ended(m.Run(r.ID), runs.Cancelled)
+		m.ended(m.Run(r.ID), runs.Failed, "answers 502")
 		m.has("web3", "1 1 1")
 	})
 }

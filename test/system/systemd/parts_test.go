@@ -100,6 +100,24 @@ func TestAFirewallIsNotLostOnASecondHost(t *testing.T) {
 	s.rebooted("web1", "web2")
 }
 
+// `ufw disable` leaves jumps into empty chains, which no boot brings back.
+func TestAFirewallThatWasSwitchedOffIsNoLoss(t *testing.T) {
+	s := newDockerSite(t, 1, brief)
+	s.Publish(hostbed.Main, s.web1.DebianUpdates(suite, "ufw")...)
+	s.web1.Run("apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ufw; ufw logging off")
+	// The network of a test host outlasts a reboot, so nftables has to empty it.
+	s.web1.Run("echo flush ruleset >/etc/nftables.conf; systemctl enable nftables")
+	s.web1.Run("ufw --force enable; ufw disable; iptables -S INPUT | grep ufw-before-input")
+	s.publishRebooting("2")
+	s.green(s.patch("os patch"))
+	s.rebooted("web1")
+	s.web1.Run("! iptables -S | grep ufw")
+
+	s.web1.Run("ufw --force enable")
+	s.publishDoing("3", "ufw disable")
+	s.fails("os patch", "The firewall.* has lost its")
+}
+
 func TestAMovedSocketOfPHPReachesOneHost(t *testing.T) {
 	s := newDockerSite(t, 2, brief)
 	pool := func(version, socket string) hostbed.Package {

@@ -84,18 +84,3 @@ func TestASiteInAContainerIsSeen(t *testing.T) {
 	s.publishDoing("2", "echo 500 >/srv/www/status")
 	s.fails("os patch", "The default site answers 500 on web1", "the status is 500")
 }
-
-// `ufw disable` leaves jumps into empty chains, which no boot brings back.
-func TestAFirewallThatWasSwitchedOffIsNoLoss(t *testing.T) {
-	s := newPlainSite(t, 1, brief)
-	s.Publish(hostbed.Main, s.web1.DebianUpdates(suite, "ufw", "nftables")...)
-	s.web1.Run("apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ufw nftables; ufw logging off")
-	s.web1.Run("ufw --force enable; ufw disable; iptables -S INPUT | grep ufw-before-input")
-	s.publishRebooting("2")
-	s.green(s.patch("os patch"))
-	s.rebooted("web1")
-
-	s.web1.Run("ufw --force enable")
-	s.publishDoing("3", "ufw disable")
-	s.fails("os patch", "The firewall has lost its table")
-}
