@@ -1,11 +1,14 @@
-# Downloads the updates that Debian's archive has for a node. It installs nothing, and leaves the machine's own apt alone.
+# Downloads the updates that Debian's archive has for a node.
+# It installs nothing, and refreshes the machine's own lists only if it has none.
 # It runs in a directory that has the node's dpkg status in the file "status", and leaves the packages in "debs".
 # $1 is the node's suite, and the other arguments are those of apt-get.
 set -eu
 suite=$1
 shift
 # shellcheck disable=SC2016
-archives=$(apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Origin: Debian')
+list_archives() { apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Origin: Debian'; }
+[ -n "$(list_archives)" ] || apt-get update -qq || true
+archives=$(list_archives)
 
 # Prints a source for the suite $2, in the archive with the label $1 that the machine's apt uses.
 source_of() {
