@@ -58,10 +58,20 @@ func harmsOfVersions(root string) map[string]string {
 	harms := map[string]string{}
 	for _, p := range all {
 		if harm, name, _ := strings.Cut(p.Harm, "="); slices.Contains(strings.Fields(p.Bad), p.Installed) {
-			harms[name] = harm
+			isDormant := harm == loops && runsReplaced(root, name, p.Name) || name == "site" && runsReplaced(root, "nginx", p.Name)
+			if !isDormant {
+				harms[name] = harm
+			}
 		}
 	}
 	return harms
+}
+
+// runsReplaced reports whether a service still runs the former library of a package, so that the new one can't harm it yet.
+func runsReplaced(root, service, name string) bool {
+	d, _ := daemonNamed(service)
+	maps, _ := os.ReadFile(root + d.file("maps")) // A service without a process runs nothing.
+	return slices.Contains(d.uses, name) && bytes.Contains(maps, []byte(libraries()[name]+deleted))
 }
 
 // LostServices returns the services of a node that have ended, or keep crashing.
