@@ -12,6 +12,12 @@ due=$(of_class restart "$old")
 units=$(printf '%s\n' "$due" | grep -vx systemd)
 down='' started=''
 [ -n "$afresh" ] || down=$(still_down)
+# The new packages may be the repair of what an earlier restart has lost, and a library's package starts no service.
+if [ -n "$down" ] && ! listed $down; then
+  echo Starting $down
+  root systemctl reset-failed -- $down 2>&1
+  if root systemctl start -- $down 2>&1; then sleep 2; down=$(still_down); fi
+fi
 
 # Prints "UNIT=PID" with the main process of each unit.
 main_processes() {
