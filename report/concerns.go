@@ -35,6 +35,8 @@ type Concern struct {
 	isBusy bool
 	// isLoss is true if data has no backup or no copy that alsbot could restore.
 	isLoss bool
+	// isHazard is true if a service wouldn't survive its next restart. That may also be why fixes are late.
+	isHazard bool
 	// isAlwaysShown is true if the concern names an update that has cost a host its service.
 	isAlwaysShown bool
 }

@@ -168,7 +168,7 @@ func (c Concern) Rank() int {
 		return rankDrained
 	case c.Kind == Backup, c.Kind == export:
 		return rankBackup
-	case c.isLoss:
+	case c.isLoss, c.isHazard:
 		return rankLoss
 	case c.Late:
 		return rankLate

@@ -77,7 +77,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		}
 		list.Items = append(list.Items, item)
 	}
-	unread = addWays(tx, cfg, in, list.Items)
+	unread = errors.Join(addWays(tx, cfg, in, list.Items), addRestartHazards(tx, cfg, in, machines, list.Items))
 	return list.WithNext(), errors.Join(err, unread)
 }
 
@@ -227,7 +227,7 @@ func (c Cluster) withRepair(list concerns) concerns {
 		if found && slices.Contains([]string{Roles, service, Drained, Change}, about.Kind) {
 			list[i].Do = repair.Next(w).Command()
 			if !w.Silent {
-				list[i].byHand = ""
+				list[i].byHand = repair.ToDo(w)
 			}
 		}
 	}
@@ -236,12 +236,18 @@ func (c Cluster) withRepair(list concerns) concerns {
 
 // oldCodeConcerns returns the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.
 func (c Cluster) oldCodeConcerns() concerns {
-	list := itemConcerns(c.items(), machine.OldCode, oldCode)
+	hazards := itemConcerns(c.items().Hazardous(), machine.OldCode, oldCode)
+	rest := c.items().Where(func(item machine.Shown) bool { return item.Hazard == nil })
+	list := slices.Concat(hazards, itemConcerns(rest, machine.OldCode, oldCode))
 	others := slices.DeleteFunc(slices.Clone(c.OldCode), func(old model.OldCode) bool { return c.hasItemOf(old.Run, machine.OldCode) })
 	if text, run := oldcode.Summary(others); text != "" {
 		list.add(oldCode, "run "+run, "%s", text)
 	}
-	return asOne(list)
+	list = asOne(list)
+	if len(hazards) > 0 {
+		list[0].isHazard = true
+	}
+	return list
 }
 
 // atWork returns a clause about the runs that are at work on the cluster's machines; "" if there is none.

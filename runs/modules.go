@@ -61,8 +61,7 @@ func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, 
 			b := earlier.blameOf(model.OSNode{}, own.Victim)
 			met = append(met, repair.Failure{Case: repair.Case{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
 				From: u.Run, Kept: b.Kept, Sources: b.Sources, Installed: true, Silent: own.Blame.Silent,
-				// The other hosts would fail at their next restart. But their undo needs a window, for which this host can't wait.
-				Everywhere: r.Plan.FactByKey(work.FactWindow).Value == "",
+				Everywhere: r.undoesEverywhere(),
 			}}})
 		}
 		c := &met[len(met)-1]
@@ -75,3 +74,7 @@ func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, 
 	}
 	return met, err
 }
+
+// undoesEverywhere reports whether the undo of an earlier run is for all of its hosts, which would fail at their next restart.
+// Their undo may need a window, for which the failed host can't wait.
+func (r *Run) undoesEverywhere() bool { return r.Plan.FactByKey(work.FactWindow).Value == "" }

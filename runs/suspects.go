@@ -27,11 +27,11 @@ func recordSuspects(tx store.Tx, r *Run) (err error) {
 	case r.Effect == model.Read || r.Request.Dry || r.Plan == nil || r.Request.Cluster == "":
 		return nil
 	case ospatch.IsUndo(r.Request):
-		err = recordUndo(tx, r)
+		err = errors.Join(recordUndo(tx, r), recordOldCode(tx, r))
 	case r.State == Succeeded:
-		err = recordProofs(tx, r)
+		err = errors.Join(recordProofs(tx, r), recordRestartsAnyway(tx, r))
 	default:
-		err = errors.Join(recordProofs(tx, r), recordFailures(tx, r))
+		err = errors.Join(recordProofs(tx, r), recordOldCode(tx, r), recordFailures(tx, r))
 	}
 	return errors.Join(err, recordKept(tx, r), recordOldModules(tx, r), closeRepaired(tx, r), adviseRepair(tx, r))
 }
@@ -74,7 +74,7 @@ func recordFailures(tx store.Tx, r *Run) (err error) {
 		}
 		modules, unread := r.modulesMetBy(tx, c)
 		err = errors.Join(err, unread)
-		failed = append(append(failed, modules...), repair.Failure{Case: c, WasFailing: r.wasFailing(victim)})
+		failed = append(append(failed, modules...), repair.Failure{Case: repair.WithoutOldCode(c), WasFailing: r.wasFailing(victim)})
 	}
 	return errors.Join(err, machinestore.Apply(tx, r.Request.Cluster, failed))
 }
@@ -153,6 +153,7 @@ func recordProofs(tx store.Tx, r *Run) (err error) {
 		for _, one := range r.Cluster.Suspects.Allowed {
 			switch version := one.String(); {
 			case !traces[host].Healthy || traces[host].Relapsed || !slices.Contains(n.SuspectsInstalled, version):
+			case slices.Contains(r.sparedOn(host), version):
 			case r.Cluster.Suspects.Trials[version] == host:
 				proved.Tried = append(proved.Tried, version)
 			case len(r.Request.Args) > 0 && r.State == Succeeded:

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"alsbot/internal/machine/baseline"
 )
 
 // Blame is what alsbot knows about the suspect package versions of one victim. A version is written "NAME VERSION".
@@ -20,6 +22,12 @@ type Blame struct {
 	Loaded []string `json:"loaded,omitempty"`
 	// Uses has the same packages by service. Release 1.4.0 has stored neither that, nor Sources.
 	Uses map[string][]string `json:"uses,omitempty"`
+	// Restarted has the services whose restart may have caused the loss.
+	Restarted []string `json:"restarted,omitempty"`
+	// OldCode has the versions that the victim had got before the run, and with which those services hadn't started. Such versions
+	// get items of their own. Cleared has the run's packages that aren't suspect, because the old code is the likelier cause.
+	OldCode []baseline.OldCode `json:"old_code,omitempty"`
+	Cleared []string           `json:"cleared,omitempty"`
 	// Sources has the source of each package whose source has another name.
 	Sources map[string]string `json:"sources,omitempty"`
 	// Added has the packages that are new to the victim, and Refused those that dpkg has refused to unpack.
@@ -27,7 +35,7 @@ type Blame struct {
 	Refused []string `json:"refused,omitempty"`
 	// Works is true while the victim needs no undo, although its run has failed.
 	Works bool `json:"works,omitempty"`
-	// From is the earlier run that has installed the versions, if they are modules with which a service has now failed to start.
+	// From is the earlier run that has installed the versions, if a service has now failed at its first start with them.
 	// With Everywhere, their undo is for all hosts of that run.
 	From       string `json:"from,omitempty"`
 	Everywhere bool   `json:"everywhere,omitempty"`
@@ -99,6 +107,9 @@ func (item Item) IsAboutPackages() bool {
 	return item.Kind == Suspect && len(item.Subjects) > 0 && strings.Contains(item.Subjects[0], " ")
 }
 
+// IsAboutOldCode reports whether an item's run has only restarted services for its versions, and hasn't installed them.
+func (item ClusterItem) IsAboutOldCode() bool { return len(item.Blame.OldCode) > 0 }
+
 // InstalledBy returns the run that has installed an item's versions.
 func (item ClusterItem) InstalledBy() string { return cmp.Or(item.Blame.From, item.Run) }
 
@@ -146,6 +157,12 @@ type Way struct {
 	Earlier    bool `json:"earlier,omitempty"`
 	// Reinstall is true if the first step installs the Packages again, because their undo has cost a service.
 	Reinstall bool `json:"reinstall,omitempty"`
+	// OldCode is that of Blame. Gone is true once the host has none of those versions, and Corrected has their packages for which it is
+	// offered a newer version. Cleared is the run whose own packages they have cleared, or "".
+	OldCode   []baseline.OldCode `json:"old_code,omitempty"`
+	Gone      bool               `json:"gone,omitempty"`
+	Corrected []string           `json:"corrected,omitempty"`
+	Cleared   string             `json:"cleared,omitempty"`
 }
 
 // ModuleUpdate is an update of modules with which a service hasn't started yet.

@@ -34,3 +34,11 @@ func (all Offers) After(versions []string, at time.Time) (next Offers) {
 	}
 	return next
 }
+
+// Versions returns all versions that wait.
+func (all Offers) Versions() (versions []string) {
+	for _, offer := range all {
+		versions = append(versions, offer.Versions...)
+	}
+	return versions
+}

@@ -23,6 +23,8 @@ type Processes struct {
 	Old           []string // Old has the services and processes that run old code.
 	Remedy        Remedy
 	Partial       bool // Partial is true if some processes couldn't be read.
+	// Lacks has the versions of failed restarts that the machine doesn't have.
+	Lacks []string `json:",omitempty"`
 }
 
 // ProcessReading has the old code that a machine was last seen to run.
@@ -30,6 +32,7 @@ type ProcessReading struct {
 	Since  time.Time `json:"since,omitzero"`
 	Old    []string  `json:"old,omitempty"`
 	Remedy Remedy    `json:"remedy,omitempty"`
+	Lacks  []string  `json:"lacks,omitempty"`
 	// Unknown says, as a clause, why Old may be incomplete.
 	Unknown string `json:"unknown,omitempty"`
 }
@@ -38,7 +41,7 @@ type ProcessReading struct {
 func (s *State) SeeProcesses(seen Processes, unknown string, at time.Time) {
 	switch {
 	case len(seen.Old) > 0:
-		s.Processes = ProcessReading{Since: cmp.Or(s.Processes.Since, at), Old: seen.Old, Remedy: seen.Remedy}
+		s.Processes = ProcessReading{Since: cmp.Or(s.Processes.Since, at), Old: seen.Old, Remedy: seen.Remedy, Lacks: seen.Lacks}
 	case !seen.Partial:
 		s.Processes = ProcessReading{}
 	}

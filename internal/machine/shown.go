@@ -1,5 +1,7 @@
 package machine
 
+import "alsbot/internal/machine/baseline"
+
 // Shown is an open item of one node, with what a screen needs to know besides the record. Package openitem puts it into words.
 type Shown struct {
 	Node string `json:"node"` // Node is "" for an item of the whole cluster.
@@ -32,6 +34,12 @@ type Shown struct {
 	Unproven bool `json:"unproven,omitempty"`
 	// Together has the packages of suspect updates that went back together, and that a person has to try one by one.
 	Together []string `json:"together,omitempty"`
+	// OfOldCode is true if the run of suspect updates has only restarted services for them.
+	OfOldCode bool `json:"of_old_code,omitempty"`
+	// Hazard is set if the restart or the reboot that would end the item has failed on another host. Corrected has the packages among its
+	// causes for which the node is offered a newer version.
+	Hazard    *baseline.Hazard `json:"hazard,omitempty"`
+	Corrected []string         `json:"corrected,omitempty"`
 	// OfUndo is true if the item's run is an undo.
 	OfUndo bool `json:"of_undo,omitempty"`
 	// Schedule names the schedule that patches the cluster, for an item that `os patch` would end.
@@ -54,6 +62,9 @@ type Outlook struct {
 
 // OutOfService reports whether a run has begun a turn on the item's node, and hasn't brought it to a good end.
 func (s Shown) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }
+
+// NeedsRepair reports whether the item's node is unwell, or would be after a restart.
+func (s Shown) NeedsRepair() bool { return s.IsUnwell() || s.Hazard != nil }
 
 // IsUnwell is Kind.IsUnwell, as a filter for lists.
 func (s Shown) IsUnwell() bool { return s.Kind.IsUnwell() }

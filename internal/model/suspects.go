@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 )
 
@@ -14,6 +15,8 @@ type Suspects struct {
 	Allowed []Software `json:"allowed,omitempty"`
 	// Trials has those of the allowed versions that are unproven, each with the host that must pass with it before any other gets it.
 	Trials map[string]string `json:"trials,omitempty"`
+	// Restarts has the restarts that have failed with suspect versions, which other hosts may have got from another installer.
+	Restarts []baseline.FailedRestart `json:"restarts,omitempty"`
 	// Unpins is true if Held alone decides, whatever an undo has pinned out on a host.
 	Unpins bool `json:"unpins,omitempty"`
 }

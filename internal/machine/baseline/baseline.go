@@ -34,6 +34,8 @@ type Rules struct {
 	Ignore Patterns
 	// Observe is the time between the two looks that show a crash loop.
 	Observe time.Duration
+	// FailedRestarts has the restarts that no host may repeat.
+	FailedRestarts []FailedRestart
 }
 
 // UsualObservation is the default of Rules.Observe.
@@ -144,7 +146,7 @@ func (b *Baseline) Request(service string, now Look) {
 
 // Accept makes the loss that a hazard foresees something that is only reported. So is the loss of what depends on it.
 func (b *Baseline) Accept(h Hazard, now Look) {
-	if h.Kind == BadConfig {
+	if h.ForbidsRestart() {
 		return
 	}
 	for i, s := range b.Services {

@@ -15,10 +15,12 @@ type Hazard struct {
 
 	// Complaint is what the test of a config has said.
 	Complaint string `json:"complaint,omitempty"`
-	// Units has the services whose restart would restart one with a bad config, itself included.
+	// Units has the services whose restart would restart the one that wouldn't start, itself included.
 	Units []string `json:"units,omitempty"`
 	// Packages has the packages whose installation would lose the service or the container.
 	Packages []string `json:"packages,omitempty"`
+	// Causes has at least one entry for the kind BadRestart, whose words package repair has.
+	Causes []FailedRestart `json:"causes,omitempty"`
 }
 
 // HazardKind is the kind of a hazard.
@@ -27,6 +29,7 @@ type HazardKind string
 // The kinds of hazard, the worst first.
 const (
 	BadConfig  HazardKind = "config"     // A running service fails the test of its config.
+	BadRestart HazardKind = "restart"    // A restart would load a version with which another host has failed.
 	NotEnabled HazardKind = "disabled"   // No boot would start a unit that is meant to last.
 	NoPolicy   HazardKind = "policy"     // Docker wouldn't start a container again.
 	ByLogin    HazardKind = "login"      // Nothing would start a program again that a login has started.
@@ -35,10 +38,26 @@ const (
 	Passphrase HazardKind = "passphrase" // An encrypted disk may ask for its passphrase at boot.
 )
 
-var hazardKinds = []HazardKind{BadConfig, NotEnabled, NoPolicy, ByLogin, ByUser, HandMount, Passphrase}
+var hazardKinds = []HazardKind{BadConfig, BadRestart, NotEnabled, NoPolicy, ByLogin, ByUser, HandMount, Passphrase}
 
 // ForbidsReboot reports whether a reboot is certain to lose a service. The other hazards are only warnings.
 func (h Hazard) ForbidsReboot() bool { return h.Kind != HandMount && h.Kind != Passphrase }
+
+// ForbidsRestart reports whether a restart would lose the service too.
+func (h Hazard) ForbidsRestart() bool { return h.Kind == BadConfig || h.Kind == BadRestart }
+
+// Versions returns the versions of a hazard's causes.
+func (h Hazard) Versions() (versions []string) {
+	for _, cause := range h.Causes {
+		versions = union(versions, []string{cause.Version})
+	}
+	return versions
+}
+
+// EndsWith reports whether a hazard has causes, and a change of packages replaces all of them.
+func (h Hazard) EndsWith(replaces func(FailedRestart) bool) bool {
+	return len(h.Causes) > 0 && !slices.ContainsFunc(h.Causes, func(cause FailedRestart) bool { return !replaces(cause) })
+}
 
 // Is reports whether two hazards are the same, whatever their details.
 func (h Hazard) Is(other Hazard) bool {
@@ -50,6 +69,7 @@ const maxHazards = 500
 
 // Hazards returns the hazards in a look from ForeseeCommand, the worst first.
 func (l Look) Hazards(rules Rules) (found []Hazard) {
+	found = l.foreseeRestarts(rules)
 	for _, p := range parts {
 		if p.foresee != nil && !rules.Ignore.hasPart(p.name) {
 			own := p.foresee(l, rules)

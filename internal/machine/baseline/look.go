@@ -27,6 +27,7 @@ type Look struct {
 	owners     map[string]string // owners has the packages of the files that were asked for.
 	containers []container       // containers also has those that have no unit.
 	hasDocker  bool              // hasDocker is true if Docker has listed its containers.
+	replaced   replacements
 	listeners  []listener
 	holders    []holder
 	users      map[string]user // The key is the user's ID.
@@ -82,6 +83,7 @@ func Read(output []byte) Look {
 	l.FullDisks = fullDisks(all["disks"])
 	l.readExits(all["exits"])
 	l.markBootSet()
+	l.replaced = readReplacements(all["replaced"])
 	for _, line := range all["owners"] {
 		if m := ownerLine.FindStringSubmatch(line); m != nil {
 			l.owners[strings.TrimPrefix(m[2], "/usr")] = m[1]

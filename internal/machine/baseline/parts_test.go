@@ -24,6 +24,9 @@ func TestEachKindHasItsWords(t *testing.T) {
 		}
 	}
 	for _, kind := range hazardKinds {
+		if kind == BadRestart { // Its cure has commands of alsbot, so package repair words it.
+			continue
+		}
 		if words := (Hazard{Kind: kind, Name: "shop.service"}).Words("there"); words.Clause == "" || words.Cure == "" {
 			t.Errorf("the hazard %s has the words %+v", kind, words)
 		}

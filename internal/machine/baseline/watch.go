@@ -9,6 +9,8 @@ import (
 type Check struct {
 	// Baseline is set by the step that takes it, unless nothing can be compared on the host.
 	Baseline *Baseline `json:"baseline,omitempty"`
+	// OldCode has the versions with which services hadn't started when the baseline was taken.
+	OldCode []OldCode `json:"old_code,omitempty"`
 	// Inherited is true if the baseline includes one that the host has failed before.
 	Inherited bool     `json:"inherited,omitempty"`
 	Gaps      []Gap    `json:"gaps,omitempty"`

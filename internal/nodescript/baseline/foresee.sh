@@ -10,6 +10,7 @@
 . baseline/parts/services.sh
 . baseline/parts/firewall.sh
 . baseline/parts/owners.sh
+. baseline/parts/replaced.sh
 
 echo host:fstab
 findmnt --fstab -rn -o TARGET,OPTIONS 2>/dev/null | sed -E 's/ (.*,)?noauto(,.*)?$/ noauto/; t; s/ .*/ auto/'

@@ -56,6 +56,7 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	compared, ran := roll.Compared(rs, on)
 	blameBySites(&b, compared.Services, kept, apt.ReadSearch(resultOf(stepModules)))
 	b.Works = len(b.Refused) > 0 && LeftDpkgWhole(install) && (ran && compared.OK() || !roll.Compares(c)) && c.IsHosts()
+	blameOldCode(&b, c, p, rs, host)
 	return b
 }
 
@@ -131,7 +132,7 @@ func KeptOfSource(b machine.Blame, source string) []string {
 	return slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return source != "" && cmp.Or(b.Sources[name], name) != source })
 }
 
-// noteVictims gives each host that has failed with new packages its blame, and names those packages in the verdict.
+// noteVictims gives each host that has failed its blame, and names its new packages in the verdict.
 // The verdict's reading has the nodes of after, in that order.
 func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	if v.Outcome == model.Succeeded || v.Data.OS == nil {
@@ -142,13 +143,15 @@ func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 	var got groups
 	for i, n := range after {
 		install, ran := rs.Of(stepInstall, c.StepNode(n.listedName))
-		if !ran || install.NotBegun || !slices.Contains(failed, n.listedName) {
+		if !slices.Contains(failed, n.listedName) {
 			continue
 		}
 		noted := &v.Data.OS.Nodes[i]
 		noted.Blame = new(BlameOf(c, p, rs, n.listedName))
-		installed := slices.DeleteFunc(planned.On(n.listedName), func(one changelog.Package) bool { return slices.Contains(noted.Untouched, one.Name) })
-		if len(installed) > 0 {
+		installed := slices.DeleteFunc(planned.On(n.listedName), func(one changelog.Package) bool {
+			return slices.Contains(noted.Untouched, one.Name) || slices.Contains(noted.Blame.Cleared, one.Name)
+		})
+		if ran && !install.NotBegun && len(installed) > 0 {
 			got.add(inOrderOfBlame(*noted.Blame, installed), n.name())
 		}
 	}

@@ -128,7 +128,7 @@ func wantsSecurityUpdates(r model.Request, c model.Cluster) bool {
 // and for each node that has packages to hold back. With --tested-on, that is every node.
 func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	if w, bound := boundWork(c); bound {
-		return narrowIfGone(c, w, rs)
+		return narrowAgain(c, w, rs)
 	}
 	foreseen := roll.Foresee(c, rs)
 	results := resultsOf(rs, stepRead)

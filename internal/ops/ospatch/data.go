@@ -32,7 +32,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), model.MaxOSNames)]
 		out.OldCodeUnknown = n.OldCode.Unknown
-		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != ""}
+		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != "", Lacks: n.lacking(c)}
 	}
 	if n.Described {
 		out.Pins = append([]string{}, n.Undo.Pins...)

@@ -2,11 +2,14 @@ package ospatch
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
@@ -65,8 +68,12 @@ func warnOfHazards(p *model.Plan, r model.Request, c model.Cluster, foreseen rol
 		_, hasWork := w[host]
 		mayReboot := !r.Has(flagNoReboot) && !slices.Contains(c.OS.NeverReboot, host)
 		isDue := c.History.Machines[host].Has(machine.NeedsReboot)
+		isCorrected := h.EndsWith(func(cause baseline.FailedRestart) bool {
+			return slices.ContainsFunc(w[host], func(p apt.Package) bool { return p.Name == cause.Package() })
+		})
 		switch {
-		case h.Kind == baseline.BadConfig:
+		case isCorrected:
+		case h.ForbidsRestart():
 			return "It gets no update or restart, and its host no reboot"
 		case slices.ContainsFunc(waiting[host], func(u apt.Update) bool { return slices.Contains(h.Packages, u.Name) }):
 			return "Docker gets no update there, and the host no reboot"
@@ -81,9 +88,14 @@ func warnOfHazards(p *model.Plan, r model.Request, c model.Cluster, foreseen rol
 }
 
 // heedHazards adds the hazards to the work of `os reboot`. A person is warned and obeyed. A schedule leaves a host out that would
-// lose a service.
+// lose a service. No request reboots into a restart that has failed elsewhere. If such a host's turn is approved already, the turn
+// stays and its guard leaves the reboot out, so that the approval holds for the other hosts.
 func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *roll.Work) {
-	isLeftOut := func(host string) bool { return c.Scheduled && foreseen.ForbidsReboot(host) }
+	approved, _ := boundWork(c)
+	isLeftOut := func(host string) bool {
+		_, isApproved := approved[host]
+		return c.Scheduled && foreseen.ForbidsReboot(host) || !isApproved && slices.ContainsFunc(foreseen[host].Hazards, isBadRestart)
+	}
 	var hosts []string
 	w.Accepted = map[string][]baseline.Hazard{}
 	for _, t := range w.Turns {
@@ -92,15 +104,16 @@ func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *rol
 		}
 		hosts = append(hosts, t.Node)
 		if !c.Scheduled && foreseen.ForbidsReboot(t.Node) {
-			w.Accepted[t.Node] = foreseen[t.Node].Hazards
+			w.Accepted[t.Node] = slices.DeleteFunc(slices.Clone(foreseen[t.Node].Hazards), isBadRestart)
 		}
 	}
 	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return len(t.Steps) > 0 && isLeftOut(t.Node) })
 	found := foreseen.Findings(hosts, func(host string, h baseline.Hazard) string {
 		switch {
+		case isBadRestart(h):
 		case !isLeftOut(host):
 			return roll.IfRebooted(h)
-		case h.ForbidsReboot():
+		case h.ForbidsReboot() && c.Scheduled:
 			return "A schedule doesn't reboot there"
 		}
 		return ""
@@ -108,5 +121,84 @@ func heedHazards(p *model.Plan, c model.Cluster, foreseen roll.Foresight, w *rol
 	for i := range found { // alsbot obeys only against the warnings that approvers have seen.
 		found[i].Volatile = c.Scheduled
 	}
-	p.Findings = slices.Insert(p.Findings, 0, found...)
+	refused := foreseen.Findings(hosts, func(_ string, h baseline.Hazard) string {
+		if isBadRestart(h) {
+			return "alsbot doesn't reboot there"
+		}
+		return ""
+	})
+	p.Findings = slices.Concat(refused, found, p.Findings)
+}
+
+func isBadRestart(h baseline.Hazard) bool { return h.Kind == baseline.BadRestart }
+
+// restartingPackages returns those of a host's approved packages whose installation would repeat a restart that has failed since.
+func restartingPackages(hazards []baseline.Hazard, approved []apt.Package) (names []string) {
+	for _, p := range approved {
+		if slices.ContainsFunc(hazards, func(h baseline.Hazard) bool { return isBadRestart(h) && slices.Contains(h.Packages, p.Name) }) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// hasVersion reports whether a version is installed on a node.
+func (n node) hasVersion(version string) bool {
+	name, number, _ := strings.Cut(version, " ")
+	return n.Installed[name].Version == number
+}
+
+// lacking returns the versions of failed restarts that a node doesn't have.
+func (n node) lacking(c model.Cluster) (versions []string) {
+	for _, f := range c.Suspects.Restarts {
+		if !n.hasVersion(f.Version) {
+			versions = append(versions, f.Version)
+		}
+	}
+	return versions
+}
+
+// restartHazards returns the failed restarts that a node would repeat, as far as its reading shows them.
+func (n node) restartHazards(c model.Cluster) []baseline.Hazard {
+	return repair.HazardsOf(c.Suspects.Restarts, n.OldCode.Names(), n.hasVersion)
+}
+
+// adviseOnRestarts lets `os status` name the hosts that must keep their old code, and their cure. It returns a clause, or none.
+func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
+	list := openitem.List{Cluster: c.Name, Hosts: true}
+	canInstall := false
+	way, isBroken := (openitem.List{Items: c.History.Open}).Way()
+	for _, n := range nodes {
+		var offered []string
+		for _, u := range n.Updates {
+			if u.Held == "" {
+				offered = append(offered, softwareOf(u.Package).String())
+				canInstall = canInstall || u.Security
+			}
+		}
+		if len(way.OldCode) > 0 && way.Nodes[0] == n.listedName { // This reading may be the first to find a correction.
+			v.Next = repair.Advice(repair.State{}.WithOffers(way, offered), model.Advice{})
+		}
+		for _, h := range n.restartHazards(c) {
+			item := machine.Shown{Node: n.listedName, Item: machine.Item{Kind: machine.OldCode}, Hazard: &h,
+				Corrected: repair.Corrections(h.Versions(), offered, nil)}
+			if slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return u.Security && slices.Contains(item.Corrected, u.Name) }) {
+				item.Schedule = c.PatchedBy
+			}
+			list.Items = append(list.Items, item)
+		}
+	}
+	if len(list.Items) == 0 {
+		return nil
+	}
+	first := list.Statements()[0]
+	// The trial of a version on the failed host may show that it is no hazard.
+	hasTrials := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool { return len(item.Together) > 0 })
+	if !isBroken && (!hasTrials || first.ByHand == "") && v.Outcome == model.Succeeded {
+		v.Next, v.Concern = first.Advice, true
+		if canInstall && first.ByHand != "" {
+			v.Next = v.Next.And(model.Offer("To install the other updates, type %s.", model.ScheduleOr(c, c.Command(patchName))))
+		}
+	}
+	return []string{prose.Capitalized(first.Text)}
 }

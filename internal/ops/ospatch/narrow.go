@@ -56,21 +56,24 @@ func boundCheck(c model.Cluster, name string, packages []apt.Package) []string {
 	return apt.InstallCommand(apt.Check, packages)
 }
 
-// narrowingRead returns the command with which apt plans what is left of a node's packages.
-func narrowingRead(c model.Cluster, name string, packages []apt.Package) []string {
+// narrowingRead returns the command with which apt plans what is left of a node's packages, without those in held.
+func narrowingRead(c model.Cluster, name string, packages []apt.Package, held ...string) []string {
 	failed := failedTests(c, name)
 	rest := slices.DeleteFunc(slices.Clone(packages), func(p apt.Package) bool { return failed[p.Name] != "" })
-	return apt.OnlyTested(holdingBack(c, apt.NarrowCommand(packages, exclusionsOf(c, name))), rest)
+	return apt.OnlyTested(holdingBack(c, apt.NarrowCommand(packages, slices.Concat(exclusionsOf(c, name), held))), rest)
 }
 
-// narrowIfGone returns another read for each node whose check has missed a version in the archive. --like stays all or nothing.
-func narrowIfGone(c model.Cluster, w work, rs model.Results) (steps []model.Step) {
-	if !c.Later || c.Like != nil {
+// narrowAgain returns another read for each node whose check has missed a version in the archive, or that has a package which would
+// repeat a failed restart. --like stays all or nothing.
+func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step) {
+	if !c.Later && len(c.Suspects.Restarts) == 0 || c.Like != nil {
 		return nil
 	}
+	foreseen := roll.Foresee(c, rs)
 	for _, n := range readNodes(c, rs, stepCheck, w.nodes(c)) {
-		if slices.ContainsFunc(n.Problems, apt.Problem.IsGone) {
-			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, narrowingRead(c, n.listedName, w[n.listedName]))...)
+		held := restartingPackages(foreseen[n.listedName].Hazards, w[n.listedName])
+		if len(held) > 0 || c.Later && slices.ContainsFunc(n.Problems, apt.Problem.IsGone) {
+			steps = append(steps, probes(c, stepCheck, []string{n.listedName}, narrowingRead(c, n.listedName, w[n.listedName], held...))...)
 		}
 	}
 	return steps

@@ -252,7 +252,10 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 
 // oldCodeAdvice offers the command that restarts services, if it has any to restart.
 func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
-	if !slices.ContainsFunc(nodes, func(n node) bool { return len(n.restartable()) > 0 }) {
+	if !slices.ContainsFunc(nodes, func(n node) bool {
+		n.hazards = slices.Concat(n.hazards, n.restartHazards(c))
+		return len(n.restartable()) > 0
+	}) {
 		return model.Advice{}
 	}
 	return model.Offer("To run the new code, type %s.", model.ScheduleOr(c, command(r, c, "os", "patch")))

@@ -97,6 +97,7 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 	}
 	if r.Arg(0) == "" {
 		found = append(found, adviseOnHeld(&v, c, nodes)...)
+		found = append(found, adviseOnRestarts(&v, c, nodes)...)
 	}
 	if shortTop != wholeTop {
 		v.Abridged = new(shortTop + v.Report)

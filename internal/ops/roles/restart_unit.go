@@ -40,6 +40,9 @@ var restartOnHosts = model.Operation{
 	Judge:   judgeUnit,
 }
 
+// IsRestart reports whether a request is for alsbot's own `restart`.
+func IsRestart(r model.Request) bool { return r.Operation == opRestartName && r.Definition == "" }
+
 // unitOf returns the service that a request names, with its suffix.
 func unitOf(r model.Request) string { return baseline.Short(r.Arg(0)) + ".service" }
 
@@ -102,12 +105,14 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unit-off", Subjects: off,
 			Text: "The service is switched off on " + prose.Series(off) + ", and stays off"})
 	}
-	roll.Plan(&p, c, rs, roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)})
+	restarts := roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)}
+	foreseen := roll.Foresee(c, rs)
+	heedFailedRestarts(&p, c, foreseen, &restarts)
+	roll.Plan(&p, c, rs, restarts)
 	if len(p.Steps) == 0 {
 		p.Nothing = "no host is left on which to restart " + name
 		return p, nil
 	}
-	foreseen := roll.Foresee(c, rs)
 	foreseen.StopIfInTheWay(&p)
 	p.Notes = p.DurationNote(c)
 	p.Brief = unitBrief(p, down, up, prose.Unique(followers))

@@ -50,13 +50,16 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	v.Summary = strings.Join(slices.Concat(before, slices.DeleteFunc([]string{v.Summary}, isEmpty), after), " ")
 	statements = items.Unplanned().Statements()
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
-		v.Concern = v.Concern || statements[i].Kind.IsUnwell()
+		hazards := items.Hazardous().Statements()
+		v.Concern = v.Concern || statements[i].Kind.IsUnwell() || len(hazards) > 0
 		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
 		switch w, hasWay := items.Way(); {
 		case hasWay && w.Silent:
 			v.Next = repair.Advice(w, v.Next)
 		case hasWay:
 			v.Next = repair.Advice(w, model.Advice{})
+		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && len(hazards) > 0:
+			v.Next = hazards[0].Advice
 		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && needOf(items).Do != "":
 			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
 		case v.Next.Empty():

@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/text/prose"
 )
 
@@ -84,4 +86,28 @@ func (l List) Passed() List {
 		l.Items[i].Way = nil
 	}
 	return l
+}
+
+// wordHazard words the old code or the reboot of hosts on which a restart would repeat one that has failed.
+func (l List) wordHazard(s *Statement, g group) {
+	h := *g.first.Hazard
+	s.Label = baseline.Short(h.Name) + " must not restart with " + repair.Named(h.Versions())
+	s.Text = repair.HazardClause(h, g.nodes)
+	if g.first.Kind == machine.NeedsReboot {
+		s.Label = "reboot left out"
+		s.Text = "a reboot has to wait, because " + s.Text
+	}
+	if len(g.first.Corrected) > 0 {
+		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
+		s.next("To install the newer version", model.ScheduleOr(model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}, install))
+		return
+	}
+	cure := repair.Cure(h, s.Nodes)
+	s.show("To check again", l.command("os", "status"))
+	s.ByHand, s.Advice = cure.Text, cure.And(s.Advice)
+}
+
+// Hazardous returns the list with only the items that a failed restart keeps open.
+func (l List) Hazardous() List {
+	return l.Where(func(item machine.Shown) bool { return item.Hazard != nil })
 }

@@ -119,6 +119,7 @@ func (o Outcome) String() string {
 			say("The undo of", Named(t.InVain), "didn't help")
 		}
 	}
+	sentences = append(sentences, firstStart(o.Way)...)
 	if why := o.whyStopped(); len(o.Broken) > 0 && why != "" {
 		say("alsbot has stopped:", why)
 	}

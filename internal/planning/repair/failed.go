@@ -58,6 +58,8 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 		again := only(only(c.Subjects, old.Subjects), union(b.Withdrawn, b.Unproven))
 		switch {
 		case old.Victim != c.Victim:
+		case c.IsAboutOldCode(): // The earlier case may be over, and another installer has brought its versions back.
+			old.Subjects = without(old.Subjects, c.Subjects)
 		case c.Blame.From != "": // The modules of an earlier run need only one case.
 			c.Subjects = without(c.Subjects, old.Subjects)
 		case len(again) == 0 || !c.Blame.Installed:
@@ -88,6 +90,11 @@ func (s State) spareInnocents(c *Case) {
 	for _, old := range earlier {
 		c.Blame.Owners = union(old.Blame.Owners, c.Blame.Owners)
 		c.Blame.Loaded = union(old.Blame.Loaded, c.Blame.Loaded)
+		c.Blame.Cleared = union(old.Blame.Cleared, c.Blame.Cleared)
+		c.Blame.Restarted = union(old.Blame.Restarted, c.Blame.Restarted)
+		if old.IsAboutOldCode() && old.Blame.From == "" { // The kept file has the version with which the host has failed first.
+			c.Blame.Kept = without(c.Blame.Kept, machine.PackagesOf(old.Subjects))
+		}
 		if len(c.Subjects) == 0 && len(c.Blame.Kept) > 0 {
 			old.Blame.Later = union(old.Blame.Later, []string{c.Run})
 		}

@@ -34,12 +34,17 @@ type Read struct {
 	Observed bool
 	// Untried is true if the host still lacks the restarts or the reboot that would put its versions to the test.
 	Untried bool
+	// RunsOldCode is true if a service of a case about old code hasn't started with the installed versions.
+	RunsOldCode bool
 }
 
 func (e Read) apply(s State) State {
 	for i := range s {
 		c, b := &s[i], &s[i].Blame
 		b.Silent = e.Silent
+		if c.IsAboutOldCode() {
+			e.noteReturns(c)
+		}
 		e.noteVersions(c)
 		switch {
 		case !e.Healthy:
@@ -51,7 +56,7 @@ func (e Read) apply(s State) State {
 			b.WellSince, b.Starts = e.At, e.Starts
 		}
 		isSteady := e.Observed || len(b.Lost) == 0 || e.At.Sub(b.WellSince) >= steadyFor
-		if isSteady && !e.Untried {
+		if isSteady && !e.Untried && !e.RunsOldCode {
 			c.Subjects = without(c.Subjects, where(c.OnVictim(), func(version string) bool { return e.Has[version] == Same }))
 		}
 	}
@@ -108,6 +113,7 @@ func (e Acknowledged) apply(s State) State {
 }
 
 // Settled carries out the acknowledgements. A version that was taken off its host, or whose package is excluded, stays held.
+// So does old code, whose release would let the next schedule restart the service on all other hosts.
 type Settled struct{ Excludes func(name string) bool }
 
 func (e Settled) apply(s State) State {
@@ -115,7 +121,7 @@ func (e Settled) apply(s State) State {
 		if c.Blame.Accepted {
 			s[i].Blame.Accepted = false
 			s[i].Subjects = where(c.Subjects, func(version string) bool {
-				return e.Excludes(machine.PackageOf(version)) || slices.Contains(c.Blame.Withdrawn, version)
+				return c.IsAboutOldCode() || e.Excludes(machine.PackageOf(version)) || slices.Contains(c.Blame.Withdrawn, version)
 			})
 		}
 	}
@@ -194,7 +200,7 @@ func Only(c Case, keep func(version string) bool) Case {
 
 // Shown returns a case as screens show it. Once its host is back in service, the unproven versions stand apart from the others.
 func Shown(c Case, isOut bool) []machine.Shown {
-	held := machine.Shown{Node: c.Victim, Item: c.Item, Undone: c.Blame.Passed}
+	held := machine.Shown{Node: c.Victim, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode()}
 	if isOut && !c.Blame.Works {
 		return []machine.Shown{held}
 	}

@@ -17,6 +17,8 @@ const (
 	Install Verb = "install" // The action installs versions that an undo has taken back.
 	Resume  Verb = "resume"  // The host works, and the action goes on with the run.
 	Check   Verb = "check"   // alsbot can't log in, so a person has to repair that first.
+	Correct Verb = "correct" // The action installs newer versions in the place of those that alsbot can't take back.
+	Start   Verb = "start"   // Somebody has replaced such versions, and the action restarts their service.
 	Log     Verb = "log"
 	Output  Verb = "output"
 )
@@ -45,6 +47,10 @@ func Next(w machine.Way) Action {
 		a.Verb, a.Hosts = Undo, nil
 	case w.CanUndo:
 		a.Verb = Undo
+	case w.Gone:
+		a.Verb, a.Service = Start, unitsIn(w.OldCode)[0]
+	case len(w.Corrected) > 0:
+		a.Verb, a.Packages = Correct, w.Corrected
 	case w.AptFailed:
 		a.Verb, a.Run = Output, w.FailedUndo
 	case w.Service != "":
@@ -89,6 +95,7 @@ func (s State) way() (w machine.Way, found bool) {
 	last := s.leading()
 	b := last.Blame
 	w = machine.Way{Run: last.InstalledBy(), FailedUndo: b.FailedUndo, AptFailed: b.AptFailed, Silent: b.Silent}
+	s.addOldCode(&w)
 	var needed []string
 	for _, c := range s {
 		w.Versions = union(w.Versions, versionsOf(left(c), c.Blame.Owners), versionsOf(left(c), c.Blame.Loaded), left(c))
@@ -112,7 +119,7 @@ func (s State) way() (w machine.Way, found bool) {
 	if !w.CanUndo && w.FailedUndo != "" && Works(last) { // No undo has helped, and something else has.
 		w.Works, w.Run = true, last.Run
 	}
-	return w, w.CanUndo || w.Works || !Works(last) && (len(w.Versions) > 0 || w.FailedUndo != "")
+	return w, w.CanUndo || w.Works || !Works(last) && (len(w.Versions)+len(w.OldCode) > 0 || w.FailedUndo != "")
 }
 
 // leading returns the newest case in which the host has failed with the updates of that very run, or else the newest case.
@@ -137,7 +144,7 @@ var cLibrary = []string{"glibc", "libc6", "libc-bin"}
 // chooseUndo gives a way the first of the steps that isn't empty:
 //
 //  1. the packages that own a lost service, or that dpkg's error names;
-//  2. what a lost service loads, apart from the C library, and then the modules of each earlier run;
+//  2. what a lost service loads, apart from the C library, and then the modules and the old code of each earlier run;
 //  3. all that the host has got.
 func (s State) chooseUndo(w *machine.Way) {
 	var owners, loaded, rest, needed []string
@@ -149,7 +156,7 @@ func (s State) chooseUndo(w *machine.Way) {
 		untried := without(only(names, b.Kept), b.Tried)
 		if b.From != "" {
 			if len(untried) > 0 {
-				modules = machine.Way{Run: b.From, Packages: untried, Everywhere: b.Everywhere}
+				modules = machine.Way{Run: b.From, Packages: untried, Everywhere: b.Everywhere, Earlier: !c.IsAboutOldCode()}
 			}
 			continue
 		}
@@ -173,8 +180,8 @@ func (s State) chooseUndo(w *machine.Way) {
 		w.Run = modules.Run
 		w.Packages = modules.Packages
 		w.Everywhere = modules.Everywhere
-		w.Earlier = true
-	case len(needed) > 0: // The undo of the whole run would take back what another service needs.
+		w.Earlier = modules.Earlier
+	case len(needed)+len(last.Blame.Cleared) > 0: // The undo of the whole run would take back what is innocent, or what a service needs.
 		w.Packages, w.CanUndo = rest, len(rest) > 0
 	case w.FailedUndo != "" && lastRun(last) != w.Run:
 		w.Run = lastRun(last)

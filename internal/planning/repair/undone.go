@@ -66,6 +66,10 @@ func (e Undone) apply(s State) State {
 				changed = append(changed, c)
 			}
 			e.note(c, a, harmed)
+			// A package's script fails in any version if it starts a service that other code has broken.
+			if a.Result == AptFailed && !c.IsAboutOldCode() && slices.ContainsFunc(s.Of(host), Case.IsAboutOldCode) {
+				c.Blame.Unproven = union(c.Blame.Unproven, only(a.Gone, c.Subjects))
+			}
 		}
 		for _, c := range changed { // The versions of several runs may have gone back in this one step.
 			c.Blame.Together = c.Blame.Together || a.Result == Helped && len(changed) > 1
@@ -133,6 +137,9 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	b.Unproven = without(b.Unproven, gone)
 	b.Tried = union(b.Tried, machine.PackagesOf(a.Gone))
 	b.Wider = nil
+	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own back.
+		b.Replaced = without(b.Replaced, versionsOf(b.Replaced, machine.PackagesOf(a.Gone)))
+	}
 	switch a.Result {
 	case Unknown:
 		return

@@ -46,7 +46,9 @@ func (a Action) Command() model.Typed {
 			words = append(words, node, strings.Join(hosts, ","))
 		}
 		return on(words...)
-	case Install:
+	case Start:
+		return on("restart", a.Service, node, strings.Join(hosts, ","))
+	case Install, Correct:
 		return on("os patch", strings.Join(a.Packages[:min(len(a.Packages), maxPackages)], " "), node, strings.Join(hosts, ","))
 	case Resume:
 		return model.Typed("retry " + a.Run)
@@ -67,6 +69,7 @@ func (a Action) Label() string {
 	}
 	return map[Verb]string{
 		Undo: "Undo " + on, Install: "Install " + prose.NameOrCount(a.Packages, "package") + " again " + on,
+		Correct: "Update " + prose.NameOrCount(a.Packages, "package") + " " + on, Start: "Restart " + baseline.Short(a.Service) + " " + on,
 		Resume: "Go on with the other updates", Check: "Check again", Log: "Log", Output: "Output",
 	}[a.Verb]
 }
@@ -105,6 +108,9 @@ const readLog = "To read the log"
 // Advice offers the first step of a way, and what helps beside it. own is what a screen would advise about the same host without the
 // way. It is kept as text where the step isn't the repair.
 func Advice(w machine.Way, own model.Advice) model.Advice {
+	if isByHand(w) {
+		return adviseOnOldCode(w)
+	}
 	a := Next(w)
 	log := Action{Verb: Log, Cluster: w.Cluster, Hosts: w.Nodes, Service: w.Service}
 	var advice model.Advice
@@ -123,7 +129,7 @@ func Advice(w machine.Way, own model.Advice) model.Advice {
 		return advice.And(remark(byHand(w).And(own.Specific())))
 	case Install:
 		advice = a.offer("To get back what the undo has cost")
-	case Undo:
+	default:
 		advice = a.offer(purposeOfUndo(w))
 	}
 	if w.Service != "" {
@@ -143,6 +149,10 @@ func Advice(w machine.Way, own model.Advice) model.Advice {
 // AfterRoll is Advice for a run whose own advice may end with retry. Its message has a button for that.
 func AfterRoll(w machine.Way, own, retry model.Advice) model.Advice {
 	advice := Advice(w, own)
+	if isByHand(w) {
+		retry.Offers, retry.Buttons = nil, &model.Buttons{}
+		return advice.And(retry)
+	}
 	own.Text = strings.TrimSpace(strings.TrimSuffix(own.Text, retry.Text))
 	advice.Buttons.Text = Advice(w, own).Buttons.Text
 	return advice
@@ -185,6 +195,7 @@ func byHand(w machine.Way) (advice model.Advice) {
 
 // Consequences returns the sentences that end the result of the run in which a way's host has failed. held is what that run holds back.
 func Consequences(w machine.Way, held []string) (sentences []string) {
+	sentences = firstStart(w)
 	if w.Earlier && w.FailedUndo == "" {
 		sentences = append(sentences, "It was the first start of "+baseline.Called(w.Service)+" with the modules of run "+w.Run+".")
 	}

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/text/prose"
 )
 
@@ -103,7 +104,7 @@ func (f Foresight) Findings(hosts []string, consequence func(host string, h base
 	for _, same := range order {
 		h := first[same]
 		found = append(found, model.Finding{Level: model.Warn, Key: same.key, Subjects: on[same], Volatile: true,
-			Text: hazardClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: cureOfHazard(h)})
+			Text: hazardClause(h, nodeList(on[same])) + ". " + same.consequence, Fix: cureOfHazard(h, on[same]...)})
 	}
 	return found
 }
@@ -114,10 +115,18 @@ const hazardPrefix = "hazard:"
 // IfRebooted says what a reboot does to a host with a hazard.
 func IfRebooted(h baseline.Hazard) string { return h.Words("").IfRebooted }
 
-func hazardClause(h baseline.Hazard, hosts string) string { return h.Words("on " + hosts).Clause }
+func hazardClause(h baseline.Hazard, hosts string) string {
+	if h.Kind == baseline.BadRestart {
+		return prose.Capitalized(repair.HazardClause(h, hosts))
+	}
+	return h.Words("on " + hosts).Clause
+}
 
-// cureOfHazard always offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
-func cureOfHazard(h baseline.Hazard) model.Advice {
+// cureOfHazard offers roll.ignore too, because the usual cure is wrong for what a cluster manager owns.
+func cureOfHazard(h baseline.Hazard, hosts ...string) model.Advice {
+	if h.Kind == baseline.BadRestart {
+		return repair.Cure(h, hosts)
+	}
 	words := h.Words("")
 	return model.Advise("%s, or add %s to roll.ignore.", cureOf(words), words.Entry)
 }
@@ -136,9 +145,16 @@ func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []bas
 			name, _, _ := strings.Cut(arg, "=")
 			return slices.Contains(h.Units, arg) || (name != arg && slices.Contains(h.Packages, name))
 		}
+		replaces := func(cause baseline.FailedRestart) bool {
+			return slices.ContainsFunc(s.Argv, func(arg string) bool {
+				words := strings.Split(arg, "=")
+				return len(words) > 1 && words[0] == cause.Package() && words[0]+" "+words[1] != cause.Version
+			})
+		}
 		switch {
-		case s.Guard == turn.SkipsReboot && h.ForbidsReboot() && !slices.ContainsFunc(r.Accepted[s.Node], h.Is),
-			s.Guard == turn.ExemptsUnits && h.Kind == baseline.BadConfig,
+		case slices.ContainsFunc(r.Accepted[s.Node], h.Is), h.EndsWith(replaces):
+		case s.Guard == turn.SkipsReboot && h.ForbidsReboot(),
+			s.Guard == turn.ExemptsUnits && h.ForbidsRestart(),
 			s.Guard == turn.StopsTurn && slices.ContainsFunc(s.Argv, isTouched):
 			found = append(found, h)
 		}
@@ -150,7 +166,7 @@ func InTheWay(r turn.Roll, s model.Step, hazards []baseline.Hazard) (found []bas
 func (f Foresight) StopIfInTheWay(p *model.Plan) {
 	for _, s := range p.Steps {
 		if found := InTheWay(*p.Roll, s, f[s.Node].Hazards); s.Guard == turn.StopsTurn && len(found) > 0 {
-			p.Findings.Stop(hazardClause(found[0], s.Node)+". It wouldn't start again", cureOfHazard(found[0]))
+			p.Findings.Stop(hazardClause(found[0], s.Node)+". It wouldn't start again", cureOfHazard(found[0], s.Node))
 			return
 		}
 	}

@@ -140,7 +140,7 @@ func explainByServices(v *model.Verdict, c model.Cluster, all []stop, requested 
 		QuoteJournal(v, check.Journal)
 	case first.step.Guard == turn.StopsTurn && len(check.Hazards) > 0:
 		v.Account.Wrong = []string{hazardClause(check.Hazards[0], first.step.Node) + ". It still runs, because alsbot has left it alone"}
-		v.Next = cureOfHazard(check.Hazards[0])
+		v.Next = cureOfHazard(check.Hazards[0], first.step.Node)
 	}
 }
 

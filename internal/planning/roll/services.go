@@ -26,7 +26,8 @@ func Compares(c model.Cluster) bool { return c.IsHosts() && !RulesOf(c).Ignore.H
 
 // RulesOf returns a cluster's settings for the comparison.
 func RulesOf(c model.Cluster) baseline.Rules {
-	return baseline.Rules{Ignore: c.Roll.Ignore, Observe: cmp.Or(c.Roll.Observe, baseline.UsualObservation)}
+	return baseline.Rules{Ignore: c.Roll.Ignore, Observe: cmp.Or(c.Roll.Observe, baseline.UsualObservation),
+		FailedRestarts: c.Suspects.Restarts}
 }
 
 // NeverRestarted returns the patterns of the units that alsbot neither starts nor restarts on a node. On ALS, kato owns the processes.
@@ -89,6 +90,7 @@ func LookOf(rs model.Results, host string) baseline.Look {
 func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, held *baseline.Baseline) baseline.Check {
 	check := l.Foresee(RulesOf(c))
 	check.Inherited = held != nil
+	check.OldCode = l.OldCode()
 	if !l.HasUnits() {
 		return check
 	}
@@ -177,7 +179,7 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 	_, run := heldBaseline(c, host)
 	accept := "To accept " + host + " as it is"
 	for _, item := range c.History.Open {
-		if item.Kind == machine.Suspect && item.Node == host {
+		if item.Kind == machine.Suspect && item.Node == host && !item.OfOldCode {
 			accept = "To accept " + host + " as it is, and to let other hosts get " + prose.UpToThree(item.Subjects)
 		}
 	}

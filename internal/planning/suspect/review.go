@@ -22,13 +22,17 @@ var (
 )
 
 func idFor(id model.StepID, item machine.ClusterItem) model.StepID {
+	if item.IsAboutOldCode() { // The same run may have an item about its own packages.
+		return id.For(item.InstalledBy()+":old", "")
+	}
 	return id.For(item.InstalledBy(), "")
 }
 
 // Probes returns what Review needs for an item. It returns none if the victim has left the cluster, or has nothing left to show.
 func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 	on := c.StepNode(item.Victim)
-	if _, present := c.Node(item.Victim); !present || len(item.OnVictim())+len(repair.Unproven(item)) == 0 && !c.History.Machines[on].IsOut() {
+	mayReturn := len(repair.Unproven(item)) > 0 || item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
+	if _, present := c.Node(item.Victim); !present || len(item.OnVictim()) == 0 && !mayReturn && !c.History.Machines[on].IsOut() {
 		return nil
 	}
 	probes := roll.ChecksOf(c, item.Victim)
@@ -64,6 +68,9 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 			At: c.Now, Silent: read.IsLockedOut(), Has: presence(item.Subjects, read), Starts: starts, Observed: observed,
 			Healthy: allRun && len(read.Problems)+len(read.OldCode.Down) == 0 && roll.HasRecovered(c, item.Victim, rs),
 			Untried: runsOldCode && c.History.Machines[on].Has(machine.Unfinished),
+			RunsOldCode: item.IsAboutOldCode() && slices.ContainsFunc(item.Blame.Restarted, func(unit string) bool {
+				return slices.Contains(read.OldCode.Names(), baseline.Short(unit))
+			}),
 		})
 	}
 	if !c.History.Machines[on].IsOut() {

@@ -11,8 +11,10 @@ import (
 	"strings"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
@@ -52,7 +54,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			for _, version := range u.Subjects {
 				allowed[version] = true
 			}
-		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.Victim):
+		case slices.Contains(c.History.Rolls.Continued, u.Run) && beginsWith(r, c, u.Victim) && !u.IsAboutOldCode():
 			for _, version := range u.OnVictim() {
 				allowed[version] = allowed[version] || !wasUndoneSince(all, u, version)
 			}
@@ -64,6 +66,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 		maps.DeleteFunc(s.Trials, func(version, _ string) bool { return allowed[version] })
 	}
 	for _, u := range all {
+		s.Restarts = append(s.Restarts, u.failedRestarts(r, c, installs)...)
 		for _, version := range u.Subjects {
 			name, number, isPackage := strings.Cut(version, " ")
 			isNews := !model.IsSeen(c, FindingKey, u.Run)
@@ -84,6 +87,15 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 func wasUndoneSince(all []Update, failure Update, version string) bool {
 	return slices.ContainsFunc(all, func(u Update) bool {
 		return u.Blame.Passed && u.Since.After(failure.Since) && slices.Contains(u.Subjects, version)
+	})
+}
+
+// failedRestarts returns the restarts that a plan leaves out. If a patch begins with a victim that seems to work with a version, it
+// plans the restarts for that version. The roll still leaves them out unless the victim has passed its turn.
+func (u Update) failedRestarts(r model.Request, c model.Cluster, installs bool) []baseline.FailedRestart {
+	isTried := installs && u.Host != "" && repair.Works(u.ClusterItem) && beginsWith(r, c, u.Host)
+	return slices.DeleteFunc(repair.FailedRestarts(u.ClusterItem, c.Name, u.Where), func(f baseline.FailedRestart) bool {
+		return isTried && slices.Contains(u.OnVictim(), f.Version)
 	})
 }
 

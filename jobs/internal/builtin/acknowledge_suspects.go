@@ -90,18 +90,21 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 		}
 		return err
 	})
-	var released, waiting, staying []string
+	var released, waiting, staying, oldCode []string
 	for _, item := range after {
-		if item.Blame.Accepted {
+		switch {
+		case item.IsAboutOldCode():
+			oldCode = append(oldCode, item.Subjects...)
+		case item.Blame.Accepted:
 			waiting = append(waiting, item.Subjects...)
-		} else {
+		default:
 			staying = append(staying, item.Subjects...)
 		}
 	}
 	canUndo := false
 	for _, item := range before {
 		item.Release(func(version string) bool {
-			return slices.Contains(waiting, version) || slices.Contains(staying, version)
+			return slices.Contains(slices.Concat(waiting, staying, oldCode), version)
 		})
 		released = append(released, item.Subjects...)
 		canUndo = canUndo || len(item.Subjects) > 0 && len(item.Blame.Kept) > 0
@@ -115,6 +118,7 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 	if canUndo {
 		sentences += " If that was a mistake, `os undo " + r.ID + "` takes the update back and holds it back again."
 	}
+	say(oldCode, "Runs still hold back ", ", and leave out the restarts that have failed. Only a typed `restart` overrides that.")
 	say(waiting, "Once alsbot has read the host, it releases ", ", except for what was downgraded or excluded there.")
 	if r.State == runs.Lost && r.Settled == nil {
 		say(staying, "Runs hold ", " back until the host is healthy, or until you acknowledge this run again.")

@@ -194,7 +194,7 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 		}
 		// A warning of `status` is listed here unless the cluster's health has its cause: roles that are down, or an open item.
 		items := openitem.List{Cluster: c.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}
-		inHealth := v.Data.Roles != nil && v.Data.Roles.Down > 0 || items.Where(machine.Shown.IsUnwell).HasProblem()
+		inHealth := v.Data.Roles != nil && v.Data.Roles.Down > 0 || items.Where(machine.Shown.NeedsRepair).HasProblem()
 		if commands[i] == "status" && v.Concern && !inHealth {
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}

@@ -28,6 +28,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/ops/roles"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/impact"
@@ -160,7 +161,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	}
 	r.Cluster.Tested = other.tested
 	var suspects []suspect.Update
-	if installs || op.Family == ospatch.Patch.Family {
+	if installs || op.Family == ospatch.Patch.Family || roles.IsRestart(r.Request) {
 		if suspects, err = p.SuspectsFor(ctx, r.Request.Cluster); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}

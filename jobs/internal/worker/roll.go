@@ -47,6 +47,7 @@ type rolling struct {
 	checkedAt map[string]time.Time
 	finished  []string // finished has the nodes whose turns this attempt has completed, the latest last.
 
+	suspects  []suspect.Update
 	delegates delegateLocks
 	// survived has the trials that hosts have passed: see trialsOf. It is replaced and never changed, because lanes share it.
 	survived map[string]bool
@@ -78,6 +79,9 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 		ro.turns[len(ro.turns)-1].end = i + 1
 	}
 
+	if err := ro.readSuspects(ctx); err != nil {
+		return nil, err
+	}
 	// A turn that an earlier attempt has left may turn out to have failed, so it ends before any new one begins.
 	ro.resumeTurns(ctx)
 	for len(ro.atWork) > 0 {
@@ -293,8 +297,8 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 
 // stopIfSuspect stops the roll at the turn of a host if one of its updates has become suspect in another cluster since the plan.
 func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
-	all, err := ro.w.Recheck.Planner.SuspectsFor(ctx, ro.run.Request.Cluster)
-	for _, u := range suspect.Among(*ro.run.Plan, all) {
+	err := ro.readSuspects(ctx)
+	for _, u := range suspect.Among(*ro.run.Plan, ro.suspects) {
 		if u.Since.After(ro.run.Cluster.Now) {
 			ro.run.Steps[ro.turns[next].first].Cause = cause.Suspect
 			return ro.stop(ctx, next, &model.Refusal{Text: u.Clause(), Next: u.WayOn()})

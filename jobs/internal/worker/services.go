@@ -226,7 +226,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	hazards := before.Hazards
 	if r.Steps[i-1].Step.Turn.Phase != turn.Baseline {
 		command := baseline.ForeseeCommand()
-		if s.Step.Guard == turn.ExemptsUnits { // Only configs are in the way of a restart.
+		if s.Step.Guard == turn.ExemptsUnits { // Only running services are in the way of a restart.
 			command = baseline.OnlyActive(command)
 		}
 		// If the host gives no answer, the hazards of the baseline still hold.
@@ -248,7 +248,7 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 		return false, nil
 	case len(s.Services.Hazards) == 0:
 	case s.Step.Guard == turn.StopsTurn:
-		return false, w.withhold(ctx, r, i, errors.New("it wasn't sent, because a service fails the test of its config"))
+		return false, w.withhold(ctx, r, i, errors.New("it wasn't sent, because a service wouldn't start again"))
 	case s.Step.Guard == turn.SkipsReboot:
 		s.Started = time.Now().UTC().Round(0)
 		s.Reboot.State = turn.Withheld

@@ -24,6 +24,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	plan := *l.run.Plan
 	plan.Health = ro.checklist.Of(h.Name)
 	l.run.Plan = &plan
+	l.run.Cluster.Suspects.Restarts = ro.failedRestartsFor(h.Name)
 	l.survived = ro.survived
 	l.revived = revivedOn(h.Name, ro.revivals())
 	l.turnsAtWork = &ro.turnsAtWork
