@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
@@ -49,7 +50,8 @@ func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, 
 	}
 	state, err := machinestore.Get(tx, r.machineName(own.Victim))
 	for _, u := range state.ModuleUpdates() {
-		if !slices.Contains(own.Blame.Lost, u.Unit) && u.Unit != r.Plan.Roll.Unit {
+		isBehindSite := slices.ContainsFunc(own.Blame.Lost, baseline.IsSite) && slices.Contains(own.Blame.Restarted, u.Unit)
+		if !slices.Contains(own.Blame.Lost, u.Unit) && !isBehindSite && u.Unit != r.Plan.Roll.Unit {
 			continue
 		}
 		earlier, _, unread := Get(tx, u.Run)

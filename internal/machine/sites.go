@@ -18,6 +18,8 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 	for _, before := range r.Sites {
 		now, isListed := seen.Sites.Find(before.Request)
 		switch {
+		case now.Host == "" && now.Status == baseline.Closed && seen.Sites.Where(baseline.Site.Works).HasPort(now.Port):
+			// Somebody has made the server refuse requests without a name.
 		case now.Works(), now.Fails(), now.Status == baseline.Away:
 			known = append(known, now)
 		case isListed:

@@ -9,6 +9,7 @@ package baseline
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -25,7 +26,7 @@ type Baseline struct {
 	// Neighbours has the other Unix sockets in the directories of the services' own. They needn't be back.
 	Neighbours []string `json:"neighbours,omitempty"`
 
-	// lacksBackend is true if Without has removed a service that used to listen.
+	// lacksBackend is true if Without has met the loss of a service or a program that used to listen.
 	lacksBackend bool
 }
 
@@ -83,7 +84,13 @@ func (b Baseline) index(service string) int {
 func (b Baseline) Has(name string) bool { return b.index(name) >= 0 || len(b.Sites.Named(name)) > 0 }
 
 // Subjects returns the subjects with which LookCommand reads all that Compare needs.
-func (b Baseline) Subjects() []string { return append(b.Names(), b.Sites.Subjects()...) }
+func (b Baseline) Subjects() []string {
+	subjects := append(b.Names(), b.Sites.Subjects()...)
+	for _, s := range b.Hidden() {
+		subjects = union(subjects, strings.Fields(s.Server))
+	}
+	return subjects
+}
 
 // Names returns the baseline's services and containers.
 func (b Baseline) Names() (names []string) {

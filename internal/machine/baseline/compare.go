@@ -128,7 +128,11 @@ func (b Baseline) Without(reported []Loss) Baseline {
 			b.lacksBackend = b.lacksBackend || isGone && b.Services[i].listens()
 			b.Services = slices.Concat(b.Services[:i], b.Services[i+1:])
 		}
-		b.Sites = b.Sites.Where(func(s Site) bool { return !isGone || s.Name != loss.Name && s.Server != loss.Name })
+		b.lacksBackend = b.lacksBackend || isGone && loss.Part == PartLogins
+		// A site whose address has moved stays, because the address may return.
+		b.Sites = b.Sites.Where(func(s Site) bool {
+			return (!isGone || s.Server != loss.Name) && (loss.Kind != Foreseen || s.Name != loss.Name)
+		})
 	}
 	return b
 }

@@ -244,6 +244,3 @@ func (r replacements) packagesOf(u Unit) (names []string) {
 	}
 	return names
 }
-
-// MayServeSites reports whether a site or a health check may depend on a service.
-func MayServeSites(unit string) bool { return !servesNoSite.HasUnit(unit) }

@@ -37,7 +37,7 @@ func (all Patterns) HasUnit(units ...string) bool {
 // The name of a site stands for that name with "www." too.
 func (all Patterns) HasService(name string) bool {
 	if bare := strings.TrimPrefix(name, "www."); IsSite(name) {
-		return all.hasPart(PartSites) || all.HasUnit(name, Plain(name), bare, Plain(bare))
+		return all.hasPart(PartSites) || all.ofSites().HasUnit(name, Plain(name), bare, Plain(bare))
 	}
 	if IsContainer(name) {
 		return all.hasPart(PartContainers) || all.HasUnit(name, Plain(name))

@@ -59,4 +59,11 @@ func RestartCommand(unit string, onlyStart bool) []string {
 }
 
 // JournalCommand returns the command that prints the end of a unit's journal, or of the log of a container or a site.
-func JournalCommand(unit string) []string { return journalScript.Command(unit) }
+// A web server's log may be silent about a failure, so its old entries are left out.
+func JournalCommand(unit string) []string {
+	const minutes = "5"
+	return journalScript.Command(unit, minutes)
+}
+
+// ErrorLogCommand is JournalCommand for a site, with the entries of any age.
+func ErrorLogCommand(site string) []string { return journalScript.Command(site) }

@@ -63,7 +63,7 @@ type Site struct {
 	Status Status `json:"status"`
 	// Server is the service, container or program that listens, if that is known.
 	Server string `json:"server,omitempty"`
-	// Only is set in a baseline if the drain steps decide whether the site answers.
+	// Only is set in a baseline if the site has answered only before the drain, or only after it.
 	Only Stage `json:"only,omitempty"`
 
 	// isRefused is true if the status may come from a rate limit, and says nothing about the site.
@@ -104,6 +104,11 @@ func (all Sites) Named(names ...string) Sites {
 	return all.Where(func(s Site) bool { return slices.Contains(names, s.Name) })
 }
 
+// HasPort reports whether one of the sites is on a port.
+func (all Sites) HasPort(port int) bool {
+	return slices.ContainsFunc(all, func(s Site) bool { return s.Port == port })
+}
+
 // Names returns each name once.
 func (all Sites) Names() (names []string) {
 	for _, s := range all {
@@ -126,10 +131,8 @@ func AllSites(ignore Patterns, known Sites) []string {
 		return nil
 	}
 	subjects := append(known.Subjects(), "find=sites")
-	for _, pattern := range ignore {
-		if !strings.HasPrefix(pattern, "/") {
-			subjects = append(subjects, "skip="+pattern)
-		}
+	for _, pattern := range ignore.ofSites() {
+		subjects = append(subjects, "skip="+pattern)
 	}
 	return subjects
 }

@@ -10,6 +10,34 @@ import (
 // silenceLimit is how long a site may give no answer. An app that a socket starts accepts connections before it is ready.
 const silenceLimit = 3 * time.Minute
 
+// looksAfterError is how many good looks in a row end an error. A load balancer may pass only some requests to a broken upstream.
+const looksAfterError = 6
+
+// awaitsMoreAnswers counts a look, and reports whether it is too early to believe that an error has ended.
+func (w *Watch) awaitsMoreAnswers() bool {
+	switch {
+	case slices.ContainsFunc(w.Check.Lost, Loss.IsError):
+		w.looksOwed = looksAfterError
+	case len(w.Check.Lost) == 0:
+		w.looksOwed--
+	}
+	return w.looksOwed > 0
+}
+
+// SeeOthers takes the hosts whose turns are at work after a look. The slow wait for a site begins when none is changing any more.
+func (w *Watch) SeeOthers(hosts []string, isChanging bool, now time.Time) {
+	if !OnlySites(w.Check.Lost) {
+		w.Check.Beside = nil
+		return
+	}
+	if len(w.Check.Beside) == 0 {
+		w.Check.Beside = hosts
+	}
+	if isChanging && slices.ContainsFunc(hosts, func(host string) bool { return slices.Contains(w.Check.Beside, host) }) {
+		w.slowSince = now
+	}
+}
+
 // isSlow reports whether the present losses get the wait of a slow start. While a service is missing, its sites wait as it does.
 func (w *Watch) isSlow() bool {
 	lost := w.Check.Lost
@@ -23,7 +51,7 @@ func (w *Watch) isSlow() bool {
 
 // awaitsAnswer reports whether a silent site may still be starting.
 func (w *Watch) awaitsAnswer(now time.Time) bool {
-	return OnlySites(w.Check.Lost) && !slices.ContainsFunc(w.Check.Lost, Loss.isError) && now.Sub(w.began) < silenceLimit-w.Patience
+	return OnlySites(w.Check.Lost) && !slices.ContainsFunc(w.Check.Lost, Loss.IsError) && now.Sub(w.began) < silenceLimit-w.Patience
 }
 
 // withLastAnswers replaces each refusal by a rate limit in a look with the last answer that the site itself has given.
@@ -59,8 +87,16 @@ func (w *Watch) sitesToAsk() Sites {
 	return union(due, w.Baseline.Sites).Where(func(s Site) bool { return !w.Ignore.HasSite(s) })
 }
 
-// WatchSites returns a watch of only a baseline's sites, for a host whose turn it isn't. beside is that of Check.
-func WatchSites(b Baseline, rules Rules, patience time.Duration, beside []string) *Watch {
-	return &Watch{Rules: rules, Baseline: Baseline{Sites: b.Sites}, Patience: patience, Check: Check{Beside: beside},
-		IsTrial: func([]string) bool { return false }}
+// WatchSites returns a watch of only some sites, which takes looks from GlanceCommand. found has the losses so far, and Check.Beside.
+func WatchSites(sites Sites, rules Rules, patience time.Duration, found Check) *Watch {
+	w := &Watch{Rules: rules, Baseline: Baseline{Sites: sites}, Patience: patience, Check: found, IsTrial: func([]string) bool { return false }}
+	w.awaitsMoreAnswers()
+	return w
+}
+
+// WatchHidden is WatchSites for the hidden sites of a baseline.
+func WatchHidden(b Baseline, rules Rules, patience time.Duration) *Watch {
+	w := WatchSites(b.Hidden(), rules, patience, Check{})
+	w.Baseline.lacksBackend = b.lacksBackend
+	return w
 }

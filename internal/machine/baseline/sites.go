@@ -22,6 +22,19 @@ func (b Baseline) While(stage Stage) Baseline {
 	return b
 }
 
+// Hidden returns the sites that only a look after the undrain can compare.
+func (b Baseline) Hidden() Sites {
+	return b.Sites.Where(func(s Site) bool { return s.Only == InService })
+}
+
+// ofSites returns the patterns that may mean sites. One such as shop* was written for units, because it has no dot.
+func (all Patterns) ofSites() Patterns {
+	return slices.DeleteFunc(slices.Clone(all), func(pattern string) bool {
+		isOfUnits := strings.ContainsAny(pattern, "*?") && !strings.Contains(pattern, ".") && strings.Trim(pattern, "0123456789*?") != ""
+		return isOfUnits || strings.HasPrefix(pattern, "/")
+	})
+}
+
 // HasSite reports whether a pattern matches a site, its port or its server, or is the name of the whole part.
 func (all Patterns) HasSite(s Site) bool {
 	return all.HasService(s.Name) || all.hasPort(s.Port) || s.Server != "" && all.HasService(s.Server)
@@ -34,8 +47,8 @@ func (l Look) Answering(ignore Patterns) Sites {
 
 func (b *Baseline) takeSites(l Look, rules Rules) { b.Sites = l.Answering(rules.Ignore) }
 
-// AddNoted adds the sites that answered when the roll started, if a drain or a rate limit hides them from the baseline's look.
-// A page of maintenance may hide a working site as well as a broken one.
+// AddNoted adds the sites that answered when the roll started, and that don't in the baseline's look. A page of maintenance may hide
+// a working site as well as a broken one.
 func (b *Baseline) AddNoted(noted Sites, l Look, hasDrain bool) {
 	for i, s := range b.Sites {
 		if _, isNoted := noted.Find(s.Request); hasDrain && !isNoted {
@@ -44,39 +57,51 @@ func (b *Baseline) AddNoted(noted Sites, l Look, hasDrain bool) {
 	}
 	for _, s := range noted {
 		now, _ := l.sites.Find(s.Request)
-		if hasDrain {
+		if hasDrain || now.Fails() {
 			s.Only = InService
 		}
-		if !now.Status.IsGood() && (hasDrain || now.isRefused) {
+		if !now.Status.IsGood() && (s.Only != "" || now.isRefused) {
 			b.Sites = append(b.Sites, s)
 		}
 	}
 }
 
-// compareSites returns the worst loss of each site. It returns none for a port that no longer listens, because that loss says it all.
+// compareSites returns the worst loss of each site.
 func (b Baseline) compareSites(l Look, ignore Patterns) (losses []Loss) {
 	for _, s := range b.Sites {
 		now, _ := l.sites.Find(s.Request)
 		loss := s.loss(now.Status)
 		switch {
-		case now.Status.IsGood(), now.isRefused, ignore.HasSite(s), l.lacks(Port{Number: s.Port}):
+		case now.Status.IsGood(), now.isRefused, ignore.HasSite(s):
 			continue
+		case l.lacks(Port{Number: s.Port}):
+			// The loss of the port says it all, unless the drain had stopped the server. One that stays stopped may have failed over.
+			server := l.Unit(s.Server)
+			if s.Only != InService || !server.Exists() || server.IsStopped() {
+				continue
+			}
+			loss.MayBeSlow = !server.hasFailed()
 		case now.Status == Away:
 			loss.Kind = Moved
-		case now.Status.IsOfGateway() && b.mayLackBackend(l, ignore):
+		case now.Status.IsOfGateway() && b.mayLackBackend(l):
 			loss.Kind = Foreseen
 		}
 		losses = append(losses, loss)
 	}
-	rank := func(loss Loss) int {
-		return slices.Index([]bool{loss.isError(), slices.Contains(failing, loss.Kind), true}, true)
+	return worstOfEach(losses)
+}
+
+// worstOfEach returns one loss for each name. Errors come first, and what is only reported comes last.
+func worstOfEach(losses []Loss) (worst []Loss) {
+	fails := func(loss Loss) bool { return slices.Contains(failing, loss.Kind) }
+	for _, isNext := range []func(Loss) bool{Loss.IsError, fails, Loss.IsOfSite} {
+		for _, loss := range losses {
+			if isNext(loss) && !slices.ContainsFunc(worst, func(other Loss) bool { return other.Name == loss.Name }) {
+				worst = append(worst, loss)
+			}
+		}
 	}
-	slices.SortStableFunc(losses, func(a, b Loss) int { return rank(a) - rank(b) })
-	var named []string
-	return slices.DeleteFunc(losses, func(loss Loss) bool {
-		named = append(named, loss.Name)
-		return slices.Index(named, loss.Name) < len(named)-1
-	})
+	return worst
 }
 
 func (s Site) loss(now Status) Loss {
@@ -99,30 +124,25 @@ func OnlySites(lost []Loss) bool {
 	return len(lost) > 0 && !slices.ContainsFunc(lost, func(loss Loss) bool { return !loss.IsOfSite() })
 }
 
-// isError reports whether a site answers with a status that no slow start explains.
-func (loss Loss) isError() bool { return loss.Kind == SiteFails && !loss.MayBeSlow }
+// IsError reports whether a site answers with a status that no slow start explains.
+func (loss Loss) IsError() bool { return loss.Kind == SiteFails && !loss.MayBeSlow }
 
-// mayLackBackend reports whether something that used to listen is down, and may stay down. A site can't be expected to work without it.
-func (b Baseline) mayLackBackend(l Look, ignore Patterns) bool {
-	watched := b.watched(l, ignore)
-	isExcused := func(s Service) bool {
-		isIgnored := !slices.ContainsFunc(watched, func(other Service) bool { return other.Name == s.Name })
-		lacksIgnoredPort := slices.ContainsFunc(s.Ports, func(p Port) bool { return ignore.hasPort(p.Number) && l.lacks(p) })
-		return lacksIgnoredPort || s.listens() && (s.Optional || isIgnored) && !s.isUpAs(l.Unit(s.Name))
-	}
-	isGone := func(p Program) bool { return (p.Optional || p.isIgnored(ignore)) && l.lacks(Port{Number: p.Port}) }
+// mayLackBackend reports whether something that used to listen has failed over, or is down as approvers were told.
+func (b Baseline) mayLackBackend(l Look) bool {
+	isExcused := func(s Service) bool { return s.Optional && s.listens() && !s.isUpAs(l.Unit(s.Name)) }
+	isGone := func(p Program) bool { return p.Optional && l.lacks(Port{Number: p.Port}) }
 	return b.lacksBackend || slices.ContainsFunc(b.Services, isExcused) || slices.ContainsFunc(b.Programs, isGone)
 }
 
 func (s Service) listens() bool { return len(s.Ports)+len(s.Sockets) > 0 }
 
 // unseenSites returns the names of the sites whose loss no comparison would show: those that can't be asked, and those that fail
-// already. Many hosts refuse a request without a name on purpose, so that one counts only if no other site answers.
+// already. Many hosts refuse a request without a name on purpose, so that one counts only if no site answers on its port.
 func (l Look) unseenSites(ignore Patterns) (unasked, broken []string) {
 	answering := l.Answering(ignore)
 	for _, s := range l.sites {
 		switch {
-		case s.Status.IsGood(), ignore.HasSite(s), s.Host == "" && len(answering) > 0:
+		case s.Status.IsGood(), ignore.HasSite(s), s.Host == "" && answering.HasPort(s.Port):
 		case s.Fails() && s.Status.IsAnswer():
 			broken = union(broken, []string{s.Name})
 		default:
@@ -139,6 +159,9 @@ var (
 	keepsData = Patterns{"postgres*", "mysql*", "mariadb*", "redis*", "valkey*", "memcached", "mongo*", "rabbitmq*", "*search", "etcd"}
 )
 
+// MayServeSites reports whether a site or a health check may depend on a service.
+func MayServeSites(unit string) bool { return !servesNoSite.HasUnit(unit) }
+
 // SiteServers returns the web servers of the lost sites among Check.LostServices.
 func (c Check) SiteServers() (servers []string) {
 	for _, loss := range c.Lost {
@@ -154,7 +177,7 @@ func (c Check) BehindSites() []string {
 	if !slices.ContainsFunc(c.LostServices(), IsSite) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(c.Restarted), func(name string) bool { return servesNoSite.HasUnit(name) })
+	return slices.DeleteFunc(slices.Clone(c.Restarted), func(name string) bool { return !MayServeSites(name) })
 }
 
 // Apps returns those of some services that an undo restarts for the sake of a site. One that has failed to load a new file runs no old

@@ -64,14 +64,14 @@ func TestHowLongAWatchWaitsForASite(t *testing.T) {
 func TestWhatExcusesASite(t *testing.T) {
 	b := Take(withSite("200", enabled), usual)
 	for entry, excuses := range map[string]bool{"a.example": true, "*.EXAMPLE": true, "a.example.site": true, "sites": true, "nginx": true,
-		"80": true, "443": false, "shop": false, "a": false} {
+		"80": true, "443": false, "shop": false, "a": false, "a*": false} {
 		if lost, _ := b.Compare(withSite("500", enabled), Patterns{entry}); (len(lost) == 0) != excuses {
 			t.Errorf("with %s in roll.ignore, the losses are %v", entry, lost)
 		}
 	}
 	down := withSite("502", crashed)
-	if lost, reported := b.Compare(down, Patterns{"shop"}); len(lost) > 0 || len(reported) != 1 {
-		t.Errorf("without an ignored app, the losses are %v and %v", lost, reported)
+	if lost, _ := b.Compare(down, Patterns{"shop"}); !OnlySites(lost) {
+		t.Errorf("with an ignored app, the losses are %v", lost)
 	}
 	if lost, _ := b.Without([]Loss{{Kind: Moved, Name: "shop.service"}}).Compare(down, nil); len(lost) > 0 {
 		t.Errorf("after the app's failover, the losses are %v", lost)
@@ -95,6 +95,31 @@ func TestAPageOfMaintenanceHidesNothingForGood(t *testing.T) {
 		inTurn, _ := b.While(Drained).Compare(drained, nil)
 		if after := b.While(InService).Recheck(withSite("500", enabled), usual); len(inTurn) > 0 || (len(after) > 0) != row.isLost {
 			t.Errorf("%+v has the losses %v, and then %v", row, inTurn, after)
+		}
+	}
+}
+
+func TestOneGoodAnswerOfALoadBalancerEndsNoError(t *testing.T) {
+	b := Take(withSite("200", enabled), usual)
+	lost, _ := b.Compare(withSite("500", enabled), nil)
+	w := WatchSites(b.Sites, usual, time.Minute, Check{Lost: lost, Beside: []string{"app1"}})
+	now := time.Unix(1, 0)
+	for i, next := 0, (Next{Wait: 1}); next.Wait > 0; i++ {
+		now = now.Add(next.Wait)
+		next = w.See(withSite([]string{"200", "200", "500"}[i%3], enabled), now)
+	}
+	if len(w.Check.Lost) == 0 {
+		t.Error("a site passes although every third answer is an error")
+	}
+}
+
+func TestAServerThatTheUndrainCannotStartLosesItsSite(t *testing.T) {
+	b := Baseline{Sites: withSite("200", enabled).Answering(nil)}
+	b.Sites[0].Only, b.Sites[0].Server = InService, "shop.service"
+	for server, isLost := range map[string]bool{crashed: true, enabled: true, "LoadState=loaded ActiveState=inactive": false} {
+		l := Read(answer(server, "host:ports\nhost:sites\nsite a.example,a.example,127.0.0.1,80 closed\nend"))
+		if lost, _ := b.Compare(l, nil); (len(lost) > 0) != isLost {
+			t.Errorf("%s has the losses %v", server, lost)
 		}
 	}
 }

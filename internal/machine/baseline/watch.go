@@ -86,6 +86,8 @@ type Watch struct {
 	Check Check
 
 	began, deadline time.Time
+	slowSince       time.Time // The wait of a slow start counts from slowSince.
+	looksOwed       int       // looksOwed is how many good looks the sites still need after an error.
 	// cleanSince is the time of the first in the present series of clean looks, or zero.
 	cleanSince  time.Time
 	invocations map[string][]string // invocations has the starts that were seen of each service.
@@ -108,7 +110,7 @@ func (w *Watch) Subjects() []string {
 // See takes the next look.
 func (w *Watch) See(l Look, now time.Time) Next {
 	if w.began.IsZero() {
-		w.began = now
+		w.began, w.slowSince = now, now
 		w.deadline = now.Add(w.Patience)
 		w.invocations = map[string][]string{}
 		w.answers = map[Request]Site{}
@@ -118,6 +120,7 @@ func (w *Watch) See(l Look, now time.Time) Next {
 	w.Check.Lost = append(w.Check.Lost, w.refusedIn(l, now)...)
 	w.Check.Reported = append(w.Check.Reported, w.Settled...)
 	restartedAgain := w.follow(l)
+	awaitsAnswers := w.awaitsMoreAnswers()
 	// Most services are back within seconds, so the first looks follow each other quickly.
 	soon := Next{Wait: min(time.Second+now.Sub(w.began)/10, 10*time.Second)}
 
@@ -127,7 +130,7 @@ func (w *Watch) See(l Look, now time.Time) Next {
 		w.Check.Started = append(w.Check.Started, soon.Start...)
 	}
 	isSlow := starting || w.isSlow()
-	isTooSlow := isSlow && now.Sub(w.began) >= max(StartLimit, w.Patience)
+	isTooSlow := isSlow && now.Sub(w.slowSince) >= max(StartLimit, w.Patience)
 	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) {
 		w.deadline = now.Add(w.Patience)
 	}
@@ -146,6 +149,9 @@ func (w *Watch) See(l Look, now time.Time) Next {
 	}
 	if w.cleanSince.IsZero() || len(restartedAgain) > 0 {
 		w.cleanSince = now
+	}
+	if awaitsAnswers {
+		return Next{Wait: time.Second}
 	}
 	if !w.sawCrash && !w.IsTrial(w.Check.Restarted) {
 		return Next{}

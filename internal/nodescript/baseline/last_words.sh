@@ -1,6 +1,7 @@
 #: name alsbot-last-words
 # shellcheck shell=sh
 # Prints the end of the journal of the unit $1, or of the log of a container or a site. The lines of such a log begin with "| ".
+# $2 limits the entries of a site to those of the last that many minutes.
 #: as root
 
 export DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin"
@@ -8,7 +9,8 @@ export DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin"
 # A site without an error log has the log of what listens on its port.
 case $1 in *.site)
   # shellcheck disable=SC2046
-  printf '%s\n' $(cat baseline/perl/servers.pl) $(cat baseline/perl/error_log.pl) | timeout 20 perl - "${1%.site}" 2>/dev/null && exit
+  printf '%s\n' $(cat baseline/perl/servers.pl) $(cat baseline/perl/error_log.pl) |
+    timeout 20 perl - "${1%.site}" "${2-}" 2>/dev/null && exit
   server=$(ss -Hlnt --cgroup 2>/dev/null | sed -nE 's,.*:(80|443) .*/([^/ ]+[.]service).*,\2,p' | head -n 1)
   case $server in docker.service | snap.docker.dockerd.service)
     server=$(timeout 10 docker ps --format '{{.Names}} {{.Ports}}' | sed -nE 's/ .*:(80|443)->.*/.container/p' | head -n 1) ;;

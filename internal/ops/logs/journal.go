@@ -45,7 +45,7 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 	for _, host := range hosts {
 		argv := journalScript.Command(r.Arg(0), "200")
 		if baseline.IsSite(r.Arg(0)) {
-			argv = baseline.JournalCommand(r.Arg(0))
+			argv = baseline.ErrorLogCommand(r.Arg(0))
 		}
 		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(model.ProbeLimit))
 	}

@@ -58,7 +58,7 @@ func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 			skipped := strings.Join(prose.Unique(append(failed, rs[i].Node)), ",")
 			undo := c.Command(undoName, c.Run, "--"+model.FlagNode, host, "--"+model.FlagSkip, skipped)
 			v.Next = model.Offer("If the site depends on "+host+", type %s.", undo).And(v.Next)
-			if lacksUpstream(rs[i].Services) { // Otherwise package repair may have a better first step.
+			if lacksUpstream(rs[i].Services) && len(v.Next.Offers) == 2 { // Otherwise package repair may have a better first step.
 				v.Next.Buttons = &model.Buttons{Labels: []string{"Undo on " + host, "Log"}, Text: "The site may depend on " + host + "."}
 			}
 			return

@@ -27,6 +27,9 @@ func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
 		return false
 	}
 	held, _ := heldBaseline(c, node)
+	if held != nil && len(held.Hidden()) < len(c.History.Machines[node].Baseline.Hidden()) { // The drain still hides some sites.
+		return false
+	}
 	look, _ := rs.Of(probeHeld, node)
 	return held == nil || len(held.Recheck(LookIn(look), RulesOf(c))) == 0
 }

@@ -177,11 +177,14 @@ func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) e
 // failAfterTurn fails the comparison of a host that had passed. That leaves the baseline in the host's record.
 func (ro *rolling) failAfterTurn(ctx context.Context, h checkedHost) error {
 	ro.halted.Store(true)
-	s := ro.comparisonOf(h.host)
+	return ro.w.failComparison(ctx, ro.run, ro.comparisonOf(h.host), h)
+}
+
+func (w *Worker) failComparison(ctx context.Context, r *runs.Run, s *runs.StepRecord, h checkedHost) error {
 	s.Services.Lost, s.Services.Beside = h.lost, h.beside
 	s.Services.Relapsed = true
-	s.Trouble = ro.w.explainLosses(ctx, ro.run, h.name, &s.Services)
-	return ro.w.putStep(ctx, ro.run.ID, *s)
+	s.Trouble = w.explainLosses(ctx, r, h.name, &s.Services)
+	return w.putStep(ctx, r.ID, *s)
 }
 
 // comparisonOf returns the step that compares one of the fleet's hosts with its baseline. The roll must be one that compares.

@@ -51,7 +51,7 @@ type rolling struct {
 	delegates delegateLocks
 	// survived has the trials that hosts have passed: see trialsOf. It is replaced and never changed, because lanes share it.
 	survived map[string]bool
-	// turnsAtWork has the name of each host whose turn is at work as a key. Lanes read it.
+	// turnsAtWork has the name of each host whose turn is at work as a key, with the turn's phase. The lanes share it.
 	turnsAtWork sync.Map
 	// sitesAwaited has the hosts whose lost sites have had their wait since the last turn ended.
 	sitesAwaited map[string]bool

@@ -135,11 +135,7 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 			look = s.look(waiting, command(watch.Subjects()...))
 		}
 		next := watch.See(look, time.Now())
-		if !baseline.OnlySites(watch.Check.Lost) {
-			watch.Check.Beside = nil
-		} else if len(watch.Check.Beside) == 0 {
-			watch.Check.Beside = s.othersAtWork(host)
-		}
+		s.showOthersTo(watch, host)
 		if moved := s.w.movesAmong(waiting, &s.run, host, watch.Check.Lost); len(moved) > 0 {
 			watch.Settled = append(watch.Settled, moved...)
 			next.Wait = time.Second

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -15,18 +14,6 @@ import (
 )
 
 // This file waits for the sites that hosts have lost outside their turns. A proxy loses its site whenever its upstream has a turn.
-
-// othersAtWork returns the hosts whose turns are at work beside that of a lane.
-func (l *lane) othersAtWork(host string) (others []string) {
-	l.turnsAtWork.Range(func(name, _ any) bool {
-		if name != host {
-			others = append(others, fmt.Sprint(name))
-		}
-		return true
-	})
-	slices.Sort(others)
-	return others
-}
 
 // lastAtWork returns the host whose turn was at work last, if that was after the comparison of the host h.
 func (ro *rolling) lastAtWork(h checkedHost) (last []string) {
@@ -67,8 +54,9 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 	for _, h := range failed {
 		ro.sitesAwaited[h.name] = true
 		if h.beside = ro.lastAtWork(h); len(h.beside) == 0 || !ro.halted.Load() { // A turn that has failed explains the loss.
+			found := baseline.Check{Lost: h.lost, Beside: h.beside}
 			patience := ro.comparisonOf(h.host).Step.Patience
-			open = append(open, &siteWait{h, baseline.WatchSites(h.baseline, roll.RulesOf(ro.run.Cluster), patience, h.beside)})
+			open = append(open, &siteWait{h, baseline.WatchSites(h.baseline.Sites, roll.RulesOf(ro.run.Cluster), patience, found)})
 		}
 	}
 	if len(open) == 0 {

@@ -29,7 +29,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	l.revived = revivedOn(h.Name, ro.revivals())
 	l.turnsAtWork = &ro.turnsAtWork
 	name := h.Name
-	ro.turnsAtWork.Store(name, true)
+	ro.turnsAtWork.Store(name, turn.Others)
 	ro.start(l, func() error {
 		defer ro.turnsAtWork.Delete(name)
 		return ro.runTurn(ctx, l)
@@ -40,6 +40,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 	for i := range l.run.Steps {
 		s := l.run.Steps[i]
+		l.turnsAtWork.Store(s.Step.Turn.Node, s.Step.Turn.Phase)
 		switch {
 		case s.Step.Turn.Phase == turn.Others: // The roll has made this check before it started the lane.
 			err = ro.w.putStep(ctx, l.run.ID, s)
@@ -56,6 +57,9 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 			err = ro.runDelegated(ctx, l, i)
 		default:
 			err = ro.runStep(ctx, l, i)
+		}
+		if err == nil && l.hasJustReturned(i) {
+			err = ro.compareHiddenSites(ctx, l, &l.run.Steps[i])
 		}
 		if err != nil {
 			return err

@@ -40,7 +40,7 @@ func TestAnExtensionOfPHPThatNoLongerLoadsStopsAtTheFirstHost(t *testing.T) {
 }
 
 func TestASiteThatAPageOfMaintenanceHidesIsRepairedWithoutAPerson(t *testing.T) {
-	s := newWeb(t, hostbot.Options{Hosts: 2, Cluster: maintenance + "  observe: 3s\n" + undoing})
+	s := newWeb(t, hostbot.Options{Hosts: 2, Cluster: maintenance + "  observe: 3s\n  pause: 1h\n" + undoing})
 	for _, host := range s.Nodes {
 		withApache(host, virtualHost(443, "shop.example.com", apacheTLS+apacheMaintenance+apachePHP+"ErrorLog ${APACHE_LOG_DIR}/shop.log"))
 	}

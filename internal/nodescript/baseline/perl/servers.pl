@@ -55,6 +55,9 @@ sub read_nginx {
       my $end = $1 or do { push @words, $2 // $3 // $4 // (); next };
       my ($key, @values) = splice @words;
       my $owner = $blocks[1] eq "server" ? $main->{open} : $main;
+      # The code of Lua has other comments, and only its braces count. No request for / meets a location with a longer path.
+      next if $key =~ /_by_lua_block$/ && $text =~ /\G((?:[^{}]++|\{(?1)\})*)\}/gc;
+      $key = "elsewhere" if $key eq "location" && $values[-1] =~ m{^\^?/(?!index)\w};
       if    ($end eq "}")                     { pop @blocks }
       elsif ($end eq "{")                     { push @blocks, $key; begin_server($main) if "@blocks" eq "http server" }
       elsif (@blocks && $blocks[0] ne "http") { next }
@@ -62,7 +65,7 @@ sub read_nginx {
       elsif ($key eq "server_name")           { push @{ $owner->{names} }, map { lc s/^[.]//r } @values }
       elsif ($key eq "listen")                { push @{ $owner->{listens} }, listen_of($values[0], 80, scalar grep /^default/, @values) }
       elsif ($key eq "error_log")             { push @{ $owner->{logs} }, $values[0] }
-      elsif ($key =~ /^limit_(req|conn)$/)    { $owner->{is_limited} = 1 }
+      elsif ($key =~ /^limit_(req|conn)$/)    { $owner->{is_limited} ||= !grep { $_ eq "elsewhere" } @blocks }
     }
   }
 }
