@@ -91,6 +91,8 @@ type Roll struct {
 	Rescues bool `json:"rescues,omitempty"`
 	// Unit is the service that the roll exists to restart, or "".
 	Unit string `json:"unit,omitempty"`
+	// Revives has, by host, the services that are down, and that have to run after its turn.
+	Revives map[string][]string `json:"revives,omitempty"`
 	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
 	Accepted map[string][]baseline.Hazard `json:"accepted,omitempty"`
 	// Noted has the services that ran when the plan was made. A run is planned again when it starts.

@@ -104,6 +104,9 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, he
 		b.Keep(*held, l)
 	}
 	b.Request(r.Unit, l)
+	for _, unit := range r.Revives[host] {
+		b.Request(unit, l)
+	}
 	for _, h := range r.Accepted[host] {
 		b.Accept(h, l)
 	}
