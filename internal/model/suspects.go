@@ -30,6 +30,12 @@ type Undoable struct {
 	// Hosts has what the run was to install on each host that it has reached, by the host's present name. If a version has replaced
 	// a suspect one, Old is the version before that.
 	Hosts map[string][]changelog.Package
+	// Unreached has the same for the hosts on which it has only kept the old packages. Another installer may have updated those.
+	// Blame has the services that the run's versions have cost other hosts, and their owners.
+	Unreached map[string][]changelog.Package
+	Blame     machine.Blame
+	// Gone has the suspect versions that are known to have left each host.
+	Gone map[string][]string
 	// Own has the packages of the named run alone, without those of the runs before it.
 	Own map[string][]changelog.Package
 	// Sources has what the changelogs of those packages name.

@@ -147,7 +147,7 @@ func refuseUndo(r model.Request, c model.Cluster) ([]model.Step, error) {
 }
 
 func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
-	choice, c, err := chooseForUndo(r, c)
+	choice, c, err := chooseForUndo(r, withUnreached(c))
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 
 // tryUndo asks apt on each host whether the chosen packages can go back without others.
 func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
-	choice, c, _ := chooseForUndo(r, c) // The checks have refused a wrong choice.
+	choice, c, _ := chooseForUndo(r, withSpread(r, c, rs)) // The plan refuses a wrong choice.
 	for _, n := range readNodes(c, rs, stepLook, choice.Nodes) {
 		if back := chooseBack(r, c, n); back.trial() != "" {
 			steps = append(steps, probes(c, stepTry, []string{n.listedName}, apt.UndoCommand(back.trial(), nil, packagesOf(back.due, back.added)))...)
@@ -171,7 +171,7 @@ func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.
 
 func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
-	choice, c, err := chooseForUndo(r, c)
+	choice, c, err := chooseForUndo(r, withSpread(r, c, rs))
 	if err != nil {
 		return p, err
 	}
@@ -219,7 +219,7 @@ func noteOtherHosts(p *model.Plan, r model.Request, c model.Cluster, choice roll
 	for _, host := range c.NodeNames() {
 		for _, one := range c.Undoable.Hosts[host] {
 			version := one.Name + " " + one.New
-			isOther := !slices.Contains(choice.Nodes, host) && !choice.Excludes(host)
+			isOther := !slices.Contains(choice.Nodes, host) && !choice.Excludes(host) && !slices.Contains(c.Undoable.Gone[host], version)
 			if isOther && slices.ContainsFunc(all, func(back goingBack) bool { return slices.Contains(back.due, one) }) {
 				hosts, versions = append(hosts, host), append(versions, version)
 			}
@@ -254,6 +254,7 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 	p.Updates = undoneUpdates(all)
 	p.Facts = undoFacts(all)
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(victims, others), Compares: true, OnlyTurns: true})
+	noteRevivals(p, c, hosts)
 	foreseen := roll.Foresee(c, rs)
 	foreseen.StopIfInTheWay(p)
 	p.Verify = readsOf(c, stepAfter, hosts, apt.Proof)

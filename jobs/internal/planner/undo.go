@@ -96,6 +96,10 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 			return err
 		}
 		u.Ended = named.Ended
+		u.Gone = map[string][]string{}
+		for _, one := range items {
+			u.Gone[one.Victim] = append(u.Gone[one.Victim], one.Blame.Withdrawn...)
+		}
 		reached := len(reachedBy(named)) > 0
 		p.addInstalled(u, c, named, "")
 		for host, packages := range u.Hosts {
@@ -105,10 +109,13 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 			reached = reached || len(reachedBy(one)) > 0
 			p.addInstalled(u, c, one, "")
 		}
+		if reached && !u.Automatic {
+			p.addUnreached(u, c, named, items)
+		}
 		switch {
 		case !reached:
 			return model.Refuse(other, "run %s installed nothing, so there is nothing to undo", id)
-		case len(u.Hosts) == 0:
+		case len(u.Hosts)+len(u.Unreached) == 0:
 			return model.Refuse(model.Advise("To see where it ran, type %s.", model.Typed("run "+id)), "run %s installed nothing on @%s", id, c.Name)
 		}
 		return p.addCases(tx, u, c, named, items)
@@ -153,6 +160,26 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 			if only == "" && c.History.Machines[c.StepNode(host)].IsOut() {
 				addVictim(u, c, r, node, host)
 			}
+		}
+	}
+}
+
+// addUnreached adds the hosts on which a run has kept the old packages, and has installed nothing.
+func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, cases repair.State) {
+	if r.Plan == nil {
+		return
+	}
+	planned, names := ospatch.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
+	u.Unreached = map[string][]changelog.Package{}
+	for _, s := range r.Steps {
+		if host, isListed := names[s.Step.Node]; isListed && s.Sent && u.Hosts[host] == nil && ospatch.KeptSetOf(s.Step) != "" {
+			u.Unreached[host] = planned.On(s.Step.Node)
+		}
+	}
+	for _, one := range cases {
+		if one.InstalledBy() == r.ID {
+			u.Blame.Lost = prose.Unique(slices.Concat(u.Blame.Lost, one.Blame.Lost))
+			u.Blame.Owners = prose.Unique(slices.Concat(u.Blame.Owners, one.Blame.Owners))
 		}
 	}
 }
@@ -250,7 +277,7 @@ func (p *Planner) presentNames(c model.Cluster, r runs.Run) map[string]string {
 	}
 	names := map[string]string{}
 	if of.Name == in.Name {
-		for _, node := range reachedBy(r) {
+		for _, node := range slices.Concat(reachedBy(r), r.Cluster.NodeNames()) {
 			if _, isListed := in.Host(node); isListed || !in.IsHosts() {
 				names[node] = node
 			}
