@@ -26,6 +26,7 @@ import (
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/output"
+	"alsbot/jobs/internal/pins"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/queue"
@@ -61,6 +62,7 @@ type Engine struct {
 	outputs   *output.Reader
 	courier   worker.Courier
 	worker    *worker.Worker
+	pins      *pins.Keeper
 	scheduler *schedule.Scheduler
 	reporter  *daily.Reporter
 	poller    *groupread.Poller
@@ -126,6 +128,8 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rules: e.rules, Rights: e.rights,
 		Queues: e.queues, Prober: e.prober, Version: o.Version, Changelogs: e.library,
 	}
+	e.pins = pins.New(e.planner, reach.NewProberOn(e.cfg, o.Runner), e.log)
+	e.planner.Checked = e.pins.AfterReading
 	e.recheck = &starter.Rechecker{
 		Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
 		Planner: e.planner,
@@ -143,7 +147,7 @@ func (e *Engine) assemble(o Options) {
 	e.worker = &worker.Worker{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Runner: o.Runner,
 		Prober: e.prober, Contacts: contacts, Outputs: e.outputs, Recheck: e.recheck,
-		Courier: e.courier, Signal: e.signal, Changelogs: e.library,
+		Courier: e.courier, Signal: e.signal, Changelogs: e.library, Pins: e.pins,
 	}
 	e.scheduler = &schedule.Scheduler{
 		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.all, Queues: e.queues, Kick: e.Kick,
@@ -160,7 +164,7 @@ func (e *Engine) assemble(o Options) {
 	}
 	e.builtins = &builtin.Handler{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,
-		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick, ReviewSuspects: e.planner.ReviewSuspects,
+		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick, ReviewSuspects: e.pins.ReviewSuspects,
 	}
 	e.sequences = &sequence.Conductor{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues, Kick: e.Kick,
@@ -184,6 +188,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	e.drivers.Open(func(d *driver.Driver) { g.Go(func() error { e.drive(gctx, d); return nil }) })
 	defer e.drivers.Close()
 	g.Go(func() error { return e.library.Run(gctx) })
+	g.Go(func() error { e.pins.Run(gctx); return nil })
 	g.Go(func() error {
 		if err := e.resume(gctx); err != nil {
 			return err

@@ -35,7 +35,10 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	suspects, unread = machinestore.Current(tx, in.Name, suspects)
 	err = errors.Join(err, unread)
 	for _, item := range suspects {
-		items = append(items, repair.Shown(item, machines[item.Victim].Left.IsOut())...)
+		for _, shown := range repair.Shown(item, machines[item.Victim].Left.IsOut()) {
+			shown.Spread = machines.SpreadOf(in.Name, in.HostNames(), item)
+			items = append(items, shown)
+		}
 	}
 	patchedBy := sync.OnceValue(func() string { return configured.PatchSchedule(cfg, in).Name })
 	for _, item := range items {
@@ -78,7 +81,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		list.Items = append(list.Items, item)
 	}
 	unread = errors.Join(addWays(tx, cfg, in, list.Items), addRestartHazards(tx, cfg, in, machines, list.Items))
-	return list.WithNext(), errors.Join(err, unread)
+	return list.WithSpread().WithNext(), errors.Join(err, unread)
 }
 
 // addWays gives the items of each victim its way back, also if the victim has failed under another name that the cluster's viewers
@@ -210,7 +213,7 @@ func (c Cluster) drainedConcerns() concerns {
 // unfinishedConcerns returns the changes that haven't finished, have left a host out, or have made an update suspect.
 func (c Cluster) unfinishedConcerns() concerns {
 	var list concerns
-	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
+	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.LeakingPin, machine.Suspect} {
 		list = append(list, itemConcerns(c.items(), kind, Change)...)
 	}
 	list = asOne(list)

@@ -218,7 +218,7 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 		}
 	}
 	next := model.Advise("To see more, type %s.", report.CheckAgain(name))
-	if w, isBroken := (openitem.List{Items: known.Items}).Way(); isBroken {
+	if w, isBroken := (openitem.List{Items: slices.Concat(known.Items, check.verdict.Data.OpenItems)}).Way(); isBroken {
 		next = repair.Advice(w, model.Advice{})
 	} else if failed := failuresIn(known); len(failed) > 0 {
 		next = failed[0].Advice

@@ -17,7 +17,6 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/ops/backup"
-	"alsbot/internal/ops/ospatch"
 	"alsbot/jobs"
 	"alsbot/report"
 	"alsbot/runs"
@@ -81,9 +80,6 @@ func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
 	u.kickFollowers(r)
 	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
 		u.lookForMissingCopies()
-	}
-	if ospatch.IsPatch(r.Request) && len(r.Cluster.Suspects.Allowed) > 0 {
-		u.logUnlessDone(ctx, liftingPins, u.liftPins(ctx))
 	}
 	if r.State != runs.Lost {
 		u.clean(ctx, r, unreachable{})
@@ -181,7 +177,6 @@ func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 	u.logUnlessDone(ctx, "removing old records", err)
 	u.logUnlessDone(ctx, "looking at backups and nodes", u.watch(ctx, time.Now()))
 	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))
-	u.logUnlessDone(ctx, liftingPins, u.liftPins(ctx))
 	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
 }
 

@@ -32,7 +32,7 @@ type Update struct {
 	Held string
 	// Untested is true if OnlyTested holds the update back, for its own version or for one that it needs.
 	Untested bool
-	// Suspect is true if HoldingBack or the pin of an undo holds the update back, for its own version or for one that it needs.
+	// Suspect is true if HoldingBack or a pin of alsbot's holds the update back, for its own version or for one that it needs.
 	Suspect bool
 	// Unsorted names the update's archive if that has no security source. Nobody can then tell whether it is a security update.
 	Unsorted string
@@ -102,6 +102,7 @@ type Reading struct {
 	MarksLost bool              // apt's auto marks couldn't be restored
 
 	Undo UndoFacts
+	Pins PinFacts
 
 	stale []string // stale has the sources of the replaced files that still run, and of the packages that ask for a reboot.
 }
@@ -137,8 +138,8 @@ var heldWords = map[string]string{
 	"needs-untested": "it needs a package that is untested",
 	"suspect":        "it is suspect",
 	"needs-suspect":  "it needs a package that is suspect",
-	"undone":         "it was undone there",
-	"needs-undone":   "it needs a package that was undone there",
+	"undone":         "alsbot has pinned it out",
+	"needs-undone":   "it needs a package that alsbot has pinned out",
 	badConfig:        "it would stop a service that wouldn't start again",
 	"dependencies":   "apt can't meet its dependencies",
 }
@@ -170,6 +171,7 @@ func read(res model.Result, skipped string) Reading {
 		default:
 			r.takeState(word, rest)
 			r.Undo.take(word, rest)
+			r.Pins.take(word, rest)
 		}
 	}
 	// An installation prints much, and its last lines are all that matters. A list has to be whole.

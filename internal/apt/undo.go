@@ -16,7 +16,6 @@ import (
 var (
 	undoScript   = nodescript.Load("apt/undo.sh")
 	expireScript = nodescript.Load("apt/expire.sh")
-	unpinScript  = nodescript.Load("apt/unpin.sh")
 )
 
 // keepOption begins the argument of a download that has the name of the set, and the packages to keep.
@@ -45,15 +44,6 @@ func KeptBy(argv []string) (set string, names []string) {
 
 // ExpireCommand returns the command that removes some sets from a node.
 func ExpireCommand(sets []string) []string { return expireScript.Command(sets...) }
-
-// UnpinCommand returns the command that lifts alsbot's pins of some versions, each written "NAME VERSION".
-func UnpinCommand(versions []string) []string {
-	var args []string
-	for _, version := range versions {
-		args = append(args, strings.Replace(version, " ", "=", 1))
-	}
-	return unpinScript.Command(args...)
-}
 
 // UndoStage says how far UndoCommand goes.
 type UndoStage string
@@ -107,7 +97,6 @@ type UndoFacts struct {
 	// Owners has the kept package with the unit of each running service, and Loaded those whose programs or libraries it runs.
 	Owners, Loaded map[string][]string
 	Programs       map[string][]string // Programs has the file names of each running service's programs.
-	Pins           []string            // Pins has the versions that alsbot has pinned out, each as "NAME VERSION".
 	Removes        []string            // Removes has the packages that apt would remove.
 	Unpinned       bool                // The pins couldn't be written.
 }
@@ -115,14 +104,9 @@ type UndoFacts struct {
 // factLine matches a package or a unit, followed by a state or by packages.
 var factLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:+_.@\\-]{0,250}( ` + namePattern + `)*$`)
 
-var pinLine = regexp.MustCompile(`^` + namePattern + `=` + versionPattern + `$`)
-
 // take reads a line of those scripts, and ignores all others.
 func (f *UndoFacts) take(word, rest string) {
 	f.Unpinned = f.Unpinned || word == "unpinned"
-	if word == "pinned" && pinLine.MatchString(rest) {
-		f.Pins = append(f.Pins, strings.Replace(rest, "=", " ", 1))
-	}
 	if !slices.Contains([]string{"keep", "deb", "owns", "loads", "program", "removes"}, word) || !factLine.MatchString(rest) {
 		return
 	}

@@ -65,6 +65,9 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (all []Shown) {
 		if failed, open := s.Services.Item(ignore); open && len(hosts) > 0 {
 			r.Open(failed)
 		}
+		if s.Pinning.Leak.Lasts() && len(hosts) > 0 {
+			all = append(all, s.Pinning.Leak.Shown(node))
+		}
 		for _, item := range r.Items {
 			rolesAreAway := item.ALS != nil && len(item.Subjects) == 0
 			if rolesAreAway || (hasLeft && item.ALS == nil) {

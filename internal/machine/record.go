@@ -31,6 +31,7 @@ const (
 	Unfinished    Kind = "unfinished" // A change began on the machine, and didn't end with a healthy machine.
 	FailedService Kind = "service"    // A lasting service that alsbot has seen running has failed.
 	LeftOut       Kind = "left_out"   // A rolling procedure has passed the machine over.
+	LeakingPin    Kind = "pin"        // apt would install a version that alsbot wants pinned out.
 	Suspect       Kind = "suspect"    // The machine has failed after it got some versions or patches. This is an item of its cluster.
 	NeedsReboot   Kind = "reboot"
 	OldCode       Kind = "old_code" // Services or ALS roles run code that an update has replaced.
@@ -38,7 +39,7 @@ const (
 )
 
 // Kinds lists the kinds of open item, the most urgent first.
-var Kinds = []Kind{Drained, Unfinished, FailedService, LeftOut, Suspect, NeedsReboot, OldCode, Updates}
+var Kinds = []Kind{Drained, Unfinished, FailedService, LeftOut, LeakingPin, Suspect, NeedsReboot, OldCode, Updates}
 
 // Item is something that a machine still needs.
 type Item struct {

@@ -40,6 +40,10 @@ type Shown struct {
 	// causes for which the node is offered a newer version.
 	Hazard    *baseline.Hazard `json:"hazard,omitempty"`
 	Corrected []string         `json:"corrected,omitempty"`
+	// Spread has the other hosts that have suspect updates too.
+	Spread []Spread `json:"-"`
+	// Leak is set for a pin that doesn't hold.
+	Leak Leak `json:"leak,omitzero"`
 	// OfUndo is true if the item's run is an undo.
 	OfUndo bool `json:"of_undo,omitempty"`
 	// Schedule names the schedule that patches the cluster, for an item that `os patch` would end.

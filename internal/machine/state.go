@@ -22,8 +22,10 @@ type State struct {
 	// release 1.4.0 has kept only the last run for each service, in OldModules.
 	Modules    []ModuleUpdate    `json:"modules,omitempty"`
 	OldModules map[string]string `json:"old_modules,omitempty"`
-	// Pins has the versions that alsbot's file of pins had at the last reading.
-	Pins []string `json:"pins,omitempty"`
+	// Pins has the versions that alsbot's file of pins had at the last reading, and PinStamp changes with what they depend on.
+	Pins     []string `json:"pins,omitempty"`
+	PinStamp string   `json:"pin_stamp,omitempty"`
+	Pinning  Pinning  `json:"pinning,omitzero"`
 	// RebootingIn is the run that has ordered a reboot of the machine, until the machine has passed its checks. It counts only while
 	// that run is at work.
 	RebootingIn string `json:"rebooting_in,omitempty"`
@@ -74,7 +76,7 @@ func (s State) ModuleUpdates() (all []ModuleUpdate) {
 		all = append(all, ModuleUpdate{Unit: unit, Run: s.OldModules[unit]})
 	}
 	return slices.DeleteFunc(append(all, s.Modules...), func(u ModuleUpdate) bool {
-		return !slices.ContainsFunc(s.Kept, func(set KeptSet) bool { return set.Run == u.Run })
+		return !s.Keeps(u.Run)
 	})
 }
 

@@ -78,6 +78,8 @@ type OSNode struct {
 	SuspectsInstalled []string `json:"-"`
 	// Pins has the versions in alsbot's file of pins. It is nil if the node wasn't read.
 	Pins []string `json:"-"`
+	// PinStamp changes with what those pins depend on.
+	PinStamp string `json:"-"`
 	// Blame is set if the node has failed after it got packages.
 	Blame *machine.Blame `json:"-"`
 }

@@ -33,8 +33,8 @@ const glance = "alsbot-glance"
 
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
 var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs",
-	"/var/log/dpkg.log", "/etc/os-release", "/var/run/alsbot-restarted", "/etc/apt/preferences.d/00-alsbot-undone.pref"},
-	node.ProcessFiles()...)
+	"/etc/os-release", "/var/run/alsbot-restarted", "/etc/apt/preferences.d/00-alsbot-undone.pref", "/etc/apt/preferences",
+	"/etc/apt/apt.conf.d/20auto-upgrades", "/var/log/dpkg.log"}, node.ProcessFiles()...)
 
 // harmlessToApt are the faults that no command of those scripts reads.
 var harmlessToApt = []string{"down", "boot", "unhealthy", "fatal"}

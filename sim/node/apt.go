@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -13,7 +14,7 @@ import (
 func aptTools() map[string]func(*tool) int {
 	return map[string]func(*tool) int{
 		"dpkg": withPackages((*tool).dpkg), "dpkg-query": withPackages((*tool).dpkgQuery), "apt-cache": withPackages((*tool).aptCache),
-		"dpkg-deb": (*tool).dpkgDeb, "apt-mark": (*tool).aptMark, "apt-config": func(*tool) int { return 0 }, "apt": (*tool).unsimulated,
+		"dpkg-deb": (*tool).dpkgDeb, "apt-mark": (*tool).aptMark, "apt-config": (*tool).aptConfig, "apt": (*tool).unsimulated,
 	}
 }
 
@@ -165,8 +166,45 @@ func (t *tool) aptCache(all []Package) int {
 	return 0
 }
 
+// aptConfig knows only whether unattended-upgrades is switched on.
+func (t *tool) aptConfig() int {
+	const key = "APT::Periodic::Unattended-Upgrade"
+	config, _ := os.ReadFile(t.own("etc/apt/apt.conf.d/20auto-upgrades")) // Without the file, it is off.
+	if len(t.args) == 3 && t.args[2] == key && strings.Contains(string(config), key+` "1";`) {
+		t.say("%s='1'\n", t.args[1])
+	}
+	return 0
+}
+
+// isPinnedOut reports whether the first pin that names a package's candidate has a negative priority.
+func (t *tool) isPinnedOut(p Package) bool {
+	first, parts := t.own("etc/apt/preferences"), t.own("etc/apt/preferences.d")
+	for _, arg := range t.args {
+		switch key, value, _ := strings.Cut(arg, "="); key {
+		case "Dir::Etc::Preferences":
+			first = value
+		case "Dir::Etc::PreferencesParts":
+			parts = value
+		}
+	}
+	files, _ := filepath.Glob(parts + "/*[^~]") // The pattern is valid.
+	for _, file := range append([]string{first}, files...) {
+		text, _ := os.ReadFile(filepath.Clean(file)) // A missing file has no pins.
+		for _, version := range []string{p.Candidate, "*"} {
+			if _, priority, found := strings.Cut(string(text), "Package: "+p.Name+"\nPin: version "+version+"\nPin-Priority: "); found {
+				return strings.HasPrefix(priority, "-")
+			}
+		}
+	}
+	return false
+}
+
 func (t *tool) policy(p Package) {
-	t.say("%s:\n  Installed: %s\n  Candidate: %s\n  Version table:\n", p.Name, p.Installed, p.Candidate)
+	candidate := p.Candidate
+	if p.outdated() && t.isPinnedOut(p) {
+		candidate = p.Installed
+	}
+	t.say("%s:\n  Installed: %s\n  Candidate: %s\n  Version table:\n", p.Name, p.Installed, candidate)
 	if p.outdated() {
 		t.say("     %s 500\n        500 %s %s/main amd64 Packages\n", p.Candidate, mirror, p.pocket())
 	}

@@ -118,6 +118,10 @@ func (t *tool) dpkg(all []Package) int {
 		return 0
 	case len(a) != 4 || a[0] != "--compare-versions" || a[2] != "gt":
 		return t.unsimulated()
+	case strings.Trim(a[1]+a[3], "0123456789") == "": // Plain numbers have an order, whatever the archive has.
+		if cmp.Or(cmp.Compare(len(a[1]), len(a[3])), cmp.Compare(a[1], a[3])) > 0 {
+			return 0
+		}
 	case slices.ContainsFunc(all, func(p Package) bool { return p.Installed == a[1] && p.Candidate == a[3] }):
 		return 1
 	case a[1] != a[3] && slices.ContainsFunc(all, func(p Package) bool { return p.Candidate == a[1] || isKernelOf(p, a[1]) }):

@@ -8,7 +8,7 @@
 #   all, named as list, and what apt would install for all updates, or for those of the packages that follow
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
 # Options may follow. With --tested=LIST, a plan has only those NAME=VERSION, and with --suspect=LIST none of those.
-# With --unpin, it may have versions that an undo has pinned out. With --narrow, "like" plans as many versions as it can.
+# With --unpin, it may have versions that alsbot has pinned out. With --narrow, "like" plans as many versions as it can.
 . apt/parts/shell.sh
 . apt/parts/apt.sh
 . apt/parts/refresh.sh
@@ -21,7 +21,7 @@
 . apt/parts/like.sh
 . apt/parts/narrow.sh
 
-mode=$1 exclude=$2 tested='' suspect='' narrow=''
+mode=$1 exclude=$2 tested='' suspect='' narrow='' unpin=''
 shift 2
 for version in $undone; do say pinned "$version"; done
 hide_pins
@@ -30,7 +30,7 @@ while :; do
     --never-restart=*) never=${1#*=} ;;
     --tested=*) tested=" ${1#*=}" ;;
     --suspect=*) suspect=${1#*=} ;;
-    --unpin) undone='' ;;
+    --unpin) unpin=yes ;;
     --narrow) narrow=yes ;;
     *) break ;;
   esac
@@ -48,6 +48,7 @@ if [ "$mode" != like ]; then
 fi
 
 describe_node
+[ -z "$unpin" ] || undone=''
 say described
 among "$mode" 'state inventory' || read_updates "$@"
 case $mode in

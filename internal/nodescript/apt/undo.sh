@@ -10,6 +10,7 @@
 . apt/parts/shell.sh
 . apt/parts/apt.sh
 . apt/parts/pins.sh
+. apt/parts/between.sh
 . apt/parts/hook.sh
 . apt/parts/change.sh
 . apt/parts/kept.sh
@@ -146,12 +147,20 @@ put_back() {
   find_due
 }
 
+# Pins the versions out that are gone, with those in between. From the end of the run on, pin.sh looks after them.
 pin_out() {
-  set -- $undone
-  for version in $back; do
-    among "$version" "$undone" || set -- "$@" "$version"
+  [ -n "$back" ] || return 0
+  ask_policy $(for version in $back; do echo "${version%%=*}"; done)
+  read_pins
+  find_listed
+  pins=$undone
+  for change in $changes; do
+    name=${change%%=*} old=${change#*=} new=${change##*=}
+    among "$name=$new" "$back" || continue
+    add_pin "$name=$new"
+    [ -z "${old%=*}" ] || add_between "$name" "${old%=*}" "$new"
   done
-  [ "$* " = "$undone" ] || [ $# = 0 ] || write_pins "$@" || say unpinned
+  [ "$pins" = "$undone" ] || write_pins $pins || say unpinned
 }
 
 if [ "$mode" = undo ]; then wait_for_lock; else find_lock_holder; fi

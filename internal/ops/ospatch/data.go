@@ -35,7 +35,7 @@ func (n node) counted(c model.Cluster) model.OSNode {
 		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != "", Lacks: n.lacking(c)}
 	}
 	if n.Described {
-		out.Pins = append([]string{}, n.Undo.Pins...)
+		out.Pins, out.PinStamp = append([]string{}, n.Pins.Versions...), n.Pins.Stamp
 	}
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()

@@ -79,6 +79,8 @@ func (l List) Statements() []Statement {
 			key = sameness{kind: item.Kind, run: item.Hazard.Causes[0].Run, services: item.Hazard.Name + prose.JoinAll(item.Corrected)}
 		case item.Kind == machine.Unfinished, item.Kind == machine.LeftOut, item.Kind == machine.Suspect, item.Foreign, item.ALS != nil:
 			key.run = item.Run
+		case item.Kind == machine.LeakingPin:
+			key.services = fmt.Sprint(item.Leak.Rival, item.Leak.Unwritten, item.Leak.Unchecked)
 		case item.Kind == machine.FailedService:
 			key.services = failedLabel(item.Subjects, item.Item) + prose.JoinAll(item.Subjects)
 		}
@@ -219,6 +221,8 @@ func (l List) word(items []machine.Shown) Statement {
 		l.wordUnfinished(&s, g)
 	case first.Kind == machine.FailedService:
 		l.wordFailedService(&s, g)
+	case first.Kind == machine.LeakingPin:
+		l.wordLeak(&s, g)
 	case first.Kind == machine.NeedsReboot:
 		l.wordReboot(&s, g)
 	case first.Kind == machine.OldCode && first.ALS != nil:

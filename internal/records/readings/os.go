@@ -2,7 +2,6 @@ package readings
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"alsbot/internal/machine"
@@ -19,8 +18,8 @@ func SeeNode(s *machine.State, n model.OSNode, read Event, rebooted bool) {
 		need := n.RebootNeed()
 		need.Rebooted = rebooted
 		s.SeeReboot(need, read.At)
-		if n.Pins != nil && !slices.Equal(s.Pins, n.Pins) {
-			s.Pins = n.Pins
+		if n.Pins != nil {
+			s.SeePins(n.Pins, n.PinStamp, read.At, now)
 		}
 		if n.Processes != nil {
 			s.SeeProcesses(*n.Processes, n.OldCodeUnknown, read.At)

@@ -63,6 +63,8 @@ type Planner struct {
 	Version  string // the version of this alsbot
 
 	Changelogs *changelogs.Library
+	// Checked gets what CheckRoles has read, and the nodes that it couldn't reach.
+	Checked func(ctx context.Context, cluster string, d model.Data, silent []string) bool
 
 	disks          singleflight.Group // reads of directories on the alsbot host, by path
 	surveys        sync.Map           // the result of each cluster's last survey, by the cluster's name

@@ -52,6 +52,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 		return v, p.Store.Update(ctx, func(tx store.Tx) error { return report.RecordFailure(tx, noRun, cluster, op.Name, began) })
 	}
 	v.Data.Roles.At = began
+	p.Checked(ctx, cluster, v.Data, seen.Unreached())
 	return v, p.RecordReading(ctx, noRun, c, v.Data, seen)
 }
 

@@ -125,8 +125,13 @@ func (p *Planner) readVictims(ctx context.Context, r runs.Run, cluster string, i
 
 // SuspectsFor returns the suspect updates that count for a cluster: those whose victims its viewers may see. If that is unknown,
 // an update counts too, and its victim has no name.
-func (p *Planner) SuspectsFor(ctx context.Context, cluster string) (found []suspect.Update, err error) {
+func (p *Planner) SuspectsFor(ctx context.Context, cluster string) ([]suspect.Update, error) {
 	all, err := p.storedSuspects(ctx)
+	return p.SuspectsAmong(ctx, cluster, all), err
+}
+
+// SuspectsAmong is SuspectsFor with the items of each cluster at hand.
+func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, all map[string][]machine.ClusterItem) (found []suspect.Update) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		of, isConfigured := p.Config.Cluster(name)
 		visible, unknown := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{of})
@@ -145,7 +150,7 @@ func (p *Planner) SuspectsFor(ctx context.Context, cluster string) (found []susp
 			found = append(found, u)
 		}
 	}
-	return found, err
+	return found
 }
 
 // hold says which suspect versions a run leaves out. The pins on hosts follow that list, and may be out of date, so they count only

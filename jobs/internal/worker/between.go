@@ -38,7 +38,7 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	restored, err := w.restoredSince(ctx, r.Asked)
 	// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
 	if err == nil && restored && !s.Step.Always {
-		err = cmp.Or(w.markLost(ctx, r.ID, lostStep{s.ID, executor.Exit{Why: storeRestored}}), driver.ErrEnded)
+		err = cmp.Or(w.markLost(ctx, *r, lostStep{s.ID, executor.Exit{Why: storeRestored}}), driver.ErrEnded)
 	}
 	if err != nil {
 		return false, err

@@ -32,6 +32,11 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
 	defer stop()
 	verdict, err := w.verify(ctx, probing, op, r, results, ahead)
+	if err == nil && r.Effect == model.Read && w.Pins.AfterReading(probing, r.Request.Cluster, verdict.Data, results.Unreached()) {
+		if err = w.addOpenItems(ctx, &r); err == nil {
+			verdict, err = w.verify(ctx, probing, op, r, results, ahead)
+		}
+	}
 	if err == nil && ctx.Err() == nil {
 		err = w.addSeries(ctx, r, results, &verdict)
 	}
@@ -41,7 +46,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
-	_, err = w.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
+	return w.Pins.End(ctx, r, verdict, results.Unreached(), func(_ store.Tx, now *runs.Run) error {
 		if now.State.Final() {
 			return runs.ErrUnchanged
 		}
@@ -49,7 +54,6 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 		conclude(now, verdict)
 		return nil
 	})
-	return err
 }
 
 // verify probes the cluster until the verdict is clear, the plan's patience is

@@ -31,6 +31,7 @@ import (
 	"alsbot/jobs/internal/changelogs"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/output"
+	"alsbot/jobs/internal/pins"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
@@ -78,6 +79,7 @@ type Worker struct {
 	Contacts   *reach.ContactLog
 	Outputs    *output.Reader
 	Recheck    *starter.Rechecker
+	Pins       *pins.Keeper
 	Courier    Courier
 	Signal     func(run string) // reports that a run has new output or a new step
 }
@@ -101,7 +103,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		case err != nil:
 			return err
 		case lost != nil:
-			return w.markLost(ctx, r.ID, *lost)
+			return w.markLost(ctx, r, *lost)
 		}
 		first = end
 	}
@@ -196,8 +198,8 @@ func (w *Worker) refresh(ctx context.Context, r *runs.Run) error {
 }
 
 // markLost ends a run with an unknown outcome at a step, unless the run has already ended.
-func (w *Worker) markLost(ctx context.Context, id string, lost lostStep) error {
-	_, err := w.Ledger.Transition(ctx, id, runs.System, func(_ store.Tx, r *runs.Run) error {
+func (w *Worker) markLost(ctx context.Context, run runs.Run, lost lostStep) error {
+	return w.Pins.End(ctx, run, model.Verdict{Outcome: model.Failed}, nil, func(_ store.Tx, r *runs.Run) error {
 		if r.State.Final() {
 			return runs.ErrUnchanged
 		}
@@ -206,7 +208,6 @@ func (w *Worker) markLost(ctx context.Context, id string, lost lostStep) error {
 		r.Steps[step].Over = lost.exit.Over
 		return nil
 	})
-	return err
 }
 
 func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored bool, err error) {

@@ -41,9 +41,9 @@ describe_node() {
     asked { print "apt:have", $1, $2, $3, $4 (matters ? " " $5 : "") }')
   report_stale_sources
   report_unmatched
-  if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
-    say unattended
-  fi
+  find_unattended
+  [ -z "$unattended" ] || say unattended
+  report_pin_stamp
   # Where logind kills a login's processes, a step leaves its login with busctl as root. So only a node that forbids that is at risk.
   if [ -n "${XDG_SESSION_ID-}" ] && [ "$(busctl --timeout=5 get-property org.freedesktop.login1 /org/freedesktop/login1 \
     org.freedesktop.login1.Manager KillUserProcesses 2>/dev/null)" = 'b true' ]; then

@@ -1,9 +1,27 @@
-# An undo pins its versions out, so that unattended-upgrades and `apt-get upgrade` don't bring them back.
+# alsbot pins held versions out, so that unattended-upgrades and `apt-get upgrade` don't install them.
 # Lists are split on purpose, apt.sh sets further variables, and the quoted program runs in another shell.
 # shellcheck disable=SC2016,SC2034,SC2086,SC2154
 pin_file=/etc/apt/preferences.d/00-alsbot-undone.pref
-undone=''
-[ ! -e "$pin_file" ] || undone=$(awk '$1 == "Package:" { name = $2 } $1 == "Pin:" { printf "%s=%s ", name, $3 }' "$pin_file")
+
+# Sets $undone to each NAME=VERSION in that file. Call it again just before a write, because another script may have added pins.
+read_pins() {
+  undone=''
+  [ ! -e "$pin_file" ] || undone=$(awk '$1 == "Package:" { name = $2 } $1 == "Pin:" { printf "%s=%s ", name, $3 }' "$pin_file")
+}
+read_pins
+
+# Sets $unattended if unattended-upgrades is on.
+find_unattended() {
+  unattended=''
+  command -v unattended-upgrade >/dev/null || return 0
+  case $(apt-config shell on APT::Periodic::Unattended-Upgrade) in *"='"[1-9a]*) unattended=yes ;; esac
+}
+
+# Reports a checksum of what the pins depend on, apart from the held versions. It needs $packages and $unattended.
+report_pin_stamp() {
+  [ -n "$unattended$undone" ] || return 0
+  say pin-stamp "$(set +f; { echo "$unattended $packages"; cd "${pin_file%/*/*}" && grep -s '' preferences preferences.d/*; } | cksum)"
+}
 
 # Hides alsbot's pins from apt, and leaves all others. The scripts hold the versions in $undone back themselves, and say why.
 hide_pins() {
@@ -18,14 +36,15 @@ hide_pins() {
 write_pins() {
   [ $# != 0 ] || { root rm -f "$pin_file"; return; }
   for version; do
-    printf 'Explanation: alsbot has undone this version. It lifts the pin when the version is released.\n'
+    printf 'Explanation: alsbot holds this update back. It lifts the pin when the update is released.\n'
     printf 'Package: %s\nPin: version %s\nPin-Priority: -1\n\n' "${version%%=*}" "${version#*=}"
-  done | root sh -c 'umask 022; mkdir -p "${1%/*}" && cat >"$1~" && mv "$1~" "$1"' sh "$pin_file"
+  done | root sh -c 'umask 022; mkdir -p "${1%/*}" && cat >"$1$$~" && mv "$1$$~" "$1" || { rm -f "$1$$~"; exit 1; }' sh "$pin_file"
 }
 
-# Lifts the pins of the arguments.
+# Lifts the pins of the arguments, which have just been installed.
 lift_pins() {
   staying='' lifted=''
+  read_pins
   for version in $undone; do
     if among "$version" "$*" || among "+$version" "$*"; then lifted=yes; else staying="$staying $version"; fi
   done

@@ -1,0 +1,74 @@
+package apt
+
+import (
+	"regexp"
+	"strings"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/nodescript"
+)
+
+// This file keeps other installers away from the versions that alsbot holds back.
+
+var pinScript = nodescript.Load("apt/pin.sh")
+
+// Hold is a version that is held back. Old is the last good version, if that is known.
+type Hold struct {
+	Package
+	Source string
+}
+
+// PinCommand returns the command that makes alsbot's file of pins follow some holds. With onlyAdds, it lifts no pin.
+func PinCommand(holds []Hold, onlyAdds bool) []string {
+	args := []string{"follow"}
+	if onlyAdds {
+		args[0] = "add"
+	}
+	for _, h := range holds {
+		args = append(args, strings.Join([]string{h.Name, h.Old, h.Version, h.Source}, "="))
+	}
+	return pinScript.Command(args...)
+}
+
+// PinFacts is what a script has printed about alsbot's pins. Each version is written "NAME VERSION".
+type PinFacts struct {
+	Versions []string
+	// Stamp changes with the node's packages and pins, and when unattended-upgrades is switched on or off.
+	// It is "" on a node that has neither that program nor a pin of alsbot's.
+	Stamp string
+	// Has and Leak are those of machine.Pinning. Only PinCommand reports them.
+	Has  []string
+	Leak machine.Leak
+}
+
+var (
+	pinLine = regexp.MustCompile(`^` + namePattern + `=` + versionPattern + `$`)
+	// A file's name becomes part of a command that people paste.
+	rivalLine = regexp.MustCompile(`^/etc/apt/preferences(\.d/[\w.:-]{1,200})?$`)
+	stampLine = regexp.MustCompile(`^[0-9 ]{1,40}$`)
+)
+
+// take reads a line about pins, and ignores all others.
+func (f *PinFacts) take(word, rest string) {
+	addTo := func(list *[]string) {
+		if pinLine.MatchString(rest) {
+			*list = append(*list, strings.Replace(rest, "=", " ", 1))
+		}
+	}
+	switch {
+	case word == "pinned":
+		addTo(&f.Versions)
+	case word == "has":
+		addTo(&f.Has)
+	case word == "beaten":
+		addTo(&f.Leak.Versions)
+	case word == "unwritten":
+		f.Leak.Unwritten = true
+	case word == "unchecked":
+		f.Leak.Unchecked = true
+	case word == "rival" && rivalLine.MatchString(rest):
+		f.Leak.Rival = rest
+	case word == "pin-stamp" && stampLine.MatchString(rest):
+		f.Stamp = rest
+	}
+}

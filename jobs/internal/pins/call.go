@@ -1,0 +1,173 @@
+package pins
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/openitem"
+	"alsbot/internal/records/machinestore"
+	"alsbot/internal/text/prose"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file calls the hosts that are due, and records their answers.
+
+var stepPin = model.StepID{Key: "os-pin", Label: "pin the held versions out"}
+
+const (
+	// callLimit leaves the time to refresh a host's package lists.
+	callLimit = 2 * time.Minute
+	// hostsPerCommit keeps a transaction small.
+	hostsPerCommit = 20
+)
+
+// followOn makes a pass over one cluster. It decides anew once it is alone there.
+func (k *Keeper) followOn(ctx context.Context, cluster string, p pass) error {
+	select {
+	case k.busy[cluster] <- struct{}{}:
+		defer func() { <-k.busy[cluster] }()
+	case <-ctx.Done():
+		return nil
+	}
+	due, err := k.dueOn(ctx, cluster, p)
+	if err != nil {
+		return err
+	}
+	steps, err := k.stepsFor(ctx, due)
+	if err != nil {
+		return err
+	}
+	results, err := k.prober.Probe(ctx, model.Cluster{Name: cluster, Kind: model.HostsCluster}, steps)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // The answers that came in time still count.
+		ctx = context.WithoutCancel(ctx)
+	}
+	var news []machine.Shown
+	for first := 0; first < len(due) && err == nil; first += hostsPerCommit {
+		told := news
+		err = k.st.Update(ctx, func(tx store.Tx) (err error) {
+			news = slices.Clip(told)
+			for i := first; i < min(len(due), first+hostsPerCommit); i++ {
+				leak, unwritten := record(tx, p, due[i], apt.Read(results[i]))
+				err = errors.Join(err, unwritten)
+				if leak.Lasts() && !p.isShownFor(due[i]) {
+					news = append(news, leak.Shown(due[i].names[0].Node))
+				}
+			}
+			if len(told) > 0 { // One message is enough for a large cluster. It leads to `status`, which has all hosts.
+				return err
+			}
+			return errors.Join(err, k.announce(tx, cluster, news))
+		})
+	}
+	return err
+}
+
+// stepsFor returns the call of each host.
+func (k *Keeper) stepsFor(ctx context.Context, due []host) (steps []model.Step, err error) {
+	plans := map[string]runs.Run{}
+	holds := map[string]apt.Hold{}
+	for _, h := range due {
+		var own []apt.Hold
+		for _, version := range slices.Sorted(maps.Keys(h.holds)) {
+			c := h.holds[version]
+			id := c.InstalledBy()
+			if _, isRead := plans[id]; !isRead {
+				err = errors.Join(err, k.st.View(ctx, func(tx store.Tx) (err error) {
+					plans[id], _, err = runs.Get(tx, id)
+					return err
+				}))
+			}
+			if _, isKnown := holds[id+version]; !isKnown {
+				holds[id+version] = holdOf(version, *c, plans[id])
+			}
+			own = append(own, holds[id+version])
+		}
+		steps = append(steps, stepPin.Probe(h.names[0].Node, apt.PinCommand(own, h.onlyAdds)).Tolerated().WithLimit(callLimit))
+	}
+	return steps, err
+}
+
+// holdOf returns a held version with the one that its victim had before. r has installed or undone it, and is empty if it isn't kept.
+func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
+	name, bad, _ := strings.Cut(version, " ")
+	bare, _, _ := strings.Cut(name, ":")
+	h := apt.Hold{Package: apt.Package{Name: name, Version: bad}, Source: cmp.Or(c.Blame.Sources[name], bare)}
+	if r.Plan == nil {
+		return h
+	}
+	for _, p := range ospatch.UpdatesOf(r.Cluster, *r.Plan).On(c.Victim) {
+		switch {
+		case p.Name == name && p.New == bad:
+			h.Old, h.Source = p.Old, cmp.Or(p.Span.Source, h.Source)
+		case p.Name == name && p.Old == bad:
+			h.Old = p.New
+		}
+	}
+	return h
+}
+
+// record stores a host's answer with its entries in the audit log. It returns the host's leak if that is new.
+func record(tx store.Tx, p pass, h host, read apt.Reading) (news machine.Leak, err error) {
+	name := h.names[0]
+	before, err := machinestore.Get(tx, name)
+	now, facts := before.Pinning, read.Pins
+	now.Holds, now.Run = h.keys, p.ending.ID
+	now.Silent = len(read.Problems) > 0
+	if now.Silent {
+		if len(h.keys) == 0 {
+			now.Leak = machine.Leak{}
+		}
+		return news, errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = now }))
+	}
+	now = machine.Pinning{At: time.Now().UTC().Round(0), Holds: h.keys, Run: p.ending.ID, OnlyAdded: h.onlyAdds,
+		Versions: facts.Versions, Stamp: facts.Stamp, Has: facts.Has, Leak: facts.Leak}
+	if now.Leak.Lasts() {
+		now.Leak.Since = cmp.Or(before.Pinning.Leak.Since, now.At)
+	}
+	if len(without(now.Leak.Versions, before.Pinning.Leak.Versions)) > 0 {
+		news = now.Leak
+	}
+	note := func(action string, versions []string) error {
+		if len(versions) == 0 {
+			return nil
+		}
+		return runs.Note(tx, runs.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
+			Detail: name.Node + ": " + prose.JoinAll(versions)})
+	}
+	return news, errors.Join(err,
+		note("pinned", without(now.Versions, before.Pinning.Versions)),
+		note("unpinned", without(prose.Unique(slices.Concat(before.Pinning.Versions, before.Pins)), now.Versions)),
+		machinestore.Update(tx, name, func(s *machine.State) {
+			s.Pinning = now
+			s.Pins, s.PinStamp = now.Versions, now.Stamp
+		}))
+}
+
+func without(list, unwanted []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(one string) bool { return slices.Contains(unwanted, one) })
+}
+
+// announce reports new leaks in a cluster's channel, and to those who are notified of its failures.
+func (k *Keeper) announce(tx store.Tx, cluster string, leaks []machine.Shown) error {
+	if len(leaks) == 0 {
+		return nil
+	}
+	s := openitem.List{Cluster: cluster, Hosts: true, Items: leaks}.Statements()[0]
+	text := fmt.Sprintf("@%s: %s. %s", cluster, s.Text, s.Advice)
+	err := runs.Notify(tx, runs.Notification{Cluster: cluster, Text: text}, k.cfg.Notified(string(runs.Failed), cluster)...)
+	if in, _ := k.cfg.Cluster(cluster); in.Channel == "" && k.cfg.HasSlack() {
+		return err
+	}
+	return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster, Text: "⚠️ " + text}))
+}
