@@ -60,7 +60,7 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 			v.Next = repair.Advice(w, model.Advice{})
 		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && len(hazards) > 0:
 			v.Next = hazards[0].Advice
-		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && needOf(items).Do != "":
+		case v.Next.Empty() && !statements[i].Kind.IsUnwell() && statements[i].Kind != machine.LeakingPin && needOf(items).Do != "":
 			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
@@ -97,12 +97,16 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 		readAnew := item.Kind == machine.FailedService && h.services != nil
 		return !over && !readAnew
 	})
+	var unhealthy []string
 	for _, h := range hosts {
+		if h.failed != "" && !h.silent {
+			unhealthy = append(unhealthy, h.name)
+		}
 		if len(h.failures.Subjects) > 0 {
 			open.Items = append(open.Items, machine.Shown{Node: h.name, Item: h.failures})
 		}
 	}
-	open.Items = open.WithNext()
+	open.Items = open.WithSpread(unhealthy...).WithNext()
 	return open
 }
 
