@@ -63,7 +63,7 @@ type Planner struct {
 	Version  string // the version of this alsbot
 
 	Changelogs *changelogs.Library
-	// Checked gets what CheckRoles has read, and the nodes that it couldn't reach.
+	// Checked gets what a read without a run of its own has found, and the nodes that it couldn't reach.
 	Checked func(ctx context.Context, cluster string, d model.Data, silent []string) bool
 
 	disks          singleflight.Group // reads of directories on the alsbot host, by path

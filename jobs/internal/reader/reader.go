@@ -46,6 +46,7 @@ func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Rea
 	if err := rd.record(context.WithoutCancel(ctx), one, got, failure != nil); err != nil {
 		return Reading{Results: got.Results}, err
 	}
+	rd.Planner.Checked(ctx, req.Cluster, got.Verdict.Data, got.Results.Unreached())
 	return got, failure
 }
 
