@@ -266,9 +266,9 @@ clusters:
       # How long alsbot waits before it starts on the next node. Default: 0s.
       pause: 0s
       # After `os patch`, `os reboot` and `restart`, a plain host's services, containers, ports, sockets,
-      # firewall tables and mounts must be back. This key lists those that needn't be, as names or patterns
+      # sites, firewall tables and mounts must be back. This key lists the exceptions, as names or patterns
       # with * and ?. ["*"] turns the comparison off. Default: none. See docs/reference/services.md.
-      ignore: []            # e.g. ["worker*", 8080, /mnt/usb]
+      ignore: []            # e.g. ["worker*", old.example.com, 8080, /mnt/usb]
       # How long restarted services must keep running on the first host, from 1s to 1h. What is
       # missing on any host gets twice this time to return. Default: 30s.
       observe: 30s

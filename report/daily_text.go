@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -43,7 +44,7 @@ func (d Daily) Text() string {
 	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Looks, "check"))
 	routine := 0
 	for _, r := range d.Runs {
-		if r.After != "" && r.Good {
+		if r.After != "" && r.Good && r.Effect != model.Restart { // An automatic undo also follows another run.
 			routine++
 			continue
 		}

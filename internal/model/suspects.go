@@ -34,6 +34,9 @@ type Undoable struct {
 	// Blame has the services that the run's versions have cost other hosts, and their owners.
 	Unreached map[string][]changelog.Package
 	Blame     machine.Blame
+	// Sites has the sites that answered on each of those hosts when the run began. Apps has the services behind the sites that it has lost.
+	Sites map[string]baseline.Sites
+	Apps  []string
 	// Gone has the suspect versions that are known to have left each host.
 	Gone map[string][]string
 	// Own has the packages of the named run alone, without those of the runs before it.

@@ -93,6 +93,8 @@ type Roll struct {
 	Unit string `json:"unit,omitempty"`
 	// Revives has, by host, the services that are down, and that have to run after its turn.
 	Revives map[string][]string `json:"revives,omitempty"`
+	// RevivesSites has the same for sites.
+	RevivesSites map[string]baseline.Sites `json:"revives_sites,omitempty"`
 	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
 	Accepted map[string][]baseline.Hazard `json:"accepted,omitempty"`
 	// Noted has the services that ran when the plan was made. A run is planned again when it starts.

@@ -69,7 +69,7 @@ func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 // sitesBack returns the sites that an undo has compared, and that didn't answer when it began.
 func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string) {
 	for _, r := range rs {
-		if r.Services.Baseline == nil || !r.Services.Inherited {
+		if r.Services.Baseline == nil || !slices.Contains(p.Roll.Lacking, r.Node) {
 			continue
 		}
 		names = append(names, r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {

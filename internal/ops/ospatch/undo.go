@@ -254,7 +254,7 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 	p.Updates = undoneUpdates(all)
 	p.Facts = undoFacts(all)
 	roll.Plan(p, c, rs, roll.Work{Choice: choice, Turns: slices.Concat(victims, others), Compares: true, OnlyTurns: true})
-	noteRevivals(p, c, hosts)
+	noteRevivals(p, c, rs, hosts)
 	foreseen := roll.Foresee(c, rs)
 	foreseen.StopIfInTheWay(p)
 	p.Verify = readsOf(c, stepAfter, hosts, apt.Proof)

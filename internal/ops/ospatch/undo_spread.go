@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // This file extends an undo to the hosts that the run never reached, and to which another installer has brought its bad versions.
@@ -45,11 +46,23 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 		if now, isRead := services[host]; isRead {
 			blame.Lost = downAmong(u.Blame.Lost, c.History.Services[host].After(now, c.Now), now)
 		}
+		if down := sitesDown(c, rs, host); len(down) > 0 {
+			apps := slices.DeleteFunc(slices.Clone(u.Apps), func(unit string) bool { return !slices.Contains(services[host].Running, unit) })
+			blame.Lost = prose.Unique(slices.Concat(blame.Lost, down.Names(), apps))
+		}
 		if len(blame.Lost) > 0 || slices.Contains(unhealthy, host) {
 			u.Victims[host] = blame
 		}
 	}
 	return c
+}
+
+// sitesDown returns the sites that the run has cost another host, and that fail on an unreached one now.
+func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
+	return c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...).Where(func(s baseline.Site) bool {
+		now, _ := roll.LookOf(rs, host).Services().Sites.Find(s.Request)
+		return now.Fails()
+	})
 }
 
 // downAmong returns those of some services that have run on a host, and that have failed, have ended or keep restarting.
@@ -61,16 +74,13 @@ func downAmong(units []string, known machine.ServiceReading, now baseline.Servic
 	})
 }
 
-// noteRevivals lets the turns of such hosts fail unless their lost services are back. No earlier baseline has those services.
-func noteRevivals(p *model.Plan, c model.Cluster, hosts []string) {
-	revives := map[string][]string{}
+// noteRevivals lets the turns of such hosts fail unless their lost services and sites are back. No earlier baseline has those.
+func noteRevivals(p *model.Plan, c model.Cluster, rs model.Results, hosts []string) {
+	p.Roll.Revives, p.Roll.RevivesSites = map[string][]string{}, map[string]baseline.Sites{}
 	for _, host := range hosts {
-		if units := failedServices(c, host, machine.ServiceReading{}); len(units) > 0 && c.Undoable.Unreached[host] != nil {
-			revives[host] = units
+		if _, isVictim := c.Undoable.Victims[host]; isVictim && c.Undoable.Unreached[host] != nil {
+			p.Roll.Revives[host], p.Roll.RevivesSites[host] = failedServices(c, host, machine.ServiceReading{}), sitesDown(c, rs, host)
 		}
-	}
-	if p.Roll != nil && len(revives) > 0 {
-		p.Roll.Revives = revives
 	}
 }
 

@@ -137,7 +137,8 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}
 	}
 	_, isLeftOut := h.item(machine.LeftOut)
-	needsYou := isLeftOut || len(h.items.Hazardous().Items) > 0
+	_, hasLeak := h.item(machine.LeakingPin)
+	needsYou := isLeftOut || hasLeak || len(h.items.Hazardous().Items) > 0
 	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "), Wrong: needsYou}
 }
 

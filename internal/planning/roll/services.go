@@ -99,7 +99,7 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, l baseline.Look, he
 		due = append(due, l.FailedAmong(r.NotedOn(host))...)
 	}
 	b := baseline.Take(l, RulesOf(c), due...)
-	b.AddNoted(r.SitesOn(host), l, len(c.Roll.Drain) > 0)
+	b.AddNoted(slices.Concat(r.SitesOn(host), r.RevivesSites[host]), l, len(c.Roll.Drain) > 0)
 	if held != nil {
 		b.Keep(*held, l)
 	}

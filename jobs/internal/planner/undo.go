@@ -170,10 +170,13 @@ func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, c
 		return
 	}
 	planned, names := ospatch.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
-	u.Unreached = map[string][]changelog.Package{}
+	u.Unreached, u.Sites = map[string][]changelog.Package{}, map[string]baseline.Sites{}
+	before := &baseline.Baseline{}
 	for _, s := range r.Steps {
+		before = cmp.Or(s.Services.Baseline, before)
+		u.Apps = prose.Unique(append(u.Apps, before.Apps(s.Services.BehindSites())...))
 		if host, isListed := names[s.Step.Node]; isListed && s.Sent && u.Hosts[host] == nil && ospatch.KeptSetOf(s.Step) != "" {
-			u.Unreached[host] = planned.On(s.Step.Node)
+			u.Unreached[host], u.Sites[host] = planned.On(s.Step.Node), r.Plan.Roll.SitesOn(s.Step.Node)
 		}
 	}
 	for _, one := range cases {

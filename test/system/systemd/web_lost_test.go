@@ -34,6 +34,12 @@ func TestAnExtensionOfPHPThatNoLongerLoadsStopsAtTheFirstHost(t *testing.T) {
 
 	s.says(s.patch(s.firstOffer(id)), "Put php-cart 1 back", "shop.example.com")
 	s.shopAnswers("200", "200")
+
+	// Somebody installs the same version on web2, which the run has never reached.
+	s.Nodes[1].Run("apt-get -qq update; NEEDRESTART_SUSPEND=1 apt-get -qq install php-cart; systemctl restart php8.2-fpm")
+	s.shopAnswers("200", "500")
+	s.says(s.patch(s.firstOffer(s.Ask("status"))), "Put php-cart 1 back on web2, and the site shop.example.com works again")
+	s.shopAnswers("200", "200")
 	s.patch("os patch")
 	s.have("php-cart", "1", "1")
 	s.have("libshop", "2", "2")

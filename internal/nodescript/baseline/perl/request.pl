@@ -30,6 +30,7 @@ sub ask_http {
 # The only client for TLS that every host has is apt's. It takes all its settings from its input. Its proxy is this process, which
 # connects it to the site whatever it asks for, so no name is looked up. Its file for the body can't exist.
 my $client;
+my ($one_authority) = grep { m{^[\w/.-]+$} && -s } bsd_glob("/usr/share/ca-certificates/mozilla/ISRG*.crt");
 
 sub ask_https {
   my ($site, $host) = @_;
@@ -44,6 +45,8 @@ sub ask_https {
   close $its_end;
   my @settings = map { "Acquire::$_" } "https::Proxy=http://127.0.0.1:$port", qw(https::Verify-Peer=false https::Verify-Host=false
     https::AllowRedirect=false https::SendAccept=false https::User-Agent=alsbot EnableSrvRecords=false Connect::AddrConfig=false);
+  # No certificate is verified, but apt would load all authorities unless it is given one.
+  push @settings, "Acquire::https::CaInfo=$one_authority" if $one_authority;
   syswrite $apt, join "\n", "601 Configuration", (map { "Config-Item: $_" } @settings, "Debug::Acquire::https=true"), "",
     "600 URI Acquire", "URI: https://$host/", "Filename: /dev/null/body", "", "";
 
