@@ -175,7 +175,7 @@ func (t *tool) nft() int {
 
 // ss lists the listening TCP ports with their cgroups. A node has no Unix sockets, and names no processes.
 func (t *tool) ss() int {
-	if !slices.Contains(t.args, "--cgroup") {
+	if !slices.Contains(t.args, "-Hlnt") {
 		return 0
 	}
 	const line = "LISTEN 0 511 0.0.0.0:%d 0.0.0.0:* cgroup:/system.slice/%s.service\n"

@@ -21,7 +21,7 @@ type configTest struct {
 }
 
 // rejections says how each program rejects a config: by an exit status, and by a line whose last group is the complaint. Any other
-// failure means that the test couldn't be run. foresee.sh has the command of each program.
+// failure means that the test couldn't be run. configs.sh has the command of each program.
 var rejections = []struct {
 	program, status string
 	line            *regexp.Regexp

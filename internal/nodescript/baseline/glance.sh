@@ -6,7 +6,7 @@
 . baseline/parts/sites.sh
 
 export LC_ALL=C
-sites=$*
+requests=$*
 echo host:disks
 timeout 5 df -Pl --exclude-type=squashfs --exclude-type=iso9660 --exclude-type=erofs --exclude-type=efivarfs 2>/dev/null
 [ -d /run/systemd/system ] || { echo host:no-systemd; exit 0; }
@@ -20,8 +20,10 @@ if [ -w /run/docker.sock ]; then list_containers env; else list_containers sudo 
 # The age of a unit matters only if it has restarted by itself.
 case $units in *NRestarts=[1-9]*) now=$(date +%s) ;; *) now=0 ;; esac
 list_exits
-if [ -n "$sites" ] && ports=$(ss -Hlnt --cgroup 2>/dev/null || ss -Hlnt 2>/dev/null); then
+if [ -n "$requests" ] && ports=$(ss -Hlnt --cgroup 2>/dev/null || ss -Hlnt 2>/dev/null); then
   printf '%s\n' host:ports "$ports"
-  list_sites
+  set -f
+  # shellcheck disable=SC2086 # Each argument is a word.
+  list_sites $requests
 fi
 printf '%s\n' host:clock "$now" host:units "$units" host:end | grep -vE '^[A-Za-z]*=0?$'

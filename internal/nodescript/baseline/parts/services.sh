@@ -1,13 +1,13 @@
-# Prints a host's units, containers, ports, sockets, sites and mounts, each below a line "host:PART". It changes nothing.
+# Prints a host's units, containers, ports, sockets and mounts, each below a line "host:PART". It changes nothing.
 # An argument is a unit to show even if systemd hasn't loaded it, a file whose package is wanted, or "containers" to ask Docker.
 # The argument "active" leaves out the other units that are inactive, which take most of the time. KEY=VALUE is for sites.sh.
 echo host:owners
-asks_docker='' all=--all sites=''
+asks_docker='' all=--all
 for word; do
   shift
   case $word in
     /*) dpkg-query -S "${word#/usr}" "/usr${word#/usr}" 2>/dev/null ;;
-    *=*) sites="$sites $word" ;;
+    *=*) ;;
     active) all='' ;;
     containers) asks_docker=yes ;;
     *) set -- "$@" "$word" ;;
@@ -39,7 +39,6 @@ if ports=$(ss -Hlnt --cgroup 2>/dev/null || ss -Hlntp 2>/dev/null); then
     case $state$path in LISTEN/*) [ ! -S "$path" ] || printf '%s\n' "$path" ;; esac
   done
 fi
-list_sites
 if mounts=$(findmnt -rn -o TARGET,FSTYPE 2>/dev/null); then
   printf '%s\n' host:mounts "$mounts"
 fi

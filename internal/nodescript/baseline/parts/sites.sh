@@ -1,11 +1,17 @@
 # shellcheck shell=sh disable=SC2046,SC2086
-# Prints what the host's sites answer. $ports has the output of ss, and $sites the arguments that sites.pl describes.
+# Prints what the host's sites answer. It takes the arguments of a look, and passes those of the form KEY=VALUE to sites.pl.
+# A look reads the rest of the host meanwhile, because sites can be slow.
 list_sites() (
   set -f
-  for word in ${ports-}; do
+  sites=''
+  for word; do
+    case $word in *=*) sites="$sites $word" ;; esac
+  done
+  [ -n "$sites" ] && listening=$(ss -Hlnt 2>/dev/null) || exit 0
+  set --
+  for word in $listening; do
     case $word in *:80 | *:443) case " $* " in *" listener=$word "*) ;; *) set -- "$@" "listener=$word" ;; esac ;; esac
   done
-  [ -n "${sites-}" ] || exit 0
   echo host:sites
   case $*$sites in *listener=* | *site=*) ;; *) echo end; exit ;; esac
 

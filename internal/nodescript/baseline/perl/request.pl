@@ -72,10 +72,15 @@ sub ask_https {
   return $tunnel ? "closed" : "unasked";
 }
 
-# Returns the status, or "closed", "hangs" or "unasked". Call it in a process of its own.
+# Returns the status, or "closed", "hangs" or "unasked". Call it in a process of its own, which gives up the rights of root.
 sub answer_to {
   my ($request) = @_;
   my $host = $request->{host} || $request->{address} =~ s/(.*:.*)/[$1]/r;
+  %ENV = ();
+  if ($> == 0) {
+    ($(, $)) = (65534, "65534 65534");
+    ($<, $>) = (65534, 65534);
+  }
   $SIG{PIPE} = "IGNORE";
   $SIG{ALRM} = sub { die };
   my $answer = eval {

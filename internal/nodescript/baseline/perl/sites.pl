@@ -6,8 +6,8 @@
 #   find=sites              The requests come from the configs instead. Those of site= only get more time.
 #   skip=PATTERN            A name or a port that find= leaves out.
 #
-# It prints "site REQUEST ANSWER" for each request, with the further word "limited" if its server has a rate limit. The answer is
-# "away" if the address isn't the host's now. "unasked NAME" is a name without a request, and "end" is the last line.
+# It prints "site REQUEST ANSWER" for each request, with the further word "limited" after the 503 of a server with a rate limit.
+# The answer is "away" if the address isn't the host's now. "unasked NAME" is a name without a request, and "end" is the last line.
 my %given = map { $_ => [] } qw(listener site find skip);
 /^(\w+)=(.*)/ and push @{ $given{$1} }, $2 for @ARGV;
 my ($most_names, $most_addresses, $seconds_if_new, $seconds_if_known, $seconds_of_repeats) = (20, 4, 5, 15, 10);
@@ -83,25 +83,30 @@ sub request_of {
   my %request = (text => $_[0], answer => "away");
   @request{qw(name host address port)} = split /,/, $request{text};
   $request{seconds} = (grep { $_ eq $request{text} } @{ $given{site} }) ? $seconds_if_known : $seconds_if_new;
-  my @limited = grep { $_->{is_limited} || $_->{main}{is_limited} } @servers;
-  $request{is_limited} = grep { $_ eq $request{name} } map { plain_names($_) ? plain_names($_) : "default" } @limited;
   return \%request;
 }
 
-sub refused { return grep { $_->{answer} == 429 || $_->{answer} == 503 && $_->{is_limited} } @_ }
+# Known requests need the configs only after a 503.
+my $has_servers;
+sub need_servers {
+  read_servers() if !$has_servers++;
+  # This status asks for a second try as root.
+  exit 77 if $denied && $> != 0;
+}
 
-read_servers();
-# This status asks for a second try as root.
-exit 77 if $denied && $> != 0;
+sub is_limited {
+  my ($request) = @_;
+  return if $request->{answer} != 503;
+  need_servers();
+  my @limited = grep { $_->{is_limited} || $_->{main}{is_limited} } @servers;
+  return grep { $_ eq $request->{name} } map { plain_names($_) ? plain_names($_) : "default" } @limited;
+}
+
+sub refused { return grep { $_->{answer} == 429 || is_limited($_) } @_ }
+
+need_servers() if @{ $given{find} };
 my @requests = map { request_of($_) } @{ $given{find} } ? find_requests() : @{ $given{site} };
 my @due = grep { is_own($_->{address}) } @requests;
-
-# What a site answers is read without the rights of root.
-%ENV = ();
-if ($> == 0) {
-  ($(, $)) = (65534, "65534 65534");
-  ($<, $>) = (65534, 65534);
-}
 ask_all(@due);
 # Sites may share a rate limit. The refused requests are repeated for as long as each second lets some through.
 my $until = time + $seconds_of_repeats;
@@ -111,6 +116,6 @@ while ((@due = refused(@due)) && time < $until) {
   last if refused(@due) == @due;
 }
 
-print "site $_->{text} $_->{answer}", $_->{is_limited} ? " limited\n" : "\n" for @requests;
+print "site $_->{text} $_->{answer}", is_limited($_) ? " limited\n" : "\n" for @requests;
 print "unasked ", substr(tr/!-~/?/cr, 0, 80), "\n" for splice @unasked, 0, 1000;
 print "end\n";
