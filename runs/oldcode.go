@@ -97,11 +97,17 @@ func recordRestartsAnyway(tx store.Tx, r *Run) (err error) {
 		return nil
 	}
 	for _, s := range r.Steps {
+		var tried, untried []string
 		for _, h := range s.Services.Hazards {
-			isAccepted := h.Kind == baseline.BadRestart && slices.ContainsFunc(r.Plan.Roll.Accepted[s.Step.Node], h.Is)
-			if b := s.Services.Baseline; b != nil && isAccepted {
-				err = errors.Join(err, machinestore.ApplyEverywhere(tx, repair.Proved{Began: r.Started, Named: h.Versions(), Runs: b.Has}))
+			if slices.ContainsFunc(r.Plan.Roll.Accepted[s.Step.Node], h.Is) {
+				tried = append(tried, h.Versions()...)
+			} else { // The version may break only this other service.
+				untried = append(untried, h.Versions()...)
 			}
+		}
+		tried = slices.DeleteFunc(tried, func(version string) bool { return slices.Contains(untried, version) })
+		if b := s.Services.Baseline; b != nil && len(tried) > 0 {
+			err = errors.Join(err, machinestore.ApplyEverywhere(tx, repair.Proved{Began: r.Started, Named: tried, Runs: b.Has}))
 		}
 	}
 	return err

@@ -68,6 +68,9 @@ type Spread struct {
 
 // SpreadOf returns the hosts of a cluster that have some of a victim's suspect versions too.
 func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (all []Spread) {
+	if item.IsAboutOldCode() && item.Blame.From == "" { // No run has kept what another installer has replaced.
+		return nil
+	}
 	for _, host := range hosts {
 		s := c[host]
 		has := slices.DeleteFunc(slices.Clone(s.Pinning.Has), func(version string) bool { return !slices.Contains(item.Subjects, version) })

@@ -189,6 +189,22 @@ func (b Baseline) Apps(services []string) []string {
 	})
 }
 
+// AppsFirst sorts some services by how likely their restart is to bring a site back.
+func AppsFirst(services []string) []string {
+	rank := func(service string) int {
+		switch {
+		case IsPHP(service):
+			return 0
+		case keepsData.HasUnit(service), Patterns{"fail2ban", "postfix", "exim4", "chrony", "ntp*", "unattended-upgrades"}.HasUnit(service):
+			return 3
+		case Patterns{"nginx", "haproxy"}.HasUnit(service):
+			return 2
+		}
+		return 1
+	}
+	return slices.SortedStableFunc(slices.Values(services), func(a, b string) int { return rank(a) - rank(b) })
+}
+
 // IsPHP reports whether a service is PHP-FPM, which runs new files without a restart.
 func IsPHP(service string) bool { return Patterns{"php*fpm*"}.HasUnit(service) }
 

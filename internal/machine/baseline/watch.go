@@ -17,6 +17,8 @@ type Check struct {
 	Hazards   []Hazard `json:"hazards,omitempty"`
 	// Untested has the services whose config couldn't be tested.
 	Untested []string `json:"untested,omitempty"`
+	// LostEarly is set by a guard, if the installation has cost a host with old code something before any restart of alsbot's.
+	LostEarly bool `json:"lost_early,omitempty"`
 	// UnaskedSites and BrokenSites are only for plans. They have the sites that can't be asked, and those that fail already.
 	UnaskedSites []string `json:"-"`
 	BrokenSites  []string `json:"-"`

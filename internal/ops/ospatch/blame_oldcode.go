@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
@@ -71,7 +72,10 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 	isUnexplained := func(loss baseline.Loss) bool {
 		return loss.Part == baseline.PartFirewall || loss.Part == baseline.PartLogins
 	}
-	if len(b.Refused) == 0 && !slices.ContainsFunc(check.Lost, isUnexplained) {
+	// Any package's script may have caused an early loss, unless the service's own package was among them.
+	isEarly := len(b.Owners) == 0 && slices.ContainsFunc(rs, func(r model.Result) bool { return r.Services.LostEarly })
+	isTelling := slices.ContainsFunc(b.OldCode, func(old baseline.OldCode) bool { return !repair.IsCLibrary(old.Source) })
+	if len(b.Refused) == 0 && isTelling && !isEarly && !slices.ContainsFunc(check.Lost, isUnexplained) {
 		b.Cleared = unrelated(*b, planned, slices.ContainsFunc(rs, func(r model.Result) bool { return r.Reboot.State == turn.Rebooted }))
 	}
 }

@@ -146,6 +146,8 @@ func (o Outcome) whyStopped() string {
 		return "the undo of " + prose.Series(w.Packages) + " has cost another service"
 	case w.Earlier:
 		return "the next undo is for the modules of run " + w.Run
+	case isByHand(w):
+		return "it has no file of the version before"
 	case w.Run != "" && !w.CanUndo:
 		return "nothing more can go back"
 	}

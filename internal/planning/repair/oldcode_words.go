@@ -21,7 +21,7 @@ func unitsIn(old []baseline.OldCode) (units []string) {
 	for _, o := range old {
 		units = union(units, o.Units)
 	}
-	return units
+	return baseline.AppsFirst(units)
 }
 
 // firstStart returns the sentence that names the old code of a way, or none.
@@ -79,15 +79,19 @@ func adviseOnOldCode(w machine.Way) model.Advice {
 	case Correct:
 		return a.offer("To try the newer version").And(byHand).And(starts)
 	case Start:
-		advice := starts.And(a.as(Log).offer(readLog))
-		if w.Cleared != "" {
-			undo := Action{Verb: Undo, Cluster: w.Cluster, Run: w.Cleared, Hosts: w.Nodes}
-			advice = advice.And(remark(model.Advise("If the restart doesn't help, type %s.", undo.Command())))
-		}
-		return advice
+		return starts.And(a.as(Log).offer(readLog)).And(lastResort(w))
 	default:
-		return a.offer("To see what went wrong").And(byHand).And(starts)
+		return a.offer("To see what went wrong").And(byHand).And(starts).And(lastResort(w))
 	}
+}
+
+// lastResort names the undo of the packages that old code has cleared. That old code may be innocent.
+func lastResort(w machine.Way) model.Advice {
+	if w.Cleared == "" {
+		return remark(model.Advice{})
+	}
+	undo := Action{Verb: Undo, Cluster: w.Cluster, Run: w.Cleared, Hosts: w.Nodes}
+	return remark(model.Advise("If the log shows another cause, type %s.", undo.Command()))
 }
 
 // HazardClause says why a service with a hazard of the kind BadRestart must keep its old code on some hosts.

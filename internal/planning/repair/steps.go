@@ -138,8 +138,10 @@ func left(c Case) []string {
 	return without(c.Subjects, union(c.Blame.Replaced, versionsOf(c.Blame.Withdrawn, c.Blame.Tried)))
 }
 
-// cLibrary has the names of the C library. Every service loads it, so that says nothing about the cause.
-var cLibrary = []string{"glibc", "libc6", "libc-bin"}
+// IsCLibrary reports whether a package or a source is the C library. Every service loads it, so that says nothing about the cause.
+func IsCLibrary(name string) bool {
+	return slices.Contains([]string{"glibc", "libc6", "libc-bin"}, name)
+}
 
 // chooseUndo gives a way the first of the steps that isn't empty:
 //
@@ -161,7 +163,7 @@ func (s State) chooseUndo(w *machine.Way) {
 			continue
 		}
 		owners = append(owners, withSources(c, untried, b.Owners)...)
-		isOther := func(name string) bool { return !slices.Contains(cLibrary, sourceOf(c, name)) }
+		isOther := func(name string) bool { return !IsCLibrary(sourceOf(c, name)) }
 		loaded = append(loaded, withSources(c, untried, where(b.Loaded, isOther))...)
 		rest = append(rest, withSources(c, untried, untried)...)
 		needed = append(needed, b.Needed...)

@@ -122,7 +122,9 @@ func (k *Keeper) doubted(ctx context.Context, cluster string, d model.Data, all 
 	}
 	for host, s := range machines {
 		canGoBack := !s.Left.IsOut() && slices.ContainsFunc(all[cluster], func(c machine.ClusterItem) bool { return s.Keeps(c.InstalledBy()) })
-		if d.Roles != nil && (s.Pinning.Silent || s.Pinning.Leak.Lasts() || canGoBack && fails(d, host)) {
+		// An installed version has no pin, and needs one as soon as a person follows the advice to take it back.
+		mayHaveGoneBack := len(s.Pinning.Has) > 0 && len(s.Processes.Old) > 0 && s.PinStamp != ""
+		if d.Roles != nil && (s.Pinning.Silent || mayHaveGoneBack || s.Pinning.Leak.Lasts() || canGoBack && fails(d, host)) {
 			hosts = append(hosts, host)
 		}
 	}

@@ -1,14 +1,17 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/repair"
+	"alsbot/runs"
 )
 
 // This file says which restarts a turn has to leave out. That may change while a roll is under way.
@@ -57,4 +60,36 @@ func (ro *rolling) hasRun(host string, f baseline.FailedRestart) bool {
 		}
 	}
 	return false
+}
+
+// subjectsBeforeRestart returns what a guard's look has to read for noteBeforeRestart.
+func subjectsBeforeRestart(before baseline.Check) []string {
+	if len(before.OldCode) == 0 {
+		return nil
+	}
+	return before.Baseline.While(baseline.Drained).Subjects()
+}
+
+// noteBeforeRestart notes in a guarded step what tells the turn's own updates from those of other installers as the cause of a loss.
+// Another installer may have been at work since the baseline.
+func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, look baseline.Look) {
+	if slices.ContainsFunc(r.Steps, func(other runs.StepRecord) bool { return other.Reboot.State == turn.Rebooted }) {
+		return
+	}
+	if len(before.OldCode) > 0 {
+		lost, _ := before.Baseline.While(baseline.Drained).Compare(look, r.Cluster.Roll.Ignore)
+		s.Services.LostEarly = slices.ContainsFunc(lost, func(loss baseline.Loss) bool {
+			return loss.IsError() || loss.Kind == baseline.Failed || loss.Kind == baseline.Crashing
+		})
+	}
+	var known []string
+	for _, old := range before.OldCode {
+		known = append(known, old.Package())
+	}
+	for _, one := range cmp.Or(r.Plan.Updates, &changelog.Planned{}).On(s.Step.Node) {
+		known = append(known, one.Name)
+	}
+	if ospatch.IsPatch(r.Request) {
+		s.Services.OldCode = slices.DeleteFunc(look.OldCode(), func(old baseline.OldCode) bool { return slices.Contains(known, old.Package()) })
+	}
 }

@@ -221,13 +221,14 @@ func (w *Worker) heedGuard(ctx context.Context, r *runs.Run, i int) (begins bool
 	}
 	hazards := before.Hazards
 	if r.Steps[i-1].Step.Turn.Phase != turn.Baseline {
-		command := baseline.ForeseeCommand()
+		command := baseline.ForeseeCommand(subjectsBeforeRestart(before)...)
 		if s.Step.Guard == turn.ExemptsUnits { // Only running services are in the way of a restart.
 			command = baseline.OnlyActive(command)
 		}
 		// If the host gives no answer, the hazards of the baseline still hold.
 		if look := roll.LookIn(w.ask(ctx, r, s.Step.Node, command)); look.HasUnits() {
 			hazards = look.Hazards(roll.RulesOf(r.Cluster))
+			noteBeforeRestart(r, s, before, look)
 			if s.Step.Reboots { // After the reboot, nothing would show that a container had ended by itself.
 				_, reported := before.Baseline.Compare(look, r.Cluster.Roll.Ignore)
 				s.Services.Reported = slices.DeleteFunc(reported, func(loss baseline.Loss) bool { return loss.Kind != baseline.Ended })

@@ -252,3 +252,16 @@ func TestASiteIsLostByTheOldCodeOfItsServices(t *testing.T) {
 		m.nginxRunsOld("web2", "openssl")
 	})
 }
+
+// nginx neither belongs to curl nor loads it, and its old code of openssl is innocent.
+func TestInnocentOldCodeDoesNotClearAnUpdateThatHasBrokenAService(t *testing.T) {
+	play(t, selfHealing+quietNights, func(m team) {
+		m.edit("curl", func(p *node.Package) { p.Bad, p.Harm = "2", "breaks=nginx" })
+		m.publish("2", "curl", "openssl")
+		m.installs("openssl", "2", "web1", "web2")
+		m.night(nil, "curl 2 broke nginx on web1, and was undone")
+		m.Sleep(day)
+		m.has("web2", "1 1 2")
+		m.nginxRunsOld("web2")
+	})
+}
