@@ -77,7 +77,7 @@ var (
 	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
 		"`kind` is backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 	openItem = desc("open_item_seconds", "How long a node has had an open item. Absent if it has none. "+
-		"`kind` is drained, unfinished, service, left_out, suspect, reboot, old_code or updates. "+
+		"`kind` is drained, unfinished, service, left_out, pin, suspect, reboot, old_code or updates. "+
 		"`state` is in_progress while the item's run is at work, and else open.",
 		"cluster", "node", "kind", "state")
 

@@ -13,6 +13,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // This file plays restarts for an update that somebody else has installed: nginx can't start with openssl 2.
@@ -98,6 +99,7 @@ func TestARestartForAnotherInstallerCostsOneHost(t *testing.T) {
 }
 
 func TestEachKindOfRestartNamesTheOldCode(t *testing.T) {
+	sweep.Slow(t)
 	for command, harm := range map[string]string{"os patch": "breaks", "os patch --no-reboot": "loops", "os reboot --all": "breaks",
 		"restart nginx": "breaks"} {
 		t.Run(command, func(t *testing.T) {
@@ -115,6 +117,7 @@ func TestEachKindOfRestartNamesTheOldCode(t *testing.T) {
 }
 
 func TestEarlierApprovalsLeaveAFailedRestartOut(t *testing.T) {
+	sweep.Slow(t)
 	for command, want := range map[string]string{"os patch": "2 1 2", "os reboot --all": "1 1 2", "restart nginx": "1 1 2"} {
 		t.Run(command, func(t *testing.T) {
 			play(t, twoClusters, func(m team) {
@@ -135,6 +138,7 @@ func TestEarlierApprovalsLeaveAFailedRestartOut(t *testing.T) {
 
 // nginx also runs old code of zlib, which is innocent and gets no newer version.
 func TestACorrectedRuntimeLeadsToTheRestart(t *testing.T) {
+	sweep.Slow(t)
 	play(t, pool+quietNights, func(m team) {
 		for _, host := range hosts {
 			all, err := m.Web.Packages(host)
@@ -155,6 +159,7 @@ func TestACorrectedRuntimeLeadsToTheRestart(t *testing.T) {
 }
 
 func TestAFailedRestartEndsWhenItsHostWorks(t *testing.T) {
+	sweep.Slow(t)
 	play(t, twoClusters+"\n  - {name: shops, hosts: [<shop=web1>]}", func(m team) {
 		m.badRuntime("breaks", "web1", "web2")
 		m.do("os patch @staging", runs.Failed)
@@ -169,6 +174,7 @@ func TestAFailedRestartEndsWhenItsHostWorks(t *testing.T) {
 }
 
 func TestATypedRestartIsWarnedAndObeyed(t *testing.T) {
+	sweep.Slow(t)
 	play(t, strings.Replace(pool, "<web2>", "<web2>, <web3>", 1), func(m team) {
 		m.badRuntime("breaks", hosts...)
 		m.do("os patch", runs.Failed)
@@ -186,6 +192,7 @@ func TestATypedRestartIsWarnedAndObeyed(t *testing.T) {
 }
 
 func TestOldCodeAndTheServicesOwnUpdateAreBothSuspect(t *testing.T) {
+	sweep.Slow(t)
 	t.Run("old code", func(t *testing.T) {
 		play(t, selfHealing+quietNights, func(m team) {
 			m.badRuntime("breaks", "web1", "web2")
@@ -213,6 +220,7 @@ func TestOldCodeAndTheServicesOwnUpdateAreBothSuspect(t *testing.T) {
 }
 
 func TestOldCodeOfAnEarlierRunIsUndone(t *testing.T) {
+	sweep.Slow(t)
 	play(t, strings.Replace(pool, "roll:", "os: {never_restart: [nginx]}, roll:", 1), func(m team) {
 		m.badRuntime("breaks")
 		earlier := m.do("os patch", runs.Succeeded)
@@ -226,6 +234,7 @@ func TestOldCodeOfAnEarlierRunIsUndone(t *testing.T) {
 
 // alsbot itself has found the version bad, and only the other host got it from somebody else.
 func TestNeitherAPatchNorAnUndoRestartsIntoAHeldVersion(t *testing.T) {
+	sweep.Slow(t)
 	play(t, twoClusters, func(m team) {
 		m.publish("3", "nginx")
 		earlier := m.do("os patch @production", runs.Succeeded)
@@ -238,6 +247,7 @@ func TestNeitherAPatchNorAnUndoRestartsIntoAHeldVersion(t *testing.T) {
 }
 
 func TestASiteIsLostByTheOldCodeOfItsServices(t *testing.T) {
+	sweep.Slow(t)
 	play(t, selfHealing+quietNights, func(m team) {
 		m.badRuntime("breaks", "web1", "web2")
 		m.edit("openssl", func(p *node.Package) { p.Harm = "500=site" })
@@ -255,6 +265,7 @@ func TestASiteIsLostByTheOldCodeOfItsServices(t *testing.T) {
 
 // nginx neither belongs to curl nor loads it, and its old code of openssl is innocent.
 func TestInnocentOldCodeDoesNotClearAnUpdateThatHasBrokenAService(t *testing.T) {
+	sweep.Slow(t)
 	play(t, selfHealing+quietNights, func(m team) {
 		m.edit("curl", func(p *node.Package) { p.Bad, p.Harm = "2", "breaks=nginx" })
 		m.publish("2", "curl", "openssl")

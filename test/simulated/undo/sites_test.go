@@ -9,6 +9,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // This file has the rolls in which a host loses its site, while its services run.
@@ -38,6 +39,7 @@ func (m team) patchUntilTurnOf(host string) runs.Run {
 }
 
 func TestALostSiteIsRepairedStepByStep(t *testing.T) {
+	sweep.Slow(t)
 	play(t, selfHealing+quietNights+watching, func(m team) {
 		m.breaksTheSite("openssl", "500")
 		m.publish("2", "curl", "nginx", "openssl")
@@ -51,6 +53,7 @@ func TestALostSiteIsRepairedStepByStep(t *testing.T) {
 }
 
 func TestAVersionStaysHeldUntilItsSiteWorks(t *testing.T) {
+	sweep.Slow(t)
 	play(t, twoClusters+watching, func(m team) {
 		m.breaksTheSite("curl", "500")
 		m.publish("2", "curl")
@@ -97,6 +100,7 @@ func TestASiteThatIsLostInAnotherHostsTurnGetsTheSlowWait(t *testing.T) {
 }
 
 func TestAProxyWhoseUpstreamStaysAwayLeadsToTheUndoThere(t *testing.T) {
+	sweep.Slow(t)
 	for _, proxy := range []string{"web1", "web3"} {
 		t.Run(proxy, func(t *testing.T) {
 			play(t, threeSelfHealing, func(m team) {
@@ -117,6 +121,7 @@ func TestAProxyWhoseUpstreamStaysAwayLeadsToTheUndoThere(t *testing.T) {
 }
 
 func TestAnErrorThatBeginsInAnotherHostsTurnIsLeftToAPerson(t *testing.T) {
+	sweep.Slow(t)
 	play(t, threeSelfHealing, func(m team) {
 		m.publish("2", "curl")
 		r := m.patchUntilTurnOf("web2")
