@@ -50,3 +50,18 @@ func TestABadUpdateIsUndoneByItself(t *testing.T) {
 	f.say("/als os patch")
 	f.has(f.fitsOneScreen("@ann The update", "bad update, outcome"), "broke nginx", "was undone", "runs again", "Held back: nginx 1.28")
 }
+
+func TestALostSiteFitsOnAPhone(t *testing.T) {
+	sweep.Slow(t)
+	f := shoot(t)
+	f.do(chromedp.EmulateViewport(390, 700))
+	f.control("Publish a site error")
+	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
+	f.become(scene.Ann, inWeb)
+	f.say("/als os patch")
+	f.become(scene.Bob, inApprove)
+	f.newestWith("asks 1 site", "site, request")
+	f.approve("@web")
+	f.become(scene.Ann, inWeb)
+	f.has(f.fitsOneScreen("Undo on web1", "site, failure"), "shop.example.com answers 500 on web1", "PHP Fatal error")
+}

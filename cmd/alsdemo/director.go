@@ -105,9 +105,11 @@ func (d *director) hostControls() []workspace.Control {
 				return errors.Join(d.scene.Web.Fault("boot@"+brokenHost, ""), d.scene.Web.Fault("unhealthy@"+brokenHost, ""))
 			}},
 		{Name: "bad-update", Label: "Publish a bad update", Help: "Offers the hosts a version of nginx that can't start.",
-			State: d.nginxState, Do: func(context.Context) error { return d.publishNginx(true) }},
+			State: d.nginxState, Do: func(context.Context) error { return d.publishNginx("breaks=nginx") }},
+		{Name: "site-update", Label: "Publish a site error", Help: "Offers the hosts a version of nginx that runs, while its site answers 500.",
+			Do: func(context.Context) error { return d.publishNginx("500=site") }},
 		{Name: "good-update", Label: "Publish a corrected update", Help: "Offers the hosts a newer version of nginx that works.",
-			Do: func(context.Context) error { return d.publishNginx(false) }},
+			Do: func(context.Context) error { return d.publishNginx("") }},
 		{Name: "replace-library", Label: "Replace a library",
 			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
 			Do:   func(context.Context) error { return d.replaceLibrary() }},

@@ -75,8 +75,8 @@ func offer(c *node.Cluster, offered ...node.Package) error {
 
 func isNginx(p node.Package) bool { return p.Name == "nginx" }
 
-// publishNginx offers @web and @web-staging the next version of nginx, as a security update. A bad version can't start.
-func (d *director) publishNginx(bad bool) error {
+// publishNginx offers @web and @web-staging the next version of nginx, as a security update. harm is that of node.Package, or "".
+func (d *director) publishNginx(harm string) error {
 	version := fmt.Sprintf("%s.%d", firstNginx, d.nginxUpdates.Add(1))
 	for _, c := range []*node.Cluster{d.scene.Web, d.scene.WebStaging} {
 		for host := range c.Addresses() {
@@ -88,9 +88,9 @@ func (d *director) publishNginx(bad bool) error {
 			nginx.Candidate = version
 			nginx.Security = true
 			nginx.CVEs = []string{"CVE-2026-5150"}
-			if bad {
+			if harm != "" {
 				nginx.Bad += " " + version
-				nginx.Harm = "breaks=nginx"
+				nginx.Harm = harm
 			}
 			if err := c.SetPackages(host, packages); err != nil {
 				return err
