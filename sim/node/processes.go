@@ -102,6 +102,26 @@ func processesUnder(dir string) (found []process) {
 	return found
 }
 
+// parentsFirst sorts processes so that each comes before its children. A parent that outlived its child could record that end, which
+// no loss of power allows. The order of the IDs doesn't ensure this, because they wrap around.
+func parentsFirst(all []process) []process {
+	parents := map[int]int{}
+	for _, p := range all {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid)) // A process that has ended has no parent.
+		_, rest, _ := strings.Cut(string(status), "\nPPid:\t")
+		parent, _, _ := strings.Cut(rest, "\n")
+		parents[p.pid], _ = strconv.Atoi(parent)
+	}
+	depth := func(p process) (n int) {
+		for pid := p.pid; pid != 0 && n <= len(all); pid = parents[pid] {
+			n++
+		}
+		return n
+	}
+	slices.SortFunc(all, func(a, b process) int { return depth(a) - depth(b) })
+	return all
+}
+
 // reapTime is how long killed processes may take to disappear.
 const reapTime = 30 * time.Second
 
@@ -113,7 +133,7 @@ func reap(dir string) error {
 	// rounds in a row mean that none is left.
 	for nothing, until := 0, time.Now().Add(reapTime); nothing < 2; time.Sleep(time.Millisecond) {
 		nothing++
-		for _, p := range processesUnder(dir) {
+		for _, p := range parentsFirst(processesUnder(dir)) {
 			nothing = 0
 			_ = syscall.Kill(p.pid, syscall.SIGKILL)
 		}
