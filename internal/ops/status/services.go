@@ -73,7 +73,8 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 func mayBeOwnWork(c model.Cluster, host string, s baseline.Site) bool {
 	return slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
 		isDrained := item.Kind == machine.Drained && item.Node == host
-		return item.AtWork && (item.Kind == machine.Drained || item.Kind == machine.Unfinished) || isDrained && (s.Status.IsOfGateway() || !s.Status.IsAnswer())
+		isInTurn := item.AtWork && (item.Kind == machine.Drained || item.Kind == machine.Unfinished)
+		return isInTurn || isDrained && (s.Status.IsOfGateway() || !s.Status.IsAnswer())
 	})
 }
 
