@@ -1,6 +1,10 @@
 # Sends GET / to an address of the host, and reads the answer only as far as its status.
 use Socket qw(:DEFAULT inet_pton pack_sockaddr_in6);
 
+# Perl's own variables for the user leave the saved ID as it is, so the process could become root again.
+require POSIX if $> == 0;
+my $nobody = 65534;
+
 sub connection_to {
   my ($address, $port) = @_;
   my $family = $address =~ /:/ ? AF_INET6 : AF_INET;
@@ -78,8 +82,8 @@ sub answer_to {
   my $host = $request->{host} || $request->{address} =~ s/(.*:.*)/[$1]/r;
   %ENV = ();
   if ($> == 0) {
-    ($(, $)) = (65534, "65534 65534");
-    ($<, $>) = (65534, 65534);
+    $) = "$nobody $nobody";
+    POSIX::setgid($nobody) && POSIX::setuid($nobody) or return "unasked";
   }
   $SIG{PIPE} = "IGNORE";
   $SIG{ALRM} = sub { die };
