@@ -307,6 +307,10 @@ clusters:
       #     - {mariadb: [wiki], on: "role:db"}  # The key mysql means the same.
       #     - {paths: [/etc, /var/www], exclude: ["*.log"]}
       sources: []
+      # Data that needs no backup, so that alsbot doesn't warn of it: paths, and the names of databases,
+      # servers, containers and volumes. HOST: before an entry limits it to that host. This key takes
+      # nothing out of a backup. Default: none. See docs/reference/unprotected.md.
+      ignore: []              # e.g. [/srv/cache, redis, "db2:postgresql"]
       # The directory on the node for backups. Default: /var/backups/alsbot if there are sources,
       # and otherwise the login user's home directory.
       directory: /mnt/nas

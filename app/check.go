@@ -105,6 +105,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 		}
 	}
 	c.schedules(cfg)
+	c.unpatched(cfg)
 	c.freezes(cfg)
 	if connect {
 		c.connect(ctx, cfg, &nodeCount{show: progress})
@@ -121,7 +122,7 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 		results[i] = make(chan findings, 1)
 		go func() {
 			var found findings
-			found.checker().cluster(ctx, survey.Reader{Exec: exec, Cluster: cl}, count)
+			found.checker().cluster(ctx, cfg, survey.Reader{Exec: exec, Cluster: cl}, count)
 			results[i] <- found
 		}()
 	}

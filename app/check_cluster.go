@@ -12,6 +12,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
+	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/precheck"
@@ -22,9 +23,9 @@ import (
 // node's cron lines and certificates disagree with the times that people see.
 const maxSkew = 30 * time.Second
 
-func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount) {
+func (c *checker) cluster(ctx context.Context, cfg *config.Config, r survey.Reader, count *nodeCount) {
 	if r.Cluster.IsHosts() {
-		c.hosts(ctx, r, count)
+		c.hosts(ctx, cfg, r, count)
 		return
 	}
 	seen, err := r.Survey(ctx)

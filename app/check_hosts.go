@@ -6,6 +6,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
+	"alsbot/config"
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
@@ -20,7 +21,7 @@ command -v apt-get >/dev/null && command -v dpkg-query >/dev/null && echo has-ap
 echo asked`
 
 // hosts checks every host of a cluster of plain hosts. No host waits for another.
-func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCount) {
+func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader, progress *nodeCount) {
 	names := r.Cluster.HostNames()
 	found := make([]findings, len(names))
 	reached := make([]bool, len(names))
@@ -49,6 +50,7 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 	c.exclusions(cluster, results)
 	results, _ = r.Probe(ctx, cluster, hostbackup.SourceProbes(cluster))
 	c.warnOf(cluster, hostbackup.SourceFindings(cluster, results))
+	c.unprotected(ctx, cfg, r, cluster)
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.

@@ -54,6 +54,7 @@ func (c Cluster) checkSharable(r *report, p string) {
 	}
 	c.Backup.check(r, p+".backup")
 	c.checkSources(r, p+".backup.sources")
+	c.checkIgnore(r, p+".backup.ignore")
 }
 
 // checkFormerNames checks that what is on record under a former name belongs to one cluster. Another cluster

@@ -200,6 +200,8 @@ type Backup struct {
 
 	// Sources has the databases and paths that `backup` saves on plain hosts.
 	Sources []Source `koanf:"sources" json:",omitempty"`
+	// Ignore has patterns of the data that needs no backup.
+	Ignore []string `koanf:"ignore" json:",omitempty"`
 }
 
 // Places are where copies of backups go: directories of the alsbot host, and

@@ -35,6 +35,7 @@ import (
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/internal/sequence"
 	"alsbot/jobs/internal/starter"
+	"alsbot/jobs/internal/surveyor"
 	"alsbot/jobs/internal/worker"
 	"alsbot/runs"
 	"alsbot/store"
@@ -144,10 +145,11 @@ func (e *Engine) assemble(o Options) {
 	}
 	e.outputs = &output.Reader{Store: e.st, Ledger: e.ledger}
 	e.courier = worker.Courier{Config: e.cfg, Ledger: e.ledger, Log: e.log, Runner: o.Runner, Prober: e.prober}
+	surveys := surveyor.Surveyor{Config: e.cfg, Store: e.st, Prober: e.prober}
 	e.worker = &worker.Worker{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Runner: o.Runner,
 		Prober: e.prober, Contacts: contacts, Outputs: e.outputs, Recheck: e.recheck,
-		Courier: e.courier, Signal: e.signal, Changelogs: e.library, Pins: e.pins,
+		Courier: e.courier, Signal: e.signal, Changelogs: e.library, Pins: e.pins, Surveyor: surveys,
 	}
 	e.scheduler = &schedule.Scheduler{
 		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.all, Queues: e.queues, Kick: e.Kick,
@@ -160,7 +162,7 @@ func (e *Engine) assemble(o Options) {
 	}
 	e.reporter = &daily.Reporter{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues,
-		Reader: reads, Prober: e.prober,
+		Reader: reads, Prober: e.prober, Surveyor: surveys,
 	}
 	e.builtins = &builtin.Handler{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,

@@ -16,11 +16,13 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/present/outlook"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/surveystore"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -87,6 +89,8 @@ type Cluster struct {
 
 	// Outlook says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
 	Outlook *outlook.Outlook `json:"-"`
+	// Coverage has the data that no source covers. Only ReadAll sets it.
+	Coverage coverage.Cluster `json:"-"`
 
 	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
@@ -144,7 +148,7 @@ func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time
 	return all[0], nil
 }
 
-// ReadAll is Read and ReadLooks for several clusters, with the outlook of each.
+// ReadAll is Read and ReadLooks for several clusters, with the outlook and the coverage of each.
 // It goes through the open runs once, however many clusters there are.
 func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
 	unheard, err := unheardRuns(tx, now)
@@ -158,6 +162,8 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
 			return nil, err
 		}
+		c.Coverage, err = surveystore.Read(tx, cfg, in)
+		routines.note(err)
 		routines.addOutlook(in, &c)
 		all = append(all, c)
 	}

@@ -37,7 +37,7 @@ type Concern struct {
 	isLoss bool
 	// isHazard is true if a service wouldn't survive its next restart. That may also be why fixes are late.
 	isHazard bool
-	// isAlwaysShown is true if the concern names an update that has cost a host its service.
+	// isAlwaysShown is true if the concern names an update that has cost a host its service, or data without a backup.
 	isAlwaysShown bool
 }
 

@@ -125,10 +125,13 @@ func (w *sectionWriter) extent(size int64, have, places int, headline Concern) (
 
 // sharedBackups sums up the backups of several clusters. It names the clusters whose backup isn't good.
 func sharedBackups(clusters []judgedDay, now time.Time) string {
-	var bad []string
+	var bad, partial []string
 	verified, without := 0, 0
 	oldest := now
 	for _, c := range clusters {
+		if len(c.Coverage.Finds) > 0 {
+			partial = append(partial, c.Name)
+		}
 		switch {
 		case c.backupTrouble(now).line != "":
 			bad = append(bad, c.Name)
@@ -145,6 +148,9 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 	}
 	if verified > 0 {
 		parts = append(parts, fmt.Sprintf("%d verified, at most %s old", verified, prose.Age(now, oldest)))
+	}
+	if len(partial) > 0 {
+		parts = append(parts, "some data has none on "+NameClusters(partial))
 	}
 	if without > 0 && len(parts) > 0 {
 		parts = append(parts, fmt.Sprintf("%d not set up", without))

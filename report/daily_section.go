@@ -100,6 +100,9 @@ func (w *sectionWriter) topicLines(c judgedDay, headline Concern) (lines []model
 	if text := w.backupLine(c.Day, headline); text != "" {
 		lines = append(lines, model.Line{Text: "Backup: " + text})
 	}
+	if text := c.coverageLine(w.now); text != "" {
+		lines = append(lines, model.Line{Text: text})
+	}
 	if text := w.patchesLine(c.Day, headline); text != "" {
 		lines = append(lines, model.Line{Text: c.patchesLabel() + text})
 	}

@@ -33,6 +33,9 @@ func (d Daily) Text() string {
 				say("    %s", w.byHand)
 			}
 		}
+		for _, sentence := range c.Coverage.Sentences() {
+			say("  %s", sentence)
+		}
 		if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
 			say("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
 		}

@@ -334,7 +334,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	if c.IsHosts() {
 		list = append(list, c.Updates().concerns()...)
 	}
-	return c.withLateFix(list, now)
+	return c.withLateFix(append(list, c.coverageConcerns(now)...), now)
 }
 
 // lasting returns the concerns that the hourly watch follows, each with the time at which it began.

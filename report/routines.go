@@ -7,13 +7,11 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/omit"
-	"alsbot/internal/planning/roll"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/present/madeup"
 	"alsbot/internal/present/outlook"
@@ -132,12 +130,7 @@ func (rd *routineReader) schedule(in config.Cluster, s configured.Schedule) *out
 		routine.Inactive = outlook.Failing
 	}
 	if in.IsHosts() {
-		hosts := model.Cluster{Kind: model.HostsCluster}
-		for _, h := range in.Hosts {
-			hosts.Nodes = append(hosts.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
-		}
-		choice, _ := roll.Choose(s.Request, hosts) // A schedule that names an unknown host works on none.
-		routine.Hosts = setOf(choice.Nodes)
+		routine.Hosts = setOf(s.Hosts(in))
 	}
 	return routine
 }

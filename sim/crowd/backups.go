@@ -15,10 +15,11 @@ const DumpTime = time.Minute
 // backupWork returns what a script about backups does. Each host has a PostgreSQL with the databases a, b, c and d.
 func (h *Host) backupWork(script, name string, args []string) (w work, found bool) {
 	const size = "4096"
+	const databases = "server=postgresql 15/main online 1000000000\n" +
+		"database=61 true\ndatabase=62 true\ndatabase=63 true\ndatabase=64 true\ncomplete=yes\n"
 	switch {
 	case name == "alsbot-source" && strings.Contains(script, "say complete yes"):
-		return prints("real=" + args[0] + "\nserver=postgresql 15/main online 1000000000\n" +
-			"database=61 true\ndatabase=62 true\ndatabase=63 true\ndatabase=64 true\ncomplete=yes\n"), true
+		return prints("real=" + args[0] + "\n" + databases), true
 	case name == "alsbot-source" && strings.Contains(script, "say sha256"):
 		return work{takes: DumpTime, end: func() (string, int) {
 			h.Backups = append(h.Backups, args[6])
@@ -26,6 +27,8 @@ func (h *Host) backupWork(script, name string, args []string) (w work, found boo
 		}}, true
 	case name == "alsbot-source":
 		return prints(""), true
+	case name == "alsbot-survey":
+		return prints(databases), true
 	case name == "alsbot-backups":
 		output := "dir=" + args[0] + "\n"
 		for i, file := range args[1:] {

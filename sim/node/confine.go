@@ -32,7 +32,7 @@ var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "
 var systemDirs = []string{"/run/systemd/system", "/srv/shop", "/var/backups/alsbot"}
 
 // hostDirs are the further systemDirs of a plain host, in which backups and restores work.
-var hostDirs = []string{"/etc", "/var/tmp", "/var/backups", "/var/lib/postgresql", "/var/log/postgresql", "/usr/lib/postgresql"}
+var hostDirs = []string{"/etc", "/var/www", "/var/tmp", "/var/backups", "/var/lib/postgresql", "/var/log/postgresql", "/usr/lib/postgresql"}
 
 // confine rewrites a command before it runs on the server's node. Absolute paths of guarded commands, a PATH that begins with a
 // directory of the real machine, systemPaths, systemDirs and `cd -P /` then lead to the node's own.

@@ -71,3 +71,16 @@ func backupOfManyFiles(b *testing.B, f *figures) {
 		}), goal{most: 1.2})
 	}
 }
+
+// surveyOfManyFiles looks for data without a backup on a host with two database servers and a million files, half of them in one folder.
+func surveyOfManyFiles(b *testing.B, f *figures) {
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Databases: true,
+		Cluster: "backup: {sources: [{paths: /etc}]}"})
+	bot.Nodes[0].Run(`mount -t tmpfs -o nr_inodes=2m many /srv; cd /srv; perl -e 'for $d (1 .. 1000) {
+		mkdir $d; for (1 .. 500) { open F, ">$d/$_" or die; open F, ">$d-$_" or die } }'`)
+	for range rounds() {
+		took := timed(1, func() { bot.End(bot.Ask("backups")) })
+		bot.Shown(bot.Runs()[0].ID, "/srv on web1  no backup")
+		f.add("the look for data without a backup, beside a million files", seconds, took)("bound", 2, goal{most: 1})
+	}
+}

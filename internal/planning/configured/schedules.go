@@ -3,15 +3,27 @@ package configured
 import (
 	"slices"
 
+	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/roll"
 )
 
 // Schedule is a schedule with its parsed command.
 type Schedule struct {
 	config.Schedule
 	Request model.Request
+}
+
+// Hosts returns the plain hosts that the schedule works on. A schedule that names an unknown host works on none.
+func (s Schedule) Hosts(in config.Cluster) []string {
+	c := model.Cluster{Kind: model.HostsCluster}
+	for _, h := range in.Hosts {
+		c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
+	}
+	choice, _ := roll.Choose(s.Request, c)
+	return choice.Nodes
 }
 
 // Schedules returns the schedules of a cluster that run one of some built-in operations.

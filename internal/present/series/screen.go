@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
@@ -16,9 +17,11 @@ import (
 const maxRows = 8
 
 // Screen returns the headline and the rows of a standing, the worst first. It reports whether any series has a fault.
-func (st Standing) Screen() (screen []model.Line, hasFault bool) {
+// rest has the data outside of the series.
+func (st Standing) Screen(rest coverage.Cluster) (screen []model.Line, hasFault bool) {
 	var bad, doubtful, good []model.Line
 	uncopied := 0
+	isOutOfReach := map[string]bool{} // The rows of these hosts already say that they don't answer.
 	for _, s := range st.Series {
 		row := st.row(s)
 		hasFault = hasFault || row.Wrong
@@ -30,6 +33,7 @@ func (st Standing) Screen() (screen []model.Line, hasFault bool) {
 		default:
 			good = append(good, row)
 		}
+		isOutOfReach[s.Host] = isOutOfReach[s.Host] || s.Good != nil && s.Good.Unseen() != ""
 		if s.Good != nil && len(s.Locations) > 0 && s.Copies() == 0 {
 			uncopied++
 		}
@@ -46,15 +50,18 @@ func (st Standing) Screen() (screen []model.Line, hasFault bool) {
 	headline := model.Line{Icon: model.IconWarn}
 	switch {
 	case len(bad)+len(doubtful) == 0:
-		headline = model.Line{Text: "Everything has a good backup."}
+		headline = headlineOfGood(rest)
 	case len(bad) == 0 && len(doubtful) == uncopied:
 		headline.Text = ofAll(uncopied, "has no copy", "have no copy")
 	default:
 		headline.Text = ofAll(len(bad)+len(doubtful), "needs you", "need you")
 	}
 	rows := slices.Concat(bad, doubtful, good)
-	screen = append([]model.Line{headline}, rows[:min(len(rows), maxRows)]...)
-	if more := len(rows) - maxRows; more > 0 && more <= len(good) {
+	rest.Doubts = slices.DeleteFunc(slices.Clone(rest.Doubts), func(d coverage.Doubt) bool { return d.IsUnreachable && isOutOfReach[d.Host] })
+	troubled := min(len(rows)-len(good), maxRows)
+	shown := max(min(len(rows), maxRows-rowsOfAFind*len(rest.Finds)), troubled)
+	screen = slices.Concat([]model.Line{headline}, rows[:troubled], FindRows(rest), rows[troubled:shown])
+	if more := len(rows) - shown; more > 0 && more <= len(good) {
 		screen = append(screen, model.Line{Icon: model.IconGood, Head: fmt.Sprintf("%d more", more), Text: "good"})
 	} else if more > 0 {
 		screen = append(screen, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more),
@@ -90,7 +97,7 @@ func (st Standing) row(s State) model.Line {
 		row.Text = strings.Join(append(facts, "no good backup"), "; ")
 		return row
 	}
-	age := prose.Age(st.Now, s.Good.At) + " old"
+	age := prose.Age(later(st.Now, s.Good.At), s.Good.At) + " old"
 	if len(facts) > 0 {
 		age = facts[0] + "; the last good one is " + age
 	}

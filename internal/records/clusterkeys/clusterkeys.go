@@ -28,6 +28,7 @@ var (
 	Readings       = declare("readings")
 	Running        = declare("running")
 	RunsByCluster  = declare("runs.cluster")
+	Surveys        = declare("surveys")
 	Unreviewed     = declare("unreviewed")
 	Watches        = declare("watches")
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
@@ -115,7 +116,7 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
 			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, id)+".")
 		}
-		known.Outlook = nil
+		known.Outlook, known.Coverage = nil, coverage.Cluster{}
 		h = known.Health(seen[i].Now())
 		one.forPrograms = &listedCluster{row: known.Row(h), cells: append(slices.Clone(one.cells[:healthCell]), h.Headline()), todo: one.todo}
 		list = append(list, one)

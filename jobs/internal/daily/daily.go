@@ -27,6 +27,7 @@ import (
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
 	"alsbot/jobs/internal/reader"
+	"alsbot/jobs/internal/surveyor"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -48,6 +49,7 @@ type Reporter struct {
 	Queues   *queue.Manager
 	Reader   *reader.Reader
 	Prober   *reach.Prober
+	Surveyor surveyor.Surveyor
 }
 
 // Write makes the daily report and ends its run.
@@ -65,18 +67,23 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	limited, cancel := context.WithTimeout(probing, readLimit)
 	g := errgroup.Group{}
 	g.SetLimit(clustersAtOnce)
+	silent := make([][]string, len(seen))
 	for i := range seen {
 		g.Go(func() error {
-			rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
+			silent[i] = rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
 			return nil
 		})
 	}
 	_ = g.Wait() // Failed reads are listed in the report.
 	cancel()
+	err = rp.survey(ctx, probing, day, silent)
 	interrupted := probing.Err() != nil
 	stop()
 	if interrupted {
 		return nil
+	}
+	if err != nil {
+		return err
 	}
 	if err := rp.addHealth(ctx, seen, &day, began); err != nil {
 		return err
@@ -109,6 +116,17 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		return notified.add(tx)
 	})
 	return err
+}
+
+// survey looks for data without a backup. It follows the reads, so that it takes none of their time.
+// silent has the hosts of each cluster that those reads couldn't reach.
+func (rp *Reporter) survey(ctx, probing context.Context, day report.Daily, silent [][]string) error {
+	g := errgroup.Group{}
+	g.SetLimit(clustersAtOnce)
+	for i, c := range day.Clusters {
+		g.Go(func() error { return rp.Surveyor.Survey(ctx, probing, c.Name, day.To, silent[i]) })
+	}
+	return g.Wait()
 }
 
 // clustersOf returns the clusters that a report covers. The report on a group has only the run's members, because they decide who
@@ -166,16 +184,18 @@ func commandsFor(c config.Cluster) []string {
 type reading struct {
 	verdict model.Verdict
 	history report.Day // what noteOthers has found
+	silent  []string   // the nodes that are unreachable
 	err     error
 	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
 }
 
-// readCluster reads the state of a cluster into c. It lists failed reads in c.Unread.
-func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) {
+// readCluster reads the state of a cluster into c. It lists failed reads in c.Unread, and returns the nodes that are unreachable.
+func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (silent []string) {
 	explained := false
 	in, _ := rp.Config.Cluster(c.Name)
 	commands := commandsFor(in)
 	for i, one := range rp.readTogether(ctx, r, c.Name, commands, ours, since) {
+		silent = append(silent, one.silent...)
 		if one.err != nil {
 			if !explained || !one.final {
 				why, _ := reach.Explain(one.err)
@@ -199,6 +219,7 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}
 	}
+	return silent
 }
 
 // readTogether runs all commands on a cluster at once, and returns their results in the order of the commands.
@@ -215,6 +236,7 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 				err = rp.noteOthers(ctx, &all[i].history, got.Results[0].Output, ours, since)
 			}
 			all[i].verdict = v
+			all[i].silent = got.Results.Unreached()
 			all[i].err = err
 			all[i].final = ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
 			return nil

@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
+	"alsbot/internal/records/surveystore"
 	"alsbot/jobs/internal/planner"
 	"alsbot/report"
 	"alsbot/runs"
@@ -22,7 +23,7 @@ import (
 // with the files that this run has found missing or out of reach.
 func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
 	in, configured := w.Config.Cluster(r.Request.Cluster)
-	if !configured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Table == nil {
+	if !configured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Outcome != model.Succeeded {
 		return nil
 	}
 	now := time.Now()
@@ -34,15 +35,26 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 		if known, err = report.Read(tx, w.Config, in, now); err == nil {
 			known.Series, err = series.Read(tx, w.Config, in, seen.History.Archives, now)
 		}
-		return errors.Join(err, unread)
+		found, unlisted := surveystore.Read(tx, w.Config, in)
+		known.Coverage = found
+		return errors.Join(err, unread, unlisted)
 	}); err != nil {
 		return err
 	}
-	if len(known.Series) == 0 { // The config makes no backups any more, so only the files can be listed.
+	switch {
+	case v.Table != nil && len(known.Series) > 0:
+		showSeries(v, r, known, now)
+	case len(known.Coverage.Finds) > 0: // There is no backup yet.
+		v.Screen = append([]model.Line{{Icon: model.IconWarn, Text: v.Summary}}, series.FindRows(known.Coverage)...)
+	default: // If the config makes no backups any more, only the files can be listed.
 		v.Screen = nil
-		return nil
 	}
-	rows, hasFault := known.Standing(now).Screen()
+	adviseOnFinds(v, known.Coverage)
+	return nil
+}
+
+func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, now time.Time) {
+	rows, hasFault := known.Standing(now).Screen(known.Coverage)
 	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: "For the files, add --all"}})
 	v.Concern = v.Concern || hasFault
 	for _, f := range r.Plan.Findings {
@@ -53,8 +65,10 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 	if concerns := known.Health(now).Backup.Concerns; len(concerns) > 0 && v.Next.Empty() {
 		v.Next = model.Offer("Type %s.", concerns[0].Do)
 	}
+	if i := slices.IndexFunc(known.Series, func(s series.State) bool { return s.Last == "" && s.Command != "" }); i >= 0 && v.Next.Empty() {
+		v.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))
+	}
 	if i := slices.IndexFunc(rows, func(row model.Line) bool { return row.Do != "" }); i >= 0 && v.Next.Empty() {
 		v.Next = model.Offer("To make the missing copy, type %s.", r.Cluster.Command(string(rows[i].Do)))
 	}
-	return nil
 }

@@ -37,6 +37,9 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 			verdict, err = w.verify(ctx, probing, op, r, results, ahead)
 		}
 	}
+	if err == nil {
+		err = w.survey(ctx, probing, r, results)
+	}
 	if err == nil && ctx.Err() == nil {
 		err = w.addSeries(ctx, r, results, &verdict)
 	}

@@ -36,6 +36,7 @@ import (
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
 	"alsbot/jobs/internal/starter"
+	"alsbot/jobs/internal/surveyor"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -80,6 +81,7 @@ type Worker struct {
 	Outputs    *output.Reader
 	Recheck    *starter.Rechecker
 	Pins       *pins.Keeper
+	Surveyor   surveyor.Surveyor
 	Courier    Courier
 	Signal     func(run string) // reports that a run has new output or a new step
 }

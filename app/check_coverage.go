@@ -1,0 +1,56 @@
+package app
+
+import (
+	"context"
+	"slices"
+
+	"alsbot/app/internal/survey"
+	"alsbot/config"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/coverage"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/configured"
+	"alsbot/internal/text/prose"
+)
+
+// This file names what the config leaves unprotected on plain hosts. All of it is warnings.
+
+// unprotected names the data that no source covers, on the hosts that have answered.
+func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r survey.Reader, reached model.Cluster) {
+	if !configured.HaveSources(r.Cluster) {
+		return
+	}
+	terms := configured.Terms(cfg, r.Cluster)
+	results, _ := r.Probe(ctx, reached, hostbackup.SurveyProbes(reached.NodeNames(), terms)) // Each result has its own error.
+	found := coverage.OfCluster(r.Cluster.HostNames(), hostbackup.ReadSurveys(results), terms)
+	sentences := found.Sentences()
+	if last := len(found.Finds) - 1; last >= 0 {
+		sentences[last] += " " + found.HowToIgnore()
+	}
+	for _, sentence := range sentences {
+		c.say("warn", "@"+reached.Name, "%s", sentence)
+	}
+}
+
+// unpatched names the hosts that no schedule patches.
+func (c *checker) unpatched(cfg *config.Config) {
+	machines := cfg.Machines()
+	ids := machines.IDs()
+	isPatched := map[machine.ID]bool{}
+	for _, in := range cfg.Clusters {
+		for _, s := range configured.Schedules(cfg, in, ospatch.Patch.Name) {
+			for _, host := range s.Hosts(in) {
+				id := ids[machine.Name{Cluster: in.Name, Node: host}]
+				isPatched[id] = isPatched[id] || len(s.Request.Args) == 0
+			}
+		}
+	}
+	for _, in := range cfg.Clusters {
+		left := slices.DeleteFunc(in.HostNames(), func(host string) bool { return isPatched[ids[machine.Name{Cluster: in.Name, Node: host}]] })
+		if len(left) > 0 {
+			c.say("warn", "clusters "+in.Name, "no schedule patches %s: to add one with `os patch`, see docs/patch-week.md", prose.List(left))
+		}
+	}
+}

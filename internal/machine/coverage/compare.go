@@ -1,0 +1,215 @@
+package coverage
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/machine/source"
+	"alsbot/internal/text/prose"
+)
+
+// Find is data that has no backup.
+type Find struct {
+	Item
+	// Databases has those of the item's server that have no backup.
+	Databases []string
+	Hosts     []string
+	// Source would back the data up. It has no kind if no source can.
+	Source source.Source
+	// Since is when the newest part of the data was found. It is zero for data that the last survey hasn't counted as a find.
+	Since time.Time
+}
+
+// newFor is how long a find needs a person, unless it is a database.
+const newFor = 24 * time.Hour
+
+// IsLasting reports whether the find needs a person until the config covers it.
+func (f Find) IsLasting() bool { return f.Kind == Database && !f.IsStopped }
+
+// NeedsYou reports whether somebody has to decide about the find.
+func (f Find) NeedsYou(now time.Time) bool {
+	return f.IsLasting() || f.Since.IsZero() || now.Sub(f.Since) < newFor
+}
+
+// include dates a find by another part of its data.
+func (f *Find) include(since time.Time) {
+	if since.IsZero() || !f.Since.IsZero() && since.After(f.Since) {
+		f.Since = since
+	}
+}
+
+// Compare returns the data of a host that has no backup, and the data that the config leaves out on purpose.
+func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
+	c := comparison{s, t}
+	for _, item := range s.Items {
+		switch c.fateOf(item) {
+		case lacking:
+			finds = append(finds, Find{Item: item, Since: s.Since[item.key()]})
+		case waived:
+			leftOut = append(leftOut, item)
+		case saved:
+		}
+	}
+	finds = c.joinFiles(joinDatabases(finds))
+	for i := range finds {
+		finds[i].Hosts = []string{host}
+		finds[i].Source = c.sourceFor(finds[i].Item, leftOut)
+		finds[i].Source.On = finds[i].Hosts
+	}
+	return finds, leftOut
+}
+
+type comparison struct {
+	Survey
+	Terms
+}
+
+// fate is what the config does with an item. Of several fates, the highest counts.
+type fate int
+
+const (
+	lacking fate = iota
+	waived
+	saved
+)
+
+func (c comparison) fateOf(item Item) fate {
+	if item.Kind == Files && c.needsNoArchive(c.Real(item.Path)) {
+		return saved
+	}
+	best := lacking
+	if slices.ContainsFunc(c.Ignore, func(pattern string) bool { return c.ignores(pattern, item) }) {
+		best = waived
+	}
+	for _, s := range c.Sources {
+		switch {
+		case !s.Kind.HasServers():
+			best = max(best, c.fateInArchive(s, item))
+		case item.Kind != Database:
+		case s.Covers(item.part()):
+			return saved
+		case len(s.Names) == 0 && s.Kind.StandsFor(item.part().Kind):
+			best = max(best, waived)
+		}
+	}
+	return best
+}
+
+// needsNoArchive reports whether a real path has alsbot's own files, or those of a server, which is an item by itself.
+func (c comparison) needsNoArchive(real string) bool {
+	return slices.ContainsFunc(c.Own, func(own string) bool { return c.Real(own) == real }) ||
+		slices.ContainsFunc(c.Live, func(live string) bool { return IsWithin(real, live) })
+}
+
+func (c comparison) ignores(pattern string, item Item) bool {
+	names := []string{item.Database, item.Server, item.Container, item.Volume}
+	if path.IsAbs(pattern) {
+		names = slices.Concat(upwards(item.Server), upwards(item.Path), upwards(c.Real(item.Path)))
+	}
+	product := source.Kind(strings.ToLower(pattern))
+	return string(product) == item.Product || product.HasServers() && product.StandsFor(item.part().Kind) ||
+		slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) || name == c.Real(pattern) })
+}
+
+// fateInArchive compares real paths, because an archive has only the link if a link is below one of its paths.
+func (c comparison) fateInArchive(s source.Source, item Item) fate {
+	real := c.Real(item.Path)
+	if !slices.ContainsFunc(s.Names, func(name string) bool { return IsWithin(real, c.Real(name)) }) {
+		return lacking
+	}
+	for _, pattern := range s.Exclude {
+		pattern = strings.TrimSuffix(pattern, "/")
+		for _, name := range slices.Concat(upwards(item.Path), upwards(real)) {
+			if matches(pattern, name) || matches(pattern, path.Base(name)) {
+				return waived
+			}
+		}
+	}
+	return saved
+}
+
+// joinDatabases makes one find of the databases of each server.
+func joinDatabases(all []Find) (joined []Find) {
+	servers := map[Item]int{}
+	for _, f := range all {
+		if f.Database == "" {
+			joined = append(joined, f)
+			continue
+		}
+		name := f.Database
+		f.Database = ""
+		if _, isKnown := servers[f.Item]; !isKnown {
+			servers[f.Item] = len(joined)
+			joined = append(joined, f)
+		}
+		server := &joined[servers[f.Item]]
+		server.Databases = append(server.Databases, name)
+	}
+	return joined
+}
+
+// fewEntries is how many finds in a root are named one by one.
+const fewEntries = 5
+
+// joinFiles leaves only the highest of the directories that contain each other. A root stands for many finds in it.
+func (c comparison) joinFiles(all []Find) (joined []Find) {
+	for _, root := range Roots {
+		inside := slices.DeleteFunc(slices.Clone(all), func(f Find) bool { return f.Kind != Files || path.Dir(c.Real(f.Path)) != c.Real(root) })
+		if len(inside) > fewEntries {
+			all = append(all, Find{Item: Item{Kind: Files, Path: root}, Since: inside[0].Since})
+		}
+	}
+	byPath := map[string]int{}
+	for i, f := range slices.Backward(all) {
+		if f.Kind == Files {
+			byPath[c.Real(f.Path)] = i
+		}
+	}
+	isHighest := make([]bool, len(all))
+	for i, f := range all {
+		highest := i
+		for _, above := range upwards(c.Real(f.Path)) {
+			if k, found := byPath[above]; found {
+				highest = k
+			}
+		}
+		all[highest].include(f.Since)
+		isHighest[highest] = true
+	}
+	for i, f := range all {
+		if isHighest[i] {
+			joined = append(joined, f)
+		}
+	}
+	return joined
+}
+
+// sourceFor returns the source that backs up an item. It excludes what has another source, is left out, or would be torn.
+func (c comparison) sourceFor(item Item, leftOut []Item) (s source.Source) {
+	switch {
+	case item.Kind == Database: // A source that names an empty database would fail, so the offer is always for all.
+		s.Kind = item.part().Kind
+		for _, other := range leftOut {
+			if other.Database != "" && other.Product == item.Product && other.Server == item.Server {
+				s.Exclude = append(s.Exclude, literal(other.Database))
+			}
+		}
+	case item.Path != "" && !item.IsEmpty:
+		s = source.Source{Kind: source.Paths, Names: []string{item.Path}}
+		// Paths has patterns too, and leftOut has what those match.
+		others := slices.DeleteFunc(c.Paths(), func(name string) bool { return strings.ContainsAny(name, "*?") })
+		others = append(others, c.Live...)
+		for _, other := range leftOut {
+			others = append(others, other.Path)
+		}
+		for _, other := range others {
+			if rest, isBelow := strings.CutPrefix(c.Real(other), c.Real(item.Path)+"/"); isBelow {
+				s.Exclude = append(s.Exclude, literal(item.Path+"/"+rest))
+			}
+		}
+	}
+	s.Exclude = prose.Unique(s.Exclude)
+	return s
+}

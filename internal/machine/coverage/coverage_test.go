@@ -1,0 +1,130 @@
+package coverage_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/machine/coverage"
+	"alsbot/internal/planning/configured"
+)
+
+// termsOf loads a config with some keys of backup. Its host web1 is also the host old of another cluster, which saves /srv/shared.
+func termsOf(t *testing.T, keys string) coverage.Terms {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "config.yaml")
+	text := `defaults: {kind: hosts, user: deploy, identity_file: /keys/id, known_hosts: /keys/hosts}
+clusters:
+  - {name: web, hosts: [web1, web2], backup: {` + keys + `}}
+  - {name: other, hosts: [{name: old, address: web1}], backup: {sources: [{paths: [/srv/shared]}]}}`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cfg, err := config.Load(file, nil)
+	if err != nil {
+		t.Fatalf("%s: %v", keys, err)
+	}
+	return configured.Terms(cfg, cfg.Clusters[0])["web1"]
+}
+
+func files(paths ...string) (items []coverage.Item) {
+	for _, path := range paths {
+		items = append(items, coverage.Item{Kind: coverage.Files, Path: path})
+	}
+	return items
+}
+
+func databases(names ...string) (items []coverage.Item) {
+	for _, name := range names {
+		items = append(items, coverage.Item{Kind: coverage.Database, Product: "mariadb", Database: name})
+	}
+	return items
+}
+
+func TestWhatIsOffered(t *testing.T) {
+	for _, c := range []struct {
+		items      []coverage.Item
+		keys, want string
+	}{
+		{files("/srv/shop2"), "sources: [{paths: [/srv/shop]}]", "{paths: [/srv/shop2], on: web1}"},
+		{files("/srv/shop"), "sources: [{paths: [/srv], on: web2}]", "{paths: [/srv/shop], on: web1}"},
+		{files("/srv/shop"), "sources: [{paths: [/srv/shop/up]}]", "{paths: [/srv/shop], exclude: [/srv/shop/up], on: web1}"},
+		{files("/srv/shop", "/srv/shop/up"), "", "{paths: [/srv/shop], on: web1}"},
+		{files("/srv/shared", "/srv/copies"), "fetch: /srv/copies", ""},
+		{files("/srv/shop"), "fetch: /srv", "{paths: [/srv/shop], on: web1}"},
+		{files("/srv/link"), "sources: [{paths: [/srv]}]", "{paths: [/srv/link], on: web1}"},
+		{files("/srv/link"), "sources: [{paths: [/data]}]", ""},
+		{files("/srv/cache"), "sources: [{paths: [/srv], exclude: [cache]}]", ""},
+		{files("/srv/a", "/srv/b"), `ignore: ["web2:/srv/a", "web1:/srv/b/"]`, "{paths: [/srv/a], on: web1}"},
+		{files("/srv/a", "/srv/b", "/srv/c", "/srv/d", "/srv/e", "/srv/f", "/srv/old1"), `ignore: ["/srv/old*"]`,
+			"{paths: [/srv], exclude: [/srv/shared, /srv/old1], on: web1}"},
+		{databases("wiki", "shop"), "sources: [{mysql: [wiki]}]", "{mariadb: all, on: web1}"},
+		{databases("wiki", "test"), "sources: [{mysql: all, exclude: [test]}]", ""},
+		{databases("wiki"), "sources: [{postgresql: all}, {paths: [/var/lib/mysql]}]", "{mariadb: all, on: web1}"},
+		{databases("wiki"), "ignore: MySQL", ""},
+	} {
+		s := coverage.Survey{Items: c.items, Links: map[string]string{"/srv/link": "/data/site"}}
+		finds, _ := coverage.Compare("web1", s, termsOf(t, c.keys))
+		var lines []string
+		for _, f := range finds {
+			lines = append(lines, coverage.Line(f.Source))
+		}
+		if got := strings.Join(lines, ", "); got != c.want {
+			t.Errorf("%v with %s:\n got %s\nwant %s", c.items, c.keys, got, c.want)
+		}
+	}
+}
+
+func TestEveryOfferedLineCoversItsFind(t *testing.T) {
+	pieces := slices.Concat(strings.Split("a 1 é😀,:#'\"`\\*?[]{}$&!%-~\u00a0\u202e", ""), []string{"no", "null", "all", "${HOME}", "  "})
+	random := rand.New(rand.NewPCG(1, 4))
+	for range 150 {
+		name := ""
+		for range 1 + random.IntN(3) {
+			name += pieces[random.IntN(len(pieces))]
+		}
+		s := coverage.Survey{Items: slices.Concat(files("/srv/"+name), databases(name))}
+		finds, _ := coverage.Compare("web1", s, coverage.Terms{})
+		for keys, wantLeftOut := range map[string]int{
+			fmt.Sprintf("sources: [%s, %s]", coverage.Line(finds[0].Source), coverage.Line(finds[1].Source)): 0,
+			fmt.Sprintf("ignore: [%s, %s]", finds[0].Entry(), finds[1].Entry()):                              2,
+		} {
+			if left, leftOut := coverage.Compare("web1", s, termsOf(t, keys)); len(left) > 0 || len(leftOut) != wantLeftOut {
+				t.Errorf("%s leaves %v, and leaves out %v", keys, left, leftOut)
+			}
+		}
+	}
+}
+
+func TestWhenFilesAreNews(t *testing.T) {
+	var known coverage.Survey
+	now := time.Date(2030, 1, 1, 7, 0, 0, 0, time.UTC)
+	for day, c := range []struct {
+		found    coverage.Survey
+		keys     string
+		needsYou bool
+	}{
+		{coverage.Survey{Items: files("/srv/a")}, "", true},
+		{coverage.Survey{Items: files("/srv/a")}, "", false},
+		{coverage.Unreachable, "", false},
+		{coverage.Survey{}, "", false},
+		{coverage.Survey{Items: files("/srv/a")}, "", false}, // A directory that is sometimes empty is no news.
+		{coverage.Survey{Items: files("/srv/a", "/srv/b")}, "", true},
+		{coverage.Survey{Items: files("/srv/a")}, "sources: [{paths: [/srv]}]", false},
+		{coverage.Survey{Items: files("/srv/a")}, "", true}, // Its source was removed.
+	} {
+		terms := termsOf(t, c.keys)
+		now = now.Add(24 * time.Hour)
+		known = c.found.After(known, terms, now)
+		all := coverage.OfCluster([]string{"web1"}, map[string]coverage.Survey{"web1": known}, map[string]coverage.Terms{"web1": terms})
+		if all.NeedsYou(now) != c.needsYou {
+			t.Errorf("on day %d, it is %t that %v needs somebody", day, !c.needsYou, all.Finds)
+		}
+	}
+}

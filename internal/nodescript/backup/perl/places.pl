@@ -1,0 +1,51 @@
+# Prints the processes of database servers, and then a line "place=PATH REAL_PATH HAS_DATA" for each place that may have data.
+# A place is judged without the places below it. The input has the lines of survey.sh, which name some of the places.
+# The arguments are root=PATH, whose entries are places too, path=PATH for one more place, and process=NAME.
+# All paths are encoded as in the query of a URL.
+$| = 1;
+sub decoded { $_[0] =~ tr/+/ /r =~ s/%(\w\w)/chr hex $1/ger }
+sub encoded { $_[0] =~ s{([^\w/.-])}{sprintf "%%%02X", ord $1}ger }
+
+my (@roots, %places, %is_server, %container_with);
+for (@ARGV, <STDIN>) {
+  next if /^volume=\S*[0-9a-f]{64}/;
+  push @roots, decoded($1) if /^root=(\S+)/;
+  $places{decoded($1)} = 1 if /^(?:root|path|directory|volume|mount)=(\S+)/;
+  $is_server{$1} = 1 if /^process=(\S+)/;
+  $container_with{readlink "./proc/$2/ns/mnt"} = $1 if /^container=(\S+) ([1-9]\d*)/;
+}
+
+my %printed;
+opendir my $processes, "./proc";
+for my $pid (grep /^\d+$/, readdir $processes) {
+  my ($name) = lines_of("./proc/$pid/comm");
+  $is_server{$name} or next;
+  my @links = map { readlink("./proc/$pid/$_") // () } qw(cwd ns/mnt ns/pid);
+  next if @links < 3;
+  my ($directory, $mounts, $pids) = @links;
+  my $where = $container_with{$mounts} // ($pids eq readlink("./proc/self/ns/pid") ? "host" : "guest");
+  $places{$directory} = 1 if $where eq "host";
+  my $line = "process=$name $where " . encoded($directory) . "\n";
+  print $line unless $printed{$line}++;
+}
+
+# Further entries count as data of the root itself.
+my $most_entries = 200;
+for my $root (@roots) {
+  my ($real, $is_share) = resolve($root);
+  !$is_share and opendir my $entries, ".$real" or next;
+  for (1 .. $most_entries) {
+    my $name = readdir($entries) // last;
+    $places{"$root/$name"} = 1 unless $name eq "." or $name eq "..";
+  }
+}
+
+learn_packages(@roots);
+$places{$_} = [resolve($_)] for keys %places;
+my %is_place = map { $_->[0] => 1 } values %places;
+for my $path (sort keys %places) {
+  my ($real, $is_share) = @{$places{$path}};
+  my $has_data = $is_share || $real ne "/" && has_data($real, \%is_place);
+  print "place=", encoded($path), " ", encoded($real), $has_data ? " true\n" : " false\n";
+}
+print "complete=yes\n";

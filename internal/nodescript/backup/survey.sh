@@ -1,0 +1,68 @@
+#: name alsbot-survey
+# Prints where a host has data: in database servers, in Docker's volumes and mounts, and in some directories. It changes nothing.
+# The arguments are for places.pl.
+# shellcheck disable=SC2034,SC2046,SC2154,SC2317 # The parts share the variables, and call the functions.
+#: as root
+cd -P / || exit
+name='' staging=''
+
+say() { printf '%s=%s\n' "$1" "$2"; }
+# as USER COMMAND... has a time limit, so that a server which hangs hides no other data.
+as() { if [ "$1" = root ]; then shift && timeout 5 "$@"; else (user=$1 && shift && exec timeout 5 runuser -u "$user" -- "$@"); fi; }
+
+# describe and list print a server and its databases, in the form of look.sh.
+describe() {
+	say server "$kind $1 $2 0"
+	say directory "$(printf %s "$3" | sed 's/%/%25/g; s/+/%2B/g; s/ /+/g')"
+	# A server that is stopped can't be asked, but each of its databases has a folder.
+	if [ "$kind" = postgresql ]; then
+		set -- "$3/base" -maxdepth 1 -name '[0-9][0-9][0-9][0-9][0-9]*'
+	else
+		set -- "$3/" -mindepth 1 -maxdepth 1 -type d ! -name mysql ! -name sys ! -name performance_schema ! -name '*[#+]*'
+	fi
+	as root find "$@" -printf 'stored=yes\n' -quit
+}
+list() {
+	said=$("$@" 2>&1) || { say refusal "$(printf '%s\n' "${said:-no answer in 5 s}" | head -n 1)" && return 1; }
+	printf '%s\n' "$said" | sed -n '/^database=/p'
+	# Every PostgreSQL has the database postgres, and few have tables in it.
+	[ "$kind" != postgresql ] || sql postgres <<'SQL'
+select 'count=' || count(*) from pg_class where relkind = 'r' and relpersistence <> 't' and oid >= 16384
+SQL
+	# After a success, the caller would go on to read the replication.
+	return 1
+}
+
+ask_docker() { DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin" timeout 8 docker "$@"; }
+
+list_mounts() {
+	# A call would start a Docker that is off, and its containers with it.
+	if [ ! -S /run/docker.sock ] || ! systemctl -q is-active docker.service snap.docker.dockerd.service; then
+		for volume in var/lib/docker/volumes/*/_data; do [ ! -d "$volume" ] || say volume "/$volume"; done
+		for container in var/lib/docker/containers/*; do [ ! -d "$container" ] || { say docker off && break; }; done
+		return 0
+	fi
+	ask_docker volume ls --format 'volume={{urlquery .Mountpoint}}' && ids=$(ask_docker ps -q && ask_docker ps -qn 300) || return
+	format='container={{.Name}} {{.State.Pid}} {{urlquery .Config.Image}}'
+	format=$format'{{range .Mounts}}{{println}}mount={{urlquery .Source}} {{urlquery .Destination}} {{.Type}} {{.RW}}{{end}}'
+	[ -n "$ids" ] || return 0
+	# A container may have been removed since it was listed.
+	said=$(ask_docker inspect --type container --format "$format" $(echo "$ids" | sort -u) 2>&1) ||
+		case $said in *'No such container'*) ;; *) return 1 ;; esac
+	printf '%s\n' "$said" | sed -n '/^container=/p; /^mount=/p'
+}
+
+facts=$(
+	exec 2>/dev/null
+	(
+		. backup/postgresql/parts/server.sh
+		look
+	)
+	(
+		. backup/mariadb/parts/server.sh
+		look
+	)
+	list_mounts || say docker silent
+)
+printf '%s\n' "$facts"
+printf '%s\n' "$facts" | timeout -s KILL 10 perl -e $(cat backup/perl/walk.pl) -e $(cat backup/perl/places.pl) -- "$@"

@@ -1,0 +1,210 @@
+package hostbackup
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"alsbot/internal/machine/coverage"
+	"alsbot/internal/machine/source"
+)
+
+// This file decides which of a host's facts stand for data.
+
+const (
+	postgreSQL = string(source.PostgreSQL)
+	mariaDB    = string(source.MariaDB)
+	mySQL      = string(source.MySQL)
+)
+
+var productOfProcess = map[string]string{
+	"postgres": postgreSQL, "postmaster": postgreSQL, "mariadbd": mariaDB, "mysqld": mySQL,
+	"mongod": coverage.MongoDB, "redis-server": coverage.Redis, "valkey-server": coverage.Redis,
+}
+
+// productOfImage recognizes a container in which no server runs at the moment.
+var productOfImage = map[string]string{
+	"postgres": postgreSQL, "postgresql": postgreSQL, "postgis": postgreSQL, "pgvector": postgreSQL, "timescaledb": postgreSQL,
+	"mariadb": mariaDB, "mysql": mySQL, "mysql-server": mySQL, "percona-server": mySQL,
+	"mongo": coverage.MongoDB, "mongodb": coverage.MongoDB, "redis": coverage.Redis, "valkey": coverage.Redis,
+}
+
+var (
+	// usualDataTarget matches the directories in which the well-known images keep their data.
+	usualDataTarget = regexp.MustCompile(`^/(var/lib/(postgresql|mysql)|data|bitnami)(/|$)`)
+	// ofSystem matches the paths that containers mount to watch or to use their host.
+	ofSystem = regexp.MustCompile(`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
+		`^/(proc|sys|dev|run|tmp|boot|snap|var/(log|cache|tmp)|(usr/)?(s?bin|lib(32|64|exec)?)|usr/(share|src))(/|$)`)
+	ofAnonymousVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
+)
+
+// addServers adds the databases of the servers that alsbot can reach with the host's own programs.
+func (f *facts) addServers() {
+	for i, s := range f.host.servers {
+		store := f.stores[i]
+		directory := f.Real(store.directory)
+		f.addLive(directory)
+		isRunning := f.claimProcesses(s, directory)
+		item := coverage.Item{Kind: coverage.Database, Product: string(s.Kind), Server: s.Server}
+		switch {
+		case s.retired, s.obstacle.isSet() && !isRunning && !store.hasDatabases:
+		case s.isOlderThan(s.Kind.Traits().Oldest):
+			f.Items = append(f.Items, coverage.Item{Kind: coverage.Server, Product: item.Product})
+		case s.obstacle.isSet():
+			item.IsLocked, item.IsStopped = isRunning, !isRunning
+			f.Items = append(f.Items, item)
+		default:
+			for _, name := range s.databases {
+				isUnused := name == "postgres" && store.hasEmptyDefault
+				if !isUnused && !ofRestore.MatchString(name) && !slices.Contains(s.closed, name) {
+					item.Database = strings.ToValidUTF8(name, "?")
+					f.Items = append(f.Items, item)
+				}
+			}
+		}
+	}
+}
+
+// claimProcesses removes the processes of a server from the list, and reports whether it had any.
+func (f *facts) claimProcesses(s server, directory string) bool {
+	isGuessed := s.Server == "" && s.obstacle.isSet() // MariaDB tells its directory only after a login.
+	before := len(f.processes)
+	f.processes = slices.DeleteFunc(f.processes, func(p process) bool {
+		return p.where == "host" && s.Kind.StandsFor(source.Kind(p.product)) && (isGuessed || p.directory == directory)
+	})
+	return len(f.processes) < before
+}
+
+func (f *facts) addLive(directory string) {
+	if path.IsAbs(directory) && !ofSystem.MatchString(directory) && !slices.Contains(f.Live, directory) {
+		f.Live = append(f.Live, directory)
+	}
+}
+
+// addServer adds a server that no source can dump, with the directories of the host that have its data.
+// Redis replaces its file in one step, so an archive can save it.
+func (f *facts) addServer(item coverage.Item, directories ...string) {
+	item.Kind = coverage.Server
+	for _, directory := range directories {
+		if item.Product != coverage.Redis {
+			f.addLive(f.Real(directory))
+		} else if !ofSystem.MatchString(directory) && !ofAnonymousVolume.MatchString(directory) && isListable(directory) {
+			item.Path, item.IsEmpty = directory, !f.hasData[directory]
+		}
+	}
+	if !slices.Contains(f.Items, item) {
+		f.Items = append(f.Items, item)
+	}
+}
+
+// addContainers adds the database servers in Docker's containers.
+func (f *facts) addContainers() {
+	if f.docker == dockerOff {
+		f.addServer(coverage.Item{Product: coverage.Docker})
+	}
+	for _, c := range f.containers {
+		servers := slices.DeleteFunc(slices.Clone(f.processes), func(p process) bool { return p.where != "/"+c.name })
+		if len(servers) == 0 && c.product() != "" {
+			servers = []process{{product: c.product()}}
+		}
+		for _, p := range servers {
+			if directories := c.dataOf(p); c.isRunning || len(directories) > 0 {
+				f.addServer(coverage.Item{Product: p.product, Container: c.name}, directories...)
+			}
+		}
+	}
+}
+
+// product returns what the name of the container's image stands for, or "".
+func (c container) product() string {
+	name, _, _ := strings.Cut(path.Base(c.image), ":")
+	name, _, _ = strings.Cut(name, "@")
+	return productOfImage[name]
+}
+
+// dataOf returns the directories of the host that have the data of a server in the container. In the image of an application,
+// a mount may have other data too, so only the server's own directory counts there.
+func (c container) dataOf(p process) (directories []string) {
+	var innermost containerMount
+	for _, m := range c.mounts {
+		switch {
+		case !m.isWritable:
+		case c.product() != "" && usualDataTarget.MatchString(m.target), p.product == coverage.MongoDB && m.target == "/data/db":
+			directories = append(directories, m.source)
+		case p.product != coverage.MongoDB && coverage.IsWithin(p.directory, m.target) && len(m.target) > len(innermost.target):
+			innermost = m
+		}
+	}
+	if innermost.source != "" {
+		directories = append(directories, innermost.source+strings.TrimPrefix(p.directory, innermost.target))
+	}
+	return directories
+}
+
+// addProcesses adds the servers that are left. All but MongoDB work in their data directory.
+func (f *facts) addProcesses() {
+	for _, p := range f.processes {
+		item := coverage.Item{Product: p.product}
+		switch {
+		case strings.Contains(p.directory, "/.alsbot-"): // This is the server of a rehearsal.
+		case p.where == "guest" && f.docker != dockerSilent:
+			item.IsGuest = true
+			f.addServer(item)
+		case p.where != "host":
+		case p.product == coverage.MongoDB:
+			f.addServer(item)
+		case p.product == coverage.Redis:
+			f.addServer(item, p.directory)
+		default:
+			item.Server = p.directory
+			f.addServer(item, p.directory)
+		}
+	}
+}
+
+// addFiles adds the places with data that are in a root, are a named volume, or are mounted into a container.
+func (f *facts) addFiles() {
+	users := map[string][]string{}
+	isBound, isVolume := map[string]bool{}, map[string]bool{}
+	for _, c := range f.containers {
+		for _, m := range c.mounts {
+			users[m.source] = append(users[m.source], c.name)
+			isBound[m.source] = isBound[m.source] || m.isBind && (m.isWritable || !coverage.IsWithin(m.source, "/etc"))
+		}
+	}
+	for _, place := range f.volumes {
+		isVolume[place] = !ofAnonymousVolume.MatchString(place)
+	}
+	isTaken := map[string]bool{}
+	for _, item := range f.Items {
+		isTaken[item.Path] = true
+	}
+	for _, place := range slices.Sorted(maps.Keys(f.hasData)) {
+		item := coverage.Item{Kind: coverage.Files, Path: place}
+		for !isListable(item.Path) {
+			item.Path = path.Dir(item.Path)
+		}
+		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool { return coverage.IsWithin(place, root) })
+		isWanted := isInRoot || isBound[place] || isVolume[place]
+		if !isWanted || !f.hasData[place] || ofSystem.MatchString(f.Real(place)) || isTaken[item.Path] {
+			continue
+		}
+		if isVolume[place] {
+			item.Volume = path.Base(strings.TrimSuffix(place, "/_data"))
+		}
+		if len(users[place]) == 1 {
+			item.Container = users[place][0]
+		}
+		isTaken[item.Path] = true
+		f.Items = append(f.Items, item)
+	}
+}
+
+// isListable reports whether the config can name a path.
+func isListable(name string) bool {
+	return utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
+}

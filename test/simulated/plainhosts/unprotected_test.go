@@ -1,0 +1,116 @@
+package plainhosts
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/sim/bubble"
+	"alsbot/sim/postgres"
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+func withBackup(keys string) bubble.Options {
+	o := onlyHosts(`watch: {every: 1h}
+schedules:
+  - {name: nightly, cluster: web, cron: "0 3 * * *", command: backup, report: daily}`)
+	o.Config.Cluster = "backup: {" + keys + "}"
+	return o
+}
+
+func putData(t *testing.T, b *bubble.Bubble, host, file string) {
+	t.Helper()
+	file = b.Nodes.Path(host, file)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte("data\n"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// shown returns the message of a command that succeeds.
+func shown(t *testing.T, b *bubble.Bubble, command string) string {
+	t.Helper()
+	id := b.Ended(b.Say(scene.Ann, command).Run, runs.Succeeded).ID
+	if command == "daily" {
+		return b.See("^Daily report").Text()
+	}
+	return b.See(id).Text()
+}
+
+func TestDataWithoutABackupIsNamedUntilTheConfigCoversIt(t *testing.T) {
+	const sources = "sources: [{paths: [/srv/shop]}"
+	bubble.Test(t, withBackup(sources+"]"), func(t *testing.T, b *bubble.Bubble) {
+		b.Nodes.ReplayApt()
+		shown(t, b, "backup")
+		matches(t, shown(t, b, "backups"), "✅ Everything has a good backup")
+
+		putData(t, b, "web1", "/var/www/uploads/3.jpg")
+		putData(t, b, "web2", "/var/www/uploads/4.jpg")
+		matches(t, shown(t, b, "daily"), `needs you.*@web: no backup of /var/www/uploads on web1 and web2`)
+
+		// Files need somebody for one day, also across a restart.
+		b.Stop()
+		b.Start()
+		b.Sleep(24 * time.Hour)
+		report := shown(t, b, "daily")
+		matches(t, report, `\nNot backed up: /var/www/uploads on web1 and web2\n`)
+		if strings.Contains(report, "no backup of") {
+			t.Error("the files still need somebody")
+		}
+
+		// The nightly backup finds a new database, which goes on needing somebody.
+		if err := b.Nodes.SetDatabase("web3", "shop", postgres.Tables{"orders": {"1"}}); err != nil {
+			t.Fatal(err)
+		}
+		b.Sleep(49 * time.Hour)
+		const database = `no backup of shop \(PostgreSQL 15/main\) on web3, and 1 more`
+		matches(t, b.Home(scene.Ann), "(?i)"+database)
+		matches(t, shown(t, b, "daily"), database)
+
+		// A host that is down keeps its finds.
+		b.Nodes.SetDown("web3", true)
+		matches(t, shown(t, b, "backups"), `shop \(PostgreSQL 15/main\) on web3  no backup.*on web3 can't be reached`)
+		b.Nodes.SetDown("web3", false)
+
+		list := shown(t, b, "backups")
+		matches(t, list, "⚠️ Some data has no backup")
+		offered := regexp.MustCompile(`\{.*?\}`).FindAllString(list, -1)
+		b.Reload(withBackup(sources + ", " + strings.Join(offered, ", ") + "]").Config)
+		matches(t, shown(t, b, "backups"), "backups need you.*backups take @web") // A source alone is no backup yet.
+		matches(t, shown(t, b, "backup"), "8 of 8 backups verified")
+		matches(t, shown(t, b, "backups"), "✅ Everything has a good backup")
+
+		putData(t, b, "web3", "/var/www/cache/page")
+		ignore := regexp.MustCompile(`ignore: \[.*?\]`).FindString(shown(t, b, "backups"))
+		b.Reload(withBackup(sources + ", " + strings.Join(offered, ", ") + "], " + ignore).Config)
+		if home := b.Home(scene.Ann); strings.Contains(home, "o backup of") {
+			t.Errorf("the reload hasn't ended the problem:\n%s", home)
+		}
+		matches(t, shown(t, b, "backups"), "✅ Everything has a good backup.*Left out on purpose: /var/www/cache")
+	})
+}
+
+func TestAHostThatCantBeSearchedIsNotCalledProtected(t *testing.T) {
+	sweep.Slow(t)
+	const sources = "sources: [{paths: [/srv/shop], on: [web1, web2]}]"
+	bubble.Test(t, withBackup(sources), func(t *testing.T, b *bubble.Bubble) {
+		b.Nodes.ReplayApt()
+		matches(t, shown(t, b, "backups"), `no backups yet.*/srv/shop on web3  no backup`)
+		b.Reload(withBackup(sources + ", ignore: [/srv]").Config)
+		if err := os.WriteFile(b.Nodes.Path("web3", "/usr/bin/perl"), []byte("#!/bin/sh\nexit 127\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		shown(t, b, "backup")
+		matches(t, shown(t, b, "backups"), "⚠️ The backups are good, but other data may have none.*has failed on web3")
+		matches(t, shown(t, b, "daily"), "Not backed up: unknown on web3")
+		b.Sleep(25 * time.Hour)
+		matches(t, shown(t, b, "daily"), `web3 can't be searched.*"web3:\*"`)
+		b.Reload(withBackup(sources + `, ignore: ["web3:*"]`).Config)
+		matches(t, shown(t, b, "backups"), "✅ Everything.*Left out on purpose: other data on web3")
+	})
+}
