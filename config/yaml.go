@@ -79,7 +79,8 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 	switch {
 	case t == placesType && n.Value == "":
 		return nil
-	case t == placesType, strings.HasSuffix(path, ".identities.files") && n.Value != "",
+	case t == placesType, strings.HasSuffix(path, "backup.ignore") && n.Value != "",
+		strings.HasSuffix(path, ".identities.files") && n.Value != "",
 		t.Kind() == reflect.Slice && (strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")):
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
 	case hasShortForm(t):

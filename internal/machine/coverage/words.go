@@ -63,7 +63,7 @@ func (f Find) Cure() string {
 	case f.Product == Redis:
 		return "It has saved no file in a lasting directory. If it is only a cache, " + ignore
 	}
-	return "Dump it with a procedure (docs/procedures.md). Then " + ignore
+	return "Dump it with a procedure that produces a file (docs/reference/procedures.md). Then " + ignore
 }
 
 // Entry returns what backup.ignore needs to leave out the find, in YAML. Several entries have commas between them.

@@ -110,6 +110,8 @@ func configOfTheREADME(t *testing.T, nas string, edits ...string) bubble.Config 
 		}
 		text = old.ReplaceAllString(text, edit[1])
 	}
+	// Every simulated host has the shop's code, which this team can deploy again.
+	text = strings.Replace(text, "      sources:", "      ignore: [/srv/shop]\n      sources:", 1)
 	parts := regexp.MustCompile("(?s)(snapshots: {.*?}).*?\n(defaults:.*?)clusters:\n(.*?)```").FindStringSubmatch(text)
 	if parts == nil {
 		t.Fatalf("the README has no config with snapshots, defaults and clusters in this order: %v", err)
