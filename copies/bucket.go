@@ -186,6 +186,10 @@ func (b *bucket) Open(ctx context.Context, name string, offset int64) (io.ReadCl
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		return nil, fmt.Errorf("%s: %w", b.place(name), fs.ErrNotExist)
 	}
+	if minio.ToErrorResponse(err).Code == minio.InvalidObjectState {
+		info, _ := b.stat(ctx, name) // The metadata only adds details.
+		return nil, b.archived(name, info)
+	}
 	if err != nil {
 		return nil, b.explain("reading "+b.place(name), err)
 	}

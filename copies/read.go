@@ -56,6 +56,8 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	switch {
 	case errors.Is(err, ErrDamaged):
 		return Reading{State: Damaged}, nil
+	case errors.As(err, new(*ArchivedError)):
+		return Reading{}, err
 	case err != nil:
 		return Reading{}, fmt.Errorf("reading %s, after %d bytes: %w", c.Place, n, err)
 	}

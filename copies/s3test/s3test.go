@@ -25,6 +25,8 @@ import (
 type Server struct {
 	Config config.S3
 	Client *minio.Client
+
+	classes *classes
 }
 
 // Start starts a server with an empty bucket called als.
@@ -47,7 +49,8 @@ func start(t *testing.T, forBubble bool) *Server {
 		options = append(options, gofakes3.WithTimeSkewLimit(0))
 	}
 	s := &Server{Config: config.S3{Region: "us-east-1", AccessKey: "tester", SecretKey: "testsecret", PathStyle: true}}
-	front := &locks{next: gofakes3.New(s3mem.New(), options...).Server(), held: map[string]string{}}
+	s.classes = &classes{next: gofakes3.New(s3mem.New(), options...).Server(), class: map[string]string{}, restore: map[string]string{}}
+	front := &locks{next: s.classes, held: map[string]string{}}
 	server := httptest.NewUnstartedServer(s.keys(front))
 	server.Config.SetKeepAlivesEnabled(!forBubble)
 	server.Start()
