@@ -113,6 +113,14 @@ func (ad *admin) takeSnapshots(w http.ResponseWriter, r *http.Request) {
 		say(w, http.StatusBadRequest, "the running alsbot has no store.snapshots: run `alsbot reload`\n")
 		return
 	}
-	places, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), to)
-	reply(w, places, err)
+	taken, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), to)
+	if !r.URL.Query().Has("details") || len(taken.Places) == 0 { // Earlier command lines expect a list or an error.
+		reply(w, taken.Places, err)
+		return
+	}
+	answer := snapshots.Answer{Taken: taken}
+	if err != nil {
+		answer.Failure = err.Error()
+	}
+	reply(w, answer, nil)
 }

@@ -23,6 +23,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
+	"alsbot/internal/offsite"
 	"alsbot/internal/text/prose"
 	"alsbot/notify"
 	"alsbot/report"
@@ -223,9 +224,7 @@ func (c *checker) fetch(ctx context.Context, cfg *config.Config, cl config.Clust
 		if _, _, remote := config.Bucket(where); remote && !connect {
 			continue
 		}
-		if err := tryPlace(ctx, cfg, where); err != nil {
-			c.bad("clusters "+cl.Name, fmt.Errorf("backup.fetch: alsbot can't write to %s: %w", where, err))
-		}
+		c.location(ctx, cfg, "clusters "+cl.Name, "backup.fetch", where)
 	}
 }
 
@@ -240,13 +239,20 @@ func (c *checker) snapshots(ctx context.Context, cfg *config.Config, connect boo
 		if _, _, remote := config.Bucket(where); remote && !connect {
 			continue
 		}
-		if err := tryPlace(ctx, cfg, where); err != nil {
-			c.bad("store", fmt.Errorf("store.snapshots.to: alsbot can't write to %s: %w", where, err))
-		}
+		c.location(ctx, cfg, "store", "store.snapshots.to", where)
 	}
 }
 
-// tryPlace checks that alsbot can write to a directory or bucket. It leaves no file there.
+// location checks a location of copies or snapshots, which a key of the config names.
+func (c *checker) location(ctx context.Context, cfg *config.Config, what, key, where string) {
+	if err := tryPlace(ctx, cfg, where); errors.Is(err, copies.ErrUndeletable) {
+		c.say("warn", what, "%s: %s", key, offsite.Undeletable(where, err))
+	} else if err != nil {
+		c.bad(what, fmt.Errorf("%s: alsbot can't write to %s: %w", key, where, err))
+	}
+}
+
+// tryPlace checks that alsbot can write to a directory or bucket. It removes its file, if it may.
 func tryPlace(ctx context.Context, cfg *config.Config, where string) error {
 	place, err := copies.At(cfg, where)
 	if err != nil {

@@ -2,7 +2,6 @@ package copies
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -258,7 +257,7 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 	case strings.Contains(minio.ToErrorResponse(err).Message, "object lock"):
 		return &LockedError{Place: c.Place}
 	}
-	return b.explain("removing "+c.Place, err)
+	return b.explainRemoval(name, err)
 }
 
 func (b *bucket) Tidy(ctx context.Context, before time.Time) error {
@@ -288,33 +287,5 @@ func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Ti
 	return nil
 }
 
-// Try makes, reads and removes a small copy, as is done with archives. A bucket
-// that locks its objects keeps it for a while.
-func (b *bucket) Try(ctx context.Context) error {
-	const text = "alsbot"
-	sum := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
-	c := model.Save{Name: ".alsbot-check", Size: int64(len(text)), SHA256: sum}
-	draft, err := b.Begin(ctx, c)
-	if err != nil {
-		return err
-	}
-	if _, err = io.WriteString(draft, text); err == nil {
-		err = draft.Keep()
-	}
-	if err != nil {
-		return errors.Join(err, draft.Drop())
-	}
-	r, err := b.Open(ctx, c.Name, 0)
-	if err != nil {
-		return err
-	}
-	if _, err := io.Copy(io.Discard, r); err != nil {
-		return errors.Join(b.explain("reading "+b.place(c.Name), err), r.Close())
-	}
-	err = errors.Join(r.Close(), b.Remove(ctx, c.Name, backups.Copy{Place: b.place(c.Name), Size: c.Size, SHA256: sum}))
-	var locked *LockedError
-	if errors.As(err, &locked) {
-		return nil
-	}
-	return err
-}
+// Room returns what is known of the free space, which is nothing.
+func (b *bucket) Room(context.Context) (model.Host, error) { return model.Host{Free: -1}, nil }

@@ -31,11 +31,12 @@ type Place interface {
 	// Check returns ErrOther if a copy isn't what was stored.
 	Check(ctx context.Context, name string, c backups.Copy) error
 	// Remove removes a copy that is still what was stored. The error is a *LockedError
-	// if it may not be removed yet.
+	// if it may not be removed yet, and ErrUndeletable if the key or the whole bucket allows no removal.
 	Remove(ctx context.Context, name string, c backups.Copy) error
 	// Tidy removes the unfinished files that were begun before a time.
 	Tidy(ctx context.Context, before time.Time) error
 	// Try returns an error if copies can't be made there, or, in a bucket, not read or removed.
+	// The error is ErrUndeletable if only the removal was refused.
 	Try(ctx context.Context) error
 }
 
@@ -107,8 +108,11 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backup
 		_, _, remote := config.Bucket(where)
 		hasOther := func(other backups.Copy) bool {
 			name, in := In(where, other.Place)
+			if !in || ctx.Err() != nil {
+				return false
+			}
 			_, err := place.Size(ctx, name)
-			return in && err == nil
+			return err == nil
 		}
 		why := away(c)
 		switch {

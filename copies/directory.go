@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"alsbot/backups"
+	"alsbot/internal/model"
 )
 
 // directory is a place on the alsbot host. Links are not followed out of it.
@@ -29,8 +30,48 @@ func PartOf(name string) (string, bool) {
 }
 
 // Point returns where the filesystem of a directory of the alsbot host is mounted; "" if
-// that is /, or if there is no such directory.
+// that is /, or if there is no such directory, or if its disk doesn't answer.
 func Point(dir string) string {
+	found, _ := ask(context.Background(), directory(dir), func() (string, error) { return point(dir), nil }, nil)
+	return found
+}
+
+// Free is how many bytes we may still write in a directory of this host; -1 when that cannot be known.
+func Free(dir string) int64 {
+	found, err := ask(context.Background(), directory(dir), func() (int64, error) { return freeIn(dir), nil }, nil)
+	if err != nil {
+		return -1
+	}
+	return found
+}
+
+// Room returns the free space, the mount point and the unfinished copies. It fails only if the disk doesn't answer, and leaves
+// other faults to the copy.
+func (d directory) Room(ctx context.Context) (model.Host, error) {
+	room, err := ask(ctx, d, func() (model.Host, error) {
+		h := model.Host{Dir: string(d), Free: freeIn(string(d)), Point: point(string(d))}
+		entries, _ := os.ReadDir(string(d))
+		for _, entry := range entries {
+			whole, isPart := PartOf(entry.Name())
+			if !isPart {
+				continue
+			}
+			if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
+				if h.Parts == nil {
+					h.Parts = map[string]int64{}
+				}
+				h.Parts[whole] = info.Size()
+			}
+		}
+		return h, nil
+	}, nil)
+	if err != nil {
+		room.Free = -1
+	}
+	return room, err
+}
+
+func point(dir string) string {
 	own, err := os.Stat(dir)
 	for dir = filepath.Clean(dir); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if up, bad := os.Stat(filepath.Dir(dir)); bad != nil || deviceOf(up) != deviceOf(own) {
@@ -45,33 +86,32 @@ func deviceOf(info os.FileInfo) uint64 {
 	return uint64(own.Dev) //nolint:unconvert // it has another type elsewhere
 }
 
-// diskLimit is how long a disk of the alsbot host may take to answer.
-const diskLimit = 10 * time.Second
-
-// answers returns an error if the disk of a directory hangs, as a network mount does when its server is down. Any other call on
-// that disk would block until the server is back.
-func answers(dir string) error {
-	done := make(chan struct{})
-	go func() {
-		var fs syscall.Statfs_t
-		_ = syscall.Statfs(dir, &fs) // Only a hang matters here. Later calls report other errors.
-		close(done)
-	}()
-	select {
-	case <-done:
-		return nil
-	case <-time.After(diskLimit):
-		return fmt.Errorf("the disk of %s on the alsbot host doesn't answer", dir)
-	}
+// within makes a call in the opened directory, with a time limit.
+func within[T any](ctx context.Context, d directory, call func(*os.Root) (T, error)) (T, error) {
+	return ask(ctx, d, func() (none T, _ error) {
+		root, err := d.root()
+		if err != nil {
+			return none, err
+		}
+		defer root.Close() //nolint:errcheck // Closing a directory loses no data.
+		return call(root)
+	}, nil)
 }
 
+// change is within for a call without a result.
+func (d directory) change(ctx context.Context, call func(*os.Root) error) error {
+	_, err := within(ctx, d, func(root *os.Root) (any, error) { return nil, call(root) })
+	return err
+}
+
+var errDirectory = errors.New("the directory on the alsbot host")
+
+// root opens the directory. It blocks while the disk hangs.
 func (d directory) root() (*os.Root, error) {
-	if err := answers(string(d)); err != nil {
-		return nil, err
-	}
+	d.touch()
 	root, err := os.OpenRoot(string(d))
 	if err != nil {
-		return nil, fmt.Errorf("the directory on the alsbot host: %w", err)
+		return nil, fmt.Errorf("%w: %w", errDirectory, err)
 	}
 	return root, nil
 }
@@ -97,27 +137,25 @@ func syncDir(dir *os.Root) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-func (d directory) Open(_ context.Context, name string, offset int64) (io.ReadCloser, error) {
-	if err := answers(string(d)); err != nil {
-		return nil, err
-	}
-	f, err := os.Open(filepath.Join(string(d), name))
-	if err != nil {
-		return nil, fmt.Errorf("opening a copy on the alsbot host: %w", err)
-	}
-	if _, err := f.Seek(offset, io.SeekStart); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return f, nil
+func (d directory) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error) {
+	return ask(ctx, d, func() (io.ReadCloser, error) {
+		d.touch()
+		f, err := os.OpenFile(filepath.Join(string(d), name), os.O_RDONLY|syscall.O_NONBLOCK, 0) // A named pipe must not block.
+		if err != nil {
+			return nil, fmt.Errorf("opening a copy on the alsbot host: %w", err)
+		}
+		if _, err := f.Seek(offset, io.SeekStart); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+		return reader{&guard{ctx: ctx, disk: d, release: f.Close}, f}, nil
+	}, func(r io.ReadCloser) { _ = r.Close() })
 }
 
-func (d directory) Size(_ context.Context, name string) (int64, error) {
-	root, err := d.root()
-	if err != nil {
+func (d directory) Size(ctx context.Context, name string) (int64, error) {
+	info, err := within(ctx, d, func(root *os.Root) (os.FileInfo, error) { return root.Lstat(name) })
+	if errors.Is(err, errDirectory) {
 		return 0, errors.New(err.Error()) // Hide fs.ErrNotExist, because an unmounted directory has not lost its files.
 	}
-	defer root.Close() //nolint:errcheck // it was only read
-	info, err := root.Lstat(name)
 	if err != nil {
 		return 0, err
 	}
@@ -149,39 +187,29 @@ func (d directory) Remove(ctx context.Context, name string, c backups.Copy) erro
 	if err := d.Check(ctx, name, c); err != nil {
 		return err
 	}
-	return withRemedy(os.Remove(filepath.Join(string(d), name)), string(d))
+	return d.RemoveNote(ctx, name)
 }
 
-func (d directory) Tidy(_ context.Context, before time.Time) error {
-	root, err := d.root()
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // what counts are the removals
+func (d directory) Tidy(ctx context.Context, before time.Time) error {
+	return d.change(ctx, func(root *os.Root) error { return removeParts(root, before) })
+}
+
+func removeParts(root *os.Root, before time.Time) error {
 	list, err := root.Open(".")
 	if err != nil {
 		return err
 	}
 	defer list.Close() //nolint:errcheck // it was only read
-	entries, err := list.ReadDir(-1)
-	for _, entry := range entries {
-		info, bad := entry.Info()
-		whole, isPart := PartOf(entry.Name())
-		if !isPart || bad != nil || !backups.OwnCopy(whole) {
+	names, err := list.Readdirnames(-1)
+	for _, name := range names {
+		whole, isPart := PartOf(name)
+		if !isPart || !backups.OwnCopy(whole) {
 			continue
 		}
-		if !info.Mode().IsRegular() || !info.ModTime().Before(before) {
+		if info, bad := root.Lstat(name); bad != nil || !info.Mode().IsRegular() || !info.ModTime().Before(before) {
 			continue
 		}
-		err = errors.Join(err, root.Remove(entry.Name()))
-	}
-	return err
-}
-
-func (d directory) Try(context.Context) error {
-	f, err := os.CreateTemp(string(d), ".alsbot-check-")
-	if err == nil {
-		err = errors.Join(f.Close(), os.Remove(f.Name()))
+		err = errors.Join(err, root.Remove(name))
 	}
 	return err
 }

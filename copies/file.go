@@ -18,6 +18,7 @@ import (
 // file is a copy that is being written to a directory of this host. It has a temporary name until it is complete.
 type file struct {
 	*os.File
+	guard  *guard // Every call on the open file goes through guard.
 	dir    *os.Root
 	want   model.Save
 	whole  bool       // whole is true if the complete copy already existed.
@@ -29,17 +30,23 @@ type file struct {
 }
 
 // Begin holds the file, so that no other run writes it.
-func (d directory) Begin(_ context.Context, s model.Save) (Draft, error) {
-	root, err := d.root()
-	if err != nil {
-		return nil, err
-	}
-	f := &file{dir: root, want: s}
-	if err := f.open(); err != nil {
-		return nil, errors.Join(err, root.Close())
-	}
-	return f, nil
+func (d directory) Begin(ctx context.Context, s model.Save) (Draft, error) {
+	f := &file{want: s}
+	f.guard = &guard{ctx: ctx, disk: d, release: f.close}
+	return ask(ctx, d, func() (_ Draft, err error) {
+		if f.dir, err = d.root(); err != nil {
+			return nil, err
+		}
+		if err := f.open(); err != nil {
+			return nil, errors.Join(err, f.dir.Close())
+		}
+		return f, nil
+	}, func(Draft) { _ = f.close() })
 }
+
+func (f *file) Write(p []byte) (int, error) { return f.guard.write(f.write, p) }
+func (f *file) Keep() error                 { return f.guard.do(f.keep) }
+func (f *file) Drop() error                 { return f.guard.do(f.drop) }
 
 // open opens and locks the partial file. If an unencrypted copy of the wanted size already exists, it opens that copy instead.
 func (f *file) open() (err error) {
@@ -78,12 +85,15 @@ func (f *file) other(name string) error {
 
 // resume copies the file's present content to sum, and returns its length. Writing continues at that offset.
 func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
-	info, err := f.Stat()
-	if err == nil && info.Size() > f.want.Size {
-		err = f.Truncate(f.want.Size)
-	}
+	err = f.guard.do(func() error {
+		info, err := f.Stat()
+		if err == nil && info.Size() > f.want.Size {
+			err = f.Truncate(f.want.Size)
+		}
+		return err
+	})
 	if err == nil {
-		f.off, err = io.CopyBuffer(sum, Unhurried(ctx, f.File), make([]byte, 1<<20))
+		f.off, err = io.CopyBuffer(sum, Unhurried(ctx, reader{f.guard, f.File}), make([]byte, 1<<20))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("reading what is in %s on the alsbot host: %w", f.want.Dir, err)
@@ -113,13 +123,13 @@ const (
 	roomEvery = 16 << 20
 )
 
-// Write appends bytes. If the disk has no room for the file, the partial file is removed, because others need the disk, including
+// write appends bytes. If the disk has no room for the file, the partial file is removed, because others need the disk, including
 // alsbot's store.
-func (f *file) Write(p []byte) (int, error) {
+func (f *file) write(p []byte) (int, error) {
 	if f.off >= f.look {
 		f.look = f.off + roomEvery
 		if err := f.room(); err != nil {
-			return 0, errors.Join(err, f.Drop())
+			return 0, errors.Join(err, f.drop())
 		}
 	}
 	n, err := f.File.Write(p)
@@ -138,7 +148,7 @@ func (f *file) Write(p []byte) (int, error) {
 // trouble explains why bytes could not be written.
 func (f *file) trouble(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG) {
-		return errors.Join(fmt.Errorf("writing on the alsbot host: %w; partial copy removed", err), f.Drop())
+		return errors.Join(fmt.Errorf("writing on the alsbot host: %w; partial copy removed", err), f.drop())
 	}
 	if err != nil {
 		return fmt.Errorf("writing on the alsbot host: %w", err)
@@ -148,7 +158,7 @@ func (f *file) trouble(err error) error {
 
 // room returns an error if the rest would make the disk too full.
 func (f *file) room() error {
-	free := Free(f.want.Dir)
+	free := freeIn(f.want.Dir)
 	if still := f.want.Size - f.off; free >= 0 && free-backup.SpareRoom < still {
 		return fmt.Errorf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free. alsbot removed the partial copy",
 			humanize.IBytes(uint64(free)), f.want.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.SpareRoom))
@@ -166,8 +176,8 @@ func (f *file) awaitSync() error {
 	return err
 }
 
-// Keep puts the whole file onto the disk and gives it its name.
-func (f *file) Keep() error {
+// keep puts the whole file onto the disk and gives it its name.
+func (f *file) keep() error {
 	if f.whole {
 		return nil
 	}
@@ -187,8 +197,8 @@ func (f *file) Keep() error {
 	return f.close()
 }
 
-// Drop removes the partial file and closes it.
-func (f *file) Drop() error {
+// drop removes the partial file and closes it.
+func (f *file) drop() error {
 	if f.done {
 		return nil
 	}

@@ -2,9 +2,9 @@ package copies
 
 import "golang.org/x/sys/unix"
 
-// Free is how many bytes we may still write in a directory of this host; -1
+// freeIn is how many bytes we may still write in a directory of this host; -1
 // when that cannot be known.
-func Free(dir string) int64 {
+func freeIn(dir string) int64 {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(dir, &fs); err != nil {
 		return -1

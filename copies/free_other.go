@@ -2,6 +2,6 @@
 
 package copies
 
-// Free is how many bytes we may still write in a directory of this host; -1
+// freeIn is how many bytes we may still write in a directory of this host; -1
 // when that cannot be known.
-func Free(string) int64 { return -1 }
+func freeIn(string) int64 { return -1 }

@@ -19,47 +19,57 @@ import (
 // They are no part of Place, because other programs may implement that.
 
 // List returns the sizes of the regular files in a folder by their names. "" is the place itself. A missing folder is empty.
-func (d directory) List(_ context.Context, folder string) (map[string]int64, error) {
-	root, err := d.root()
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close() //nolint:errcheck // Closing a directory loses no data.
-	entries, err := fs.ReadDir(root.FS(), path.Join(".", folder))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("listing %s: %w", path.Join(string(d), folder), err)
-	}
-	sizes := map[string]int64{}
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
-			sizes[entry.Name()] = info.Size()
+func (d directory) List(ctx context.Context, folder string) (map[string]int64, error) {
+	list, err := ask(ctx, d, func() (*os.File, error) {
+		root, err := d.root()
+		if err != nil {
+			return nil, err
 		}
+		defer root.Close() //nolint:errcheck // Closing a directory loses no data.
+		return root.OpenFile(path.Join(".", folder), os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	}, func(f *os.File) { _ = f.Close() })
+	sizes := map[string]int64{}
+	switch {
+	case errors.Is(err, errDirectory):
+		return nil, err
+	case errors.Is(err, fs.ErrNotExist):
+		return sizes, nil
+	case err == nil: // A slow disk may need minutes for thousands of files.
+		err = (&guard{ctx: ctx, disk: d, release: list.Close}).do(func() error {
+			entries, err := list.ReadDir(-1)
+			for _, entry := range entries {
+				if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
+					sizes[entry.Name()] = info.Size()
+				}
+			}
+			return errors.Join(err, list.Close())
+		})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("listing %s: %w", path.Join(string(d), folder), err)
 	}
 	return sizes, nil
 }
 
 // ReadNote returns the beginning of a file, up to most bytes.
-func (d directory) ReadNote(_ context.Context, name string, most int64) ([]byte, error) {
-	root, err := d.root()
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()                                               //nolint:errcheck // Closing a directory loses no data.
-	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // A named pipe must not block.
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
-	return io.ReadAll(io.LimitReader(f, most))
+func (d directory) ReadNote(ctx context.Context, name string, most int64) ([]byte, error) {
+	return within(ctx, d, func(root *os.Root) ([]byte, error) {
+		f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // A named pipe must not block.
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
+		return io.ReadAll(io.LimitReader(f, most))
+	})
 }
 
 // WriteNote replaces a file in one step, and makes its folder if necessary.
-func (d directory) WriteNote(_ context.Context, name string, content []byte) error {
-	root, err := d.root()
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // Closing a directory loses no data.
+func (d directory) WriteNote(ctx context.Context, name string, content []byte) error {
+	content = bytes.Clone(content) // An abandoned call must not use the memory of its caller.
+	return d.change(ctx, func(root *os.Root) error { return d.writeNote(root, name, content) })
+}
+
+func (d directory) writeNote(root *os.Root, name string, content []byte) error {
 	if err := root.MkdirAll(path.Dir(name), 0o700); err != nil {
 		return withRemedy(err, string(d))
 	}
@@ -77,16 +87,13 @@ func (d directory) WriteNote(_ context.Context, name string, content []byte) err
 }
 
 // RemoveNote removes a file, if it exists.
-func (d directory) RemoveNote(_ context.Context, name string) error {
-	root, err := d.root()
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // Closing a directory loses no data.
-	if err := root.Remove(name); !errors.Is(err, fs.ErrNotExist) {
-		return withRemedy(err, string(d))
-	}
-	return nil
+func (d directory) RemoveNote(ctx context.Context, name string) error {
+	return d.change(ctx, func(root *os.Root) error {
+		if err := root.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+			return withRemedy(err, string(d))
+		}
+		return nil
+	})
 }
 
 func (b *bucket) List(ctx context.Context, folder string) (map[string]int64, error) {
@@ -123,7 +130,7 @@ func (b *bucket) WriteNote(ctx context.Context, name string, content []byte) err
 
 func (b *bucket) RemoveNote(ctx context.Context, name string) error {
 	if err := b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}); err != nil {
-		return b.explain("removing "+b.place(name), err)
+		return b.explainRemoval(name, err)
 	}
 	return nil
 }

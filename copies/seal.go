@@ -76,7 +76,10 @@ func (w *Writer) Resume(ctx context.Context, sum io.Writer) (int64, error) {
 }
 
 // Restart forgets what an earlier try has left.
-func (w *Writer) Restart() error { return w.draft.(*file).restart() }
+func (w *Writer) Restart() error {
+	f := w.draft.(*file)
+	return f.guard.do(f.restart)
+}
 
 // Keep finishes the copy and returns the size and the SHA-256 of what is stored. For an unencrypted copy it returns the
 // wanted values, so the caller must have checked that the written bytes match them.
@@ -96,7 +99,7 @@ func (w *Writer) Drop() error { return w.draft.Drop() }
 // Close keeps an unencrypted partial file, which a later attempt can resume. It drops any other unfinished copy.
 func (w *Writer) Close() error {
 	if f, ok := w.draft.(*file); ok && w.seal == nil {
-		return f.close()
+		return f.guard.do(f.close)
 	}
 	return w.draft.Drop()
 }

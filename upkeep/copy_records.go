@@ -39,10 +39,12 @@ func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place
 			if known, _ := u.described.Load(one.Place); described[name] && known == digest {
 				continue
 			}
-			if err := place.Update(ctx, record); err != nil {
-				return err
+			switch unwritten := place.Update(ctx, record); {
+			case unwritten == nil:
+				u.described.Store(one.Place, digest)
+			case !errors.Is(unwritten, copies.ErrUndeletable): // A locked record is corrected when its lock has ended.
+				return unwritten
 			}
-			u.described.Store(one.Place, digest)
 		}
 	}
 	return nil

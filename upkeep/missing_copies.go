@@ -123,24 +123,19 @@ func (u *Upkeep) firstPossible(ctx context.Context, c config.Cluster, all []runs
 	return none, err
 }
 
-// locationLimit is how long a location may take for its test. A dead file server holds each call, and mustn't stop the other copies.
+// locationLimit is how long a location may take for its test.
 const locationLimit = time.Minute
 
 // tryLocation writes to a location, and reads its free space.
 func (u *Upkeep) tryLocation(ctx context.Context, where string) (model.Host, error) {
 	ctx, cancel := context.WithTimeout(ctx, locationLimit)
 	defer cancel()
-	tried := u.locations.DoChan(where, func() (any, error) {
-		place, err := offsite.Open(u.cfg, where)
-		if err == nil {
-			err = place.TryWriting(ctx)
-		}
-		return offsite.ReadDirectory(where), err
-	})
-	select {
-	case r := <-tried:
-		return r.Val.(model.Host), r.Err
-	case <-ctx.Done():
-		return model.Host{}, ctx.Err()
+	place, err := offsite.Open(u.cfg, where)
+	if err == nil {
+		err = place.TryWriting(ctx)
 	}
+	if err != nil {
+		return model.Host{}, err
+	}
+	return offsite.Room(ctx, u.cfg, where), nil
 }

@@ -25,7 +25,10 @@ func (u *Upkeep) takeSnapshots(ctx context.Context) error {
 	if err != nil || len(due) == 0 {
 		return err
 	}
-	_, err = snapshots.Take(ctx, u.cfg, u.st, runs.System, due)
+	taken, err := snapshots.Take(ctx, u.cfg, u.st, runs.System, due)
+	for _, warning := range taken.Warnings {
+		u.log.Warn("removing old snapshots", "reason", warning)
+	}
 	return errors.Join(err, u.watchSnapshots(ctx))
 }
 

@@ -12,8 +12,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"golang.org/x/sync/singleflight"
-
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/ops/backup"
@@ -36,8 +34,6 @@ type Upkeep struct {
 	logged logOnce
 	// copiesChanged wakes the goroutine that makes up missing copies.
 	copiesChanged chan struct{}
-	// locations lets only one test wait for each location of copies.
-	locations singleflight.Group
 }
 
 // Options are the parts of an Upkeep.

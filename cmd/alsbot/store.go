@@ -15,6 +15,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/internal/snapshots"
 	"alsbot/store"
 )
 
@@ -57,12 +58,18 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	if len(cfg.Store.Snapshots.To) == 0 {
 		return wrongUsage(cmd, nil)
 	}
-	var places []string
+	var answer snapshots.Answer
 	p := working(cmd.ErrOrStderr(), "copying the store")
-	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &places)
+	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots?details", nil, &answer)
 	p.end()
-	for _, place := range places {
+	for _, place := range answer.Places {
 		show(cmd.OutOrStdout(), "Written and read back: "+place)
+	}
+	for _, warning := range answer.Warnings {
+		show(cmd.ErrOrStderr(), "Warning: "+warning+".")
+	}
+	if answer.Failure != "" {
+		return errors.New(answer.Failure)
 	}
 	return err
 }

@@ -26,7 +26,8 @@ type Server struct {
 	Config config.S3
 	Client *minio.Client
 
-	classes *classes
+	classes   *classes
+	protector *protector
 }
 
 // Start starts a server with an empty bucket called als.
@@ -49,8 +50,10 @@ func start(t *testing.T, forBubble bool) *Server {
 		options = append(options, gofakes3.WithTimeSkewLimit(0))
 	}
 	s := &Server{Config: config.S3{Region: "us-east-1", AccessKey: "tester", SecretKey: "testsecret", PathStyle: true}}
-	s.classes = &classes{next: gofakes3.New(s3mem.New(), options...).Server(), class: map[string]string{}, restore: map[string]string{}}
-	front := &locks{next: s.classes, held: map[string]string{}}
+	objects := s3mem.New()
+	s.classes = &classes{next: gofakes3.New(objects, options...).Server(), class: map[string]string{}, restore: map[string]string{}}
+	s.protector = &protector{next: s.classes, objects: objects}
+	front := &locks{next: s.protector, held: map[string]string{}}
 	server := httptest.NewUnstartedServer(s.keys(front))
 	server.Config.SetKeepAlivesEnabled(!forBubble)
 	server.Start()

@@ -16,6 +16,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/copies"
+	"alsbot/internal/model"
 )
 
 // Folder has the records of a location. A record's name is that of its copy, followed by recordEnding.
@@ -37,6 +38,8 @@ type place interface {
 	ReadNote(ctx context.Context, name string, most int64) ([]byte, error)
 	WriteNote(ctx context.Context, name string, content []byte) error
 	RemoveNote(ctx context.Context, name string) error
+	Room(ctx context.Context) (model.Host, error)
+	TryWriting(ctx context.Context) error
 }
 
 // Location is a directory of the alsbot host, or a bucket with a prefix.
@@ -111,7 +114,7 @@ func (l Location) Update(ctx context.Context, r Record) error {
 	old, err := l.Read(ctx, r.File)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-	case errors.As(err, new(*RecordError)):
+	case errors.As(err, new(*RecordError)), errors.As(err, new(*copies.ArchivedError)):
 		return nil
 	case err != nil:
 		return err
@@ -123,9 +126,19 @@ func (l Location) Update(ctx context.Context, r Record) error {
 	return l.Write(ctx, r)
 }
 
-// Forget removes the record of a copy that is gone.
+// Forget removes the record of a copy that is gone, unless the location deletes nothing.
 func (l Location) Forget(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
-	return l.RemoveNote(ctx, RecordName(name))
+	if err := l.RemoveNote(ctx, RecordName(name)); !errors.Is(err, copies.ErrUndeletable) {
+		return err
+	}
+	return nil
+}
+
+// Undeletable returns the warning for an error that is copies.ErrUndeletable. It has no full stop.
+func Undeletable(where string, refusal error) string {
+	return fmt.Sprintf("alsbot can write to %s, but not delete there: %v. "+
+		"If you don't intend that, allow deleting. Otherwise, make sure that the lock ends, or that a lifecycle rule frees the space",
+		where, refusal)
 }

@@ -2,19 +2,24 @@ package offsite
 
 import (
 	"context"
-	"crypto/sha256"
-	"errors"
-	"fmt"
-	"io"
 	"os"
-	"time"
 
-	"alsbot/backups"
+	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/internal/model"
 )
 
-// This file finds out whether a location can take a copy.
+// Room returns the free space, the mount point and the unfinished copies of a directory. Of a bucket, nothing is known.
+func Room(ctx context.Context, cfg *config.Config, where string) model.Host {
+	l, err := Open(cfg, where)
+	if err != nil { // The copy will report what is wrong with the location.
+		return model.Host{Dir: where, Free: -1}
+	}
+	room, err := l.Room(ctx)
+	room.Dir = where
+	room.Silent = err != nil
+	return room
+}
 
 // ReadDirectory returns the free space, the mount point and the unfinished copies of a directory. It blocks while the disk hangs.
 func ReadDirectory(dir string) model.Host {
@@ -34,25 +39,4 @@ func ReadDirectory(dir string) model.Host {
 		}
 	}
 	return h
-}
-
-// TryWriting returns an error if the location doesn't take a small file. Unlike Try, it needs no right to remove that file.
-func (l Location) TryWriting(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	const text = "alsbot"
-	file := model.Save{Dir: l.Where, Name: ".alsbot-probe", Size: int64(len(text)), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(text)))}
-	draft, err := l.Begin(ctx, file)
-	if err != nil {
-		return err
-	}
-	if _, err = io.WriteString(draft, text); err == nil {
-		err = draft.Keep()
-	}
-	if err != nil {
-		return errors.Join(err, draft.Drop())
-	}
-	// The next call replaces a file that stays.
-	_ = l.Remove(ctx, file.Name, backups.Copy{Place: l.PlaceOf(file.Name), Size: file.Size, SHA256: file.SHA256})
-	return nil
 }

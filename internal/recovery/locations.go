@@ -68,7 +68,8 @@ func (r *recovery) readLocation(ctx context.Context, l *location, where string) 
 	}
 	l.isReadable = true
 	for _, name := range slices.Sorted(maps.Keys(sizes)) {
-		if _, isUnfinished := copies.PartOf(name); !isUnfinished && !strings.HasPrefix(name, ".alsbot-check") {
+		isTest := strings.HasPrefix(name, ".alsbot-check") || strings.HasPrefix(name, ".alsbot-probe")
+		if _, isUnfinished := copies.PartOf(name); !isUnfinished && !isTest {
 			l.files = append(l.files, &file{in: l, name: name, size: sizes[name]})
 		}
 	}

@@ -171,9 +171,9 @@ func (s site) snapshot(all ...*runs.Run) string {
 	})
 	st, err := app.OpenStore(&old, store.Ballast(0))
 	s.must(err)
-	places, err := snapshots.Take(s.t.Context(), &old, st, runs.System, s.cfg.Store.Snapshots.To)
+	taken, err := snapshots.Take(s.t.Context(), &old, st, runs.System, s.cfg.Store.Snapshots.To)
 	s.must(errors.Join(err, st.Close()))
-	return places[0]
+	return taken.Places[0]
 }
 
 func TestBadRecordsAndStrangeFilesAreNamedAndStay(t *testing.T) {

@@ -70,14 +70,21 @@ func HasRuns(tx store.Tx) (has bool, err error) {
 // taking holds a lock for each store, because two snapshots at once would share their temporary file.
 var taking sync.Map
 
-// Take writes a snapshot to some locations, and records how that went in each. It returns the places of the new files.
-func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Principal, to []string) (places []string, err error) {
+// Taken is what Take has achieved.
+type Taken struct {
+	Places []string `json:"places"` // Places has the new files.
+	// Warnings say why old snapshots stay in a location that has got the new one.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Take writes a snapshot to some locations, and records how that went in each. The error is about those that lack it.
+func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Principal, to []string) (taken Taken, err error) {
 	lock, _ := taking.LoadOrStore(cfg.Store.Path, make(chan struct{}, 1))
 	select {
 	case lock.(chan struct{}) <- struct{}{}:
 		defer func() { <-lock.(chan struct{}) }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return taken, ctx.Err()
 	}
 	s := snapshot{cfg: cfg, dir: cfg.Store.Path + ".snapshot"}
 	defer os.RemoveAll(s.dir) //nolint:errcheck // The next snapshot removes what is left.
@@ -88,15 +95,20 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 			failure = s.store(ctx, where)
 		}
 		if ctx.Err() != nil {
-			return places, ctx.Err()
+			return taken, ctx.Err()
 		}
 		err = errors.Join(err, failure, st.Update(ctx, func(tx store.Tx) error { return s.note(tx, where, failure) }))
-		if failure == nil {
-			places = append(places, where+"/"+s.record.File)
-			err = errors.Join(err, s.prune(ctx, where))
+		if failure != nil {
+			continue
+		}
+		taken.Places = append(taken.Places, where+"/"+s.record.File)
+		if left := s.prune(ctx, where); errors.Is(left, copies.ErrUndeletable) {
+			taken.Warnings = append(taken.Warnings, offsite.Undeletable(where, left))
+		} else if left != nil {
+			taken.Warnings = append(taken.Warnings, fmt.Sprintf("old snapshots stay in %s: %v", where, left))
 		}
 	}
-	return places, err
+	return taken, err
 }
 
 // snapshot is one snapshot on its way to the locations.
@@ -105,6 +117,7 @@ type snapshot struct {
 	dir    string         // dir has the temporary file.
 	record offsite.Record // record lacks what differs between the locations.
 	before snapshotstore.Status
+	point  string // point is the mount point of the location that was written last.
 }
 
 func (s *snapshot) file() string { return filepath.Join(s.dir, "records") }
@@ -159,7 +172,12 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	if err != nil {
 		return err
 	}
-	if disk := (backups.Copy{Point: s.before.Locations[where].Point}).Unmounted(copies.Point(where)); disk != "" {
+	room, err := location.Room(ctx)
+	if err != nil {
+		return err
+	}
+	s.point = room.Point
+	if disk := (backups.Copy{Point: s.before.Locations[where].Point}).Unmounted(s.point); disk != "" {
 		return fmt.Errorf("nothing is mounted at %s now, and the last snapshot in %s was on a mount. "+
 			"Mount it, or set another directory in store.snapshots.to", disk, where)
 	}
@@ -198,7 +216,7 @@ func (s *snapshot) note(tx store.Tx, where string, failure error) error {
 	l := status.Locations[where]
 	switch about := s.record.Snapshot; {
 	case failure == nil:
-		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: copies.Point(where)}
+		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: s.point}
 	case l.Failing.IsZero():
 		l.Failing = about.Time
 		fallthrough
@@ -226,13 +244,16 @@ func (s *snapshot) prune(ctx context.Context, where string) error {
 		}
 	}
 	slices.SortFunc(own, func(a, b offsite.Record) int { return strings.Compare(b.File, a.File) })
+	var refusal error
 	for _, r := range own[min(len(own), s.cfg.Store.Snapshots.Keep):] {
 		switch bad := location.Remove(ctx, r.File, r.Copy(location)); {
 		case bad == nil:
 			err = errors.Join(err, location.Forget(ctx, r.File))
+		case errors.Is(bad, copies.ErrUndeletable):
+			refusal = bad
 		case !errors.As(bad, new(*copies.LockedError)):
 			err = errors.Join(err, bad)
 		}
 	}
-	return errors.Join(err, location.Tidy(ctx, time.Now().AddDate(0, 0, -7))) // Unfinished copies may be there too.
+	return errors.Join(refusal, err, location.Tidy(ctx, time.Now().AddDate(0, 0, -7))) // Unfinished copies may be there too.
 }

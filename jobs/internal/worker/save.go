@@ -59,6 +59,7 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save
 
 // keepCopy gives a copy that has the right SHA-256 its name and its record.
 func (co Courier) keepCopy(ctx context.Context, recorder *stepRecorder, s model.Save, to *copies.Writer) error {
+	point := copies.Point(s.Dir) // If the disk hangs here, Keep fails too.
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err
@@ -73,7 +74,7 @@ func (co Courier) keepCopy(ctx context.Context, recorder *stepRecorder, s model.
 		recorder.line("host=%s", host)
 	}
 	recorder.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved",
-		s.Place(), s.Size, s.SHA256, size, stored, copies.Point(s.Dir))
+		s.Place(), s.Size, s.SHA256, size, stored, point)
 	return nil
 }
 
