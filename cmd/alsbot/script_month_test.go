@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/minio/minio-go/v7"
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"alsbot/copies/s3test"
@@ -15,14 +17,35 @@ import (
 	"alsbot/store"
 )
 
-// objectStorage starts the S3 server that scripts share, once one needs it.
+// objectStorage starts an S3 server.
 var objectStorage func() *s3test.Server
 
 // cmdUseS3 gives the bot the keys of an S3 server with the bucket als.
-func cmdUseS3(ts *testscript.TestScript, _ bool, _ []string) {
-	st, s3 := stageOf(ts), objectStorage().Config
+func cmdUseS3(ts *testscript.TestScript, _ bool, args []string) {
+	st := stageOf(ts)
+	st.s3 = objectStorage()
+	if slices.Contains(args, "locked") {
+		st.s3.Protect(s3test.BucketLock)
+	}
+	s3 := st.s3.Config
 	st.botEnv = append(st.botEnv, "ALSBOT_S3__ENDPOINT="+s3.Endpoint, "ALSBOT_S3__REGION="+s3.Region, "ALSBOT_S3__PATH_STYLE=true",
 		"ALSBOT_S3__ACCESS_KEY="+s3.AccessKey.Reveal(), "ALSBOT_S3__SECRET_KEY="+s3.SecretKey.Reveal())
+	for _, variable := range st.botEnv {
+		if name, value, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "ALSBOT_S3__") {
+			ts.Setenv(name, value)
+		}
+	}
+}
+
+// cmdS3Class moves the copies and snapshots in the bucket to a storage class.
+func cmdS3Class(ts *testscript.TestScript, _ bool, args []string) {
+	s3 := stageOf(ts).s3
+	for object := range s3.Client.ListObjects(context.Background(), "als", minio.ListObjectsOptions{Recursive: true}) {
+		ts.Check(object.Err)
+		if !strings.Contains(object.Key, ".alsbot") {
+			s3.Transition(object.Key, args[0])
+		}
+	}
 }
 
 // cmdNights lives through some nights: an export, all that follows it, and the time

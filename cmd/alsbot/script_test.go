@@ -47,7 +47,8 @@ import (
 //	bot-env KEY=VALUE                  set an environment variable of the bot, before start
 //	start [FLAG…] | crash | halt       start the bot; kill it with SIGKILL; stop it with SIGTERM
 //	use-etcd                           give the bot an etcd for its store, before start
-//	use-s3                             give the bot an S3 server with the bucket als, before start
+//	use-s3 [locked]                    give the bot an S3 server with the bucket als, before start; locked, it deletes nothing
+//	s3-class CLASS                     move the copies and snapshots in that bucket to a storage class, such as GLACIER
 //	stand-by                           start a second replica, which stands by, in the directory standby; in HTTP mode, Slack
 //	                                   calls that one from now on
 //	take-over                          wait until the second replica serves; from now on it is the bot
@@ -172,7 +173,7 @@ const slackWaits = 30 * time.Second
 func TestScripts(t *testing.T) {
 	t.Parallel() // Else the tests that only wait would begin after the last script.
 	t.Cleanup(func() { checkNoProcessLeft(t) })
-	objectStorage = sync.OnceValue(func() *s3test.Server { return s3test.Start(t) })
+	objectStorage = func() *s3test.Server { return s3test.Start(t) }
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
 	params := testscript.Params{Files: scriptsIn(t, "../../test/testdata"), Setup: setUp, Cmds: scriptWords()}
 	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
@@ -228,7 +229,8 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"ssh-trust": cmdSSHTrust, "ssh-host": cmdSSHHost, "pause-kato": cmdPauseKato, "resume-kato": cmdResumeKato,
 		"reboot": cmdReboot, "power-off": cmdPowerOff,
 
-		"age-backup": cmdAgeBackup, "nights": cmdNights, "use-s3": cmdUseS3, "age-unreachable": cmdAgeUnreachable, "its-time": cmdItsTime,
+		"age-backup": cmdAgeBackup, "nights": cmdNights, "use-s3": cmdUseS3,
+		"s3-class": cmdS3Class, "age-unreachable": cmdAgeUnreachable, "its-time": cmdItsTime,
 
 		"postgres": cmdPostgres, "backup-id": cmdBackupID, "serve-tls": cmdServeTLS,
 
@@ -270,6 +272,7 @@ func setUp(env *testscript.Env) error {
 
 // stage is the state of one script.
 type stage struct {
+	s3         *s3test.Server
 	t          testscript.T
 	dir        string
 	botEnv     []string // ALSBOT_… of the bot

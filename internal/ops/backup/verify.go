@@ -60,8 +60,7 @@ func planVerify(r model.Request, c model.Cluster, _ model.Results) (model.Plan, 
 	case err != nil:
 		return model.Plan{}, err
 	case one != nil:
-		return model.NewReadPlan(r, model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
-			Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}), nil
+		return model.NewReadPlan(r, ReadCopyStep(one)), nil
 	}
 	read := archives.InspectScript.Command(a.Path)
 	// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
@@ -69,6 +68,20 @@ func planVerify(r model.Request, c model.Cluster, _ model.Results) (model.Plan, 
 		read = archives.FileScript.Command(a.Path)
 	}
 	return model.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(model.ReadLimit)), nil
+}
+
+// ReadCopyStep returns the step that reads a copy to its end.
+func ReadCopyStep(one *backups.Copy) model.Step {
+	return model.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: model.Here,
+		Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}
+}
+
+// CopiesToVerify returns the copy that a plan reads, followed by those that would answer its request too.
+func CopiesToVerify(r model.Request, c model.Cluster, planned backups.Copy) []backups.Copy {
+	if a, _, err := verifiable(r, c); err == nil && r.Flag(flagCopy) == "" && planned.Good() {
+		return a.GoodCopies()
+	}
+	return []backups.Copy{planned}
 }
 
 // verifiable returns the backup that a request names, and the copy to read; nil
@@ -90,10 +103,13 @@ func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Cop
 	return a, one, err
 }
 
-func judgeVerify(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	a, one, err := verifiable(r, c)
 	if err != nil {
 		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
+	}
+	for _, s := range p.Steps { // The planner replaces a copy that is in archive storage.
+		one = cmp.Or(s.Copy, one)
 	}
 	step := stepReadAgain
 	where := a.Place()

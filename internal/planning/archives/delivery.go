@@ -227,6 +227,12 @@ func DeliveryVerdict(c model.Cluster, a backups.Archive, p model.Plan, rs model.
 		return v
 	}
 	v.Outcome = model.Failed
+	// No location was readable, and one will be after it is thawed.
+	if seen["archived"] != "" && res.Trouble != "" {
+		v.Summary = "The backup wasn't copied: " + prose.List(append([]string{printed.Printable(seen["archived"], 600)}, bad...)) + "."
+		v.Next = model.Advise("%s.", printed.Printable(seen["thaw"], 900))
+		return v
+	}
 	again := model.Advise("When that is fixed, try again.")
 	if f, failed := putFailure(p, rs); failed && len(bad) == 0 {
 		why := f.Text

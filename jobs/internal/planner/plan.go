@@ -254,6 +254,9 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err := p.checkKeys(ctx, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
+	if err := p.checkArchived(ctx, r.Request, cluster, &plan); err != nil {
+		return cluster, plan, err
+	}
 	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r))
 	impact.AddRestart(&plan, cluster, seen)
 	probe.MergeUnreachable(&plan, cluster, seen)

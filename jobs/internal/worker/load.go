@@ -51,6 +51,9 @@ func (co Courier) load(ctx context.Context, recorder *stepRecorder, l model.Load
 			}
 		}
 	}
+	if archived, is := errors.AsType[*copies.ArchivedError](unread); is {
+		recorder.line("archived=%s\nthaw=%s", archived.Cause(), archived.Remedy())
+	}
 	return 1, unread
 }
 
