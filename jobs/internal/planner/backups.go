@@ -8,7 +8,6 @@ import (
 	"alsbot/backups"
 	"alsbot/copies"
 	"alsbot/internal/model"
-	"alsbot/internal/offsite"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
@@ -244,20 +243,6 @@ func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, new
 		return ctx.Err()
 	}
 	return p.Store.Update(ctx, func(tx store.Tx) error { return runs.RecordBackupReadings(tx, cluster.Name, news, cluster.Now) })
-}
-
-// diskLimit is how long a disk of this host may take to answer.
-const diskLimit = 5 * time.Second
-
-// copyDirectory reads a directory for copies of archives on the alsbot host. It marks the result Silent if the disk doesn't answer
-// in time, as with a file server that is down.
-func (p *Planner) copyDirectory(dir string) model.Host {
-	select {
-	case r := <-p.disks.DoChan(dir, func() (any, error) { return offsite.ReadDirectory(dir), nil }):
-		return r.Val.(model.Host)
-	case <-time.After(diskLimit):
-		return model.Host{Dir: dir, Free: -1, Silent: true}
-	}
 }
 
 // nightly has the operations of each night's backup. Their verdicts read only the backups that their plans name, and the records of

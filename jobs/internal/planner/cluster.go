@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/gate/followup"
 	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
+	"alsbot/internal/offsite"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/undrain"
 	"alsbot/internal/planning/configured"
@@ -85,7 +86,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		cluster.Sources = configured.Sources(c)
 		cluster.Recipients = c.Backup.AgeRecipients
 		for _, dir := range c.Backup.Fetch {
-			cluster.CopyTo = append(cluster.CopyTo, p.copyDirectory(dir))
+			cluster.CopyTo = append(cluster.CopyTo, offsite.Room(ctx, p.Config, dir))
 		}
 	}
 	if err := p.findMissing(ctx, op, r); err != nil {

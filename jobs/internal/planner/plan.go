@@ -18,8 +18,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/singleflight"
-
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
@@ -66,9 +64,8 @@ type Planner struct {
 	// Checked gets what a read without a run of its own has found, and the nodes that it couldn't reach.
 	Checked func(ctx context.Context, cluster string, d model.Data, silent []string) bool
 
-	disks          singleflight.Group // reads of directories on the alsbot host, by path
-	surveys        sync.Map           // the result of each cluster's last survey, by the cluster's name
-	patchSchedules sync.Map           // a function that finds the schedule which patches a cluster, by the cluster's name
+	surveys        sync.Map // the result of each cluster's last survey, by the cluster's name
+	patchSchedules sync.Map // a function that finds the schedule which patches a cluster, by the cluster's name
 }
 
 // OperationOf returns the operation of a stored request, as a kind of cluster has it. It returns a refusal if this version of alsbot or
