@@ -15,6 +15,7 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/internal/offsite"
+	"alsbot/internal/records/copystore"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -30,6 +31,8 @@ type copyKeeper struct {
 	logged *logOnce
 	// described has the digest of each record that is known to be in its location. The key is the place of the copy.
 	described sync.Map
+	// refused has the time at which a location has last refused to delete a copy, by the same key.
+	refused sync.Map
 }
 
 // pruneCopies applies retention to the copies in each location. The rules are those for archives on nodes, but are applied
@@ -58,50 +61,64 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	return bad
 }
 
-// pruneCopiesIn applies retention to a cluster's copies in one location, and measures their age from the time by. Before it removes
-// a copy, it verifies the copy that is kept in its place.
+// pruneCopiesIn checks a cluster's copies in one location, and applies retention to them. It measures their age from the time by.
 func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, by time.Time) error {
 	place, err := offsite.Open(u.cfg, where)
 	if err != nil {
 		return err
 	}
-	var copied []runs.Backup
+	s := &census{cluster: c, place: place, now: now.UTC().Round(0), by: by}
 	if err := u.st.View(ctx, func(tx store.Tx) (err error) {
-		copied, err = runs.BackupsWithCopies(tx, c.Name)
+		if s.known, err = copystore.Get(tx, c.Name, where); err == nil {
+			s.backups, err = runs.BackupsWithCopies(tx, c.Name)
+		}
 		return err
 	}); err != nil {
 		return err
 	}
-	there, gone, err := u.probeCopies(ctx, c, where, recordedIn(where, copied), now)
+	there, absent, err := u.probeCopies(ctx, c, where, recordedIn(where, s.backups), now)
 	if err != nil {
 		return err
 	}
-	fates := backups.Retain(backups.Keep(c.Backup.Keep), there, by)
-	var bad error
-	read := map[string]bool{}
-	for _, b := range there {
-		if !fates[b.Run].Go { // Retention keeps this copy.
+	s.there, s.absent = there, absent
+	unmissed, err := u.settleAbsent(ctx, s)
+	if err == nil { // The removals of the last pass must be on record before this pass replaces their list.
+		err = u.forgetCopies(ctx, s, unmissed)
+	}
+	if err != nil {
+		return err
+	}
+	gone, err := u.removeOld(ctx, s)
+	return errors.Join(err, u.forgetCopies(ctx, s, gone), u.checkReturned(ctx, s), u.describeCopies(ctx, c, place, s.backups),
+		place.Tidy(ctx, now.Add(-partsStay)))
+}
+
+// checkReturned checks the missing copies that are there again, as after somebody has restored a version in the bucket.
+func (u *copyKeeper) checkReturned(ctx context.Context, s *census) error {
+	for _, b := range s.there {
+		was := b.Copies[0]
+		if was.Seen != backups.Missing {
 			continue
 		}
-		if next, ok := backups.Successor(b, there, fates); ok && !read[next.Run] {
-			if err := u.readSuccessor(ctx, c, place, next, now); err != nil {
-				bad = errors.Join(bad, err)
-				break
-			}
-			read[next.Run] = true
+		seen := ""
+		if err := s.place.Check(ctx, path.Base(was.Place), was); errors.Is(err, copies.ErrOther) {
+			seen = backups.Altered
+		} else if err != nil {
+			return err
 		}
-		removed, err := u.removeCopy(ctx, place, c.Name, b)
-		bad = errors.Join(bad, err)
-		if removed {
-			gone = append(gone, b.Path)
+		if err := u.st.Update(ctx, func(tx store.Tx) error {
+			return runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
+				i := slices.IndexFunc(b.Copies, func(c backups.Copy) bool { return c.Place == was.Place && c.Seen == backups.Missing })
+				if i >= 0 {
+					b.Copies[i].Seen, b.Copies[i].SeenAt = seen, s.now
+				}
+				return b, i >= 0
+			})
+		}); err != nil {
+			return err
 		}
 	}
-	for _, file := range gone {
-		bad = errors.Join(bad, place.Forget(ctx, path.Base(file)))
-		u.described.Delete(file)
-	}
-	return errors.Join(bad, u.forgetCopies(ctx, c.Name, gone), u.describeCopies(ctx, c, place, copied),
-		place.Tidy(ctx, now.Add(-partsStay)))
+	return nil
 }
 
 // recordedIn returns the copies that some backups have in one location. Each is described as a backup, so that retention can judge it.
@@ -125,10 +142,10 @@ func recordedIn(where string, list []runs.Backup) (all []runs.Backup) {
 	return all
 }
 
-// probeCopies returns the recorded copies that exist in a location, and the paths of those that are gone. It records changes, and
+// probeCopies returns the recorded copies that exist in a location, and those that are absent. It records other changes, and
 // posts them in the cluster's channel. An error means that the location is unreachable, so nothing is known about its copies.
 func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
-	now time.Time) (there []runs.Backup, gone []string, unreachableErr error) {
+	now time.Time) (there, absent []runs.Backup, unreachableErr error) {
 	var all []backups.Copy
 	for _, b := range recorded {
 		all = append(all, b.Copies[0])
@@ -151,7 +168,7 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 		}
 		switch {
 		case found.Seen == backups.Missing:
-			gone = append(gone, was.Place)
+			absent = append(absent, recorded[i])
 			continue
 		case found.Seen == backups.Present:
 			there = append(there, recorded[i])
@@ -172,7 +189,7 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 	if unreachableErr != nil {
 		away = where
 	}
-	return there, gone, errors.Join(unreachableErr, u.tellOfCopies(ctx, c, news, message, away, now))
+	return there, absent, errors.Join(unreachableErr, u.tellOfCopies(ctx, c, news, message, away, now))
 }
 
 // opens reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.
@@ -237,13 +254,22 @@ func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster
 	})
 }
 
-// forgetCopies records that these copies are gone.
-func (u *copyKeeper) forgetCopies(ctx context.Context, cluster string, gone []string) error {
+// forgetCopies records that these copies are gone, and removes their records from the location.
+func (u *copyKeeper) forgetCopies(ctx context.Context, s *census, gone []string) error {
 	if len(gone) == 0 {
 		return nil
 	}
+	for _, file := range gone {
+		if err := s.place.Forget(ctx, path.Base(file)); ctx.Err() != nil {
+			return ctx.Err()
+		} else if err != nil {
+			u.log.Error("removing the record of a copy", "file", file, "error", err)
+		}
+		u.described.Delete(file)
+		u.refused.Delete(file)
+	}
 	return u.st.Update(ctx, func(tx store.Tx) error {
-		return runs.UpdateBackups(tx, cluster, func(b runs.Backup) (runs.Backup, bool) {
+		return runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
 			before := len(b.Copies)
 			b.Copies = slices.DeleteFunc(b.Copies, func(c backups.Copy) bool { return slices.Contains(gone, c.Place) })
 			return b, len(b.Copies) < before

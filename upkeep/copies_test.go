@@ -137,7 +137,7 @@ func TestAClockThatIsAheadAgesNoCopy(t *testing.T) {
 }
 
 // Retention removes copies from a bucket as from a directory, encrypted ones
-// too, and forgets those that are gone.
+// too, and lists those that have vanished as missing.
 func TestCopiesInABucketComeUnderRetention(t *testing.T) {
 	enginetest.Long(t)
 	key, err := age.GenerateX25519Identity()
@@ -172,7 +172,10 @@ func TestCopiesInABucketComeUnderRetention(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.Restart()
-	copied(second.Run, false)
+	v.Eventually("backups", "the word that the copy is missing", func(tx store.Tx) (bool, error) {
+		b, err := enginetest.FindBackup(tx, second.Run)
+		return len(b.Copies) == 1 && b.Copies[0].Seen == backups.Missing, err
+	})
 }
 
 // Where a disk isn't mounted any more, its copies are still on it, also if there is a newer

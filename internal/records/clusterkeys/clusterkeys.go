@@ -13,6 +13,7 @@ var (
 	ClusterItems   = declare("clusters.items")
 	Contacts       = declare("contacts")
 	CopyAlerts     = declare("alerts.copies")
+	CopyLocations  = declare("copies.locations")
 	Cores          = declare("cores")
 	CoresHosts     = declare("cores.hosts")
 	DailyMet       = declare("daily.met")

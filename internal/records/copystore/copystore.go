@@ -1,0 +1,60 @@
+// Package copystore keeps what alsbot has learned about a location of a cluster's copies: what vanishes there, and what can't be deleted.
+package copystore
+
+import (
+	"strings"
+	"time"
+
+	"alsbot/internal/records/clusterkeys"
+	"alsbot/store"
+)
+
+// Location is the record of one location. It names copies by their places.
+type Location struct {
+	// Removing has the copies that retention has decided to remove. It is stored first, so that no crash turns a removal into a loss.
+	Removing []string `json:"removing,omitempty"`
+	// Refused is the last day on which the location has refused a removal.
+	Refused time.Time `json:"refused,omitzero"`
+	// Vanished has the copies that have vanished at least once, for as long as their backups list them.
+	Vanished map[string]Loss `json:"vanished,omitempty"`
+	// Episode describes the losses since the last alert about a new cause.
+	Episode Episode `json:"episode,omitzero"`
+}
+
+// Loss is the last loss of a copy.
+type Loss struct {
+	// Made is when the lost file was written. Its replacement has a later time.
+	Made time.Time `json:"made,omitzero"`
+	// GivenUp is true if alsbot doesn't replace the copy by itself, because the location would delete it again.
+	GivenUp bool `json:"given_up,omitempty"`
+}
+
+// Episode is a series of losses that seem to have one cause, such as a lifecycle rule.
+type Episode struct {
+	// Last is the time of the latest loss, and Age is how old the youngest copy of the first loss was.
+	Last time.Time     `json:"last,omitzero"`
+	Age  time.Duration `json:"age,omitempty"`
+	// Repeats is true once a replacement has vanished too.
+	Repeats bool `json:"repeats,omitempty"`
+	// Untold has the IDs of backups that have lost their last copy since Told, when such backups were last reported.
+	Untold []string  `json:"untold,omitempty"`
+	Told   time.Time `json:"told,omitzero"`
+}
+
+var bucket = store.Bucket[Location]{Name: clusterkeys.CopyLocations}
+
+func key(cluster, where string) string { return cluster + "/" + strings.TrimSuffix(where, "/") }
+
+// Get returns the record of a location. Its map is never nil.
+func Get(tx store.Tx, cluster, where string) (Location, error) {
+	l, _, err := bucket.Get(tx, key(cluster, where))
+	if l.Vanished == nil {
+		l.Vanished = map[string]Loss{}
+	}
+	return l, err
+}
+
+// Put stores the record of a location.
+func Put(tx store.Tx, cluster, where string, l Location) error {
+	return bucket.Put(tx, key(cluster, where), l)
+}
