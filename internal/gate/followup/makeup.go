@@ -12,6 +12,7 @@ import (
 	"alsbot/copies"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/copystore"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -49,10 +50,14 @@ type Gap struct {
 }
 
 // Gaps returns what a location lacks of a cluster's backups, the newest first. It leaves out a backup whose automatic copy a person has
-// cancelled, and one whose run isn't on record, which could hide such a cancel.
+// cancelled, and one whose run isn't on record, which could hide such a cancel. It also leaves out copies that would only vanish again.
 func Gaps(tx store.Tx, c config.Cluster, all []backups.Archive, where string, now time.Time) (open []Gap, err error) {
 	var gaps []Gap
+	known, err := copystore.Get(tx, c.Name, where)
 	for _, a := range slices.Backward(lacking(c, all, where, now)) {
+		if slices.ContainsFunc(a.Copies, func(one backups.Copy) bool { return known.Vanished[one.Place].GivenUp }) {
+			continue
+		}
 		id := a.Run
 		if a.Operation == archives.TakeSources {
 			id = a.Of
