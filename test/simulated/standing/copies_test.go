@@ -78,7 +78,8 @@ func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
 		m.must(os.Remove(obstacle))
 		m.Sleep(day + time.Hour)
 		m.files(1, first)
-		m.told(before, "")
+		m.told(1, "1 copy has vanished")
+		m.told(before+1, "")
 	})
 }
 
