@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
@@ -19,7 +20,7 @@ import (
 func (d Daily) table() [][]string {
 	clusters := slices.Clone(d.Clusters)
 	for i := range clusters {
-		clusters[i].Outlook = nil // For programs, work that is on plan counts too.
+		clusters[i].Outlook, clusters[i].Coverage = nil, coverage.Cluster{} // For programs, work that is on plan counts too.
 	}
 	slices.SortStableFunc(clusters, func(a, b Day) int { return cmp.Compare(len(b.concerns(d.To)), len(a.concerns(d.To))) })
 	rows := [][]string{{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"}}

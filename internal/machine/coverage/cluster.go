@@ -51,7 +51,7 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 			c.LeftOut = append(c.LeftOut, item.Name())
 		}
 		for _, f := range finds {
-			key := fmt.Sprintf("%v %q %q", f.Item, f.Databases, f.Source.Exclude)
+			key := fmt.Sprintf("%v %q %q %q", f.Item, f.Databases, f.Source.Names, f.Source.Exclude)
 			if i, isKnown := alike[key]; isKnown {
 				c.Finds[i].Hosts = append(c.Finds[i].Hosts, host)
 				c.Finds[i].include(f.Since)
@@ -62,9 +62,12 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 		}
 	}
 	for i, f := range c.Finds {
-		c.Finds[i].Source.On = f.Hosts
-		if len(f.Hosts) == len(hosts) && len(hosts) > fewHosts {
+		switch {
+		case f.IsShare: // The first host is enough.
+		case len(f.Hosts) == len(hosts) && len(hosts) > fewHosts:
 			c.Finds[i].Source.On = nil
+		default:
+			c.Finds[i].Source.On = f.Hosts
 		}
 	}
 	c.LeftOut = prose.Unique(c.LeftOut)

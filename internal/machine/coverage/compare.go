@@ -55,7 +55,7 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 	finds = c.joinFiles(joinDatabases(finds))
 	for i := range finds {
 		finds[i].Hosts = []string{host}
-		finds[i].Source = c.sourceFor(finds[i].Item, leftOut)
+		finds[i].Source = c.sourceFor(finds[i], leftOut)
 		finds[i].Source.On = finds[i].Hosts
 	}
 	return finds, leftOut
@@ -87,7 +87,7 @@ func (c comparison) fateOf(item Item) fate {
 		switch {
 		case !s.Kind.HasServers():
 			best = max(best, c.fateInArchive(s, item))
-		case item.Kind != Database:
+		case item.Kind != Database, item.Database == "" && len(s.Names) > 0:
 		case s.Covers(item.part()):
 			return saved
 		case len(s.Names) == 0 && s.Kind.StandsFor(item.part().Kind):
@@ -186,13 +186,17 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 	return joined
 }
 
-// sourceFor returns the source that backs up an item. It excludes what has another source, is left out, or would be torn.
-func (c comparison) sourceFor(item Item, leftOut []Item) (s source.Source) {
-	switch {
-	case item.Kind == Database: // A source that names an empty database would fail, so the offer is always for all.
+// sourceFor returns the source that backs up a find. It excludes what has another source, is left out, or would be torn.
+func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
+	switch item := f.Item; {
+	case item.Kind == Database: // A source that names an empty database would fail, so the offer is for all if possible.
 		s.Kind = item.part().Kind
 		for _, other := range leftOut {
-			if other.Database != "" && other.Product == item.Product && other.Server == item.Server {
+			switch {
+			case other.Kind != Database || other.Product != item.Product:
+			case other.Server != item.Server: // A source can't exclude a server.
+				return source.Source{Kind: s.Kind, Names: f.Databases}
+			default:
 				s.Exclude = append(s.Exclude, literal(other.Database))
 			}
 		}

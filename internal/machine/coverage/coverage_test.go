@@ -68,6 +68,7 @@ func TestWhatIsOffered(t *testing.T) {
 		{databases("wiki", "test"), "sources: [{mysql: all, exclude: [test]}]", ""},
 		{databases("wiki"), "sources: [{postgresql: all}, {paths: [/var/lib/mysql]}]", "{mariadb: all, on: web1}"},
 		{databases("wiki"), "ignore: MySQL", ""},
+		{databases(""), "sources: [{mariadb: [wiki]}]", "{mariadb: all, on: web1}"},
 	} {
 		s := coverage.Survey{Items: c.items, Links: map[string]string{"/srv/link": "/data/site"}}
 		finds, _ := coverage.Compare("web1", s, termsOf(t, c.keys))
@@ -102,7 +103,7 @@ func TestEveryOfferedLineCoversItsFind(t *testing.T) {
 	}
 }
 
-func TestWhenFilesAreNews(t *testing.T) {
+func TestWhenDataIsNews(t *testing.T) {
 	var known coverage.Survey
 	now := time.Date(2030, 1, 1, 7, 0, 0, 0, time.UTC)
 	for day, c := range []struct {
@@ -118,6 +119,8 @@ func TestWhenFilesAreNews(t *testing.T) {
 		{coverage.Survey{Items: files("/srv/a", "/srv/b")}, "", true},
 		{coverage.Survey{Items: files("/srv/a")}, "sources: [{paths: [/srv]}]", false},
 		{coverage.Survey{Items: files("/srv/a")}, "", true}, // Its source was removed.
+		{coverage.Survey{Items: databases("wiki")}, "sources: [{mariadb: [wiki]}]", false},
+		{coverage.Survey{Items: databases("")}, "sources: [{mariadb: [wiki]}]", false}, // The server doesn't answer today.
 	} {
 		terms := termsOf(t, c.keys)
 		now = now.Add(24 * time.Hour)

@@ -47,6 +47,7 @@ type Item struct {
 	// Path is set if an archive of that path saves the item. IsEmpty is true if the path has no file yet.
 	Path    string `json:"path,omitempty"`
 	IsEmpty bool   `json:"is_empty,omitempty"`
+	IsShare bool   `json:"is_share,omitempty"`
 	// IsStopped and IsLocked say why a server couldn't list its databases.
 	IsStopped bool `json:"is_stopped,omitempty"`
 	IsLocked  bool `json:"is_locked,omitempty"`
@@ -97,6 +98,7 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 		}
 		return since
 	}
+	s.Items = withKnownDatabases(s.Items, earlier.Items)
 	if s.Doubt != "" {
 		s = s.with(earlier)
 	}
@@ -116,6 +118,25 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 		}
 	}
 	return s
+}
+
+// withKnownDatabases replaces each server that can't list its databases by those that it had before.
+func withKnownDatabases(items, earlier []Item) (all []Item) {
+	for _, item := range items {
+		count := len(all)
+		if server := item; item.Kind == Database && item.Database == "" {
+			for _, old := range earlier {
+				if old.Database != "" && item.part().Includes(old.part()) {
+					server.Database = old.Database
+					all = append(all, server)
+				}
+			}
+		}
+		if len(all) == count {
+			all = append(all, item)
+		}
+	}
+	return all
 }
 
 // MaxItems is how many items a survey has.

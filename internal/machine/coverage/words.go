@@ -52,6 +52,8 @@ func (f Find) Cure() string {
 	switch {
 	case f.Product == Docker:
 		return "Docker is off, so their mounts are unknown. Start it, or " + ignore
+	case f.IsShare:
+		return "It is a share. If nothing else backs it up, " + add + " In either case, " + ignore
 	case f.IsStopped:
 		return "It is stopped. Start it, and " + add
 	case f.IsLocked && f.part().Kind == source.PostgreSQL:

@@ -35,6 +35,13 @@ SQL
 
 ask_docker() { DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin" timeout 8 docker "$@"; }
 
+# inspect TYPE FORMAT NAME... tolerates what has been removed since it was listed.
+inspect() {
+	[ $# -gt 2 ] || return 0
+	said=$(type=$1 && shift && ask_docker "$type" inspect --format "$@" 2>&1) || case $said in *[Nn]"o such $1"*) ;; *) return 1 ;; esac
+	printf '%s\n' "$said" | sed -n '/^[a-z]*=/p'
+}
+
 list_mounts() {
 	# A call would start a Docker that is off, and its containers with it.
 	if [ ! -S /run/docker.sock ] || ! systemctl -q is-active docker.service snap.docker.dockerd.service; then
@@ -42,14 +49,13 @@ list_mounts() {
 		for container in var/lib/docker/containers/*; do [ ! -d "$container" ] || { say docker off && break; }; done
 		return 0
 	fi
-	ask_docker volume ls --format 'volume={{urlquery .Mountpoint}}' && ids=$(ask_docker ps -q && ask_docker ps -qn 300) || return
+	volumes=$(ask_docker volume ls -q) && ids=$(ask_docker ps -q && ask_docker ps -qn 300) || return
+	# Other options of a volume may have a password.
+	format='volume={{urlquery .Mountpoint}}{{with .Options}}{{println}}device={{urlquery (index . "device")}}{{end}}'
+	inspect volume "$format" $(echo "$volumes" | grep -vEx '[0-9a-f]{64}') || return
 	format='container={{.Name}} {{.State.Pid}} {{urlquery .Config.Image}}'
 	format=$format'{{range .Mounts}}{{println}}mount={{urlquery .Source}} {{urlquery .Destination}} {{.Type}} {{.RW}}{{end}}'
-	[ -n "$ids" ] || return 0
-	# A container may have been removed since it was listed.
-	said=$(ask_docker inspect --type container --format "$format" $(echo "$ids" | sort -u) 2>&1) ||
-		case $said in *'No such container'*) ;; *) return 1 ;; esac
-	printf '%s\n' "$said" | sed -n '/^container=/p; /^mount=/p'
+	inspect container "$format" $(echo "$ids" | sort -u)
 }
 
 facts=$(

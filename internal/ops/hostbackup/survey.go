@@ -1,6 +1,7 @@
 package hostbackup
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -58,7 +59,7 @@ func ReadSurveys(rs model.Results) map[string]coverage.Survey {
 }
 
 func readSurvey(res model.Result) coverage.Survey {
-	f := facts{Survey: coverage.Survey{Links: map[string]string{}}, hasData: map[string]bool{}}
+	f := facts{Survey: coverage.Survey{Links: map[string]string{}}, places: map[string]string{}, devices: map[string]string{}}
 	for _, line := range printed.Lines(res.Output) {
 		f.read(line)
 	}
@@ -98,7 +99,9 @@ type facts struct {
 	docker     string
 	containers []container
 	volumes    []string
-	hasData    map[string]bool // hasData has every place that the script has judged.
+	devices    map[string]string // devices has the directory that a volume stands for, if it has one.
+	places     map[string]string // places has "data", "share" or "empty" for each path that the script has judged.
+	marked     []process         // marked has the data directories that the script knows by the names of their files.
 	isComplete bool
 }
 
@@ -115,7 +118,6 @@ type process struct{ product, where, directory string }
 
 type container struct {
 	name, image string
-	isRunning   bool
 	mounts      []containerMount
 }
 
@@ -145,26 +147,34 @@ func (f *facts) read(line string) {
 		f.docker = value
 	case "volume":
 		f.volumes = append(f.volumes, words[0])
+	case "device":
+		if len(f.volumes) > 0 && path.IsAbs(words[0]) && !strings.HasPrefix(words[0], "//") && !ofSystem.MatchString(words[0]) {
+			f.devices[f.volumes[len(f.volumes)-1]] = words[0]
+		}
+	case "store":
+		f.marked = append(f.marked, process{product: words[1], directory: words[0]})
 	case "container":
-		f.containers = append(f.containers, container{name: strings.TrimPrefix(words[0], "/"), isRunning: words[1] != "0", image: words[2]})
+		f.containers = append(f.containers, container{name: strings.TrimPrefix(words[0], "/"), image: words[2]})
 	case "mount":
 		if len(f.containers) > 0 && path.IsAbs(words[0]) {
 			last := &f.containers[len(f.containers)-1]
-			last.mounts = append(last.mounts, containerMount{words[0], words[1], words[2] == "bind", words[3] == "true"})
+			from := cmp.Or(f.devices[words[0]], words[0])
+			last.mounts = append(last.mounts, containerMount{from, words[1], words[2] == "bind", words[3] == "true"})
 		}
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
 			f.processes = append(f.processes, process{product, words[1], words[2]})
 		}
 	case "place":
-		f.hasData[words[0]] = words[2] == "true"
+		f.places[words[0]] = words[2]
 		if words[0] != words[1] {
 			f.Links[words[0]] = words[1]
 		}
 	case "complete":
 		f.isComplete = true
 	default:
-		if f.host.read(line); len(f.host.servers) > len(f.stores) {
+		f.host.read(line)
+		if len(f.host.servers) > len(f.stores) {
 			f.stores = append(f.stores, serverStore{})
 		}
 	}

@@ -1,6 +1,7 @@
 package hostbackup
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"regexp"
@@ -35,15 +36,19 @@ var productOfImage = map[string]string{
 
 var (
 	// usualDataTarget matches the directories in which the well-known images keep their data.
-	usualDataTarget = regexp.MustCompile(`^/(var/lib/(postgresql|mysql)|data|bitnami)(/|$)`)
+	usualDataTarget = regexp.MustCompile(`^/(var/lib/(postgresql(/data)?|mysql)|data(/db|/configdb)?|bitnami/.*)$`)
 	// ofSystem matches the paths that containers mount to watch or to use their host.
 	ofSystem = regexp.MustCompile(`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
 		`^/(proc|sys|dev|run|tmp|boot|snap|var/(log|cache|tmp)|(usr/)?(s?bin|lib(32|64|exec)?)|usr/(share|src))(/|$)`)
+	// taskOfSwarm matches the end of a container's name that changes at each deployment.
+	taskOfSwarm       = regexp.MustCompile(`\.\w+\.[a-z0-9]{25}$`)
 	ofAnonymousVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
 )
 
 // addServers adds the databases of the servers that alsbot can reach with the host's own programs.
 func (f *facts) addServers() {
+	// pg_upgradecluster leaves a retired server beside the new one.
+	hasSuccessor := slices.ContainsFunc(f.host.serversOf(source.PostgreSQL), func(s server) bool { return !s.retired })
 	for i, s := range f.host.servers {
 		store := f.stores[i]
 		directory := f.Real(store.directory)
@@ -51,7 +56,7 @@ func (f *facts) addServers() {
 		isRunning := f.claimProcesses(s, directory)
 		item := coverage.Item{Kind: coverage.Database, Product: string(s.Kind), Server: s.Server}
 		switch {
-		case s.retired, s.obstacle.isSet() && !isRunning && !store.hasDatabases:
+		case s.retired && hasSuccessor, s.obstacle.isSet() && !isRunning && !store.hasDatabases:
 		case s.isOlderThan(s.Kind.Traits().Oldest):
 			f.Items = append(f.Items, coverage.Item{Kind: coverage.Server, Product: item.Product})
 		case s.obstacle.isSet():
@@ -74,7 +79,11 @@ func (f *facts) claimProcesses(s server, directory string) bool {
 	isGuessed := s.Server == "" && s.obstacle.isSet() // MariaDB tells its directory only after a login.
 	before := len(f.processes)
 	f.processes = slices.DeleteFunc(f.processes, func(p process) bool {
-		return p.where == "host" && s.Kind.StandsFor(source.Kind(p.product)) && (isGuessed || p.directory == directory)
+		isOwn := p.where == "host" && s.Kind.StandsFor(source.Kind(p.product)) && (isGuessed || p.directory == directory)
+		if isOwn {
+			f.addLive(p.directory)
+		}
+		return isOwn
 	})
 	return len(f.processes) < before
 }
@@ -93,7 +102,7 @@ func (f *facts) addServer(item coverage.Item, directories ...string) {
 		if item.Product != coverage.Redis {
 			f.addLive(f.Real(directory))
 		} else if !ofSystem.MatchString(directory) && !ofAnonymousVolume.MatchString(directory) && isListable(directory) {
-			item.Path, item.IsEmpty = directory, !f.hasData[directory]
+			item.Path, item.IsEmpty = directory, !f.hasData(directory)
 		}
 	}
 	if !slices.Contains(f.Items, item) {
@@ -112,11 +121,20 @@ func (f *facts) addContainers() {
 			servers = []process{{product: c.product()}}
 		}
 		for _, p := range servers {
-			if directories := c.dataOf(p); c.isRunning || len(directories) > 0 {
-				f.addServer(coverage.Item{Product: p.product, Container: c.name}, directories...)
+			if directories := c.dataOf(p); p.where != "" || slices.ContainsFunc(directories, f.isUsed) {
+				f.addServer(coverage.Item{Product: p.product, Container: taskOfSwarm.ReplaceAllString(c.name, "")}, directories...)
 			}
 		}
 	}
+}
+
+func (f *facts) hasData(place string) bool {
+	return f.places[place] == "data" || f.places[place] == "share"
+}
+
+// isUsed reports whether a place has data or a server's files. A container that only runs a client has neither.
+func (f *facts) isUsed(place string) bool {
+	return f.hasData(place) || slices.ContainsFunc(f.marked, func(p process) bool { return coverage.IsWithin(p.directory, f.Real(place)) })
 }
 
 // product returns what the name of the container's image stands for, or "".
@@ -126,23 +144,26 @@ func (c container) product() string {
 	return productOfImage[name]
 }
 
-// dataOf returns the directories of the host that have the data of a server in the container. In the image of an application,
-// a mount may have other data too, so only the server's own directory counts there.
+// dataOf returns the directories of the host that have the data of a server in the container.
 func (c container) dataOf(p process) (directories []string) {
+	isKnown := p.directory != "" && p.product != coverage.MongoDB
 	var innermost containerMount
 	for _, m := range c.mounts {
 		switch {
 		case !m.isWritable:
-		case c.product() != "" && usualDataTarget.MatchString(m.target), p.product == coverage.MongoDB && m.target == "/data/db":
+		case !isKnown && c.product() != "" && usualDataTarget.MatchString(m.target):
 			directories = append(directories, m.source)
-		case p.product != coverage.MongoDB && coverage.IsWithin(p.directory, m.target) && len(m.target) > len(innermost.target):
+		case isKnown && coverage.IsWithin(p.directory, m.target) && len(m.target) > len(innermost.target):
 			innermost = m
 		}
 	}
-	if innermost.source != "" {
-		directories = append(directories, innermost.source+strings.TrimPrefix(p.directory, innermost.target))
+	switch {
+	case innermost.source == "":
+		return directories
+	case c.product() == "": // In the image of an application, the mount may have other data too.
+		return []string{innermost.source + strings.TrimPrefix(p.directory, innermost.target)}
 	}
-	return directories
+	return []string{innermost.source}
 }
 
 // addProcesses adds the servers that are left. All but MongoDB work in their data directory.
@@ -169,38 +190,48 @@ func (f *facts) addProcesses() {
 // addFiles adds the places with data that are in a root, are a named volume, or are mounted into a container.
 func (f *facts) addFiles() {
 	users := map[string][]string{}
-	isBound, isVolume := map[string]bool{}, map[string]bool{}
+	isBound := map[string]bool{}
 	for _, c := range f.containers {
 		for _, m := range c.mounts {
 			users[m.source] = append(users[m.source], c.name)
 			isBound[m.source] = isBound[m.source] || m.isBind && (m.isWritable || !coverage.IsWithin(m.source, "/etc"))
 		}
 	}
-	for _, place := range f.volumes {
-		isVolume[place] = !ofAnonymousVolume.MatchString(place)
+	volumeAt := map[string]string{}
+	for _, place := range slices.DeleteFunc(f.volumes, ofAnonymousVolume.MatchString) {
+		volumeAt[cmp.Or(f.devices[place], place)] = path.Base(strings.TrimSuffix(place, "/_data"))
 	}
 	isTaken := map[string]bool{}
 	for _, item := range f.Items {
 		isTaken[item.Path] = true
 	}
-	for _, place := range slices.Sorted(maps.Keys(f.hasData)) {
-		item := coverage.Item{Kind: coverage.Files, Path: place}
-		for !isListable(item.Path) {
-			item.Path = path.Dir(item.Path)
-		}
+	for _, place := range slices.Sorted(maps.Keys(f.places)) {
 		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool { return coverage.IsWithin(place, root) })
-		isWanted := isInRoot || isBound[place] || isVolume[place]
-		if !isWanted || !f.hasData[place] || ofSystem.MatchString(f.Real(place)) || isTaken[item.Path] {
+		if !isInRoot && !isBound[place] && volumeAt[place] == "" || ofSystem.MatchString(f.Real(place)) {
 			continue
 		}
-		if isVolume[place] {
-			item.Volume = path.Base(strings.TrimSuffix(place, "/_data"))
+		f.addMarked(place, volumeAt[place])
+		item := coverage.Item{Kind: coverage.Files, Path: place, Volume: volumeAt[place], IsShare: f.places[place] == "share"}
+		for !isListable(item.Path) {
+			item.Path = path.Dir(item.Path)
 		}
 		if len(users[place]) == 1 {
 			item.Container = users[place][0]
 		}
-		isTaken[item.Path] = true
-		f.Items = append(f.Items, item)
+		if f.hasData(place) && !isTaken[item.Path] {
+			isTaken[item.Path] = true
+			f.Items = append(f.Items, item)
+		}
+	}
+}
+
+// addMarked adds the data directories in a place whose server isn't known, as after `docker compose down`.
+func (f *facts) addMarked(place, volume string) {
+	for _, p := range f.marked {
+		isIn := func(directory string) bool { return coverage.IsWithin(p.directory, directory) }
+		if isIn(f.Real(place)) && !slices.ContainsFunc(f.Live, isIn) {
+			f.addServer(coverage.Item{Product: p.product, Server: p.directory, Volume: volume}, p.directory)
+		}
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // survey looks for data without a backup, at the end of `backups` and of a scheduled backup.
 func (w *Worker) survey(ctx, probing context.Context, r runs.Run, results model.Results) error {
-	isNightly := r.By.Source == runs.FromSchedule && r.Request.Operation == archives.TakeSources
+	isNightly := r.By.Source == runs.FromSchedule && r.Request.Operation == archives.TakeSources && !r.Request.Has(model.FlagNode)
 	if !isNightly && !backup.ShowsSeries(r.Request, r.Cluster) {
 		return nil
 	}

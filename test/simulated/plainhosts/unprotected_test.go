@@ -114,3 +114,16 @@ func TestAHostThatCantBeSearchedIsNotCalledProtected(t *testing.T) {
 		matches(t, shown(t, b, "backups"), "✅ Everything.*Left out on purpose: other data on web3")
 	})
 }
+
+func TestAShareIsOfferedForOneHostWithoutBeingEntered(t *testing.T) {
+	bubble.Test(t, withBackup("sources: [{paths: [/srv/shop]}]"), func(t *testing.T, b *bubble.Bubble) {
+		for _, host := range []string{"web1", "web2"} {
+			putData(t, b, host, "/proc/self/mountinfo")
+			mounted := os.WriteFile(b.Nodes.Path(host, "/proc/self/mountinfo"), []byte(`9 1 0:5 / /srv/our\040media rw - nfs4 nas:/media rw`), 0o644)
+			if err := errors.Join(mounted, os.Mkdir(b.Nodes.Path(host, "/srv/our media"), 0o755)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		matches(t, shown(t, b, "backups"), `on web1 and web2  no backup. It is a share.*\{paths: \["/srv/our media"\], on: web1\}`)
+	})
+}

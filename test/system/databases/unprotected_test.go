@@ -43,13 +43,13 @@ func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 	s.finds() // Servers without databases, nginx's page of welcome and the files of a package are no data.
 
 	stock(s.web1)
-	s.web1.Run(`mkdir -p /var/www/gallery/up '/srv/a  b: #1+%20' /home/blog /srv/site/logs; ln -s /home/blog /var/www/blog
+	s.web1.Run(`mkdir -p /var/www/gallery/up '/srv/a  b: #1+%20' /home/blog /srv/site/logs; ln -s /home/blog /var/www/html/blog
 		for dir in /var/www/gallery/up /srv/a* /home/blog /srv/site/logs; do echo data >"$dir/file"; touch -a -d 2020-01-01 "$dir/file"; done`)
 	psql(s.web1, "postgres", "create database scratch; create database unused")
 	const ignore = "], ignore: [scratch, /srv/site/logs]"
 	s.Reconfigure(options(1, "sources: ["+onlyConfig+ignore))
 	offered := s.finds("shop, unused (PostgreSQL 15/main)", "wiki (MariaDB)", "/srv/site", `"/srv/a  b: #1+%20"`, "/var/www/gallery",
-		"/var/www/blog")
+		"/var/www/html/blog")
 	s.equal("the files that were read", s.web1.Run("find /var/www /srv /home/blog -name file -newerat 2021-01-01"), "")
 
 	s.Reconfigure(options(1, "sources: ["+onlyConfig+offered+ignore))
@@ -96,7 +96,9 @@ func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 		run() { docker run -d --network none --stop-timeout 0 -v /usr:/usr:ro -v /etc/passwd:/etc/passwd:ro "$@"; }
 		install -d -o postgres /srv/stack/db; echo services >/srv/stack/compose.yml; echo film >/opt/media/film
 		cd /; runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync --locale C /srv/stack/db
-		run --name shop-db-1 --user "$(id -u postgres)" -v /srv/stack/db:/store box /usr/lib/postgresql/15/bin/postgres -D /store -k /tmp
+		docker volume create -o type=none -o o=bind -o device=/srv/stack/db store
+		run --name client -v /data/db registry.example/mongo:7 /opt/busybox sleep 1d
+		run --name shop-db-1 --user "$(id -u postgres)" -v store:/store box /usr/lib/postgresql/15/bin/postgres -D /store -k /tmp
 		run --name queue -v jobs:/work -w /work box /opt/redis-server 1d
 		run --name chat -v rooms:/data/db registry.example/mongo:7 /bin/true
 		run --name app -v uploads:/up -v unused:/unused -v /anonymous -v /opt/media:/media:ro -v /:/host:ro -v /var/log:/log \
@@ -115,6 +117,7 @@ func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 	s.web1.Run("pkill -STOP dockerd")
 	s.Shown(s.Ask("backups"), "Docker doesn't answer")
 	s.web1.Run("pkill -CONT dockerd; systemctl stop docker.service; systemctl is-active docker.socket")
-	s.finds("Docker's containers", "the volume rooms")
+	s.web1.Run("rm /srv/stack/compose.yml")
+	s.finds("Docker's containers", "the volume rooms", "PostgreSQL in /srv/stack/db")
 	s.equal("Docker's state", s.web1.Run("systemctl is-active docker.service || true"), "inactive")
 }

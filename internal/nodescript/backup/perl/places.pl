@@ -1,4 +1,4 @@
-# Prints the processes of database servers, and then a line "place=PATH REAL_PATH HAS_DATA" for each place that may have data.
+# Prints the processes of database servers, and then a line "place=PATH REAL_PATH data|share|empty" for each place.
 # A place is judged without the places below it. The input has the lines of survey.sh, which name some of the places.
 # The arguments are root=PATH, whose entries are places too, path=PATH for one more place, and process=NAME.
 # All paths are encoded as in the query of a URL.
@@ -10,7 +10,7 @@ my (@roots, %places, %is_server, %container_with);
 for (@ARGV, <STDIN>) {
   next if /^volume=\S*[0-9a-f]{64}/;
   push @roots, decoded($1) if /^root=(\S+)/;
-  $places{decoded($1)} = 1 if /^(?:root|path|directory|volume|mount)=(\S+)/;
+  $places{decoded($1)} = 1 if /^(?:root|path|directory|volume|device|mount)=((?:\/|%2F)\S*)/;
   $is_server{$1} = 1 if /^process=(\S+)/;
   $container_with{readlink "./proc/$2/ns/mnt"} = $1 if /^container=(\S+) ([1-9]\d*)/;
 }
@@ -20,9 +20,9 @@ opendir my $processes, "./proc";
 for my $pid (grep /^\d+$/, readdir $processes) {
   my ($name) = lines_of("./proc/$pid/comm");
   $is_server{$name} or next;
-  my @links = map { readlink("./proc/$pid/$_") // () } qw(cwd ns/mnt ns/pid);
-  next if @links < 3;
-  my ($directory, $mounts, $pids) = @links;
+  my @targets = map { readlink("./proc/$pid/$_") // () } qw(cwd ns/mnt ns/pid);
+  next if @targets < 3;
+  my ($directory, $mounts, $pids) = @targets;
   my $where = $container_with{$mounts} // ($pids eq readlink("./proc/self/ns/pid") ? "host" : "guest");
   $places{$directory} = 1 if $where eq "host";
   my $line = "process=$name $where " . encoded($directory) . "\n";
@@ -43,9 +43,19 @@ for my $root (@roots) {
 learn_packages(@roots);
 $places{$_} = [resolve($_)] for keys %places;
 my %is_place = map { $_->[0] => 1 } values %places;
-for my $path (sort keys %places) {
+my @waiting = sort keys %places;
+my $links_left = 200;
+while (defined(my $path = shift @waiting)) {
   my ($real, $is_share) = @{$places{$path}};
-  my $has_data = $is_share || $real ne "/" && has_data($real, \%is_place);
-  print "place=", encoded($path), " ", encoded($real), $has_data ? " true\n" : " false\n";
+  my $state = $is_share ? "share" : $real eq "/" || has_data($real, \%is_place) ? "data" : "empty";
+  print "place=", encoded($path), " ", encoded($real), " $state\n";
+  # A place with data gets a source, whose backup names the links that lead away. Nothing would name those of an empty place.
+  next if $state ne "empty" or !grep { index($path, "$_/") == 0 } @roots;
+  for my $link (map { $path . substr $_, length $real } @links) {
+    next if $places{$link} or --$links_left < 0;
+    $places{$link} = [resolve($link)];
+    push @waiting, $link if $places{$link}[0] !~ m{^/(etc|usr)/};
+  }
 }
+print "store=", encoded($_), " $product_in{$_}\n" for sort keys %product_in;
 print "complete=yes\n";

@@ -47,6 +47,10 @@ sub is_welcome {
 
 sub is_dockers_own { my $path = shift; -d ".$path/image" and -d ".$path/containers" and -d ".$path/volumes" }
 
+my %product_with = ("global/pg_control" => "postgresql", aria_log_control => "mariadb", "mysql.ibd" => "mysql", WiredTiger => "mongodb");
+# These get the data directories of database servers that has_data meets, and the links of its last call.
+my (%product_in, @links);
+
 # has_data ends at the first file that isn't a package's. It doesn't enter the paths that are keys of a hash.
 # A tree that has more folders and links than the limits allow counts as data.
 my $left_in_all = 50000;
@@ -54,17 +58,20 @@ sub has_data {
   my ($top, $skipped) = @_;
   my $left = 5000;
   my @folders;
+  @links = ();
   my $is_data = sub {
     my $path = shift;
     return 1 if is_share($path);
     return 0 if is_volatile($path) or !lstat ".$path";
     return !$of_package{$path} && !is_welcome($path, -s _) if -f _;
+    push @links, $path if -l _ and !$of_package{$path};
     push @folders, $path if -d _;
     return $path ne $top && !$of_package{$path} && (--$left < 0 || --$left_in_all < 0);
   };
   return 1 if $is_data->($top);
   while (defined(my $folder = pop @folders)) {
     next if is_dockers_own($folder);
+    if (my ($mark) = grep { lstat ".$folder/$_" } sort keys %product_with) { $product_in{$folder} = $product_with{$mark}; next }
     opendir my $entries, ".$folder" or return 1;
     while (defined(my $name = readdir $entries)) {
       return 1 if $name ne "." and $name ne ".." and !$skipped->{"$folder/$name"} and $is_data->("$folder/$name");
