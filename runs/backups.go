@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/text/ids"
 	"alsbot/store"
 )
 
@@ -148,7 +149,7 @@ func idOf(r *Run, b Backup) string {
 	if b.File == "" {
 		return r.ID
 	}
-	return NewID(r.ID + "/file/" + b.Node + cmp.Or(b.Path, "/"+b.File))
+	return ids.OfFile(r.ID, b.Node, cmp.Or(b.Path, "/"+b.File))
 }
 
 // addBackup records a new archive or file, and marks an earlier backup at the same path as replaced. If the earlier backup was

@@ -2,11 +2,10 @@ package runs
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/base32"
 	"time"
 
 	"alsbot/internal/records/installation"
+	"alsbot/internal/text/ids"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -44,9 +43,6 @@ func Installation(ctx context.Context, st store.Store) (string, error) {
 	return name, err
 }
 
-// ids encodes run IDs without the characters that people confuse.
-var ids = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
-
 // SlotID derives the ID of a scheduled run. All replicas derive the same ID. Another installation derives a different ID even for
 // the same schedule and time, because both may write files that are named after the run to one server.
 func SlotID(tx store.Tx, schedule string, at time.Time) (string, error) {
@@ -56,7 +52,4 @@ func SlotID(tx store.Tx, schedule string, at time.Time) (string, error) {
 
 // NewID derives a run's ID from the delivery or slot that asks for it, so the
 // same delivery or slot always makes the same run.
-func NewID(key string) string {
-	sum := sha256.Sum256([]byte("run\x00" + key))
-	return ids.EncodeToString(sum[:])[:10]
-}
+func NewID(key string) string { return ids.New(key) }

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/ids"
 	"alsbot/internal/text/prose"
 )
 
@@ -65,7 +66,8 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
 				s.Produces, bytes, least))
 			if a.OnlySmall {
-				doubts = append(doubts, "If the data has shrunk permanently, an approver can type `backups accept ID`.")
+				doubts = append(doubts, fmt.Sprintf("If the data has shrunk permanently, an approver can type %s.",
+					c.Command("backups accept", ids.OfFile(c.Run, a.Node, a.Path))))
 			}
 		} else if refuted {
 			a.Verdict = backups.Suspect
