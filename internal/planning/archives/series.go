@@ -61,7 +61,7 @@ func OfPresentSeries(c model.Cluster, all []backups.Archive) []backups.Archive {
 		present[a.Series()] = true
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
-		return HasLeft(c, a) || (a.Source != nil && !present[a.Series()])
+		return !IsConfigured(c, a) || (a.Source != nil && !present[a.Series()])
 	})
 }
 
