@@ -108,12 +108,12 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	return rows
 }
 
-// noteSeries names the series whose last backup isn't good, and the hosts that couldn't be asked. It returns a screen's note
+// noteSeries names the present series whose last backup isn't good, and the hosts that couldn't be asked. It returns a screen's note
 // about those hosts.
 func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
 	var bad, silent, gone []string
-	for _, a := range archives.LastRound(c.History.Archives) {
-		if a.Verdict != backups.Verified && !archives.HasLeft(c, a) {
+	for _, a := range archives.OfPresentSeries(c, archives.LastRound(c.History.Archives)) {
+		if a.Verdict != backups.Verified {
 			bad = append(bad, a.Series())
 		}
 	}
@@ -128,10 +128,10 @@ func noteSeries(v *model.Verdict, c model.Cluster) (notes []model.Line) {
 		v.AddRemark("Failed or suspect last time: "+prose.UpToThree(bad), model.Advice{})
 	}
 	var unloadable, lacking []string
-	for _, a := range archives.NewestUsable(c) {
+	for _, a := range archives.OfPresentSeries(c, archives.NewestUsable(c)) {
 		if a.FailedRehearsal() {
 			unloadable = append(unloadable, a.Run+" of "+a.Series())
-		} else if gaps := a.Notes.Gaps(); len(gaps) > 0 && !archives.HasLeft(c, a) {
+		} else if len(a.Notes.Gaps()) > 0 {
 			lacking = append(lacking, a.Series())
 		}
 	}
