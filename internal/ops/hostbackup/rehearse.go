@@ -154,7 +154,7 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 			failed.add(work, why)
 		} else {
 			restored++
-			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", notes)
+			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", append(a.Notes.Gaps(), notes...))
 			result = contents(work.Part, seen)
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
 		}
