@@ -97,7 +97,8 @@ func (s *server) read(line string) {
 			return
 		}
 		s.obstacle = obstacle{s.Name() + " doesn't answer: " + printed.Quotation(value, maxQuoted),
-			model.Advise("Check that it runs, and that its local superuser can log in through the socket without a password.")}
+			allowLogin(value).Or(
+				model.Advise("Check that it runs, and that its local superuser can log in through the socket without a password."))}
 	case "database":
 		encoded, isOpen, _ := strings.Cut(value, " ")
 		name, err := hex.DecodeString(encoded)

@@ -2,6 +2,7 @@ package hostbackup
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -82,7 +83,22 @@ func obstacleOf(res model.Result) obstacle {
 	case seen["why"] != "":
 		problem.why += ": " + printed.Quotation(seen["why"], maxQuoted)
 	}
+	if seen["problem"] == "dump" { // The dumper doesn't read a password that is only in the group [mysql].
+		problem.fix = allowLogin(seen["why"])
+	}
 	return problem
+}
+
+// refusedLogin matches the errors with which MariaDB and MySQL refuse a login.
+var refusedLogin = regexp.MustCompile(`(?i)\berror:? (1045|1698)\b`)
+
+// allowLogin says what to do if a program's error is a refused login. For any other error, the advice is empty.
+func allowLogin(complaint string) model.Advice {
+	if !refusedLogin.MatchString(complaint) {
+		return model.Advice{}
+	}
+	return model.Advise("Write the lines `[client]` and `password=\"…\"` with root's database password into /root/.my.cnf there, " +
+		"with mode 600.")
 }
 
 // immovable returns the obstacle of the live tables that a switch can't move, if some notes have any.

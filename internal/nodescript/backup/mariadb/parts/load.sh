@@ -51,8 +51,12 @@ start_scratch() {
 		serve "$daemon" "$@" --skip-networking "--socket=$scratch/socket" "--pid-file=$scratch/pid" "--log-error=$scratch/log.err" \
 			--event-scheduler=OFF
 	) &
-	until sql mysql -e 'do 1' 2>/dev/null; do
+	tries=3000
+	until refusal=$(sql mysql -e 'do 1' 2>&1); do
 		kill -0 $! 2>/dev/null || { as mysql cat "$scratch/log.err" | scratch_failed; return; }
+		# Waiting helps only against the errors from 2000 on, which are about the connection.
+		case $refusal in *'ERROR 2'???' '*) tries=$((tries - 1)) ;; *) tries=0 ;; esac
+		[ $tries -gt 0 ] || { printf '%s\n' "$refusal" && return 1; }
 		sleep 0.1
 	done
 }
@@ -61,8 +65,9 @@ start_scratch() {
 scratch_failed() {
 	log=$(cat)
 	printf '%s\n' "$log"
-	case $log in *'Permission denied'*) ! grep -qs '^[^#]*{' "/etc/apparmor.d/usr.sbin.$daemon" ||
-		note apparmor "/etc/apparmor.d/usr.sbin.$daemon" ;; esac
+	for profile in "/etc/apparmor.d/$daemon" "/etc/apparmor.d/usr.sbin.$daemon"; do
+		case $log in *'Permission denied'*) ! grep -qs '^[^#]*{' "$profile" || note apparmor "$profile" ;; esac
+	done
 	return 1
 }
 

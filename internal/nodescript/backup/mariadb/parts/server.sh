@@ -19,7 +19,8 @@ client() (
 	program=$1
 	shift
 	set -- --protocol=socket "$@"
-	[ -z "${scratch-}" ] || set -- --no-defaults --user=root "--socket=$scratch/socket" "$@"
+	# MySQL reads the password in .mylogin.cnf despite --no-defaults.
+	[ -z "${scratch-}" ] || set -- --no-defaults --user=root --skip-password "--socket=$scratch/socket" "$@"
 	as root "$program" "$@"
 )
 
