@@ -39,3 +39,8 @@ select format('alter table %s drop constraint %I', conrelid::regclass, conname)
 from pg_constraint c where contype = 'c' and conrelid >= 16384 and coninhcount = 0
 	and exists (select from pg_depend where classid = 'pg_constraint'::regclass and objid = c.oid and refclassid = 'pg_proc'::regclass)
 	and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.conrelid and deptype = 'e');
+
+-- The server has no TimescaleDB.
+select format('select %s.timescaledb_%s_restore()', extnamespace::regnamespace, ?) from pg_extension where extname = 'timescaledb';
+select format('update %s set scheduled = false', oid::regclass) from pg_class
+	where relname = 'bgw_job' and relkind = 'r' and relnamespace::regnamespace::text ~ '^_timescaledb_';

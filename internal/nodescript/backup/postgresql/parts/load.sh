@@ -124,6 +124,22 @@ create_staging() {
 		echo 'alter schema public owner to current_user; grant create on schema public to public' | sql "$staging"
 }
 
+# timescale DATABASE pre|post calls the function that TimescaleDB needs before or after a restore, if the database has that extension.
+timescale() {
+	sql "$1" -v "step=$2" >/dev/null <<'SQL'
+select format('select %s.timescaledb_%s_restore()', extnamespace::regnamespace, :'step')
+from pg_extension where extname = 'timescaledb' \gexec
+SQL
+}
+
+# pause_jobs keeps TimescaleDB's jobs from running. Beside the live database, a retention policy would drop the rows that people look for.
+pause_jobs() {
+	sql "$staging" <<'SQL'
+select format('update %s set scheduled = false', oid::regclass) from pg_class
+where relname = 'bgw_job' and relkind = 'r' and relnamespace::regnamespace::text ~ '^_timescaledb_' \gexec
+SQL
+}
+
 # load DUMP ROLES loads a dump into a new database.
 load() {
 	[ -n "$name" ] || { add_roles "$1"; return; }
@@ -131,13 +147,15 @@ load() {
 	archive=$1 refused=broken
 	[ -z "$partial" ] || refused=left-out
 	sort_entries && create_staging || return
-	stage functions $refused && guide indexed && stage tables $refused && defer_checks >"$temp/checks.sql" || return
+	stage functions $refused && timescale "$staging" pre || return
+	guide indexed && stage tables $refused && defer_checks >"$temp/checks.sql" || return
 	guide all && stage rows $refused && guide indexed && stage indexes $refused && guide all || return
 	attempt $refused "$staging" <"$temp/checks.sql" >"$temp/unchecked" && cat "$temp/unchecked" || return
 	! grep -q '^note=broken ' "$temp/unchecked" || return
 	sed -n 's/^grants //p' "$temp/stages" >"$temp/list"
 	[ ! -s "$temp/list" ] || { "$bin/pg_restore" -L "$temp/list" -f "$temp/grants.sql" "$archive" &&
 		attempt skipped "$staging" <"$temp/grants.sql"; } || return
+	{ [ -z "$beside" ] || pause_jobs; } && timescale "$staging" post || return
 	stage views unfilled || return
 	echo analyze | sql "$staging" 2>/dev/null
 	# A rehearsal keeps the search paths, because counting the rows plans the expressions of the indexes.
@@ -170,6 +188,10 @@ rename() {
 switch() {
 	[ -n "$name" ] || return 0
 	{ [ "$1" != "$staging" ] || { echo 'alter database :"to" connection limit -1;' && cat "$temp/settings.sql"; }; } | rename "$1" "$name" "$2"
+	renamed=$?
+	# Even a rename that fails has ended TimescaleDB's scheduler, which doesn't come back by itself.
+	timescale "$name" post 2>/dev/null || [ $renamed != 0 ] || note skipped 'timescaledb_post_restore(), if the database has TimescaleDB'
+	return $renamed
 }
 
 # set_beside NAME gives the loaded database its name. It keeps its limit of no connections, which doesn't hold for superusers.
