@@ -14,19 +14,23 @@ type NoteKind string
 
 // The notes about a backup.
 const (
-	NoPath      NoteKind = "path"       // A path of the source didn't exist.
-	NoTable     NoteKind = "table"      // The server has a table whose rows the dump lacks.
-	Torn        NoteKind = "torn"       // A SQLite database has changed while it was read as a file.
-	Stalled     NoteKind = "stalled"    // The server is a replica that received no data. The subject is the cause.
-	Link        NoteKind = "link"       // A link leads to something that no source has.
-	NoAccount   NoteKind = "account"    // An account couldn't be read.
-	Unsurveyed  NoteKind = "unsurveyed" // The search for links and SQLite databases has failed.
-	Uncompared  NoteKind = "uncompared" // The server's list of tables couldn't be read.
-	Idle        NoteKind = "idle"       // A primary's subscription or source delivered no data.
-	Behind      NoteKind = "behind"     // A replica was far behind its primary. The subject says how far.
-	Changed     NoteKind = "changed"    // A file has changed while it was read.
-	OfExtension NoteKind = "extension"  // An extension's table has rows that pg_dump doesn't save.
-	History     NoteKind = "history"    // A system-versioned table has old rows that the dump lacks.
+	NoPath      NoteKind = "path"         // A path of the source didn't exist.
+	Emptied     NoteKind = "emptied"      // A path had no files, and an earlier backup has some.
+	Empty       NoteKind = "empty"        // A path had no files, and nothing is wrong with that.
+	MayBeEmpty  NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
+	Live        NoteKind = "live"         // The files of a running database server were read, and no source dumps that server.
+	NoTable     NoteKind = "table"        // The server has a table whose rows the dump lacks.
+	Torn        NoteKind = "torn"         // A SQLite database has changed while it was read as a file.
+	Stalled     NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
+	Link        NoteKind = "link"         // A link leads to something that no source has.
+	NoAccount   NoteKind = "account"      // An account couldn't be read.
+	Unsurveyed  NoteKind = "unsurveyed"   // The search for links and databases has failed.
+	Uncompared  NoteKind = "uncompared"   // The server's list of tables couldn't be read.
+	Idle        NoteKind = "idle"         // A primary's subscription or source delivered no data.
+	Behind      NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
+	Changed     NoteKind = "changed"      // A file has changed while it was read.
+	OfExtension NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
+	History     NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
 )
 
 // The notes about a restore or a rehearsal.
@@ -66,11 +70,13 @@ var meanings = []struct {
 }{
 	{Stalled, Gap, "it is from a replica that receives no data: %s"},
 	{NoPath, Gap, "it lacks these paths, which didn't exist: %s"},
+	{Emptied, Gap, "it lacks the files of these paths, which had become empty: %s"},
+	{Live, Gap, "these databases were running while their files were read, and may be corrupt in it: %s"},
 	{NoTable, Gap, "it lacks the rows of %s"},
 	{Torn, Gap, "these SQLite databases have changed while they were read, and may be corrupt in it: %s"},
 	{Link, Concern, "it has these links, but not what they lead to: %s"},
 	{NoAccount, Concern, "it lacks accounts that couldn't be read: %s"},
-	{Unsurveyed, Concern, "its links and SQLite databases weren't checked, because %s has failed"},
+	{Unsurveyed, Concern, "its links and databases weren't checked, because %s has failed"},
 	{Uncompared, Concern, "it wasn't compared with the tables of %s, because their list couldn't be read"},
 	{Idle, Concern, "its server receives no data from %s"},
 	{Behind, Concern, "it is from a replica that is %s behind"},
@@ -127,6 +133,12 @@ func (all Notes) Of(kind NoteKind) (Note, bool) {
 	return Note{}, false
 }
 
+// Has reports whether the note of a kind has a subject.
+func (all Notes) Has(kind NoteKind, subject string) bool {
+	n, _ := all.Of(kind)
+	return slices.Contains(n.Subjects, subject)
+}
+
 // AtLeast returns the notes that have words and at least a weight, the worst first.
 func (all Notes) AtLeast(least Weight) (found Notes) {
 	for _, m := range meanings {
@@ -139,12 +151,6 @@ func (all Notes) AtLeast(least Weight) (found Notes) {
 
 // Gaps returns the notes that say that a backup lacks data.
 func (all Notes) Gaps() Notes { return all.AtLeast(Gap) }
-
-// AbsentPaths returns the paths that a backup lacks.
-func (all Notes) AbsentPaths() []string {
-	absent, _ := all.Of(NoPath)
-	return absent.Subjects
-}
 
 // Shortened returns the notes with at most some subjects each.
 func (all Notes) Shortened(most int) Notes {

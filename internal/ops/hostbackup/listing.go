@@ -38,16 +38,16 @@ type listing struct {
 	// ofRestores has the databases that restores have left.
 	ofRestores []string
 
-	last     []source.Part                // last has the series of the host's last backup.
-	verified map[string][]backups.Archive // verified has the host's verified backups by their names, the newest first.
+	last     []source.Part     // last has the series of the host's last backup.
+	verified []backups.Archive // verified has the host's verified backups, the newest first.
 }
 
 // listSeries compares a host with its sources and its recorded backups, of which the newest come first.
 func listSeries(h host, sources []source.Source, recorded []backups.Archive) *listing {
-	l := &listing{host: h, excluded: map[string][]string{}, verified: map[string][]backups.Archive{}}
+	l := &listing{host: h, excluded: map[string][]string{}}
 	for _, a := range recorded {
 		if a.Source != nil && a.Verdict == backups.Verified {
-			l.verified[a.File] = append(l.verified[a.File], a)
+			l.verified = append(l.verified, a)
 		}
 	}
 	for _, a := range archives.LastRound(recorded) {
@@ -71,7 +71,11 @@ func listSeries(h host, sources []source.Source, recorded []backups.Archive) *li
 	}
 	for _, part := range l.last {
 		isWanted := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Covers(part) })
-		if part.Database != "" && isWanted && !l.has(part) && !l.isClosed(part) {
+		switch {
+		case part.Database == "" || !isWanted || l.has(part) || l.isClosed(part) || l.hasMoved(part):
+		case slices.ContainsFunc(l.servers, func(s server) bool { return s.retired && s.Includes(part) }):
+			l.remark(findingEnded, "The database %s on %s gets no more backups, because its server is stopped", part.Name(), h.host)
+		default:
 			l.remark(findingEnded, "The database %s no longer exists on %s. Its backups stay", part.Name(), h.host)
 		}
 	}
@@ -173,10 +177,10 @@ func (l *listing) has(part source.Part) bool {
 	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return part.Includes(work.Part) })
 }
 
-// isClosed reports whether a database may exist, but accepts no connections.
+// isClosed reports whether a database exists, but accepts no connections.
 func (l *listing) isClosed(part source.Part) bool {
 	return slices.ContainsFunc(l.servers, func(s server) bool {
-		return s.Includes(part) && (s.retired || slices.Contains(s.closed, part.Database))
+		return s.Includes(part) && slices.Contains(s.closed, part.Database)
 	})
 }
 

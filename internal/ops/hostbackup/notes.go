@@ -1,6 +1,7 @@
 package hostbackup
 
 import (
+	"strconv"
 	"strings"
 
 	"alsbot/internal/machine/source"
@@ -30,9 +31,23 @@ func readNotes(rs ...model.Result) (notes source.Notes) {
 	return notes
 }
 
+// noteListedPaths adds the notes that a backup's script has printed about its paths. The script gives their numbers, because later
+// backups look for the exact names of the config.
+func noteListedPaths(notes *source.Notes, paths []string, res model.Result) {
+	for _, line := range printed.Lines(res.Output) {
+		value, isListed := strings.CutPrefix(line, "listed=")
+		kind, number, _ := strings.Cut(value, " ")
+		if n, err := strconv.Atoi(number); isListed && err == nil && n >= 1 && n <= len(paths) {
+			notes.Add(source.NoteKind(kind), paths[n-1])
+		}
+	}
+}
+
 // cures says what to do about a note of a new backup.
 var cures = map[source.NoteKind]model.Advice{
 	source.NoPath:  problems["path"].fix,
+	source.Emptied: model.Advise("Mount or restore what is missing, and back up again."),
+	source.Live:    model.Advise("Back up such a database with a dump, as %s shows.", pageOfLiveServers),
 	source.NoTable: model.Advise("Check the host's option files for ignore-table. A standby can't save unlogged tables."),
 	source.Torn:    model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
 	source.Link:    model.Advise("Add the link to `paths` to save what it leads to, or to `exclude`."),

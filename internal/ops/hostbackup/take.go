@@ -126,9 +126,10 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	for _, a := range c.History.Archives {
 		recorded[a.Node] = append(recorded[a.Node], a)
 	}
+	orphans := orphansOf(c)
 	for _, name := range hosts {
 		found := listSeries(readHost(c, name, byNode[name]), sourcesOn(c, name), recorded[name])
-		found.addTo(&p, c)
+		found.addTo(&p, c, orphans)
 	}
 	if len(p.Series) > source.MaxSeries {
 		return p, model.Refuse(divideCluster(c), "this is for %d series, and a cluster may have %d", len(p.Series), source.MaxSeries)
@@ -163,14 +164,14 @@ func warnOfObstacles(p *model.Plan, lead string) {
 	p.Findings = slices.Insert(p.Findings, 0, f)
 }
 
-// addTo adds a host's series and their steps to a plan.
-func (l *listing) addTo(p *model.Plan, c model.Cluster) {
+// addTo adds a host's series and their steps to a plan. orphans is the result of orphansOf.
+func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archive) {
 	var steps []model.Step
 	for i, work := range l.series {
 		if work.Obstacle != "" {
 			continue
 		}
-		expect(&l.series[i], c, l.verified[work.Part.Name()])
+		l.expect(&l.series[i], c, orphans)
 		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.run, work.Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
@@ -180,7 +181,10 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster) {
 			args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
 		}
 		args = append(args, l.otherPaths(work.Part)...)
-		steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, append(args, work.Part.Paths...)...))
+		for _, listed := range work.Part.Paths {
+			args = append(append(args, l.ifEmpty(listed)...), listed)
+		}
+		steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
 	}
 	if len(steps) > 0 {
 		p.Steps = append(p.Steps, l.lane(steps)...)

@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
-	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/ids"
 	"alsbot/internal/text/prose"
 )
 
@@ -20,18 +21,23 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	var noted noteWriter
 	var hosts []string
 	var bytes int64
+	var dumps []string
 	for _, work := range p.Series {
-		a, seen, why := newBackup(c, work, byNode[work.Node])
+		a, seen, why := newBackup(work, byNode[work.Node])
 		result := backups.Failed
 		if a.Verdict != "" {
+			for _, s := range undumpedServers(p, work, byNode[work.Node]) {
+				a.Notes.Add(source.Live, s.title()+" in "+s.dir)
+				dumps = append(dumps, s.cure(work))
+			}
 			result = describe(a, seen)
 			noted.write(&v, "Backup of "+a.File+" on "+work.Node+": ", slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
-			a.Notes = a.Notes.Shortened(maxRecorded)
+			a.Notes = a.Notes.ForRecord(maxRecorded)
 			v.Archives = append(v.Archives, a)
 		}
-		switch absent, lacksPath := a.Notes.Of(source.NoPath); {
-		case lacksPath:
-			incomplete.add(work, obstacle{problems["path"].why + ": " + absent.Names() + ". The other paths are saved", cures[source.NoPath]})
+		switch lost := lostPaths(a); {
+		case lost.isSet():
+			incomplete.add(work, lost)
 		case why.isSet():
 			failed.add(work, why)
 		default:
@@ -45,11 +51,12 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
 		v.Account.Touched = []string{v.Account.Result}
 	}
-	cure := v.Next
+	dumps = prose.Unique(dumps)
+	cure := model.Advice{Text: strings.Join(dumps[:min(len(dumps), maxRemarks)], " ")}.Or(v.Next)
 	v.Next = model.Advice{}
 	failed.report(&v, "No backup of")
 	incomplete.report(&v, "Incomplete backup of")
-	v.Next = v.Next.Or(cure)
+	v.Next = v.Next.And(howToAccept(c, v.Archives)).Or(cure)
 	for _, f := range p.Findings {
 		switch f.Key {
 		case findingEnded, findingLeftOut, findingUntested:
@@ -67,11 +74,46 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 const maxRecorded = 10
 
 // failsSeries reports whether a note is the reason for which a series fails.
-func failsSeries(n source.Note) bool { return n.Kind == source.Stalled || n.Kind == source.NoPath }
+func failsSeries(n source.Note) bool {
+	return n.Kind == source.Stalled || n.Kind == source.NoPath || n.Kind == source.Emptied
+}
+
+// lostPaths says which of its paths a new archive lacks. An archive that has lost all files is suspect instead.
+func lostPaths(a backups.Archive) (lost obstacle) {
+	var clauses []string
+	if absent, ok := a.Notes.Of(source.NoPath); ok {
+		clauses = append(clauses, problems["path"].why+": "+absent.Names())
+		lost.fix = cures[source.NoPath]
+	}
+	if emptied, ok := a.Notes.Of(source.Emptied); ok && (!isEmpty(a) || a.Verdict == backups.Verified) {
+		clauses = append(clauses, "a path has become empty: "+emptied.Names())
+		lost.fix = lost.fix.Or(cures[source.Emptied])
+	}
+	if len(clauses) > 0 {
+		lost.why = strings.Join(clauses, ", and ") + ". The other paths are saved"
+	}
+	return lost
+}
+
+// howToAccept names the commands that accept those of a run's new files that have only shrunk. They get no button, because lost
+// data looks the same.
+func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
+	var commands []model.Typed
+	for _, a := range made {
+		_, lacksPath := a.Notes.Of(source.NoPath)
+		if _, isEmptied := a.Notes.Of(source.Emptied); !lacksPath && (isEmptied || a.OnlySmall) {
+			commands = append(commands, c.Command("backups accept", ids.OfFile(c.Run, a.Node, a.Path)))
+		}
+	}
+	if len(commands) == 0 {
+		return model.Advice{}
+	}
+	return model.Advise("If the data was removed on purpose, an approver can type %s.", commands)
+}
 
 // newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
 // fails its series too. Without a file, the record has no verdict.
-func newBackup(c model.Cluster, work model.SeriesWork, rs model.Results) (backups.Archive, map[string]string, obstacle) {
+func newBackup(work model.SeriesWork, rs model.Results) (backups.Archive, map[string]string, obstacle) {
 	seen, why := outcomeOf(work, rs)
 	a, isWhole := recordOf(work, seen)
 	switch {
@@ -82,12 +124,13 @@ func newBackup(c model.Cluster, work model.SeriesWork, rs model.Results) (backup
 	}
 	res, _ := resultOf(work, rs)
 	a.Notes = readNotes(res)
+	noteListedPaths(&a.Notes, work.Part.Paths, res)
 	readReplication(res.Output).addTo(&a.Notes)
 	if stalled, ok := a.Notes.Of(source.Stalled); ok {
 		a.Verdict = backups.Suspect
 		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), cures[source.Stalled]}
 	}
-	if why = doubt(c, work, a); why.isSet() {
+	if why = doubt(work, a); why.isSet() {
 		a.Verdict = backups.Suspect
 		a.OnlySmall = true
 	}
@@ -106,33 +149,15 @@ func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, b
 // isEmpty reports whether a backup has no tables, accounts or files.
 func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 
-// expect notes what a series' new backup should be like, from its last verified ones. The newest of those come first.
-// Among all databases of a server, one that has never had tables is normal.
-func expect(work *model.SeriesWork, c model.Cluster, verified []backups.Archive) {
-	const compared = 7
-	work.HasData = work.Part.Database == "" || slices.ContainsFunc(sourcesOn(c, work.Node), func(s source.Source) bool {
-		return len(s.Names) > 0 && s.Covers(work.Part)
-	})
-	c.History.Sizes = nil
-	for _, a := range verified[:min(len(verified), compared)] {
-		work.HasData = !isEmpty(verified[0])
-		c.History.Sizes = append(c.History.Sizes, a.Size)
-		if a.AcceptedBy != "" { // Sizes from before an accepted backup no longer count.
-			break
-		}
-	}
-	work.MinSize = archives.MinSize(c)
-}
-
 // doubt says why a whole file is suspect.
-func doubt(c model.Cluster, work model.SeriesWork, a backups.Archive) obstacle {
-	accept := model.Advise("If that is right, an approver can type `backups accept ID`. To see the IDs, type %s.", c.Command("backups"))
+func doubt(work model.SeriesWork, a backups.Archive) obstacle {
+	fix := model.Advise("If data is missing, bring it back, and back up again.")
 	if isEmpty(a) && work.HasData {
-		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", accept}
+		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", fix}
 	}
 	if least := work.MinSize; a.Size < least {
 		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(a.Size), prose.Size(least)),
-			accept}
+			fix}
 	}
 	return obstacle{}
 }
@@ -143,8 +168,11 @@ func describe(a backups.Archive, seen map[string]string) string {
 	if changed, ok := a.Notes.Of(source.Changed); ok {
 		words += fmt.Sprintf(", %d changed meanwhile", len(changed.Subjects)+changed.More)
 	}
-	if absent, ok := a.Notes.Of(source.NoPath); ok {
-		words += ", without " + absent.Names()
+	if absent := a.Notes.AbsentPaths(); len(absent) > 0 {
+		words += ", without " + source.Note{Subjects: absent}.Names()
+	}
+	if _, ok := a.Notes.Of(source.Live); ok {
+		words += ", with a running database"
 	}
 	if seen["around"] != "" {
 		words += ", without the backup directory"

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/gate/followup"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
@@ -22,16 +23,16 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, o
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
-	Detail: "Only an approver can accept a backup, and only if its small size is the only reason why it is suspect. " +
+	Detail: "Only an approver can accept a backup, and only if its small size or a path that has become empty is all that is wrong. " +
 		"Without Slack, an operator can.\n" +
 		"The backup then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
-		"The audit log records who accepted the backup.",
+		"A path that has become empty may be empty from then on. The audit log records who accepted the backup.",
 	Example: "backups accept k3v9t2",
 	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
 }}
 
-// acceptBackup makes a verified backup of one that is suspect only because of its size.
+// acceptBackup makes a verified backup of one that is suspect only because of its size, and lets its emptied paths be empty.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	if c.req.Group != "" {
@@ -50,17 +51,28 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	var b runs.Backup
+	var emptied source.Note
+	var counted followup.Backups // A backup that was verified before has had its copies and its retention.
 	cluster := maker.Request.Cluster
 	_, err = c.Ledger.Transition(ctx, maker.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		if b, err = c.acceptable(tx, cluster, id); err != nil {
 			return err
 		}
-		b.Verdict = backups.Verified
-		b.AcceptedBy = c.By.Name()
+		emptied, _ = b.Notes.Of(source.Emptied)
+		if b.Verdict != backups.Verified {
+			b.Verdict = backups.Verified
+			b.AcceptedBy = c.By.Name()
+			counted = followup.Accepted(r, id)
+		}
 		if err := runs.UpdateBackups(tx, cluster, func(old runs.Backup) (runs.Backup, bool) {
-			old.Verdict = b.Verdict
-			old.AcceptedBy = b.AcceptedBy
-			return old, old.Run == id
+			if old.Run == id {
+				old.Verdict = b.Verdict
+				old.AcceptedBy = b.AcceptedBy
+			} else if old.Series() != b.Series() || old.At.Before(b.At) || old.Verdict != backups.Verified {
+				return old, false
+			}
+			old.Notes = old.Notes.AllowingEmpty(emptied.Subjects)
+			return old, true
 		}); err != nil {
 			return err
 		}
@@ -69,18 +81,27 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 				model.Typed("backups @"+cluster))
 		}
 		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(b.Size))
+		if len(emptied.Subjects) > 0 {
+			detail += ", with no files in " + emptied.Names()
+		}
 		if c.req.Reason != "" {
 			detail += ": " + c.req.Reason
 		}
-		return errors.Join(runs.Record(tx, c.By, "backup_accepted", r.ID, detail), followup.Accepted(r, id).Create(tx, c.Config),
+		return errors.Join(runs.Record(tx, c.By, "backup_accepted", r.ID, detail), counted.Create(tx, c.Config),
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 	})
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	followup.Accepted(&maker, id).Kick(c.Kick)
-	return reply.Answer{Public: true, Text: fmt.Sprintf("%s has accepted backup %s of @%s. Later backups are compared with its size, %s.",
-		c.By.Name(), id, cluster, prose.Size(b.Size))}, nil
+	counted.Kick(c.Kick)
+	text := fmt.Sprintf("%s has accepted backup %s of @%s.", c.By.Name(), id, cluster)
+	if len(emptied.Subjects) > 0 {
+		text += " From now on, " + emptied.Names() + " may be empty on " + b.Node + "."
+	}
+	if b.AcceptedBy != "" {
+		text += " Later backups are compared with its size, " + prose.Size(b.Size) + "."
+	}
+	return reply.Answer{Public: true, Text: text}, nil
 }
 
 // makerOf returns the run that made a backup. People who may not see its cluster are told that there is no such backup.
@@ -119,6 +140,9 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		return b, cmp.Or(err, noSuchBackup(id))
 	}
 	b = all[i]
+	if _, isEmptied := b.Notes.Of(source.Emptied); isEmptied && b.Verdict == backups.Verified {
+		return b, nil
+	}
 	later := slices.IndexFunc(all, func(o runs.Backup) bool {
 		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
 	})

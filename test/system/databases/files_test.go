@@ -63,6 +63,22 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 	s.do("restore latest --of /data/own", runs.Succeeded, "^Restored [^.]*\\. The files are in [^.]*\\. Copy")
 }
 
+func TestAShareThatIsNotMountedIsMissing(t *testing.T) {
+	s := newSite(t, 1, `sources: [{paths: [/etc/apt, "/srv/our é share", /srv/spare], exclude: "*.log"}]`)
+	n := s.web1
+	const mount = "mount --bind /data '/srv/our é share'"
+	n.Run("mkdir -p /data '/srv/our é share/new' /srv/spare; echo photo >/data/photo; touch '/srv/our é share/app.log'; " + mount)
+	s.quietly("backup")
+	n.Run("umount /srv/our*")
+	for range 2 {
+		s.do("backup", runs.Failed, `a path has become empty: ./srv/our é share.\. The other paths are saved`, "Mount or restore")
+	}
+	unpacked := s.do(`restore latest --of "/srv/our é share"`, runs.Succeeded)
+	s.equal("the photo", n.Run("cat /var/backups/alsbot/restored-$1/srv/our*/photo", unpacked.ID), "photo")
+	n.Run(mount)
+	s.quietly("backup")
+}
+
 func TestEachSeriesHasItsCause(t *testing.T) {
 	s := newSite(t, 1,
 		"sources: [{postgresql: [shpo, shpo2]}, {mariadb: wiki}, {paths: /srv/shpo}, {paths: /etc, exclude: etc}, {paths: /root}]")

@@ -3,4 +3,5 @@
 . backup/parts/common.sh
 . backup/paths/parts/server.sh
 . backup/paths/parts/dump.sh
+. backup/paths/parts/live.sh
 . backup/parts/take.sh

@@ -1,5 +1,6 @@
 # The functions that back up files and directories. Their arguments are options, and then the paths.
 # --exclude=PATTERN leaves files out, and --also=PATH says that another source of the host has that path.
+# Each path may have one of the options of check_empty before it.
 # shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl and sh get programs in quotes.
 
 # measure writes the patterns into the file $temp/excluded, and what the paths lead to into $temp/paths. tar by itself would archive
@@ -17,8 +18,14 @@ measure() {
 		esac
 	done
 	cp -- "$temp/patterns" "$temp/excluded"
+	next=
+	absent=
+	number=0
 	for path; do
-		real=$(as root readlink -e -- "$path") || { say note "path $path" && continue; }
+		case $path in --*) next=$path && continue ;; esac
+		number=$((number + 1)) option=$next next=
+		[ "$option" != --may-be-empty ] || say listed "may-be-empty $number"
+		real=$(as root readlink -e -- "$path") || { say note "path $path" && absent="$absent $path" && continue; }
 		case $real/ in "$dir"/*) fail inside "$path" ;; esac
 		case $dir in "${real%/}"/*) say around yes ;; esac
 		# tar sees the path that a link leads to, so a pattern has to name that too.
@@ -27,8 +34,32 @@ measure() {
 		done <"$temp/patterns" >>"$temp/excluded"
 		[ ! -s "$temp/excluded" ] || archiver -cvf /dev/null -P --no-recursion -X - "$real" <"$temp/excluded" | grep -q . || fail excluded "$path"
 		printf '%s\n' "$real" | tee -a "$temp/covered" >>"$temp/paths"
+		check_empty "$number" "$real" "$option"
 	done
-	[ -s "$temp/paths" ] || fail path "$*"
+	[ -s "$temp/paths" ] || fail path "${absent# }"
+	live_servers
+}
+
+# walk EXPRESSION... runs find on what tar will read below the paths of its input.
+walk() (
+	set -- -path "$(printf %s "$dir" | sed 's/[][*?\\]/\\&/g')" ')' -prune -o "$@"
+	while IFS= read -r pattern; do set -- -path "$pattern" -o -path "*/$pattern" -o "$@"; done <"$temp/excluded"
+	set -- -ignore_readdir_race '(' "$@"
+	tac | {
+		while IFS= read -r path; do set -- "$path" "$@"; done
+		as root find "$@" 2>/dev/null
+	}
+)
+
+# check_empty NUMBER PATH OPTION reports a listed path that has nothing but directories. With --had-files, the path has lost its files.
+# With --compare=ARCHIVE it has too, unless that archive shows it empty. With --may-be-empty or no option, nothing is wrong.
+check_empty() {
+	[ -z "$(printf '%s\n' "$2" | walk ! -type d -printf . -quit)" ] || return 0
+	case $3 in
+	--had-files) false ;;
+	--compare=*) [ -f "${3#*=}" ] && ! { tar -tzf - --no-unquote -- "${2#/}" <"${3#*=}" || echo unread; } 2>/dev/null | grep -qv '/$' ;;
+	esac || { say listed "emptied $1" && return; }
+	say listed "empty $1"
 }
 
 tables() { :; }
@@ -36,11 +67,7 @@ tables() { :; }
 # survey walks what tar will read. It notes the links that lead out of all sources, apart from those into the system's own
 # directories. It writes "UID GID PATH" for each SQLite database into $temp/databases. Such a file has whole pages, so few are opened.
 survey() {
-	set --
-	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
-	set -- "$@" -ignore_readdir_race '(' -path "$(printf %s "$dir" | sed 's/[][*?\\]/\\&/g')"
-	while IFS= read -r pattern; do set -- "$@" -o -path "$pattern" -o -path "*/$pattern"; done <"$temp/excluded"
-	as root find "$@" ')' -prune -o -type l -printf 'l %p\0' -o -type f -printf '%s %p\0' 2>/dev/null | as root perl -MCwd -MFcntl -e '
+	walk -type l -printf 'l %p\0' -o -type f -printf '%s %p\0' <"$temp/paths" | as root perl -MCwd -MFcntl -e '
 		my $covered = join "|", map { quotemeta } split /\n/, shift;
 		my $known = qr{^($covered|/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev))(/|$)};
 		$/ = "\0";

@@ -1,0 +1,70 @@
+package hostbackup
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/machine/source"
+	"alsbot/internal/model"
+	"alsbot/internal/text/printed"
+)
+
+// This file is about running database servers whose files are in an archive of paths.
+
+// liveServer is one such server, as live.sh has printed it.
+type liveServer struct {
+	source.Part
+	isReachable bool // A source can dump the server.
+	container   string
+	dir         string
+}
+
+var liveLine = regexp.MustCompile(`^live=(postgresql|mariadb|mysql|mongodb) (source|container|other):([\w./,-]*) (/.*)$`)
+
+// undumpedServers returns the running servers in the archive of a series, apart from those that the plan also dumps.
+func undumpedServers(p model.Plan, work model.SeriesWork, rs model.Results) (found []liveServer) {
+	res, _ := resultOf(work, rs)
+	for _, line := range printed.Lines(res.Output) {
+		m := liveLine.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
+		s := liveServer{Part: source.Part{Kind: source.Kind(m[1])}, isReachable: m[2] == "source", dir: m[4]}
+		if s.isReachable {
+			s.Server = m[3]
+		} else {
+			s.container = m[3]
+		}
+		dumps := func(other model.SeriesWork) bool { return other.Node == work.Node && s.Includes(other.Part) }
+		if !s.isReachable || !slices.ContainsFunc(p.Series, dumps) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// title names the server. MongoDB is the only product here that is no kind of source.
+func (s liveServer) title() string {
+	title := strings.TrimSpace(cmp.Or(s.Kind.Title(), "MongoDB") + " " + s.Server)
+	if s.container != "" {
+		title += " of the container " + s.container
+	}
+	return title
+}
+
+// cure says how the server gets a backup that can be trusted.
+func (s liveServer) cure(work model.SeriesWork) string {
+	if s.isReachable {
+		return fmt.Sprintf("Add %s to backup.sources.", model.Code("{"+string(s.Kind)+": all, on: "+work.Node+"}"))
+	}
+	leaveOut := "add " + printed.QuotedName(s.dir, maxQuoted) + " to `exclude`"
+	if i := slices.IndexFunc(work.Part.Paths, func(path string) bool { return strings.HasPrefix(path+"/", s.dir+"/") }); i >= 0 {
+		leaveOut = "remove " + source.Quoted(work.Part.Paths[i]) + " from `paths`"
+	}
+	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), pageOfLiveServers, leaveOut)
+}
+
+const pageOfLiveServers = "docs/reference/host-backups.md#running-databases"

@@ -1,0 +1,60 @@
+//go:build full
+
+package databases
+
+import (
+	"testing"
+
+	"alsbot/runs"
+)
+
+func TestARunningDatabaseBelowPathsIsNamed(t *testing.T) {
+	// The archive has no lock file of PostgreSQL, and only one database of MariaDB.
+	const files = `{paths: [/var/lib/postgresql, /var/lib/mysql/wiki], exclude: ["*.pid", pg_wal, "base/[14]"]}`
+	s := newSite(t, 1, "sources: ["+files+"]")
+	n := s.web1
+	mariadb(n, "mysql", "create database wiki; create table wiki.pages select 1 n")
+	const warning = `were running .*MariaDB in /var/lib/mysql.*PostgreSQL \d+/main in /var/lib/postgresql/\d+/main`
+	r := s.do("backup", runs.Succeeded, warning)
+	s.says("is incomplete.*"+warning, "nagios", "backup")
+	s.do("backups rehearse latest", runs.Succeeded, warning)
+	s.do("restore latest", runs.Succeeded, warning)
+
+	s.Reconfigure(options(1, "sources: ["+files+", "+s.advised(r, `\{mariadb.*?\}`)+", "+s.advised(r, `\{postgresql.*?\}`)+"]"))
+	s.quietly("backup")
+	s.says("OK", "nagios", "backup")
+
+	// A server that has crashed leaves its lock file.
+	s.Reconfigure(options(1, `sources: [{paths: [/var/lib/postgresql, /var/lib/mysql], exclude: [base, pg_wal, "/var/lib/mysql/*"]}]`))
+	n.Run(`cd /var/lib/postgresql/*/main; cp postmaster.pid /tmp; systemctl stop 'postgresql*'; cp /tmp/postmaster.pid .`)
+	s.quietly("backup")
+}
+
+func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
+	o := options(1, "sources: [{paths: [/var/lib/docker/volumes, /srv/mongo]}]")
+	o.Databases, o.Containers = false, true
+	s := siteWith(t, o)
+	n := s.web1
+	n.AddPrograms("postgresql14", "postgresql=14")
+	n.AddPrograms("mongodb", "mongodb", "mongo-tools")
+	n.Run(`mkdir -p /tmp/box/data /srv/mongo; cd /tmp/box; mkdir -m 1777 tmp; chown nobody data; cp -a /bin /lib* .
+		tar -c . | docker import - box
+		docker run -d --name shop-db-1 --network none -u 65534 -v /usr:/usr:ro -v /opt:/opt:ro -v /etc/passwd:/etc/passwd:ro -v shop:/data \
+			-e PATH=/opt/postgresql14/bin:/bin box sh -c 'initdb -N -U postgres /data/pg && exec postgres -D /data/pg'
+		for try in $(seq 120); do docker exec shop-db-1 pg_isready && break; sleep 0.5; done; docker logs shop-db-1
+		docker exec shop-db-1 psql -U postgres -c 'create table orders as select 42 n'
+		ln -s /opt/mongodb/bin/mongo* /usr/local/bin; systemd-run -q mongod --dbpath /srv/mongo
+		echo '{"_id":42}' | mongoimport -d shop -c orders`)
+	r := s.do("backup", runs.Succeeded, "MongoDB in /srv/mongo", "PostgreSQL of the container shop-db-1 in /var/lib/docker/volumes/shop/",
+		"remove /srv/mongo from `paths`")
+
+	o.Cluster = options(1, "sources: [{paths: /var/lib/docker/volumes, exclude: "+s.advised(r, `/var/lib/docker[\w/]+`)+"}]").Cluster
+	o.Config = configOn(t, s.advised(r, `reference/\S+\.md`), "hooks")
+	s.Reconfigure(o)
+	s.quietly("backup")
+	s.quietly("backups")
+	s.equal("the rows that come back", n.Run(`cd /var/backups/alsbot; sql() { docker exec -i shop-db-1 psql -U postgres -Atq "$@"; }
+		sql -c 'drop table orders'; cat shop-*.sql | sql >/dev/null 2>&1; sql -c 'table orders'
+		echo '{"_id":1}' | mongoimport --quiet --drop -d shop -c orders
+		cat mongo-*.gz | mongorestore --quiet --drop --gzip --archive; mongoexport --quiet -d shop -c orders`), "42\n{\"_id\":42}")
+}
