@@ -125,10 +125,17 @@ func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l model.
 
 // send sends the archive, starting at a block. It fails with a locationError if the location has a different archive, or none.
 func (co Courier) send(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer, block int64) (int, error) {
-	in, to := io.Pipe()
-	t.to = to
 	t.written = block * loadBlock
 	t.off = min(t.summed, t.written) // After a restart of alsbot, the part that the node has must be hashed again.
+	out := reach.Tail{Keep: reach.MaxResultSize}
+	return co.feed(ctx, recorder, l, from, t, loadArgv(recorder, "take", strconv.FormatInt(block, 10)), &out)
+}
+
+// feed gives the rest of a transfer to a command on the node. If the command fails, what it has printed is the step's output.
+func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer, argv []string,
+	out *reach.Tail) (int, error) {
+	in, to := io.Pipe()
+	t.to = to
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	done := make(chan error, 1)
@@ -140,9 +147,7 @@ func (co Courier) send(ctx context.Context, recorder *stepRecorder, l model.Load
 		_ = to.CloseWithError(err) // This never fails.
 		done <- err
 	}()
-	var out reach.Tail
-	out.Keep = reach.MaxResultSize
-	status, err := co.Runner.Feed(ctx, recorder.target, loadArgv(recorder, "take", strconv.FormatInt(block, 10)), in, &out)
+	status, err := co.Runner.Feed(ctx, recorder.target, argv, in, out)
 	stop()
 	_ = in.Close() // This never fails.
 	select {
