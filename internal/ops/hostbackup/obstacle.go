@@ -49,6 +49,8 @@ var problems = map[string]obstacle{
 	"missing":    {"a file is gone", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
 	"altered":    {"a file has changed", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
 	"scratch":    {why: "the throw-away server didn't start"},
+	"search":     {why: "the archive couldn't be searched"},
+	"unpack":     {why: "it couldn't be unpacked"},
 	problemLoad:  {why: "it doesn't load"},
 }
 
