@@ -269,7 +269,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		// A run without arguments holds nothing, and isn't decoded.
 		if raw, err := tx.Get(records.Name, id); err != nil || bytes.Contains(raw, []byte(`"args":`)) {
 			r, _, err := records.Get(tx, id)
-			bad = errors.Join(bad, err, hold(r))
+			bad = errors.Join(bad, err, hold(r), holdSearched(tx, r, held))
 		}
 	}
 	// A run that replaced data holds its source and the last good backup before its start.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model/turn"
+	"alsbot/internal/planning/archives"
 )
 
 // This file says which steps of a run are left to do after a failure or a cancel.
@@ -16,7 +17,7 @@ func (r *Run) Broken(i int) bool {
 // Skips reports whether step i is skipped. See Skipped.
 func (r *Run) Skips(i int) bool { return r.Skipped()[i] }
 
-// Skipped reports for each step whether it is skipped because of a failure or a cancel.
+// Skipped reports for each step whether it is skipped because of a failure or a cancel, or because its search is over.
 //
 // A clean-up step still runs if the command has begun. Before that, it could undo somebody else's work. Hooks after the command
 // always run. In a roll, the turn of the clean-up step's own node must have begun.
@@ -26,7 +27,7 @@ func (r *Run) Skipped() []bool {
 	guarded := r.Plan != nil && r.Plan.Roll != nil
 	turns, anyFailed := r.turnStates()
 	skipped := make([]bool, len(r.Steps))
-	failedBefore := false
+	failedBefore, searchIsOver := false, false
 	failedIn := map[string]bool{}
 	// began has the turns in which a command has begun. The key "" stands for the whole run.
 	began := map[string]bool{}
@@ -39,6 +40,10 @@ func (r *Run) Skipped() []bool {
 		}
 		cleansUp := s.Step.Always && (s.Step.OfHook() || began[node])
 		skipped[i] = (broken || r.Cancel != nil) && !cleansUp
+		if archives.IsSearch(s.Step) {
+			skipped[i] = skipped[i] || searchIsOver
+			searchIsOver = searchIsOver || !s.Ended.IsZero() && (s.Exit == nil || *s.Exit != archives.SearchGoesOn)
+		}
 		if s.Bad() {
 			failedBefore = true
 			failedIn[node] = true

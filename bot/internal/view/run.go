@@ -11,6 +11,7 @@ import (
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/planning/suspect"
@@ -312,7 +313,7 @@ func exitText(r runs.Run) string {
 		if r.State == runs.Lost && s.Exit == nil && !s.Ended.IsZero() {
 			return fmt.Sprintf(exitUnknown, s.Step.Name, s.Step.Node)
 		}
-		if s.Exit == nil {
+		if s.Exit == nil || archives.IsSearch(s.Step) && *s.Exit == archives.SearchGoesOn {
 			continue
 		}
 		decisive = &r.Steps[i]

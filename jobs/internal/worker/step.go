@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/planning/archives"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -296,6 +297,8 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 	switch s := recorder.rec.Step; {
 	case s.Copy != nil:
 		return 0, w.Courier.readCopy(ctx, recorder, *s.Copy)
+	case archives.IsSearch(s):
+		return w.Courier.search(ctx, recorder, *s.Load)
 	case s.Load != nil:
 		return w.Courier.load(ctx, recorder, *s.Load)
 	case s.Save != nil:

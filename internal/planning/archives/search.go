@@ -1,0 +1,45 @@
+package archives
+
+import (
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+)
+
+// A search looks for one file in several backups, with a step for each. Such a step reads its archive as a stream, on the host or from
+// a copy. Its command gets two more arguments, which internal/nodescript/backup/paths/file.sh describes.
+
+// FlagFile makes a restore unpack only one file or folder.
+const FlagFile = "file"
+
+// SearchGoesOn is the exit status of a step whose backup lacks the file, or can't be read. Any other end skips the further backups.
+const SearchGoesOn = 3
+
+// These are the states that a step of a search prints when it has read its archive.
+const (
+	SearchListed    = "listed"    // The archive has the file, which isn't unpacked yet.
+	SearchFound     = "found"     // The file is unpacked.
+	SearchLink      = "link"      // The path, or a folder above it, is a link.
+	SearchAmbiguous = "ambiguous" // Several names look like the typed one.
+	SearchAbsent    = "absent"    // The archive lacks the path.
+	SearchEmpty     = "empty"     // The path is a folder without files.
+	SearchElsewhere = "elsewhere" // The source's path was a link, and nothing shows where it led.
+)
+
+const searchKey = "search:"
+
+// SearchID returns the ID of the step that searches a backup.
+func SearchID(backup, label string) model.StepID {
+	return model.StepID{Key: searchKey + backup, Label: label}
+}
+
+// SearchStep returns the step that gives a backup to a command on a node.
+func SearchStep(a backups.Archive, label, node string, argv []string) model.Step {
+	s := SearchID(a.Run, label).Probe(node, argv).Tolerated().WithLimit(FetchLimit)
+	s.Load = Delivery{Archive: a}.LoadStep().Load
+	return s
+}
+
+// IsSearch reports whether a step is one of a search.
+func IsSearch(s model.Step) bool { return strings.HasPrefix(s.Key, searchKey) }

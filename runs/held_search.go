@@ -1,0 +1,21 @@
+package runs
+
+import (
+	"alsbot/internal/planning/archives"
+	"alsbot/store"
+)
+
+// holdSearched marks the backups in which an open run looks for a file. With `latest`, only its plan names them.
+func holdSearched(tx store.Tx, open Run, held map[string]bool) error {
+	if !open.Request.Has(archives.FlagFile) {
+		return nil
+	}
+	whole, _, err := Get(tx, open.ID) // The plan of a large run is stored apart.
+	if err != nil || whole.Plan == nil {
+		return err
+	}
+	for _, work := range whole.Plan.Series {
+		held[work.Backup] = true
+	}
+	return nil
+}
