@@ -3,13 +3,18 @@ package planner
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"alsbot/copies"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 )
 
 // checkKeys stops a plan that needs an encrypted copy of a backup, if the config has no key for any copy.
 func (p *Planner) checkKeys(ctx context.Context, c model.Cluster, plan *model.Plan) error {
+	if len(plan.Series) > 1 && slices.ContainsFunc(plan.Steps, archives.IsSearch) {
+		return nil // A search may not need its older backups, and names those that it can't read.
+	}
 	for _, s := range plan.Steps {
 		if s.Load == nil || IsStopped(*plan) || !p.lacksKey(ctx, *s.Load) {
 			continue
