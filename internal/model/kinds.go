@@ -11,7 +11,7 @@ const (
 	KindHosts    Kind = "hosts"     // names of hosts and role:NAME, with commas between them
 	KindHostRole Kind = "host-role" // a role that the config gives to hosts
 	KindUnit     Kind = "unit"      // a unit of systemd
-	// KindListed is any visible text. It chooses among names that alsbot has listed, and never reaches a node.
+	// KindListed is any visible text. It chooses among the names of backups or of their files, and no shell interprets it.
 	KindListed Kind = "listed"
 )
 

@@ -22,7 +22,7 @@ import (
 	"sync"
 )
 
-//go:embed */*.sh */*.txt */*/*.sh */*/*.awk */*/*.pl */*/*/*.sh */*/*/*.awk
+//go:embed */*.sh */*.txt */*/*.sh */*/*.awk */*/*.pl */*/*/*.sh */*/*/*.awk */*/*/*.pl
 var files embed.FS
 
 // Script is a program for a POSIX shell.

@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/planning/archives"
 )
 
-// Adopted returns the adopted files that a request may load. The only `latest` that it may still have is that of a rehearsal.
+// Adopted returns the adopted files that a request may load. Only a rehearsal and a search for a file may still have `latest`.
 func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 	isAdopted := func(a backups.Archive) bool { return a.AdoptedFrom != "" }
 	if r.Has(flagUndo) || !slices.ContainsFunc(c.History.Archives, isAdopted) {
@@ -23,6 +23,9 @@ func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 		loaded = slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestUsable(c)), func(a backups.Archive) bool {
 			return a.Source == nil || (r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode))
 		})
+	}
+	if searchesAll(r) {
+		loaded, _, _ = toSearch(r, c) // A request that is refused loads nothing.
 	}
 	for _, a := range loaded {
 		if a.Source != nil && !isAdopted(a) && !r.Has(flagBeside) {

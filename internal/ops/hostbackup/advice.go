@@ -37,18 +37,27 @@ func Beside(r model.Request) (model.Request, bool) {
 	if r.Arg(0) != model.Latest { // With `latest`, the host also chooses the backup.
 		delete(beside.Flags, model.FlagNode)
 	}
-	isOfFiles := path.IsAbs(r.Flag(archives.FlagOf))
+	isOfFiles := path.IsAbs(r.Flag(archives.FlagOf)) || r.Has(flagFile)
 	return beside, r.Operation == archives.RestoreSource && !r.Has(flagUndo) && !r.Has(flagBeside) && !isOfFiles
 }
 
 // OfferCopy says how a restore's backup gets onto another host, if it has a copy. It names the ID, because `latest` with another
 // host means that host's own backup.
 func OfferCopy(r model.Request, c model.Cluster) model.Advice {
+	if searchesAll(r) {
+		if all, _, err := toSearch(r, c); err == nil {
+			r.Args = []string{all[0].Run}
+		}
+	}
 	a, err := archives.Recorded(c, r.Arg(0))
 	if err != nil || len(a.Copies) == 0 || r.Has(flagUndo) {
 		return model.Advice{}
 	}
-	return model.Advise("To restore the copy elsewhere, type %s.", c.Command(r.Operation+" "+a.Run+" --node HOST"))
+	command := r.Operation + " " + a.Run
+	if r.Has(flagFile) {
+		command += " --file " + model.Quote(r.Flag(flagFile))
+	}
+	return model.Advise("To restore the copy elsewhere, type %s.", c.Command(command, "--node HOST"))
 }
 
 // shellCommand fills in one of the commands of a kind of source.

@@ -20,6 +20,7 @@ const (
 	flagUndo    = "undo"
 	flagBeside  = archives.FlagBeside
 	flagPartial = "partial"
+	flagFile    = archives.FlagFile
 )
 
 // Restore is `restore` on plain hosts.
@@ -27,7 +28,7 @@ var Restore = model.Operation{
 	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: effectOfRestore,
 	Purpose: model.RestoresBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
-	Summary: "restore one database, or unpack the paths of one source",
+	Summary: "restore one database, or unpack one file or the paths of one source",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +
 		"A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
@@ -37,12 +38,15 @@ var Restore = model.Operation{
 		"On the backup's own host, it needs no approval by default.\n" +
 		"A replica is refused: restore on its primary.\n" +
 		"Paths are unpacked into a new directory, and never over live files.\n" +
-		"`latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.",
+		"--file unpacks only one file or folder, and needs only its room. On the backup's own host, it needs no approval by default. " +
+		"With `latest`, it takes the newest backup that has the path, and --node chooses whose backups are searched.\n" +
+		"Otherwise, `latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.",
 	Proof:   "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",
 	Example: "backups restore k3v9t2m7xq @web",
 	Asks:    "{what}",
 	Params:  archives.IDParam,
 	Flags: []model.Flag{
+		{Name: flagFile, Kind: model.KindListed, Label: "One file or folder", Help: "unpack only this path, such as /srv/uploads/3.jpg"},
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},
 		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "with `latest`, the database or directory"},
 		{Name: flagBeside, Label: "beside the live database: replace nothing, and get single tables back",
@@ -75,18 +79,20 @@ const (
 // findingRepeated is the key of the warnings that a restore's result repeats.
 const findingRepeated = "restore"
 
-// effectOfRestore returns Change for a database that is set beside the live one on its own host. On another host, the dump's SQL
-// would run with the rights of a superuser that it hasn't had before.
+// effectOfRestore returns Change for a database or a file that is set beside the live one on its own host. On another host, the
+// dump's SQL would run with the rights of a superuser that it hasn't had before, and other people could read the file.
 func effectOfRestore(r model.Request) model.Effect {
-	if r.Has(flagBeside) && !r.Has(model.FlagNode) && !r.Has(flagUndo) {
+	if searchesAll(r) || isBeside(r) && !r.Has(model.FlagNode) && !r.Has(flagUndo) {
 		return model.Change
 	}
 	return model.Destroy
 }
 
+func isBeside(r model.Request) bool { return r.Has(flagBeside) || r.Has(flagFile) }
+
 // MayNameOwnHost reports whether the effect of a request depends on whether its --node is the backup's own host.
 func MayNameOwnHost(r model.Request) bool {
-	return r.Operation == archives.RestoreSource && r.Has(flagBeside) && r.Has(model.FlagNode)
+	return r.Operation == archives.RestoreSource && isBeside(r) && r.Has(model.FlagNode) && !searchesAll(r)
 }
 
 // WithoutOwnHost returns such a request with the ID of its backup and without --node, and whether that flag has named the backup's
@@ -103,8 +109,11 @@ func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bo
 }
 
 // chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
-// A backup that lacks the path which --of names doesn't count.
+// A backup that lacks the path which --of names doesn't count. With --file, only the run's search can choose.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
+	if searchesAll(r) {
+		return r, nil
+	}
 	name := r.Flag(archives.FlagOf)
 	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
 		return slices.ContainsFunc(a.Notes.AbsentPaths(), func(dir string) bool { return strings.HasPrefix(name+"/", dir+"/") })
@@ -154,6 +163,9 @@ func preferPresent(r model.Request, c model.Cluster, all []backups.Archive) []ba
 
 // checksOfRestore refuses the flags that make no sense for the request's backup.
 func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
+	if r.Has(flagFile) {
+		return checksOfFile(r, c)
+	}
 	a, _, err := namedBackup(r, c)
 	name := r.Arg(0)
 	hasName := func(a backups.Archive) bool { return archives.IsNamed(a, name) }
@@ -202,6 +214,9 @@ func withSuffix(database, suffix string) string {
 }
 
 func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	if r.Has(flagFile) {
+		return planFile(r, c, rs)
+	}
 	p := model.NewPlan(r, effectOfRestore(r))
 	t, err := findTarget(&p, r, c, rs)
 	if err != nil || isStopped(p) {
@@ -236,7 +251,10 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	} else {
 		t.supply(&p, r, c, rs)
 		t.requireRoom(&p, "the restore", t.needed(), t.server.room)
-		load = []model.Step{call(stepLoad, "load", t.file.Path, t.accounts.Path)}
+		if load, err = t.requirePath(&p, r, c); err != nil {
+			return p, err
+		}
+		load = append(load, call(stepLoad, "load", t.file.Path, t.accounts.Path))
 	}
 	clean := call(stepSweep, "clean").AsCleanup().Tolerated()
 	last := call(stepSwitch, "switch", from, other, besideName(t.part.Database, c.Run))

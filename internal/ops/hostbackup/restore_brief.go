@@ -2,7 +2,6 @@ package hostbackup
 
 import (
 	"fmt"
-	"path"
 	"slices"
 
 	"alsbot/backups"
@@ -16,7 +15,7 @@ import (
 func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	a := t.backup
 	where := t.part.Name() + " on " + t.site.host + " of @" + c.Name
-	origin := archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
+	origin := originOf(c, a)
 	proof, _ := a.Proof()
 	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()), prose.Size(a.Size))}
@@ -27,7 +26,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	kept := source.Quoted(keptName(t.part.Database, c.Run))
 	switch {
 	case !t.part.Kind.HasServers():
-		into := path.Join(t.unpackIn, "restored-"+c.Run)
+		into := t.restoredDir()
 		p.Facts = append(p.Facts, model.Fact{Key: factInto, Name: "unpacks into", Value: into})
 		p.Brief.Risk = "No live file changes: the files go to " + source.Quoted(into) + "."
 	case t.part.Accounts:
@@ -61,6 +60,11 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 			Text: "Rows that are newer than the backup leave " + source.Quoted(t.part.Database),
 			Fix:  model.Advise("To keep them and get single tables back, type %s.", commandWith(r, c, flagBeside, ""))})
 	}
+}
+
+// originOf names a backup by its host and its time.
+func originOf(c model.Cluster, a backups.Archive) string {
+	return archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
 }
 
 // findingNewerRows is the key of the warning that offers --beside.

@@ -13,6 +13,9 @@ import (
 
 // judgeRestore says where the new and the old data are. For the old data it trusts only a new list of the databases.
 func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	if r.Has(flagFile) {
+		return judgeFile(r, c, p, rs)
+	}
 	work := p.Series[0]
 	what := work.Part.Name() + " on " + work.Node
 	kept := keptName(work.Part.Database, c.Run)
@@ -23,7 +26,10 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	counted, _ := rs.Of(probeCount, work.Node)
 
 	v := model.Verdict{Outcome: model.Failed, Whole: true}
-	why := firstFailure(rs)
+	why := lackedPath(r, c, rs)
+	if !why.isSet() {
+		why = firstFailure(rs)
+	}
 	v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
 	v.Next = why.fix
 	notes := readNotes(rs...)
@@ -87,7 +93,7 @@ func restored(r model.Request, c model.Cluster, p model.Plan, what string) model
 		return v
 	}
 	a, _ := archives.Recorded(c, r.Arg(0)) // The plan was made from this record.
-	from := ", from " + archives.HostOf(c, a) + "'s backup of " + c.FormatTime(a.Taken())
+	from := ", from " + originOf(c, a)
 	v.Account.Result = "Restored " + what + from
 	if work := p.Series[0]; r.Has(flagBeside) {
 		beside := besideName(work.Part.Database, c.Run)
@@ -134,7 +140,7 @@ func repeatWarnings(v *model.Verdict, p model.Plan) {
 		if isRepeated && v.Outcome == model.Succeeded {
 			v.AddRemark(f.Text, f.Fix)
 		}
-		if isRepeated || f.Key == findingNewerRows {
+		if isRepeated || f.Key == findingNewerRows || f.Key == findingWhole {
 			v.Said = append(v.Said, f.Text)
 		}
 	}

@@ -168,9 +168,12 @@ func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs mode
 	t.requireRoom(p, "a copy in the login user's home", t.copied, t.homeRoom)
 }
 
+// findingRoom is the key of the findings about too little room.
+const findingRoom = "free-space"
+
 func (t *target) requireRoom(p *model.Plan, what string, needed, room int64) {
 	if needed > room {
-		p.Findings.Add(model.Finding{Level: model.Stop, Key: "free-space", Volatile: true, Fix: makeRoom,
+		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingRoom, Volatile: true, Fix: makeRoom,
 			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", t.site.host, prose.Size(room), what, prose.Size(needed))})
 	}
 }

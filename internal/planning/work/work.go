@@ -95,6 +95,9 @@ func (w Work) usualMachines(c model.Cluster) []string {
 // restoredData names what a restore on a plain host writes. A database takes the place of the live one, whichever backup it comes
 // from. Files, accounts and a database beside the live one replace nothing, so each of their backups is other data.
 func restoredData(r model.Request, into model.SeriesWork) string {
+	if r.Has(archives.FlagFile) {
+		return r.Flag(archives.FlagFile) + " from " + r.Arg(0)
+	}
 	if into.Part.Database != "" && !r.Has(archives.FlagBeside) {
 		return into.Part.Name()
 	}
@@ -142,6 +145,9 @@ func (w Work) Extent() string {
 	words := slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode])
 	if w.request.Has(probe.FlagNoRestart) {
 		words = append(words, probe.FlagNoRestart)
+	}
+	if w.request.Has(archives.FlagFile) {
+		words = append(words, archives.FlagFile)
 	}
 	isProcedure := w.op.Name == ""
 	if isProcedure || len(w.op.Params) > 0 && slices.Contains([]model.Kind{model.KindRole, model.KindUnit}, w.op.Params[0].Kind) {

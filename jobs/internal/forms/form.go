@@ -132,6 +132,8 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 	const noPrefix = ""
 	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == restore.Rehearse.Name && op.Kinds == model.OnHosts {
 		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
+	} else if op.Name == archives.RestoreSource && op.Definition == "" {
+		addChoice(f, model.NamesBackup, model.Latest, "the newest that has the file or database")
 	}
 	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
 	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.

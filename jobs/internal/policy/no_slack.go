@@ -20,7 +20,7 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	if p.Config.HasSlack() || r.Request.Dry || !p.NeedsApproval(r) {
 		return nil
 	}
-	next := p.adviseBeside(r).And(p.adviseNoApproval(r)).And(p.adviseBreakGlass(r)).
+	next := p.adviseBeside(r).And(p.adviseFile(r)).And(p.adviseNoApproval(r)).And(p.adviseBreakGlass(r)).
 		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
 	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
 }
@@ -37,6 +37,17 @@ func (p Rules) adviseBeside(r runs.Run) model.Advice {
 	}
 	return model.Advise("To get single tables of a database back on its own host, run `%s`. That replaces nothing, and needs no approval.",
 		forShell(beside))
+}
+
+// adviseFile offers the restore of one file or folder, if that needs no approval.
+func (p Rules) adviseFile(r runs.Run) model.Advice {
+	only, ok := hostbackup.OnlyFile(r.Request)
+	r.Request = only
+	r.Effect = model.Change
+	if !ok || p.NeedsApproval(r) {
+		return model.Advice{}
+	}
+	return model.Advise("To unpack only that path on its own host, run `%s`. That needs no approval.", forShell(only))
 }
 
 // adviseNoApproval says how the config lets routine work run without approval. It doesn't advise that for destroying data.

@@ -124,6 +124,7 @@ func TestARefusedRestoreOffersTheOneThatNeedsNoApproval(t *testing.T) {
 	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}, Config: cfg}, func(t *testing.T, b *bubble.Bubble) {
 		offered := pasted(t, b.Do("restore latest --of shop").Text)
 		find(t, offered, "--beside --of shop")
+		find(t, pasted(t, b.Do("restore latest --of /srv/3.jpg").Text), "latest --file /srv/3.jpg")
 		if answer := b.Do(offered); answer.Run == "" {
 			t.Errorf("%s is refused: %s", offered, answer.Text)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/copies/s3test"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/runs"
@@ -20,6 +21,7 @@ import (
 
 func TestMain(m *testing.M) {
 	bubble.Main()
+	s3test.Isolate()
 	os.Exit(m.Run())
 }
 

@@ -207,6 +207,7 @@ var events = map[string]func(*team){
 		m.server("web1").Run(`systemctl is-active shop; dpkg -s shop | grep -x 'Version: 1.4'`)
 	},
 	"a corrected version of shop is published": func(m *team) { m.Publish(hostbed.Security, shop("1.6", serves)) },
+	"somebody deletes /etc/issue on web1":      func(m *team) { m.server("web1").Run("rm /etc/issue") },
 	"somebody drops the table orders": func(m *team) {
 		m.sql("shop", `drop table orders; insert into customers values (201, 'after the backup')`)
 	},

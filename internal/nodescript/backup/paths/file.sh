@@ -1,0 +1,106 @@
+#: name alsbot-file-search
+# Looks for one file or folder in one archive, or unpacks it. The archive is only read, and needs no room on this host.
+# shellcheck disable=SC2154 # The parts set the variables.
+. backup/parts/common.sh
+. backup/paths/parts/server.sh
+. backup/paths/parts/search.sh
+
+# These describe the backup. $whole is the room that all its files would need.
+id=$1 file=$2 sum=$3 whole=$4
+# The wanted path is $rest below $listed, which is number $nth of the archive's $paths paths. $pattern matches each spelling of $rest.
+listed=$5 nth=$6 paths=$7 rest=$8 pattern=$9
+shift 9
+# $on_link is the state to print if a link is in the way. $pass is list, unpack or require, and $from is file or input.
+on_link=$1 pass=$2 from=$3
+names=$search/names-$id
+
+# give_up STATE says why the archive can't be read from here. A search then tries the next location.
+give_up() {
+	[ "$pass" != require ] || fail search "the archive is $1"
+	say state "$1"
+	exit 0
+}
+
+if [ "$from" = file ]; then
+	[ -e "$file" ] || give_up missing
+	{ [ -f "$file" ] && [ -r "$file" ]; } || give_up unreadable
+	exec <"$file"
+fi
+# sudo may read its input to log it, so the archive waits on another descriptor.
+exec 3<&0 </dev/null
+
+# An earlier call may not have noticed yet that its connection is gone. It ends when it loses its directory.
+[ -d "$temp" ] || fail directory 'the temporary directory is gone'
+[ -d "$search" ] || must directory as root install -d -m 700 -o "$(id -u)" -- "$search"
+as root rm -rf -- "$search"/try-* "$search/found" 2>/dev/null
+try=$(mktemp -d "$search/try-XXXXXX") || fail directory
+must directory mkfifo "$try/summed" "$try/read"
+
+# oversee READER reports the progress. It ends the reader if this call has been given up, or if the disk runs short.
+oversee() {
+	trap '' PIPE
+	seconds=0
+	while sleep 1 >/dev/null && [ -p "$try/read" ]; do
+		kill -0 "$1" || return
+		[ "$pass" != unpack ] || [ "$(room "$search")" -gt 0 ] || { say full yes && break; }
+		seconds=$((seconds + 1))
+		[ "$from:$((seconds % 10))" != file:0 ] ||
+			awk -v size="$(bytes "$file")" '/^pos:/ { printf "%d%% read\n", 100 * $2 / size }' "/proc/$1/fdinfo/0"
+	done
+	kill "$1"
+}
+
+# through COMMAND gives the archive to a command, and sets $worked. It ends the script unless that was the recorded archive.
+through() {
+	sha256sum <"$try/summed" >"$try/sum" &
+	summing=$!
+	tee "$try/summed" <&3 >"$try/read" &
+	reader=$!
+	exec 3<&-
+	oversee $reader 2>/dev/null &
+	overseer=$!
+	worked=
+	{ "$1" >"$try/said" 2>"$try/errors" && worked=yes; cat >/dev/null; } <"$try/read"
+	kill $overseer 2>/dev/null
+	wait $reader
+	status=$?
+	[ $status -lt 128 ] || fail search 'the reading was ended'
+	{ wait $summing && [ $status = 0 ]; } || give_up unreadable
+	[ -s "$try/sum" ] || fail directory 'the temporary directory is gone'
+	[ "$(cut -b 1-64 "$try/sum")" = "$sum" ] || give_up altered
+}
+
+list() {
+	mkdir "$try/names" && live=$(as root readlink -m -- "$listed" </dev/null) || return
+	{ tar -tvzf - --numeric-owner --quoting-style=c || echo failed; } |
+		perl -e "$locate" "$try/names" "$listed" "$live" "$nth" "$paths" "$rest" "$pattern"
+}
+locate=$(cat backup/paths/perl/locate.pl)
+
+# unpack works in an empty directory that only root can enter. It then removes the files that were only needed for hard links.
+unpack() {
+	member=$(cat "$names/member") && as root mkdir -m 700 "$try/tree" </dev/null || return
+	archiver -xpzf - --warning=no-timestamp -C "$try/tree" --anchored --no-wildcards --no-unquote \
+		--no-recursion --null -T "$names/others" --recursion --add-file="$member" || return
+	own=$(printf %s "$try/tree/$member" | sed 's/[][*?\\]/\\&/g')
+	as root find "$try/tree" -mindepth 1 ! -path "$own" ! -path "$own/*" '(' ! -type d -o -empty ')' -delete </dev/null
+}
+
+if [ "$pass" = unpack ]; then
+	need=$(cat "$names/bytes") free=$(room "$search")
+	[ "$need" -le "$whole" ] || need=$whole # tar lists a sparse file with its holes.
+	[ "$need" -le "$free" ] || { say need "$need" && say free "$free" && fail room; }
+	through unpack
+	[ -n "$worked" ] || fail unpack "$(cat "$try/errors")"
+	[ ! -s "$try/errors" ] || note tar "$(complaint "$(cat "$try/errors")")"
+	{ cp "$names/member" "$names/rest" "$try" && echo "$id" >"$try/id" && echo "$listed" >"$try/listed"; } || fail directory
+	must directory mv -T -- "$try" "$search/found"
+	say state found
+	exit
+fi
+
+through list
+[ -n "$worked" ] || fail search "$(cat "$try/errors")"
+[ -d "$names" ] || must directory mv -T -- "$try/names" "$names"
+sed "s/^state=link\$/state=$on_link/" "$try/said"
+[ "$pass" != require ] || grep -qx -e state=listed -e state=empty -e state=ambiguous -e "link=$(hex "$rest")" "$try/said"
