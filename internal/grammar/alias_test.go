@@ -29,6 +29,7 @@ func TestAliases(t *testing.T) {
 		"backup verify latest":            "there is no command",
 		"backup latest":                   "there is no command",
 		"backup --node 10.0.0.11":         "`export node --node 10.0.0.11`",
+		"restore latest --file /etc/a":    "Only the backups of plain hosts",
 		"restore node":                    "there is no command",
 		"restore latest --node 10.0.0.11": "`import node latest --node 10.0.0.11`",
 	} {

@@ -138,6 +138,10 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 			line += "? "
 		case strings.HasPrefix(w.text, "-"): // Other tools have such options. Only the one of `apt upgrade -y` limits nothing.
 			s.hasLostWords = s.hasLostWords || w.text != "-y"
+		case w.quotes && strings.HasPrefix(w.text, "/"): // A path in quotes stays one word.
+			key := strings.Join(strings.Fields(w.text), "_")
+			s.spellings[key] = w.text
+			line += key + " "
 		default:
 			for text := range strings.FieldsSeq(strings.Trim(strings.ReplaceAll(w.text, ",", " "), punctuation)) {
 				s.spellings[strings.ToLower(text)] = text
@@ -377,6 +381,8 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 				add(s.spelled(name))
 			}
 		}
+	case w.names == asSeries && takes(flagFile) && onlyPath(names) != "":
+		add("--"+flagFile, s.spelled(onlyPath(names)))
 	case w.names == asSeries && len(names) == 1 && takes("of"):
 		add("--of", s.spelled(names[0]))
 	case w.names == asSchedule && s.schedule != "":
@@ -408,6 +414,10 @@ func (w wish) offer(s sentence, req model.Request, reads, fits bool) *model.Refu
 	isLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
 	limitsTime := w.names != asSchedule && s.has(earlier)
 	switch {
+	case w.names == asSeries && s.has(earlier) && req.Has(flagFile):
+		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
+		next = model.Offer("To choose a backup, type %s.", model.Typed(model.Command(list))).
+			And(model.Advise("Then put its ID in the place of latest in %s.", command))
 	case w.names == asSeries && s.has(earlier):
 		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: req.Flags}
 		if strings.HasPrefix(req.Flag("of"), "/") { // The path may be that of one file in a backup.

@@ -64,6 +64,14 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		`reboot web1 --reason "it's hung"`: `offers os reboot --all --node web1 --reason "it's hung"`,
 		"hold nginx":                       "offers os status",
 
+		"restore /srv/Up/3.jpg":              "offers backups restore latest --file /srv/Up/3.jpg",
+		"restore --file /srv/3.jpg":          "offers backups restore latest --file /srv/3.jpg",
+		`restore latest "/srv/A, b 2.jpg"`:   `offers backups restore latest --file "/srv/A, b 2.jpg"`,
+		"undelete file /etc/hosts on web1":   "offers backups restore latest --file /etc/hosts --node web1",
+		"restore /etc/hosts from yesterday":  "offers backups --of /etc/hosts",
+		"restore latest --file /srv/a b.jpg": "",
+		"restore k3v9t2abcd /etc/hosts":      "",
+
 		// A button never does more than was typed.
 		"reboot db7":                   "names os reboot",
 		"don't reboot web1":            "names os reboot --all --node web1",

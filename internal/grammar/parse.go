@@ -314,6 +314,10 @@ func findFlag(op model.Operation, typed string) (model.Flag, error) {
 				"the flag --%s contains %s", name, prose.DescribeRune(r))
 		}
 	}
+	if name == flagFile && op.Purpose == model.RestoresBackup { // No similar flag is suggested, because an import wipes the cluster.
+		return model.Flag{}, model.Refuse(model.Advise("Only the backups of plain hosts give single files back."),
+			"`%s` has no flag --%s", op.Name, name)
+	}
 	hint := usageLine(op)
 	if near := prose.Nearest(name, names); len(near) > 0 {
 		hint = model.Advise("Did you mean --%s?", strings.Join(near, " or --")).And(hint)
@@ -383,7 +387,8 @@ func (p *parser) checkArgs(op model.Operation) error {
 		}
 	}
 	if len(args) > len(op.Params) {
-		return model.Refuse(usageLine(op), "`%s` has one word too many: %q", op.Name, args[len(op.Params)])
+		return model.Refuse(p.adviseOnPath(op, args[len(op.Params):]).Or(usageLine(op)),
+			"`%s` has one word too many: %q", op.Name, args[len(op.Params)])
 	}
 	return nil
 }

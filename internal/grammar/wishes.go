@@ -25,7 +25,7 @@ const (
 	nowhere    place = iota // A read ignores further words. A change gets no button, because they may limit what was meant.
 	harmless                // The command ignores further words, and does no harm if they limit what was meant.
 	asArgument              // The words are the command's arguments.
-	asSeries                // One word is the value of --of.
+	asSeries                // One word is the value of --of, or a path is that of --file.
 	asSchedule              // The name of a schedule is the argument, and further words don't matter.
 )
 
@@ -85,7 +85,7 @@ var wishes = []wish{
 
 	{words: "restore + test try verify check", onHosts: "backups rehearse latest", names: asSeries},
 	{words: "restore + list ls show status history restores", onHosts: "runs"},
-	{words: "restore recover", onHosts: "backups restore latest", names: asSeries},
+	{words: "restore recover undelete", onHosts: "backups restore latest", names: asSeries},
 	{words: undoing + " + " + backingUp + " " + databases, onHosts: "backups restore latest", names: asSeries},
 	{words: undoing, onHosts: "os undo", names: asArgument, advice: "To take an update back, type %s."},
 	{words: "os + restore reset", onHosts: "os undo", onALS: "os undo", advice: "To take an update back, type %s."},
