@@ -53,3 +53,18 @@ func TestTheScreensOfABadDay(t *testing.T) {
 	f.sees("Install security updates")
 	f.snap("bad day, bare command")
 }
+
+func TestLostAndUnprotectedDataFitOnAPhone(t *testing.T) {
+	sweep.Slow(t)
+	f := shoot(t)
+	f.do(chromedp.EmulateViewport(390, 700))
+	f.become(scene.Ann, inWeb)
+	f.control("Delete a file")
+	f.control("Add data without a backup")
+	f.say("/als backups")
+	f.has(f.fitsOneScreen("Some data has no backup", "data, backups"), "{postgresql: all", "{paths: [/var/www/uploads], on: web2}")
+	f.say("/als daily @web")
+	f.has(f.fitsOneScreen("no backup of wiki", "data, report"), "and 1 more")
+	f.say("/als restore latest --file " + shopPage + " --node web1")
+	f.has(f.newestWith("Unpacked", "data, file"), "To put it in place")
+}

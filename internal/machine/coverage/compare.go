@@ -100,7 +100,7 @@ func (c comparison) fateOf(item Item) fate {
 // needsNoArchive reports whether a real path has alsbot's own files, or those of a server, which is an item by itself.
 func (c comparison) needsNoArchive(real string) bool {
 	return slices.ContainsFunc(c.Own, func(own string) bool { return c.Real(own) == real }) ||
-		slices.ContainsFunc(c.Live, func(live string) bool { return IsWithin(real, live) })
+		slices.ContainsFunc(c.Live, func(live string) bool { return source.IsWithin(real, live) })
 }
 
 func (c comparison) ignores(pattern string, item Item) bool {
@@ -116,16 +116,11 @@ func (c comparison) ignores(pattern string, item Item) bool {
 // fateInArchive compares real paths, because an archive has only the link if a link is below one of its paths.
 func (c comparison) fateInArchive(s source.Source, item Item) fate {
 	real := c.Real(item.Path)
-	if !slices.ContainsFunc(s.Names, func(name string) bool { return IsWithin(real, c.Real(name)) }) {
+	if !slices.ContainsFunc(s.Names, func(name string) bool { return source.IsWithin(real, c.Real(name)) }) {
 		return lacking
 	}
-	for _, pattern := range s.Exclude {
-		pattern = strings.TrimSuffix(pattern, "/")
-		for _, name := range slices.Concat(upwards(item.Path), upwards(real)) {
-			if matches(pattern, name) || matches(pattern, path.Base(name)) {
-				return waived
-			}
-		}
+	if s.ExcludedBy(real) != "" || real != item.Path && s.ExcludedBy(item.Path) != "" {
+		return waived
 	}
 	return saved
 }

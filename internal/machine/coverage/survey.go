@@ -157,9 +157,3 @@ func (s Survey) with(earlier Survey) Survey {
 	s.Links = links
 	return s
 }
-
-// IsWithin reports whether a path is a directory, or is below it.
-func IsWithin(path, directory string) bool {
-	rest, found := strings.CutPrefix(path, directory)
-	return found && directory != "" && (rest == "" || rest[0] == '/')
-}

@@ -50,7 +50,7 @@ func OfferCopy(r model.Request, c model.Cluster) model.Advice {
 		}
 	}
 	a, err := archives.Recorded(c, r.Arg(0))
-	if err != nil || len(a.Copies) == 0 || r.Has(flagUndo) {
+	if err != nil || len(a.GoodCopies()) == 0 || r.Has(flagUndo) {
 		return model.Advice{}
 	}
 	command := r.Operation + " " + a.Run

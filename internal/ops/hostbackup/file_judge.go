@@ -200,7 +200,7 @@ func notesAbout(a backups.Archive, names ...string) (found source.Notes) {
 			if !path.IsAbs(subject) { // The name of a server may stand before the path.
 				subject = subject[strings.Index(subject, " /")+1:]
 			}
-			return !slices.ContainsFunc(names, func(name string) bool { return isWithin(subject, name) || isWithin(name, subject) })
+			return !slices.ContainsFunc(names, func(name string) bool { return source.IsWithin(subject, name) || source.IsWithin(name, subject) })
 		})
 		if len(n.Subjects) > 0 {
 			found = append(found, n)

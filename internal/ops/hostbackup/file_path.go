@@ -3,7 +3,6 @@ package hostbackup
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -46,11 +45,6 @@ func checkFile(r model.Request) error {
 	return nil
 }
 
-// isWithin reports whether a path is a folder itself, or is below it.
-func isWithin(file, folder string) bool {
-	return strings.HasPrefix(file+"/", strings.TrimSuffix(folder, "/")+"/")
-}
-
 // savedPaths returns the paths of a backup's source that existed on its night, in the archive's order.
 func savedPaths(a backups.Archive) []string {
 	if a.Source == nil {
@@ -63,7 +57,7 @@ func savedPaths(a backups.Archive) []string {
 // nearest returns the longest of some paths that a file is within, or "".
 func nearest(paths []string, file string) (found string) {
 	for _, one := range paths {
-		if isWithin(file, one) && len(one) > len(found) {
+		if source.IsWithin(file, one) && len(one) > len(found) {
 			found = one
 		}
 	}
@@ -109,22 +103,16 @@ func escapeBytes(text, format, kept string) string {
 	return out.String()
 }
 
-// excludedBy returns the pattern with which a host's sources leave a path out today, or "". As in tar, a star also matches a slash.
+// excludedBy returns the pattern with which a host's sources leave a path out today, or "".
 func excludedBy(c model.Cluster, host, file string) string {
-	wildcards := strings.NewReplacer(`\*`, ".*", `\?`, ".", `\[!`, "[^", `\[\^`, "[^", `\[`, "[", `\]`, "]")
 	found := ""
 	for _, s := range sourcesOn(c, host) {
 		if s.Kind.HasServers() || nearest(s.Names, file) == "" {
 			continue
 		}
-		i := slices.IndexFunc(s.Exclude, func(pattern string) bool {
-			matches, err := regexp.MatchString("(^|/)"+wildcards.Replace(regexp.QuoteMeta(pattern))+"(/|$)", file)
-			return err == nil && matches
-		})
-		if i < 0 {
+		if found = s.ExcludedBy(file); found == "" {
 			return ""
 		}
-		found = s.Exclude[i]
 	}
 	return found
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
@@ -58,13 +59,11 @@ func (s liveServer) title() string {
 // cure says how the server gets a backup that can be trusted.
 func (s liveServer) cure(work model.SeriesWork) string {
 	if s.isReachable {
-		return fmt.Sprintf("Add %s to backup.sources.", model.Code("{"+string(s.Kind)+": all, on: "+work.Node+"}"))
+		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, On: []string{work.Node}}) + "` to backup.sources."
 	}
 	leaveOut := "add " + printed.QuotedName(s.dir, maxQuoted) + " to `exclude`"
-	if i := slices.IndexFunc(work.Part.Paths, func(path string) bool { return strings.HasPrefix(path+"/", s.dir+"/") }); i >= 0 {
+	if i := slices.IndexFunc(work.Part.Paths, func(path string) bool { return source.IsWithin(path, s.dir) }); i >= 0 {
 		leaveOut = "remove " + source.Quoted(work.Part.Paths[i]) + " from `paths`"
 	}
-	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), pageOfLiveServers, leaveOut)
+	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), coverage.PageOfDumps, leaveOut)
 }
-
-const pageOfLiveServers = "docs/reference/host-backups.md#running-databases"

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
@@ -47,7 +48,7 @@ func noteListedPaths(notes *source.Notes, paths []string, res model.Result) {
 var cures = map[source.NoteKind]model.Advice{
 	source.NoPath:  problems["path"].fix,
 	source.Emptied: model.Advise("Mount or restore what is missing, and back up again."),
-	source.Live:    model.Advise("Back up such a database with a dump, as %s shows.", pageOfLiveServers),
+	source.Live:    model.Advise("Back up such a database with a dump, as %s shows.", coverage.PageOfDumps),
 	source.NoTable: model.Advise("Check the host's option files for ignore-table. A standby can't save unlogged tables."),
 	source.Torn:    model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
 	source.Link:    model.Advise("Add the link to `paths` to save what it leads to, or to `exclude`."),

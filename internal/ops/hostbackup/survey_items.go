@@ -134,7 +134,7 @@ func (f *facts) hasData(place string) bool {
 
 // isUsed reports whether a place has data or a server's files. A container that only runs a client has neither.
 func (f *facts) isUsed(place string) bool {
-	return f.hasData(place) || slices.ContainsFunc(f.marked, func(p process) bool { return coverage.IsWithin(p.directory, f.Real(place)) })
+	return f.hasData(place) || slices.ContainsFunc(f.marked, func(p process) bool { return source.IsWithin(p.directory, f.Real(place)) })
 }
 
 // product returns what the name of the container's image stands for, or "".
@@ -153,7 +153,7 @@ func (c container) dataOf(p process) (directories []string) {
 		case !m.isWritable:
 		case !isKnown && c.product() != "" && usualDataTarget.MatchString(m.target):
 			directories = append(directories, m.source)
-		case isKnown && coverage.IsWithin(p.directory, m.target) && len(m.target) > len(innermost.target):
+		case isKnown && source.IsWithin(p.directory, m.target) && len(m.target) > len(innermost.target):
 			innermost = m
 		}
 	}
@@ -194,7 +194,7 @@ func (f *facts) addFiles() {
 	for _, c := range f.containers {
 		for _, m := range c.mounts {
 			users[m.source] = append(users[m.source], c.name)
-			isBound[m.source] = isBound[m.source] || m.isBind && (m.isWritable || !coverage.IsWithin(m.source, "/etc"))
+			isBound[m.source] = isBound[m.source] || m.isBind && (m.isWritable || !source.IsWithin(m.source, "/etc"))
 		}
 	}
 	volumeAt := map[string]string{}
@@ -206,7 +206,7 @@ func (f *facts) addFiles() {
 		isTaken[item.Path] = true
 	}
 	for _, place := range slices.Sorted(maps.Keys(f.places)) {
-		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool { return coverage.IsWithin(place, root) })
+		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool { return source.IsWithin(place, root) })
 		if !isInRoot && !isBound[place] && volumeAt[place] == "" || ofSystem.MatchString(f.Real(place)) {
 			continue
 		}
@@ -228,7 +228,7 @@ func (f *facts) addFiles() {
 // addMarked adds the data directories in a place whose server isn't known, as after `docker compose down`.
 func (f *facts) addMarked(place, volume string) {
 	for _, p := range f.marked {
-		isIn := func(directory string) bool { return coverage.IsWithin(p.directory, directory) }
+		isIn := func(directory string) bool { return source.IsWithin(p.directory, directory) }
 		if isIn(f.Real(place)) && !slices.ContainsFunc(f.Live, isIn) {
 			f.addServer(coverage.Item{Product: p.product, Server: p.directory, Volume: volume}, p.directory)
 		}
