@@ -113,6 +113,8 @@ func (t *Delivery) noteCopy(out *model.Plan, c model.Cluster, state string) {
 	case HasLeft(c, a):
 		lost = a.Node + " is no longer in the config"
 		t.Archive.Seen = backups.Missing
+	case t.isHome(c) && a.Gone != "":
+		lost = a.Place() + " was " + a.Gone
 	case t.isHome(c) && state != "":
 		lost = a.Place() + " is " + state
 		t.Archive.Seen = state
