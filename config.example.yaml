@@ -340,6 +340,10 @@ clusters:
         # Keeps every backup in this period, counted back from the newest verified backup. The units
         # are y, m (months), d and h, as in 1y6m, 30d or 72h.
         within: ""
+      # How many backups of each series stay on a node, such as 2. alsbot removes an older file after
+      # it has read its copy in every location of `fetch`, and `keep` then governs the copies.
+      # Encrypted copies need age_identity for that. Default: none, so `keep` governs the nodes too.
+      keep_on_host:
       # alsbot alerts when the last verified backup is older than this. Default: 26h.
       max_age: 26h
       # alsbot doesn't keep or copy an archive that is larger than this. The limit protects your

@@ -106,6 +106,12 @@ func (c *class) keeps(a Archive) bool {
 // requestedStay is how long an archive stays that a person requested.
 const requestedStay = 24 * time.Hour
 
+const justRequested = "requested within a day"
+
+func (a Archive) isJustRequested(now time.Time) bool {
+	return !a.Scheduled && now.Sub(a.Taken()) < requestedStay
+}
+
 // suspectStay is how long a suspect archive is kept for people to look at.
 const suspectStay = 7 * 24 * time.Hour
 
@@ -298,8 +304,8 @@ func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 		if a.Taken().After(since) {
 			reasons = append(reasons, within)
 		}
-		if len(reasons) == 0 && !a.Scheduled && now.Sub(a.Taken()) < requestedStay {
-			reasons = append(reasons, "requested within a day")
+		if len(reasons) == 0 && a.isJustRequested(now) {
+			reasons = append(reasons, justRequested)
 		}
 		fates[a.Run] = Fate{Go: len(reasons) == 0, Why: strings.Join(reasons, ", ")}
 	}

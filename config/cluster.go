@@ -24,6 +24,7 @@ func (c Cluster) check(r *report, p string) {
 	r.addresses(p+".addresses", c.Addresses)
 	c.checkNodes(r, p+".nodes")
 	c.checkSharable(r, p)
+	c.checkKeepOnHost(r, p+".backup.keep_on_host")
 }
 
 // checkSharable checks the optional keys that `defaults` may have too.
@@ -87,6 +88,9 @@ func (b Backup) check(r *report, p string) {
 		if n.CanInt() && n.Int() < 0 {
 			r.add(p+".keep."+f.Tag.Get("koanf"), "%d is negative: write how many to keep, or 0", n.Int())
 		}
+	}
+	if b.KeepOnHost != nil && *b.KeepOnHost < 1 {
+		r.add(p+".keep_on_host", "%d is too few, because the newest backup always stays: write 1 or more, or remove this key", *b.KeepOnHost)
 	}
 	if b.MaxAge <= 0 {
 		r.add(p+".max_age", "must be more than zero, such as 26h")

@@ -202,6 +202,8 @@ type Backup struct {
 	Sources []Source `koanf:"sources" json:",omitempty"`
 	// Ignore has patterns of the data that needs no backup.
 	Ignore []string `koanf:"ignore" json:",omitempty"`
+	// KeepOnHost is how many files of each series stay on a node once the older ones have their copies. If it is nil, Keep decides.
+	KeepOnHost *int `koanf:"keep_on_host" json:",omitempty"`
 }
 
 // Places are where copies of backups go: directories of the alsbot host, and

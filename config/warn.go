@@ -70,6 +70,7 @@ func (c *Config) warn() {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
 		c.warnApproval(p, cl)
+		c.warnKeepOnHost(p+".backup.keep_on_host", cl)
 		if len(cl.Hosts) > machine.MaxHosts {
 			c.warnf("%s.hosts: %s has %d hosts, and a roll takes up to %d: choose hosts with --node, or divide the cluster",
 				p, cl.Name, len(cl.Hosts), machine.MaxHosts)

@@ -229,9 +229,19 @@ func chosenBackups(tx store.Tx, cluster string, filter backupstore.Filter) (list
 	}
 	held, bad := heldBackups(tx)
 	for i, b := range list {
-		list[i].Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
+		list[i].Held = isAmong(b, held)
 	}
 	return list, errors.Join(err, bad)
+}
+
+// IsBackupHeld reports whether a run needs a backup now, so that retention must keep it.
+func IsBackupHeld(tx store.Tx, b Backup) (bool, error) {
+	held, err := heldBackups(tx)
+	return isAmong(b, held), err
+}
+
+func isAmong(b Backup, held map[string]bool) bool {
+	return held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
 }
 
 // checksumAt returns the SHA-256 that the run's plan found for the archive at a path, or "". The checksum identifies the archive

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/gate/followup"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
@@ -30,6 +31,9 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		r := *ended
 		in, isConfigured := cfg.Cluster(r.Request.Cluster)
 		isScheduled := r.By.Source == runs.FromSchedule
+		if followup.IsPrune(r) && r.State == runs.Succeeded && r.Verdict != nil {
+			return judgePrune(tx, r)
+		}
 		isJudged := isScheduled || r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
 		if !isJudged || r.State != runs.Succeeded || r.Verdict == nil || r.Verdict.Lines != nil || !isConfigured {
 			return nil
@@ -51,6 +55,15 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		}
 		return errors.Join(err, runs.SetAttention(tx, r.ID, r.Attention, r.Next))
 	}
+}
+
+// judgePrune lets the automatic prunes of a cluster announce a lasting warning only once.
+func judgePrune(tx store.Tx, r runs.Run) error {
+	isNews, err := noteWarnings(tx, r.Request.Operation+" @"+r.Request.Cluster, warningsOf(r))
+	if isNews || err != nil || r.Verdict.Lasting == "" {
+		return err
+	}
+	return runs.SetAttention(tx, r.ID, runs.Attention{Announced: true}, r.Next)
 }
 
 // noteWarnings stores the warnings of a schedule's run, and reports whether the run before it lacked one of them.

@@ -60,6 +60,8 @@ type Cluster struct {
 	// SystemdBootID counts like OwnBootID. The two differ if alsbot runs in a container.
 	SystemdBootID string `json:"systemd_boot_id,omitempty"`
 
+	// KeepOnHost is backup.keep_on_host, or 0.
+	KeepOnHost int `json:"keep_on_host,omitempty"`
 	// MaxAge limits the age of the last verified backup; 0 is no limit.
 	MaxAge time.Duration `json:"max_age,omitempty"`
 

@@ -39,6 +39,8 @@ type Verdict struct {
 	Concern bool `json:"concern,omitempty"`
 	// Warnings has the remarks that have made it a concern, without those about updates that only wait. It is never stored.
 	Warnings []string `json:"-"`
+	// Lasting is a sentence of the summary that stays true until a person acts. The daily report repeats it.
+	Lasting string `json:"lasting,omitempty"`
 	// Idle is true of a success that found nothing to change.
 	Idle bool `json:"idle,omitempty"`
 	// News is true if a reading of a backup found another state than is on

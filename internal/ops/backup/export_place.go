@@ -97,7 +97,7 @@ func spaceFindings(c model.Cluster, seen map[string]string, ip string) []model.F
 		out = append(out, model.Finding{Level: model.Stop, Key: "free-space", Subjects: []string{ip}, Volatile: true,
 			Text: fmt.Sprintf("%s is free in %s on %s, but the last archive took %s", prose.Size(free), dir, model.NodeName(ip),
 				prose.Size(c.History.Sizes[0])),
-			Fix: model.Advise("Make room, or name another FILE.")})
+			Fix: model.Advise("Make room, or name another FILE.").And(archives.RemoveOld)})
 	case free-c.History.Sizes[0] < c.History.Sizes[0]/2:
 		out = append(out, model.Finding{Level: model.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
 			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, model.NodeName(ip),

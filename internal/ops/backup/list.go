@@ -202,14 +202,16 @@ func retentionTable(c model.Cluster, shown, there []backups.Archive) string {
 	if c.Keep.Off() {
 		return ""
 	}
-	fates := backups.Retain(c.Keep, there, c.Asked)
+	fates := archives.Fates(c.Keep, c.KeepOnHost, there, c.History.Archives, c.Asked)
 	rows := [][]string{{"ID", "RETENTION ON THE NODE"}}
 	for _, a := range shown {
 		why := fates[a.Run].Why
 		if fates[a.Run].Go {
 			why = "removed next"
+		} else if fates[a.Run].Leaves {
+			why = "removed once its copies are read"
 		}
-		if why != "" {
+		if why != "" && a.Gone == "" {
 			rows = append(rows, []string{a.Run, why})
 		}
 	}

@@ -19,6 +19,9 @@ import (
 // continues.
 const maxPruned = 50
 
+// maxOffloadSteps limits the steps for backup.keep_on_host, so that the run's record fits into the store.
+const maxOffloadSteps = 1000
+
 // maxPruneNotes limits the archives of which a plan says why they stay.
 const maxPruneNotes = 200
 
@@ -36,6 +39,7 @@ var Prune = model.Operation{
 		"`plan backups prune` shows what would be removed, and `backups --all` shows why the other archives stay.\n" +
 		"backup.keep in the config sets which verified archives stay. " +
 		"It can keep the last few, all within a period, and the newest of each hour, day, week, month or year.\n" +
+		"With backup.keep_on_host, older archives also leave their node, after alsbot has read their copy in every location.\n" +
 		"A suspect archive stays for at least a week, and until a later archive is verified.\n" +
 		"The last verified archive always stays. " +
 		"So does an archive whose file name a person chose; a file name in a schedule doesn't count.\n" +
@@ -46,7 +50,7 @@ var Prune = model.Operation{
 	Example: "plan backups prune @prod",
 	Asks:    "Delete old backups of {@}: {total}",
 	Checks: func(_ model.Request, c model.Cluster) ([]model.Step, error) {
-		return archives.ProbeAll(c), nil
+		return append(archives.ProbeAll(c), archives.Probes(c, probeShared, recordsBeside(c))...), nil
 	},
 	Plan:  planPrune,
 	Judge: judgePrune,
@@ -62,14 +66,17 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	all := slices.DeleteFunc(backups.OnNodes(c.History.Archives), func(a backups.Archive) bool { return archives.HasLeft(c, a) })
 	states := archives.States(rs, archives.ListID, all)
 	there := retainable(all, states)
-	fates := backups.Retain(c.Keep, there, retentionTime(c.Asked, all, rs))
-	going := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
-	slices.SortFunc(going, backups.Older)
+	fates := archives.Fates(c.Keep, c.KeepOnHost, there, c.History.Archives, retentionTime(c.Asked, all, rs))
+	expired := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
+	slices.SortFunc(expired, backups.Older)
 	most := maxPruned
 	if c.IsHosts() { // Each night adds a file to every series.
 		most += 2 * len(archives.NewestGood(c))
 	}
-	going = going[:min(len(going), most)]
+	expired = expired[:min(len(expired), most)]
+	leaving := withoutShared(&p, c, chooseOffloads(&p, c, there, fates), rs)
+	leaving = leaving[:min(len(leaving), most-len(expired), maxOffloadSteps/(len(c.CopyTo)+1))]
+	going := slices.SortedFunc(slices.Values(slices.Concat(expired, leaving)), backups.Older)
 	planLeftovers(&p, c, rs)
 	if silent := silentNodes(all, states); len(silent) > 0 {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unseen-archives", Subjects: silent,
@@ -97,15 +104,22 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 				why = "not in the backup directory"
 			}
 			p.Notes = append(p.Notes, a.Place()+" is left alone: "+why)
-		case !fates[a.Run].Go && len(p.Notes) < maxPruneNotes:
+		case !fates[a.Run].Go && !fates[a.Run].Leaves && len(p.Notes) < maxPruneNotes:
 			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
 		}
 	}
 	stays := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool {
-		return fates[a.Run].Go || a.Verdict != backups.Verified || a.Spoiled()
+		return fates[a.Run].Go || fates[a.Run].Leaves || a.Verdict != backups.Verified || a.Spoiled()
 	})
-	for _, b := range archives.Batches(stepPrune, going) {
-		p.Steps = append(p.Steps, b.ID.Step(b.Node, pruneArgv(c, b, newestKept(stays, b.Node))).Tolerated().WithLimit(model.ReadLimit))
+	for _, b := range archives.Batches(stepPrune, expired) {
+		p.Steps = append(p.Steps, pruneStep(c, b, stays))
+	}
+	bySeries := map[string][]backups.Archive{}
+	for _, a := range stays {
+		bySeries[a.Series()] = append(bySeries[a.Series()], a)
+	}
+	for _, a := range leaving {
+		p.Steps = append(p.Steps, offloadSteps(c, a, bySeries[a.Series()])...)
 	}
 	p.Verify = archives.Probes(c, probeArchivesAfter, going)
 	return p, nil
@@ -148,13 +162,14 @@ func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
 	return out
 }
 
-// pruneArgv returns the command that removes a batch of archives, provided that the archives in stays are unchanged.
-func pruneArgv(c model.Cluster, b archives.Batch, stays []backups.Archive) []string {
+// pruneStep returns the step that removes a batch of archives, provided that the newest archives in stays are unchanged.
+func pruneStep(c model.Cluster, b archives.Batch, stays []backups.Archive) model.Step {
+	stays = newestKept(stays, b.Node)
 	args := []string{c.BackupDir, strconv.Itoa(len(stays))}
 	for _, a := range slices.Concat(stays, b.Archives) {
 		args = append(args, a.Path, strconv.FormatInt(a.Size, 10), a.SHA256)
 	}
-	return archives.PruneScript.Command(args...)
+	return b.ID.Step(b.Node, archives.PruneScript.Command(args...)).Tolerated().WithLimit(model.ReadLimit)
 }
 
 // keepReasons explains the words by which the script says why a file stays.
@@ -172,12 +187,13 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	})
 	slices.SortFunc(going, backups.Older)
 	states := archives.States(rs, probeArchivesAfter, going)
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Archives: copyReadings(c, going, rs)}
+	batches, spared := removalsOf(p, going, rs)
 	var bytes int64
 	var rows [][]string
 	var removed, alreadyGone int
 	var fix model.Advice
-	for _, b := range archives.Batches(stepPrune, going) {
+	for _, b := range batches {
 		res, _ := rs.Of(b.ID, b.Node)
 		said := model.KeyValues(res.Output)
 		f, _ := failure.Why(res, failure.CleanExit)
@@ -209,6 +225,9 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 				bytes = prose.AddSizes(bytes, a.Size)
 				word = "removed"
 				found.Gone = "removed by retention"
+				if b.ID == offloadOf(a).ID {
+					where += ": its copies stay"
+				}
 			}
 			rows = append(rows, []string{a.Run, word, prose.Size(a.Size), where})
 			if found.Seen != "" || found.Gone != "" {
@@ -216,9 +235,8 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 			}
 		}
 	}
-	v.Report = prose.Table(rows)
 	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(removed, "archive"), prose.Size(bytes))
-	if removed+alreadyGone < len(going) {
+	if removed+alreadyGone+len(spared) < len(going) {
 		v.Outcome = model.Failed
 		v.Next = fix.And(model.Advise("Check the reasons, then type %s.", c.Command("backups")))
 		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", removed, prose.Count(len(going), "archive"), prose.Size(bytes))
@@ -226,5 +244,7 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if alreadyGone > 0 {
 		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(alreadyGone, "archive"))
 	}
+	sparedRows := noteSpared(&v, c, p, spared, rs)
+	v.Report = prose.Table(append(rows, sparedRows...))
 	return withLeftovers(v, c, p, rs)
 }

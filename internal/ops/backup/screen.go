@@ -29,14 +29,16 @@ func ShowsSeries(r model.Request, c model.Cluster) bool {
 func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []backups.Archive, states map[string]string,
 	unlisted int) []model.Line {
 	screen := []model.Line{{Text: headline}}
-	var fates map[string]backups.Fate
+	var fates map[string]archives.Fate
 	if !c.Keep.Off() {
-		fates = backups.Retain(c.Keep, retainable(archives.Listed(c), states), c.Asked)
+		fates = archives.Fates(c.Keep, c.KeepOnHost, retainable(archives.Listed(c), states), c.History.Archives, c.Asked)
 	}
 	for _, a := range shown {
 		row := fileRow(c, a)
 		if fate := fates[a.Run]; fate.Go {
 			row.Text += "; removed next"
+		} else if fate.Leaves {
+			row.Text += "; leaves " + model.NodeName(a.Node) + " once its copies are read"
 		} else if fate.Why != "" && r.Has(flagAllFiles) {
 			row.Text += "; kept: " + fate.Why
 		}

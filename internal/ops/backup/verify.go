@@ -155,7 +155,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		v.Summary = "Intact again: " + archives.Unchanged(a, where)
 	}
 	// The request didn't ask for a copy, so say why the original wasn't read.
-	if one != nil && r.Flag(flagCopy) == "" {
+	if isOffloaded := a.Gone != "" && c.KeepOnHost > 0; !isOffloaded && one != nil && r.Flag(flagCopy) == "" {
 		how := "gone"
 		// The original is still there, and the last reading found it altered or damaged.
 		if a.Gone == "" && a.Seen != backups.Missing {

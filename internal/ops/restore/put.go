@@ -32,7 +32,7 @@ var Put = model.Operation{
 	Detail: "alsbot sends one of its own copies. If it has none, it takes the archive from the node that made it. " +
 		"The data passes through the alsbot host, and an interrupted transfer resumes.\n" +
 		"Without --to, the file goes to the cluster's backup directory, or else to the login user's home. " +
-		"No file is overwritten.\n" +
+		"No file is overwritten. Retention doesn't remove the new file, and an import by ID doesn't need it.\n" +
 		"The file gets its final name, with mode 0600, only when its SHA-256 on the node matches the record.\n" +
 		"ID may be a backup of another cluster, if you are an operator of both.\n" +
 		"With --node, approval is always needed, because a backup contains the cluster's passwords and keys.",

@@ -113,7 +113,8 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
 	const everyCluster = ""
 	newest := map[string]time.Time{}
-	return runs.EachTouched(tx, everyCluster, d.From.Add(-touchedBefore), func(r runs.Run) {
+	lasting := uncured{}
+	err := runs.EachTouched(tx, everyCluster, d.From.Add(-touchedBefore), func(r runs.Run) {
 		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name
 		}
@@ -129,6 +130,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		told := report.RunOf(r)
 		if !r.Ended.Before(d.From) {
 			rp.noteLasting(d, r, newest)
+			lasting.note(r)
 		}
 		switch {
 		case r.State == runs.Awaiting && !r.Stalled(): // A stalled run is already approved.
@@ -145,6 +147,8 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 			}
 		}
 	})
+	d.Lasting = append(d.Lasting, lasting.warnings()...)
+	return err
 }
 
 // isUserMistake reports whether a person's command came to nothing for a reason that the person was told. Either it never began, or

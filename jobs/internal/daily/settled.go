@@ -67,7 +67,7 @@ func (rp *Reporter) noteLasting(d *report.Daily, r runs.Run, newest map[string]t
 	d.Lasting = slices.DeleteFunc(d.Lasting, func(old report.Run) bool { return old.By == told.By && old.Cluster == told.Cluster })
 	isShown := slices.Contains([]string{ospatch.Patch.Family, katopatch.Status.Family}, als.OperationOf(r.Request).Family) ||
 		r.Request.Operation == status.Status.Name
-	if !r.Attention.Announced || isShown {
+	if !r.Attention.Announced || isShown || r.Verdict.Lasting != "" {
 		return
 	}
 	if i := rp.Config.ScheduleOn(r.By.ID, r.Request.Cluster); i >= 0 && rp.Config.Schedules[i].Report == config.ReportDaily {

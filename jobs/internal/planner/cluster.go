@@ -51,7 +51,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		Asked: r.Asked,
 		Now:   time.Now().UTC().Round(0), Starts: expectedStart(r),
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
-		MaxSize: int64(c.Backup.MaxSize),
+		MaxSize: int64(c.Backup.MaxSize), KeepOnHost: c.Backup.FilesOnHost(),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 		Kind: configured.Kind(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c),
 		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),

@@ -31,6 +31,9 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	if skipped, err := w.skipNeedlessReboot(ctx, r, i); skipped || err != nil {
 		return false, err
 	}
+	if skipped, err := w.skipUnsafeOffload(ctx, r, i); skipped || err != nil {
+		return false, err
+	}
 	ans := w.Rules.MaySendStep(*r, i)
 	if !ans.Ends() {
 		return true, nil

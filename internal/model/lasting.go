@@ -1,0 +1,12 @@
+package model
+
+import "strings"
+
+// WarnUntilCured adds a warning that lasts until a person acts to a verdict whose summary is already written.
+func WarnUntilCured(v *Verdict, f Finding) {
+	v.Lasting = strings.TrimSuffix(f.Text, ".") + "."
+	v.Summary += " " + v.Lasting
+	v.Said = append(v.Said, f.Text)
+	v.Concern = true
+	v.Next = v.Next.And(f.Fix)
+}
