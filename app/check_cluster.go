@@ -54,6 +54,7 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r survey.Read
 	c.preconditions(cluster, results)
 	c.exclusions(cluster, results)
 	c.backupDirectory(ctx, r, cluster.Nodes)
+	c.room(ctx, r, cluster)
 }
 
 // exclusions warns of the patterns of os.exclude that protect no package.

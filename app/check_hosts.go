@@ -48,6 +48,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader
 	}
 	results, _ := r.Probe(ctx, cluster, ospatch.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
+	c.room(ctx, r, cluster)
 	results, _ = r.Probe(ctx, cluster, hostbackup.SourceProbes(cluster))
 	c.warnOf(cluster, hostbackup.SourceFindings(cluster, results))
 	c.unprotected(ctx, cfg, r, cluster)

@@ -38,6 +38,7 @@ func (u *Upkeep) makeUpCopies(ctx context.Context) {
 		for _, c := range u.cfg.Clusters {
 			if len(c.Backup.Fetch) > 0 {
 				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.makeUpNext(ctx, c, complete))
+				u.logUnlessDone(ctx, "applying keep_on_host to @"+c.Name, u.offload(ctx, c))
 			}
 		}
 	}

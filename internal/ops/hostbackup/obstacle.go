@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -27,9 +28,6 @@ const maxQuoted = 220
 
 var makeRoom = model.Advise("Make room there. alsbot leaves a tenth of each disk free, up to 5 GiB.")
 
-// pruneOld is needed because retention runs by itself only after a verified backup.
-var pruneOld = model.Advise("To remove old backups, lower backup.keep, and type %s.", model.Typed("backups prune"))
-
 // problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
 var problems = map[string]obstacle{
 	"sudo":       {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
@@ -42,7 +40,7 @@ var problems = map[string]obstacle{
 	"set_beside": {why: "it couldn't get its name"},
 	"replica":    {"the server has become a replica", model.Advise("Restore on its primary, with --node.")},
 	"limit":      {"the server's sql_select_limit would hide a part of the database from the dump", model.Advise("Raise it.")},
-	"room":       {"the disk has too little room", makeRoom.And(pruneOld)},
+	"room":       {"the disk has too little room", makeRoom.And(archives.RemoveOld)},
 	"size":       {"the file would be larger than backup.max_size", model.Advise("If that size is right, raise the limit.")},
 	"dump":       {why: "the data couldn't be saved"},
 	"damaged":    {why: "the new file can't be read to its end"},

@@ -117,7 +117,12 @@ func (co Courier) readCopy(ctx context.Context, recorder *stepRecorder, c backup
 	if !ok {
 		return fmt.Errorf("cluster @%s is no longer in alsbot's config", r.Cluster.Name)
 	}
-	found, err := copies.Read(ctx, co.Config, cluster, c)
+	found, err := co.readFor(ctx, r, cluster, c)
+	if errors.As(err, new(*copies.ArchivedError)) {
+		recorder.line("archived=yes")
+	} else if errors.Is(err, copies.ErrNoKey) {
+		recorder.line("nokey=yes")
+	}
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
