@@ -158,16 +158,18 @@ func noteSpared(v *model.Verdict, c model.Cluster, p model.Plan, spared []backup
 }
 
 func cureOfCopy(c model.Cluster, a backups.Archive, location, state string) model.Advice {
-	switch one, _ := archives.CopyIn(a, location); state {
+	again := model.Advise("Then type %s.", c.Command("backups", "fetch", a.Run))
+	one, _ := archives.CopyIn(a, location)
+	switch state {
 	case backups.Missing:
 		return offerCopy(c, a)
 	case backups.Altered, backups.Damaged:
-		return model.Advise("Move %s away. alsbot then makes a new copy.", one.Place)
+		return model.Advise("Move %s away.", one.Place).And(again)
 	case stateSealed:
 		return model.Advise("Add the key of %s to backup.age_identity. Then reload alsbot, and type %s.", one.Place,
 			c.Command("backups", "prune"))
 	case stateArchived:
-		return model.Advise("Let the bucket's lifecycle rule wait longer, and delete %s. alsbot then makes a new copy.", one.Place)
+		return model.Advise("Let the bucket's lifecycle rule wait longer, and delete %s.", one.Place).And(again)
 	default:
 		return model.Advise("When alsbot can read %s, type %s.", one.Place, c.Command("backups", "prune"))
 	}

@@ -138,7 +138,7 @@ func TestAFileStaysOnItsHostUntilEachCopyIsIntact(t *testing.T) {
 		m.told(1, "(?s)stays on its node.*Move .* away")
 		m.matches(m.newestReport(), "stays on its node")
 		m.must(os.Remove(damaged))
-		m.Sleep(2 * time.Hour)
+		m.succeedsCleanly("backups fetch " + m.oldestBackup())
 		m.onWeb1(1)
 
 		m.Reload(in("[" + first + ", " + second + "]")) // The new location isn't there yet.
