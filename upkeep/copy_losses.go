@@ -139,14 +139,14 @@ func (u *copyKeeper) recordLosses(tx store.Tx, s *census, fresh map[string]backu
 }
 
 // noteLosses adds vanished copies to the location's record, and reports whether they seem to have a new cause. A rule deletes copies
-// at about the same age each time, so the loss of much younger ones is news.
+// at about the same age each time, so the loss of much younger or older ones is news.
 func (s *census) noteLosses(missed []backups.Copy) (isNew bool) {
 	if len(missed) == 0 {
 		return false
 	}
 	episode := &s.known.Episode
 	age := s.now.Sub(slices.MaxFunc(missed, func(a, b backups.Copy) int { return a.At.Compare(b.At) }).At)
-	isNew = s.now.Sub(episode.Last) > episodeGap || age < episode.Age/2
+	isNew = s.now.Sub(episode.Last) > episodeGap || age < episode.Age/2 || age > 2*(episode.Age+24*time.Hour)
 	if isNew {
 		*episode = copystore.Episode{Age: age, Untold: episode.Untold}
 	}

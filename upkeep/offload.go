@@ -2,21 +2,27 @@ package upkeep
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"alsbot/config"
 	"alsbot/internal/gate/followup"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// offload starts the prune that backup.keep_on_host needs, if one is due.
+// offload starts the prune that backup.keep_on_host needs, if one is due. It may come days after its backup, so it obeys a freeze.
 func (u *Upkeep) offload(ctx context.Context, c config.Cluster) error {
 	if c.Backup.FilesOnHost() == 0 {
 		return nil
 	}
 	id := ""
 	err := u.st.Update(ctx, func(tx store.Tx) error {
+		freezes, err := report.FreezesOn(tx, u.cfg, c, time.Now())
+		if err != nil || slices.ContainsFunc(freezes, func(f report.Freeze) bool { return !f.Backups }) {
+			return err
+		}
 		r, isDue, err := followup.Offload(tx, c, time.Now())
 		if !isDue || err != nil {
 			return err

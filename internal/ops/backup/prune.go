@@ -75,7 +75,7 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	}
 	expired = expired[:min(len(expired), most)]
 	leaving := withoutShared(&p, c, chooseOffloads(&p, c, there, fates), rs)
-	leaving = leaving[:min(len(leaving), most-len(expired), maxOffloadSteps/(len(c.CopyTo)+1))]
+	leaving = leaving[:min(len(leaving), most-len(expired), maxOffloadSteps/(len(c.CopyTo)+1), readInOneRun(leaving, len(c.CopyTo)))]
 	going := slices.SortedFunc(slices.Values(slices.Concat(expired, leaving)), backups.Older)
 	planLeftovers(&p, c, rs)
 	if silent := silentNodes(all, states); len(silent) > 0 {

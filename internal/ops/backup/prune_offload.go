@@ -89,6 +89,19 @@ func chooseOffloads(p *model.Plan, c model.Cluster, there []backups.Archive, fat
 	return chosen
 }
 
+// readInOneRun returns how many of some files one run offloads. The run holds the cluster's queue while it reads their copies.
+func readInOneRun(files []backups.Archive, locations int) int {
+	const most = 8 << 30
+	var bytes int64
+	for i, a := range files {
+		bytes += a.Size * int64(locations)
+		if bytes > most {
+			return max(i, 1)
+		}
+	}
+	return len(files)
+}
+
 func offerCopy(c model.Cluster, a backups.Archive) model.Advice {
 	return model.Offer("To make the copy now, type %s.", c.Command("backups", "fetch", a.Run))
 }
