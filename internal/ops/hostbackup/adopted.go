@@ -25,7 +25,8 @@ func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 		})
 	}
 	if searchesAll(r) {
-		loaded, _, _ = toSearch(r, c) // A request that is refused loads nothing.
+		all, _, _ := toSearch(r, c) // A request that is refused loads nothing.
+		loaded = forOneRun(all)
 	}
 	for _, a := range loaded {
 		if a.Source != nil && !isAdopted(a) && !r.Has(flagBeside) {

@@ -2,6 +2,7 @@ package hostbackup
 
 import (
 	"slices"
+	"time"
 
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
@@ -31,10 +32,12 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 	work.MinSize = archives.MinSize(c)
 }
 
-// orphansOf returns the verified backups of the databases that the config no longer has on their hosts, the newest first.
+// orphansOf returns the recent backups of the databases that the config no longer has on their hosts, the newest first.
 func orphansOf(c model.Cluster) (orphans []backups.Archive) {
+	const moveTakes = 30 * 24 * time.Hour // After that, a database of the same name is probably another one.
 	for _, a := range c.History.Archives {
-		if a.Source != nil && a.Source.Database != "" && a.Verdict == backups.Verified && !archives.IsConfigured(c, a) {
+		isRecent := a.Verdict == backups.Verified && c.Asked.Sub(a.At) < moveTakes
+		if isRecent && a.Source != nil && a.Source.Database != "" && !archives.IsConfigured(c, a) {
 			orphans = append(orphans, a)
 		}
 	}

@@ -29,7 +29,16 @@ var (
 // maxSearched is how many backups one run searches, because its record has a step for each.
 const maxSearched = 100
 
-// A plan notes these for its verdict: how many backups are beyond maxSearched, and the pattern that excludes the path.
+// forOneRun returns those of some backups that one run searches. An adopted backup would make every search need approval for as long as
+// retention keeps it, so it counts only while alsbot has no backup of its own.
+func forOneRun(all []backups.Archive) []backups.Archive {
+	if own := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return a.AdoptedFrom != "" }); len(own) > 0 {
+		all = own
+	}
+	return all[:min(len(all), maxSearched)]
+}
+
+// A plan notes these for its verdict: how many backups it leaves out, and the pattern that excludes the path.
 const (
 	notedOlder    = "older backups"
 	notedExcluded = "excluded by"
@@ -143,9 +152,9 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		p.Findings.StopAt(name, h.obstacle.why, h.obstacle.fix)
 		return p, nil
 	}
-	if len(all) > maxSearched {
-		p.Note(notedOlder, strconv.Itoa(len(all)-maxSearched))
-		all = all[:maxSearched]
+	if chosen := forOneRun(all); len(chosen) < len(all) {
+		p.Note(notedOlder, strconv.Itoa(len(all)-len(chosen)))
+		all = chosen
 	}
 	file, into := wantedPath(r), h.restoredDir()
 	p.Note(notedExcluded, excludedBy(c, all[0].Node, file))

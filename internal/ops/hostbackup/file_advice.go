@@ -46,6 +46,8 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 	const keeps = " That keeps the live version as `replaced` in the new directory."
 	after := ""
 	switch unpacked, live := seen["fromtype"], seen["totype"]; {
+	case seen["linked"] != "": // Whoever has made the link would choose where root writes.
+		return model.Advise("A folder above the live file has become a link. Check where that leads, and copy %s by hand.", "`"+from+"`")
 	case seen["orphan"] != "":
 		command = "sudo install -d " + shellPath(path.Dir(fromHex(seen["to"]))) + " && " + command
 	case seen["sqlite"] != "" && unpacked == "f": // The live journal would corrupt the restored database.

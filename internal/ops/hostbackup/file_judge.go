@@ -109,6 +109,9 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 		s.stop.why = "the search has stopped at backup " + a.Run + ": " + s.stop.why
 	case state == archives.SearchLink:
 		s.stop = linkInTheWay(s.cluster, a, s.file, seen)
+	case seen["journal"] != "":
+		s.stop = obstacle{"in backup " + a.Run + ", a part of this database is in the journal beside it",
+			model.Advise("Restore its folder, and copy the database together with its -wal or -journal file.").NeedingOtherWords()}
 	case state == archives.SearchAmbiguous:
 		s.stop = obstacle{"backup " + a.Run + " has several names that look like that",
 			model.Advise("Restore their folder.").NeedingOtherWords()}
@@ -169,7 +172,8 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 	if seen["same"] != "" {
 		v.AddRemark("The live file has the same contents", s.chooseOlder(a))
 	} else if seen["type"] == "d" && seen["totype"] == "d" && len(p.Series) > 1 {
-		v.Next = v.Next.And(model.Advise("The folder lacks what was deleted before that backup.")).And(s.chooseOlder(a))
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The folder lacks what was deleted before that backup")
+		v.Next = v.Next.And(s.chooseOlder(a))
 	}
 	if a.Verdict != backups.Verified {
 		v.AddRemark("Backup "+a.Run+" is "+a.Verdict, model.Advice{})
@@ -188,8 +192,13 @@ func (s *searched) lack() string {
 }
 
 func (s *searched) chooseOlder(a backups.Archive) model.Advice {
-	list := model.Request{Operation: "backups", Cluster: a.Cluster, Flags: map[string][]string{archives.FlagOf: {s.file}}}
-	return model.Advise("To restore from an older backup, take its ID from %s.", model.Typed(model.Command(list)))
+	return model.Advise("To restore from an older backup, take its ID from %s.", listOf(a.Cluster, s.file))
+}
+
+// listOf returns the command that lists the backups which may have a path.
+func listOf(cluster, file string) model.Typed {
+	list := model.Request{Operation: "backups", Cluster: cluster, Flags: map[string][]string{archives.FlagOf: {file}}}
+	return model.Typed(model.Command(list))
 }
 
 // notesAbout returns the warnings of a backup that concern a path, under one of its names.
@@ -223,8 +232,8 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 	if searchesAll(r) {
 		v.Account.Wrong = []string{file + " is " + s.lack() + " in " + prose.Count(len(s.lacking), "backup") + " of " + oldest.Node +
 			", back to " + c.FormatTime(oldest.Taken())}
-		v.Next = model.Advise("Check the spelling, also of capital letters. If you don't know the name, restore its folder.").
-			And(s.chooseOlder(oldest)).NeedingOtherWords()
+		v.Next = model.Advise("Check the spelling, also of capital letters. If you don't know the name, restore its folder with --file, "+
+			"from a backup that is older than the loss. %s has the IDs.", listOf(c.Name, s.file)).NeedingOtherWords()
 	}
 	if pattern := p.Noted(notedExcluded); pattern != "" {
 		v.Account.Touched = []string{"The pattern " + source.Quoted(pattern) + " of `exclude` leaves it out"}
@@ -233,7 +242,7 @@ func (s *searched) explainAbsence(v *model.Verdict, r model.Request, p model.Pla
 		v.Account.Touched = []string{"--file takes no wildcards, so alsbot has looked for exactly that name"}
 	}
 	if older := int(prose.ParseBytes(p.Noted(notedOlder))); older > 0 {
-		v.Account.Touched = append(v.Account.Touched, "The search has reached its limit, and has left out "+prose.Count(older, "older backup"))
+		v.Account.Touched = append(v.Account.Touched, "The search has left out "+prose.Count(older, "older backup"))
 		v.Next = s.chooseOlder(oldest).NeedingOtherWords()
 	}
 	v.Next = s.whyUnread.fix.Or(v.Next)

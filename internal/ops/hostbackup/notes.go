@@ -51,7 +51,7 @@ var cures = map[source.NoteKind]model.Advice{
 	source.Live:    model.Advise("Back up such a database with a dump, as %s shows.", coverage.PageOfDumps),
 	source.NoTable: model.Advise("Check the host's option files for ignore-table. A standby can't save unlogged tables."),
 	source.Torn:    model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
-	source.Link:    model.Advise("Add the link to `paths` to save what it leads to, or to `exclude`."),
+	source.Link:    model.Advise("To save what the link leads to, add the link to the source's `paths`. Otherwise, add it to its `exclude`."),
 	source.Stalled: model.Advise("Repair the replication, or back up the primary."),
 }
 

@@ -91,6 +91,9 @@ func lostPaths(a backups.Archive) (lost obstacle) {
 	}
 	if len(clauses) > 0 {
 		lost.why = strings.Join(clauses, ", and ") + ". The other paths are saved"
+		if a.Verdict == backups.Suspect {
+			lost.why += ", but the file is suspect, and gets no copy"
+		}
 	}
 	return lost
 }

@@ -11,6 +11,7 @@ import (
 	"alsbot/copies"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/probe"
 )
 
@@ -33,8 +34,9 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 			if readable != nil {
 				plan.Steps[i] = backup.ReadCopyStep(readable)
 			}
-		// A run can do without a tolerated step. The transfer itself goes on to the next copy, and then to the original.
-		case s.Load != nil && !s.Tolerate:
+		// A run can do without a tolerated step, unless that searches its only backup.
+		// The transfer itself goes on to the next copy, and then to the original.
+		case s.Load != nil && (!s.Tolerate || archives.IsSearch(s) && len(plan.Series) == 1):
 			_, archived = p.avoidArchived(ctx, s.Load.Cluster, s.Load.Copies)
 			if archived == nil {
 				continue

@@ -119,13 +119,14 @@ func TestAPathThatCannotBeRestoredGetsItsCause(t *testing.T) {
 	bubble.Test(t, withSources("", "", ""), func(t *testing.T, b *bubble.Bubble) {
 		u := uploads{b, t}
 		ends(t, b, "restore latest --file /srv/shop/a", runs.Failed, "no backup of files")
-		u.sh("mkdir empty v1; echo a >v1/a; ln -s v1 current; ln -s ../../out out")
+		u.sh("mkdir empty v1; echo a >v1/a; ln -s v1 current; ln -s ../../out out; echo rows | tee app.db >app.db-wal")
 		id := u.night()
 		for words, cause := range map[string]string{
 			"/srv/shopping/a":         "have only /srv/shop",
 			"/srv/shop/../a":          `can't contain "\.\."`,
 			"/srv/shop/*.jpg":         "no wildcards",
 			"/srv/shop/v1/?":          "no wildcards",
+			"/srv/shop/app.db":        "in the journal beside it",
 			"-rf":                     "dash",
 			"a.jpg":                   "must begin with a slash",
 			"/":                       "one file or folder",
@@ -147,6 +148,10 @@ func TestAPathThatCannotBeRestoredGetsItsCause(t *testing.T) {
 		link := ends(t, b, hosts.Offers()[0], runs.Failed, "only a link to v1")
 		u.paste(ends(t, b, link.Offers()[0], runs.Succeeded, ""))
 		matches(t, u.sh("cat v1/*"), "^a$")
+
+		u.sh("mv v1 v2; ln -s empty v1")
+		matches(t, ends(t, b, "restore latest --node web1 --file /srv/shop/v1/a", runs.Succeeded, "").Next.Text, "^A folder .* has become a link")
+		u.sh(`rm -r v1 "$backups"/restored-*; mv v2 v1`)
 
 		// Only another host needs approval.
 		ends(t, b, "restore "+id+" --file /srv/shop/v1/a --node web1", runs.Succeeded, "same contents")

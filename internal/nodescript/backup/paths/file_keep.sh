@@ -26,6 +26,7 @@ if [ "$type$live" = ff ] && as root cmp -s -- "$from" "$to"; then say same yes; 
 # If folders above the file are gone too, the topmost of them is the one to copy.
 while [ "$to" != "$base" ] && ! as root test -d "${to%/*}/"; do from=${from%/*} to=${to%/*}; done
 as root test -d "${to%/*}/" || say orphan yes
+[ "$to" = "$base" ] || [ "$(as root readlink -m -- "${to%/*}/")" = "${to%/*}" ] || say linked yes
 say fromtype "$(type_of "$from")"
 say totype "$(type_of "$to")"
 say from "$(hex "$from")"

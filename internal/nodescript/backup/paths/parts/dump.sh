@@ -69,7 +69,7 @@ tables() { :; }
 survey() {
 	walk -type l -printf 'l %p\0' -o -type f -printf '%s %p\0' <"$temp/paths" | as root perl -MCwd -MFcntl -e '
 		my $covered = join "|", map { quotemeta } split /\n/, shift;
-		my $known = qr{^($covered|/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev))(/|$)};
+		my $known = qr{^($covered|/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev|var/lib/sgml-base))(/|$)};
 		$/ = "\0";
 		while (<STDIN>) {
 			next unless /^(l|[1-9]\d*) / and ($1 eq "l" or $1 % 512 == 0);

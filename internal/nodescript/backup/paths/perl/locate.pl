@@ -19,12 +19,14 @@ sub below {
 # A base is a name under which the archive may have the listed path. see notes what a member means for a base.
 sub see {
 	my ($base, $type, $size, $name, $target) = @_;
+	$base->{journals}{$1} = 1 if $size and $name =~ /(.*)-(?:wal|journal)\z/s;
 	defined(my $own = below($name, $base->{name})) or return;
 	$base->{exists} = 1 if $own eq "" and $type ne "l";
 	$base->{link} = [$own, $target] if $type eq "l" and $own ne "" and defined below($rest, $own);
 	my ($spelling) = $own =~ $wanted or return;
 	my $hit = $base->{hits}{$spelling} ||= {};
 	$hit->{files}++ if $type ne "d";
+	$hit->{is_file} = 1 if $type ne "d" and $own eq $spelling;
 	$hit->{bytes} += $size + 4096;
 	# Of a file with several hard links, only the first name in the archive has the data.
 	$hit->{needs}{$target} = 1 if $type eq "h" and not defined below($target, joined($base->{name}, $spelling));
@@ -54,6 +56,8 @@ finish("state=link", "link=" . unpack("H*", $base->{link}[0]), "target=" . unpac
 my @spellings = $base->{hits}{$rest} ? $rest : keys %{$base->{hits}} or finish("state=absent");
 finish("state=ambiguous") if @spellings > 1;
 my $hit = $base->{hits}{$spellings[0]};
+# A SQLite database that was archived as it stood has its newest rows in the journal.
+finish("state=ambiguous", "journal=yes") if $hit->{is_file} and $base->{journals}{joined($base->{name}, $spellings[0])};
 finish("state=empty") unless $hit->{files};
 
 # The folders above the file are unpacked too, so that they can come back with their owners.
