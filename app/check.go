@@ -106,7 +106,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 		}
 	}
 	c.schedules(cfg)
-	c.unpatched(cfg)
+	c.unscheduled(cfg)
 	c.freezes(cfg)
 	if connect {
 		c.connect(ctx, cfg, &nodeCount{show: progress})

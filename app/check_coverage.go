@@ -34,8 +34,8 @@ func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r survey.
 	}
 }
 
-// unpatched names the hosts that no schedule patches.
-func (c *checker) unpatched(cfg *config.Config) {
+// unscheduled names the hosts that no schedule patches, and the clusters with sources that no schedule backs up.
+func (c *checker) unscheduled(cfg *config.Config) {
 	machines := cfg.Machines()
 	ids := machines.IDs()
 	isPatched := map[machine.ID]bool{}
@@ -48,6 +48,9 @@ func (c *checker) unpatched(cfg *config.Config) {
 		}
 	}
 	for _, in := range cfg.Clusters {
+		if missing := configured.MissingBackupSchedule(cfg, in); !missing.Empty() {
+			c.say("warn", "clusters "+in.Name, "%s", missing)
+		}
 		left := slices.DeleteFunc(in.HostNames(), func(host string) bool { return isPatched[ids[machine.Name{Cluster: in.Name, Node: host}]] })
 		if len(left) > 0 {
 			c.say("warn", "clusters "+in.Name, "no schedule patches %s: to add one with `os patch`, see docs/patch-week.md", prose.List(left))

@@ -122,7 +122,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 	got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
 	got.OS.NeverRestart = nil
 	got.Roll.Ignore = nil
-	got.Backup.Sources = nil
+	got.Backup.Sources, got.Backup.Ignore = nil, nil
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("cluster: got %+v, want %+v", got, want)
 	}

@@ -297,7 +297,7 @@ func stepProgress(r runs.Run) string {
 	switch {
 	case begun == 0:
 		return phrase.Plural(total, "step", "steps")
-	case begun == total && r.State.Final():
+	case r.State == runs.Succeeded, begun == total && r.State.Final():
 		return ""
 	case r.State.Final() || r.Verifying():
 		return fmt.Sprintf("step %d/%d", begun, total)

@@ -1,12 +1,14 @@
 package configured
 
 import (
+	"fmt"
 	"slices"
 
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/roll"
 )
 
@@ -61,4 +63,13 @@ func PatchSchedule(cfg *config.Config, c config.Cluster) Schedule {
 		}
 	}
 	return Schedule{}
+}
+
+// MissingBackupSchedule returns the advice for a cluster with sources that no schedule backs up. For any other cluster, it is empty.
+func MissingBackupSchedule(cfg *config.Config, c config.Cluster) model.Advice {
+	if !HaveSources(c) || len(Schedules(cfg, c, archives.TakeSources)) > 0 {
+		return model.Advice{}
+	}
+	line := fmt.Sprintf(`{name: backup-%s, cluster: %q, cron: "0 3 * * *", command: %s}`, c.Name, c.Name, archives.TakeSources)
+	return model.Advise("No schedule backs up @%s. Add `%s` to schedules.", c.Name, line)
 }

@@ -10,7 +10,7 @@ import (
 
 const (
 	maxFindRows = 5
-	rowsOfAFind = 2 // On a phone, a find takes the room of this many good series.
+	rowsOfAFind = 3 // On a phone, a find takes the room of this many good series.
 )
 
 // FindRows returns the rows about the data that no series has, each with its line of config.
@@ -23,6 +23,9 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 	}
 	for _, doubt := range c.DoubtSentences() {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Text: doubt})
+	}
+	if c.IsSurveyed {
+		rows = append(rows, model.Line{Small: true, Text: "Searched: databases, Docker, " + prose.JoinAll(coverage.Roots)})
 	}
 	if len(c.LeftOut) > 0 {
 		rows = append(rows, model.Line{Small: true, Text: "Left out on purpose: " + prose.UpToThree(c.LeftOut)})

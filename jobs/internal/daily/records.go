@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/access"
@@ -159,6 +160,9 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	}
 	if r.Started.IsZero() {
 		return !r.MissedItsTime()
+	}
+	if r.State == runs.Failed && r.Next.Reword && r.Request.Operation == archives.RestoreSource && r.Request.Has(archives.FlagFile) {
+		return true // Only the search can show that no backup has the path.
 	}
 	op, builtIn := als.Operations.Find(r.Request.Operation)
 	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })

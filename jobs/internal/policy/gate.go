@@ -105,6 +105,8 @@ func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (r
 		return runs.Run{}, fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", model.Command(req.Plain()))
+	case req.Cluster != "" && s.Cluster == "" && s.Group == "":
+		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule has no cluster: add `cluster: %[2]s`", s.Command, req.Cluster)
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
 			cmp.Or(s.Group, s.Cluster), req.Cluster)

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/planning/configured"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/surveystore"
@@ -22,8 +23,8 @@ import (
 // addSeries gives a list of backups its row for each thing that is backed up. The rows have the standing that health has too,
 // with the files that this run has found missing or out of reach.
 func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
-	in, configured := w.Config.Cluster(r.Request.Cluster)
-	if !configured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Outcome != model.Succeeded {
+	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
+	if !isConfigured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Outcome != model.Succeeded {
 		return nil
 	}
 	now := time.Now()
@@ -44,6 +45,9 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 	switch {
 	case v.Table != nil && len(known.Series) > 0:
 		showSeries(v, r, known, now)
+		if missing := configured.MissingBackupSchedule(w.Config, in); !missing.Empty() && v.Screen[0].Icon == "" {
+			v.Screen = append(v.Screen, model.Line{Text: missing.Text})
+		}
 	case len(known.Coverage.Finds) > 0: // There is no backup yet.
 		v.Screen = append([]model.Line{{Icon: model.IconWarn, Text: v.Summary}}, series.FindRows(known.Coverage)...)
 	default: // If the config makes no backups any more, only the files can be listed.
@@ -55,7 +59,7 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 
 func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, now time.Time) {
 	rows, hasFault := known.Standing(now).Screen(known.Coverage)
-	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: "For the files, add --all"}})
+	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: "For each backup and its ID, add --all"}})
 	v.Concern = v.Concern || hasFault
 	for _, f := range r.Plan.Findings {
 		if f.Key == planner.FindingOverdue {

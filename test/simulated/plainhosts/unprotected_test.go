@@ -35,7 +35,7 @@ func putData(t *testing.T, b *bubble.Bubble, host, file string) {
 // shown returns the message of a command that succeeds.
 func shown(t *testing.T, b *bubble.Bubble, command string) string {
 	t.Helper()
-	id := b.Ended(b.Say(scene.Ann, command).Run, runs.Succeeded).ID
+	id := ends(t, b, command, runs.Succeeded, "").ID
 	if command == "daily" {
 		return b.See("^Daily report").Text()
 	}
@@ -125,5 +125,24 @@ func TestAShareIsOfferedForOneHostWithoutBeingEntered(t *testing.T) {
 			}
 		}
 		matches(t, shown(t, b, "backups"), `on web1 and web2  no backup. It is a share.*\{paths: \["/srv/our media"\], on: web1\}`)
+	})
+}
+
+func TestTheOfferedScheduleTakesBackups(t *testing.T) {
+	o := onlyHosts("")
+	o.Config.Cluster = "backup: {sources: [{paths: /srv/shop, on: web1}], ignore: /srv}"
+	bubble.Test(t, o, func(t *testing.T, b *bubble.Bubble) {
+		shown(t, b, "backup")
+		ends(t, b, "restore latest --file /srv/shop/typo", runs.Failed, "is missing")
+		b.Sleep(time.Minute)
+		if report := shown(t, b, "daily"); strings.Contains(report, "failed") {
+			t.Errorf("a mistyped name counts as a failed run:\n%s", report)
+		}
+		o.Config.More = "schedules: [" + regexp.MustCompile(`\{name: .*\}`).FindString(shown(t, b, "backups")) + "]"
+		b.Reload(o.Config)
+		matches(t, shown(t, b, "schedule run backup-web"), "1 of 1 backup verified")
+		if list := shown(t, b, "backups"); strings.Contains(list, "No schedule") {
+			t.Errorf("the schedule doesn't count:\n%s", list)
+		}
 	})
 }
