@@ -10,6 +10,7 @@ import (
 	"alsbot/copies/s3test"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -52,6 +53,7 @@ func (m team) loseOriginal(b runs.Backup) {
 }
 
 func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
+	sweep.Slow(t)
 	for name, days := range map[string]int{"days": 5, "weeks": 70} {
 		t.Run(name, func(t *testing.T) {
 			s3 := s3test.StartForBubble(t)
@@ -81,6 +83,7 @@ func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
 }
 
 func TestNoBackupLosesItsLastCopyInSilence(t *testing.T) {
+	sweep.Slow(t)
 	dir := t.TempDir()
 	play(t, site(1, fmt.Sprintf("%s, fetch: %q, keep: {daily: 30}", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(3 * day)

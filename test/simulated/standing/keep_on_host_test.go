@@ -19,6 +19,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -72,7 +73,10 @@ func (m team) oldestBackup() string {
 }
 
 func TestUploadsTakeAFifthOfTheDisk(t *testing.T) { playSmallDisk(t, 10, 8) }
-func TestASmallDiskLastsForTenWeeks(t *testing.T) { playSmallDisk(t, 70, 10) }
+func TestASmallDiskLastsForTenWeeks(t *testing.T) {
+	sweep.Slow(t)
+	playSmallDisk(t, 70, 10)
+}
 
 func playSmallDisk(t *testing.T, nights, copies int) {
 	dir := t.TempDir()
@@ -104,6 +108,7 @@ func playSmallDisk(t *testing.T, nights, copies int) {
 }
 
 func TestKeepOnHostFreesADiskThatIsAlreadyFull(t *testing.T) {
+	sweep.Slow(t)
 	keys := fmt.Sprintf("%s, fetch: %q", shop, t.TempDir())
 	play(t, site(1, keys, nightly+reported), func(m team) {
 		m.shrinkDisk()

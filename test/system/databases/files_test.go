@@ -41,7 +41,7 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 			stat -c %U "$f"; sqlite3.real "$f" 'pragma journal_mode' 'pragma integrity_check' 'select sum(n) from accounts'
 		done | xargs`
 	for _, copier := range []string{"sqlite3", "python3"} {
-		s.do("backup", runs.Succeeded, `links, but not what they lead to: ./srv/app/uploads -> /data/uploads.\. Add the link`)
+		s.do("backup", runs.Succeeded, `links, but not what they lead to: ./srv/app/uploads -> /data/uploads.\. .*add the link`)
 		unpacked := s.do("restore latest --of /srv/app", runs.Succeeded, "/srv/app/uploads -> /data/uploads")
 		s.equal("the copies by "+copier, n.Run(databases, unpacked.ID),
 			"user:backup:r--\nwww-data wal ok 0 www-data delete ok 0 www-data wal ok 0")

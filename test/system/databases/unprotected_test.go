@@ -30,7 +30,7 @@ func (s site) finds(want ...string) (offered string) {
 	slices.Sort(got)
 	slices.Sort(want)
 	s.equal("the finds", strings.Join(got, "\n"), strings.Join(want, "\n"))
-	for _, m := range regexp.MustCompile("`(\\{.*?\\})`").FindAllStringSubmatch(string(said), -1) {
+	for _, m := range regexp.MustCompile("`(\\{.*?\\})` to backup.sources").FindAllStringSubmatch(string(said), -1) {
 		offered += ", " + m[1]
 	}
 	return offered
