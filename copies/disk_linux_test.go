@@ -84,7 +84,7 @@ func TestACopyThatHangsInTheMiddleEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, f, part := halfCopy(t, 4<<20)
-			defer f.File.Close()
+			defer f.Close()
 			err := syscall.Mkfifo(part+".pipe", 0o600)
 			pipe, unopened := os.OpenFile(part+".pipe", os.O_RDWR, 0)
 			if err = errors.Join(err, unopened); err != nil {

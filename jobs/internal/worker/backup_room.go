@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/copies"
 	"alsbot/internal/model"
-	"alsbot/internal/offsite"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/capacity"
@@ -31,8 +31,8 @@ func (w *Worker) warnOfRoom(ctx context.Context, r runs.Run, results model.Resul
 	}
 	var directories []capacity.Disk
 	for _, where := range in.Backup.Fetch {
-		if space, isKnown := offsite.SpaceOf(ctx, where); isKnown {
-			directories = append(directories, round.Directory(where, space.Free-backup.SpareRoom))
+		if free := copies.Free(where); free >= 0 { // The room of a bucket, or of a disk that hangs, is unknown.
+			directories = append(directories, round.Directory(where, free-backup.SpareRoom))
 		}
 	}
 	for _, f := range capacity.Findings(in.Backup, round.Nodes(backup.RoomAfter(r.Request, results)), directories) {
