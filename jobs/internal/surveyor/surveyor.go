@@ -36,7 +36,8 @@ func (s Surveyor) Survey(ctx, probing context.Context, cluster string, at time.T
 	c := model.Cluster{Name: in.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(in)}
 	hosts := slices.DeleteFunc(in.HostNames(), func(host string) bool { return slices.Contains(silent, host) })
 	results, _ := s.Prober.Probe(probing, c, hostbackup.SurveyProbes(hosts, terms)) // Each result has its own error.
-	if probing.Err() != nil {
+	// A cancelled search is recorded as failed, because its run may still succeed and must not say "everything".
+	if ctx.Err() != nil {
 		return nil
 	}
 	found := hostbackup.ReadSurveys(results)
