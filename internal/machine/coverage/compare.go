@@ -149,6 +149,7 @@ func joinDatabases(all []Find) (joined []Find) {
 const fewEntries = 5
 
 // joinFiles leaves only the highest of the directories that contain each other. A root stands for many finds in it.
+// A share stays apart from the local directory above it, because one host is enough to back it up.
 func (c comparison) joinFiles(all []Find) (joined []Find) {
 	for _, root := range Roots {
 		inside := slices.DeleteFunc(slices.Clone(all), func(f Find) bool { return f.Kind != Files || path.Dir(c.Real(f.Path)) != c.Real(root) })
@@ -166,7 +167,7 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 	for i, f := range all {
 		highest := i
 		for _, above := range upwards(c.Real(f.Path)) {
-			if k, found := byPath[above]; found {
+			if k, found := byPath[above]; found && (!f.IsShare || all[k].IsShare) {
 				highest = k
 			}
 		}
@@ -181,7 +182,7 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 	return joined
 }
 
-// sourceFor returns the source that backs up a find. It excludes what has another source, is left out, or would be torn.
+// sourceFor returns the source that backs up a find. It excludes shares, and what has another source, is left out, or would be torn.
 func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 	switch item := f.Item; {
 	case item.Kind == Database: // A source that names an empty database would fail, so the offer is for all if possible.
@@ -202,6 +203,11 @@ func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 		others = append(others, c.Live...)
 		for _, other := range leftOut {
 			others = append(others, other.Path)
+		}
+		for _, other := range c.Items {
+			if other.IsShare && !item.IsShare {
+				others = append(others, other.Path)
+			}
 		}
 		for _, other := range others {
 			if rest, isBelow := strings.CutPrefix(c.Real(other), c.Real(item.Path)+"/"); isBelow {

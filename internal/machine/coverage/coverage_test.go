@@ -64,6 +64,8 @@ func TestWhatIsOffered(t *testing.T) {
 		{files("/srv/a", "/srv/b"), `ignore: ["web2:/srv/a", "web1:/srv/b/"]`, "{paths: [/srv/a], on: web1}"},
 		{files("/srv/a", "/srv/b", "/srv/c", "/srv/d", "/srv/e", "/srv/f", "/srv/old1"), `ignore: ["/srv/old*"]`,
 			"{paths: [/srv], exclude: [/srv/shared, /srv/old1], on: web1}"},
+		{append(files("/var/www"), coverage.Item{Kind: coverage.Files, Path: "/var/www/nas", IsShare: true}), "",
+			"{paths: [/var/www], exclude: [/var/www/nas], on: web1}, {paths: [/var/www/nas], on: web1}"},
 		{databases("wiki", "shop"), "sources: [{mysql: [wiki]}]", "{mariadb: all, on: web1}"},
 		{databases("wiki", "test"), "sources: [{mysql: all, exclude: [test]}]", ""},
 		{databases("wiki"), "sources: [{postgresql: all}, {paths: [/var/lib/mysql]}]", "{mariadb: all, on: web1}"},
