@@ -305,6 +305,7 @@ clusters:
       #   sources:
       #     - {postgresql: all, on: db1}
       #     - {mariadb: [wiki], on: "role:db"}  # The key mysql means the same.
+      #     - {postgresql: all, container: shop-db-1, on: web1}  # See docs/reference/containers.md.
       #     - {paths: [/etc, /var/www], exclude: ["*.log"]}
       sources: []
       # Data that needs no backup, so that alsbot doesn't warn of it: paths, and the names of databases,

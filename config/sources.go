@@ -23,6 +23,8 @@ type Source struct {
 	Paths      []string `koanf:"paths"`
 	Exclude    []string `koanf:"exclude"`
 	On         []string `koanf:"on"`
+	// Container is the name of the Docker container in which the database server runs.
+	Container string `koanf:"container" json:",omitempty"`
 }
 
 // byKind returns the names of the keys that are set.
@@ -40,7 +42,7 @@ func (s Source) Resolved() source.Source {
 		}
 		return words
 	}
-	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On)}
+	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container}
 	for kind, names := range s.byKind() {
 		if kind.HasServers() {
 			one.Kind, one.Names = kind, unlessAll(names)
@@ -83,6 +85,7 @@ func (c Cluster) checkSources(r *report, list string) {
 				r.checkDatabases(p+"."+string(kind), names, s.Exclude)
 			}
 		}
+		r.checkContainer(p+".container", s)
 		for k, one := range s.Paths {
 			r.checkSourcePath(at(p+".paths", k), one, c.Backup.Directory)
 		}
@@ -101,13 +104,27 @@ func (c Cluster) checkSources(r *report, list string) {
 	}
 }
 
+var containerID = form(`^([0-9a-f]{12}|[0-9a-f]{64})$`)
+
+func (r *report) checkContainer(p string, s Source) {
+	switch {
+	case s.Container == "":
+	case len(s.Paths) > 0:
+		r.add(p, "is only for databases: remove it, and list the volume's path on the host, as `backups` offers it")
+	case !source.IsContainerName(s.Container):
+		r.add(p, "%s isn't the name of a container: write one name as `docker ps` shows it, such as shop-db-1", shown(s.Container))
+	case containerID().MatchString(s.Container):
+		r.doubt(p, "looks like an ID, and alsbot finds a container only by its name: write the name that `docker ps` shows")
+	}
+}
+
 // leastSeries counts the series that the config alone tells.
 func (c Cluster) leastSeries() (count int) {
 	for _, h := range c.Hosts {
 		names := map[string]bool{}
 		for _, entry := range c.Backup.Sources {
 			if s := entry.Resolved(); s.IsOn(h.Name, h.Roles) {
-				for _, part := range append(s.Named(), source.Part{Kind: s.Kind, Accounts: true}) {
+				for _, part := range append(s.Named(), source.Part{Kind: s.Kind, Server: source.ServerIn(s.Container), Accounts: true}) {
 					if s.Kind.HasServers() || !part.Accounts {
 						names[part.Name()] = true
 					}

@@ -16,8 +16,8 @@ const (
 var (
 	partLine = regexp.MustCompile(`^\. ([\w/]+\.sh)$`)
 	// quotedFiles matches the words that stand for the text of some files, and quotedFile matches each of those files.
-	quotedFiles = regexp.MustCompile(`-f [\w/]+\.awk( -f [\w/]+\.awk)*|\$\(cat \w[\w/]*\.(awk|pl|txt)\)`)
-	quotedFile  = regexp.MustCompile(`[\w/]+\.(awk|pl|txt)`)
+	quotedFiles = regexp.MustCompile(`-f [\w/]+\.awk( -f [\w/]+\.awk)*|\$\(cat \w[\w/]*\.(awk|pl|sh|txt)\)`)
+	quotedFile  = regexp.MustCompile(`[\w/]+\.(awk|pl|sh|txt)`)
 )
 
 // The text between beforeRoot and afterRoot runs as root. It travels on the input, because sudo writes its arguments into the log.

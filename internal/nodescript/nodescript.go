@@ -7,7 +7,7 @@
 //	#: as root                The rest of the file runs as root, without input.
 //	. apt/parts/shell.sh      The text of a part. Parts are in folders named "parts".
 //	awk -f A.awk -f B.awk     One awk program in quotes. No option may follow. Its tests are in B.txtar.
-//	$(cat FILE)               The text of a file that ends with .awk, .pl or .txt, in quotes.
+//	$(cat FILE)               The text of a file that ends with .awk, .pl, .sh or .txt, in quotes.
 //
 // The text has no indentation, no empty lines and no lines that begin with #, not even between quotes or in a here-document.
 // So a better comment changes no plan. Any other change makes open requests ask for approval again.

@@ -129,7 +129,8 @@ func IsPart(p source.Part) bool {
 	}
 	const longest = 256
 	isName := len(p.Database) <= longest && !strings.ContainsRune(p.Database, 0)
-	return len(p.Paths) == 0 && serverForm.MatchString(p.Server) && isName && p.Accounts == (p.Database == "")
+	isServer := serverForm.MatchString(p.Server) || source.IsContainerName(p.Container())
+	return len(p.Paths) == 0 && isServer && isName && p.Accounts == (p.Database == "")
 }
 
 // IsPath reports whether a text is a clean, absolute path that a message can show.

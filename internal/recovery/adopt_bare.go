@@ -124,7 +124,7 @@ func (b *bareCopy) read(ctx context.Context) error {
 	b.archive = b.named.applyTo(backups.Archive{Size: size, SHA256: hex.EncodeToString(plain.Sum(nil)), Scheduled: true})
 	b.archive.Run = cmp.Or(b.archive.Run, idOfExport(b.archive))
 	b.seen = inspect(head, size)
-	b.seen.part = withName(b.seen.part, b.named.slug)
+	b.seen.part = withName(b.seen.part, b.named.slug, configured.Sources(*b.cluster))
 	return nil
 }
 

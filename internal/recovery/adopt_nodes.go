@@ -105,10 +105,13 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 // identify finds the series of a host's file. Its name has a digest of that series, which confirms a guess.
 func (o *original) identify(seen contents) {
 	var guesses []source.Part
+	named := withName(seen.part, o.slug, nil)
 	for _, s := range configured.Sources(o.on.cluster) {
-		guesses = append(guesses, s.Named()...)
+		inContainer := named
+		inContainer.Server = source.ServerIn(s.Container)
+		guesses = append(append(guesses, s.Named()...), inContainer)
 	}
-	guesses = append(guesses, withName(seen.part, o.slug))
+	guesses = append(guesses, named)
 	i := slices.IndexFunc(guesses, func(p source.Part) bool { return hostbackup.FileName(o.on.name, o.archive.Of, p) == o.name })
 	part := guesses[(i+len(guesses))%len(guesses)] // Without a match, the contents decide.
 	if offsite.IsPart(part) {

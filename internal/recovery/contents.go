@@ -14,6 +14,8 @@ import (
 
 	"alsbot/internal/machine/source"
 	"alsbot/internal/offsite"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
 )
 
 // This file tells from the first bytes of a file what it is a backup of.
@@ -97,15 +99,32 @@ func postgresHeader(head []byte) source.Part {
 	return source.Part{Kind: source.PostgreSQL, Server: major + "/main", Database: database}
 }
 
-var serverInSlug = regexp.MustCompile(`postgresql-(\d+)-([\w-]+)$`)
+var (
+	serverInSlug    = regexp.MustCompile(`postgresql-(\d+)-([\w-]+)$`)
+	containerInSlug = regexp.MustCompile(`(?:^|-)(?:postgresql|mariadb|mysql)-in-([\w.-]+)$`)
+)
 
-// withName returns the part with what the slug in its file's name adds: the name of a PostgreSQL cluster, or the product of MySQL's users.
-func withName(part source.Part, slug string) source.Part {
-	if m := serverInSlug.FindStringSubmatch(slug); m != nil && part.Kind == source.PostgreSQL {
-		part.Server = m[1] + "/" + m[2]
-	}
-	if part.Kind == source.MariaDB && part.Accounts && strings.HasSuffix(slug, "mysql") {
+// withName returns the part with what the slug in its file's name adds: a PostgreSQL cluster, a container, or the product of MySQL's
+// users. A slug has lost some characters and may be cut, so the name of a container comes from the sources if only one fits.
+func withName(part source.Part, slug string, sources []source.Source) source.Part {
+	if part.Kind == source.MariaDB && part.Accounts && strings.Contains(slug, "users-of-mysql") {
 		part.Kind = source.MySQL
+	}
+	var fitting []string
+	for _, s := range sources {
+		guess := part
+		guess.Server = source.ServerIn(s.Container)
+		if s.Container != "" && s.Covers(guess) && archives.Slug(guess.Name(), archives.MaxInCopyName) == slug {
+			fitting = append(fitting, guess.Server)
+		}
+	}
+	switch container, cluster := containerInSlug.FindStringSubmatch(slug), serverInSlug.FindStringSubmatch(slug); {
+	case len(prose.Unique(fitting)) == 1:
+		part.Server = fitting[0]
+	case container != nil && part.Kind.HasServers() && source.IsContainerName(container[1]):
+		part.Server = source.ServerIn(container[1])
+	case cluster != nil && part.Kind == source.PostgreSQL:
+		part.Server = cluster[1] + "/" + cluster[2]
 	}
 	return part
 }

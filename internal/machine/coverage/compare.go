@@ -87,7 +87,7 @@ func (c comparison) fateOf(item Item) fate {
 		switch {
 		case !s.Kind.HasServers():
 			best = max(best, c.fateInArchive(s, item))
-		case item.Kind != Database, item.Database == "" && len(s.Names) > 0:
+		case item.Kind != Database, item.Container != s.Container, item.Database == "" && len(s.Names) > 0:
 		case s.Covers(item.part()):
 			return saved
 		case len(s.Names) == 0 && s.Kind.StandsFor(item.part().Kind):
@@ -186,10 +186,10 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 	switch item := f.Item; {
 	case item.Kind == Database: // A source that names an empty database would fail, so the offer is for all if possible.
-		s.Kind = item.part().Kind
+		s.Kind, s.Container = item.part().Kind, item.Container
 		for _, other := range leftOut {
 			switch {
-			case other.Kind != Database || other.Product != item.Product:
+			case other.Kind != Database || other.Product != item.Product || other.Container != item.Container:
 			case other.Server != item.Server: // A source can't exclude a server.
 				return source.Source{Kind: s.Kind, Names: f.Databases}
 			default:

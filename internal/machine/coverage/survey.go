@@ -21,7 +21,7 @@ type Kind string
 
 // The kinds of items. They are stored.
 const (
-	Database Kind = "database" // A source can dump the item: a database, or all those of a server that couldn't list them.
+	Database Kind = "database" // A source can dump the item: a database, or all those of a server that hasn't listed them.
 	Server   Kind = "server"   // The item is a server that no source can dump.
 	Files    Kind = "files"    // The item is a directory or a file.
 )
@@ -62,7 +62,7 @@ func (i Item) key() string {
 }
 
 func (i Item) part() source.Part {
-	return source.Part{Kind: source.Kind(i.Product), Server: i.Server, Database: i.Database}
+	return source.Part{Kind: source.Kind(i.Product), Server: cmp.Or(i.Server, source.ServerIn(i.Container)), Database: i.Database}
 }
 
 // Survey is what is known of the data on one host.
@@ -124,7 +124,7 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 func withKnownDatabases(items, earlier []Item) (all []Item) {
 	for _, item := range items {
 		count := len(all)
-		if server := item; item.Kind == Database && item.Database == "" {
+		if server := item; item.IsStopped || item.IsLocked {
 			for _, old := range earlier {
 				if old.Database != "" && item.part().Includes(old.part()) {
 					server.Database = old.Database

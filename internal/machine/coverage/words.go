@@ -59,6 +59,8 @@ func (f Find) Cure() string {
 		return "It is a share. If nothing else backs it up, " + add + " In either case, " + ignore
 	case f.IsStopped:
 		return "It is stopped. Start it, and " + add
+	case f.IsLocked && f.Container != "":
+		return "Its databases couldn't be listed. To cover all of them, " + add
 	case f.IsLocked && f.part().Kind == source.PostgreSQL:
 		return "alsbot can't log in. Make sure that `sudo -u postgres psql` works there, and " + add
 	case f.IsLocked:
@@ -131,6 +133,9 @@ func Line(s source.Source) string {
 	line := string(s.Kind) + ": all"
 	if len(s.Names) > 0 {
 		line = string(s.Kind) + ": " + list(s.Names)
+	}
+	if s.Container != "" {
+		line += ", container: " + scalar(s.Container)
 	}
 	if len(s.Exclude) > 0 {
 		line += ", exclude: " + list(s.Exclude)

@@ -26,33 +26,42 @@ type Traits struct {
 	Tested []string
 	// SwitchesInSteps is true if a switch can break off halfway.
 	SwitchesInSteps bool
+	// Superuser names the account that a restore needs, and PasswordVariable is where the clients look for a password.
+	Superuser, PasswordVariable string
 
-	// These are commands for people, with the placeholders {server}, {database} and {from}.
+	// These are commands for people, with the placeholders {database}, {from} and {file}. <PROGRAM> runs a client against the server.
 	// Promote makes a replica a primary, CopyTable brings a table from another database, and Drop removes that database.
-	Promote, CopyTable, Drop string
+	// Load puts a backup over the live database, and needs only the rights of its owner.
+	Promote, CopyTable, Drop, Load string
 }
+
+// withoutDefiners prints a dump of MariaDB or MySQL so that its views, triggers and routines belong to whoever loads it.
+const withoutDefiners = `sudo gzip -dc {file} | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//'`
 
 var kinds = map[Kind]Traits{
 	PostgreSQL: {
 		Script: "postgresql", Title: "PostgreSQL", Account: "role", Unit: "table", Ending: ".dump", AccountsEnding: ".sql",
-		Promote: "sudo pg_ctlcluster {server} promote",
-		Drop:    "sudo -u postgres dropdb --cluster {server} {from}",
-		CopyTable: "sudo -u postgres pg_dump --cluster {server} -t TABLE {from} | " +
-			"sudo -u postgres psql --cluster {server} -1 -v ON_ERROR_STOP=1 {database}",
+		Superuser: "the superuser", PasswordVariable: "PGPASSWORD",
+		Promote:   "<psql> -c 'select pg_promote()' template1",
+		CopyTable: "<pg_dump> -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 {database}",
+		Drop:      "<dropdb> {from}",
+		Load:      "sudo cat {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",
 	},
 	MariaDB: {
 		Script: "mariadb", Title: "MariaDB", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
-		Oldest: "10.4", SwitchesInSteps: true,
-		Promote:   "sudo mariadb -e 'stop all slaves; reset slave all; set global read_only = 0'",
-		CopyTable: "sudo mariadb-dump --skip-add-drop-table {from} TABLE | sudo mariadb {database}",
-		Drop:      "sudo mariadb-admin drop {from}",
+		Oldest: "10.4", SwitchesInSteps: true, Superuser: "root", PasswordVariable: "MYSQL_PWD",
+		Promote:   "<mariadb> -e 'stop all slaves; reset slave all; set global read_only = 0'",
+		CopyTable: "<mariadb-dump> --skip-add-drop-table {from} TABLE | <mariadb> {database}",
+		Drop:      "<mariadb-admin> drop {from}",
+		Load:      withoutDefiners + " | <mariadb> {database}",
 	},
 	MySQL: {
 		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
-		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true,
-		Promote:   "sudo mysql -e 'stop replica; reset replica all; set global read_only = 0'",
-		CopyTable: "sudo mysqldump --skip-add-drop-table --set-gtid-purged=OFF {from} TABLE | sudo mysql {database}",
-		Drop:      "sudo mysqladmin drop {from}",
+		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true, Superuser: "root", PasswordVariable: "MYSQL_PWD",
+		Promote:   "<mysql> -e 'stop replica; reset replica all; set global read_only = 0'",
+		CopyTable: "<mysqldump> --skip-add-drop-table --set-gtid-purged=OFF {from} TABLE | <mysql> {database}",
+		Drop:      "<mysqladmin> drop {from}",
+		Load:      withoutDefiners + " | <mysql> {database}",
 	},
 	Paths: {Script: "paths", Unit: "file", Ending: ".tgz"},
 }

@@ -20,6 +20,7 @@ const (
 	MayBeEmpty  NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
 	Live        NoteKind = "live"         // The files of a running database server were read, and no source dumps that server.
 	NoTable     NoteKind = "table"        // The server has a table whose rows the dump lacks.
+	NoRoutine   NoteKind = "routine"      // The login couldn't read a routine, so the dump has none.
 	Torn        NoteKind = "torn"         // A SQLite database has changed while it was read as a file.
 	Stalled     NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
 	Link        NoteKind = "link"         // A link leads to something that no source has.
@@ -73,6 +74,7 @@ var meanings = []struct {
 	{Emptied, Gap, "it lacks the files of these paths, which had become empty: %s"},
 	{Live, Gap, "these databases were running while their files were read, and may be corrupt in it: %s"},
 	{NoTable, Gap, "it lacks the rows of %s"},
+	{NoRoutine, Gap, "it lacks these routines, because only root can read some of them: %s"},
 	{Torn, Gap, "these SQLite databases have changed while they were read, and may be corrupt in it: %s"},
 	{Link, Concern, "it has these links, but not what they lead to: %s"},
 	{NoAccount, Concern, "it lacks accounts that couldn't be read: %s"},

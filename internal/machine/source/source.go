@@ -20,6 +20,8 @@ type Source struct {
 	Exclude []string `json:"exclude,omitempty"`
 	// On has hosts and role:NAME. It is empty for all hosts.
 	On []string `json:"on,omitempty"`
+	// Container is the name of the container in which the server runs. It is empty for the host's own servers.
+	Container string `json:"container,omitempty"`
 }
 
 // IsOn reports whether a host with some roles has the source.
@@ -33,7 +35,7 @@ func (s Source) IsOn(host string, roles []string) bool {
 // Covers reports whether a part belongs to the source.
 func (s Source) Covers(p Part) bool {
 	switch {
-	case !s.Kind.StandsFor(p.Kind):
+	case !s.Kind.StandsFor(p.Kind), s.Container != p.Container():
 		return false
 	case !s.Kind.HasServers():
 		return slices.Equal(s.Names, p.Paths)
@@ -47,13 +49,13 @@ func (s Source) Covers(p Part) bool {
 	return !isExcluded && (len(s.Names) == 0 || slices.Contains(s.Names, p.Database))
 }
 
-// Named returns the parts that the config alone tells. They have no server.
+// Named returns the parts that the config alone tells. They have a server only in a container.
 func (s Source) Named() (parts []Part) {
 	if !s.Kind.HasServers() || len(s.Names) == 0 {
-		return []Part{{Kind: s.Kind, Paths: s.Names}}
+		return []Part{{Kind: s.Kind, Server: ServerIn(s.Container), Paths: s.Names}}
 	}
 	for _, name := range s.Names {
-		parts = append(parts, Part{Kind: s.Kind, Database: name})
+		parts = append(parts, Part{Kind: s.Kind, Server: ServerIn(s.Container), Database: name})
 	}
 	return parts
 }
@@ -62,22 +64,26 @@ func (s Source) Named() (parts []Part) {
 // A part with none of the three stands for the databases of a server that couldn't be listed.
 type Part struct {
 	Kind     Kind     `json:"kind"`
-	Server   string   `json:"server,omitempty"` // Server is Debian's name of a PostgreSQL cluster, such as 15/main.
+	Server   string   `json:"server,omitempty"` // Server is Debian's name of a PostgreSQL cluster, such as 15/main, or docker/NAME.
 	Database string   `json:"database,omitempty"`
 	Accounts bool     `json:"accounts,omitempty"`
 	Paths    []string `json:"paths,omitempty"`
 }
 
-// Includes reports whether another part is this one, or belongs to it. What this part leaves empty fits everything.
+// Includes reports whether another part is this one, or belongs to it. What this part leaves empty fits everything,
+// but a part without a server fits no container.
 func (p Part) Includes(other Part) bool {
 	fits := func(own, theirs string) bool { return own == "" || own == theirs }
 	return p.Kind.StandsFor(other.Kind) && fits(p.Server, other.Server) && fits(p.Database, other.Database) &&
-		slices.Equal(p.Paths, other.Paths)
+		slices.Equal(p.Paths, other.Paths) && p.Container() == other.Container()
 }
 
 // Name returns the part's name for people. The backups of a series have the same name, so its form must never change.
 func (p Part) Name() string {
 	server := strings.TrimSpace(p.Kind.Title() + " " + p.Server)
+	if p.Container() != "" {
+		server = p.Kind.Title() + " in " + p.Container()
+	}
 	switch {
 	case !p.Kind.HasServers():
 		var paths []string

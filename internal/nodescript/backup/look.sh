@@ -1,9 +1,11 @@
 #: name alsbot-source
 # Prints the state of the backup directory, and lists the servers of some kinds of source. In the place of one kind, $4 has the
-# folders of those kinds. The arguments after those of common.sh are paths that should exist.
-# shellcheck disable=SC2154 # common.sh sets the variables.
+# folders of those kinds. In the place of a server, $5 has a word FOLDER:NAME for each container to look into.
+# The arguments after those of common.sh are paths that should exist.
+# shellcheck disable=SC2154,SC2086 # common.sh sets the variables, and $containers has several words.
 . archive/parts/mount_of.sh
 . backup/parts/common.sh
+. backup/parts/container.sh
 
 must sudo as root true
 real=$(readlink -m -- "$dir")
@@ -15,7 +17,7 @@ say room "$(room "$(local_dir)")"
 say homeroom "$(room "$HOME")"
 
 # describe SERVER STATE DATA prints the line that the other facts about a server follow. DATA is the server's directory.
-describe() { say server "$kind $1 $2 $(room "$3")"; }
+describe() { say server "$kind $1 $2 $([ -n "$3" ] && room_of_server "$3" || echo 0)"; }
 
 # list COMMAND... prints a command's lines "database=HEX_NAME OPEN", or else the server's refusal.
 list() {
@@ -23,17 +25,19 @@ list() {
 	printf '%s\n' "$said" | sed -n '/^database=/p'
 }
 
-folders=$kind
+folders=$kind containers=$server server=
 is_wanted() { case " $folders " in *" $1 "*) ;; *) return 1 ;; esac; }
 
 # Each kind has a subshell, because all kinds offer their functions under the same names.
-is_wanted postgresql && (
+(
 	. backup/postgresql/parts/server.sh
-	look "$@"
+	is_wanted postgresql && look
+	look_in_containers postgresql $containers
 )
-is_wanted mariadb && (
+(
 	. backup/mariadb/parts/server.sh
-	look "$@"
+	is_wanted mariadb && look
+	look_in_containers mariadb $containers
 )
 is_wanted paths && (
 	. backup/paths/parts/server.sh

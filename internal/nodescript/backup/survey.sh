@@ -1,18 +1,20 @@
 #: name alsbot-survey
 # Prints where a host has data: in database servers, in Docker's volumes and mounts, and in some directories. It changes nothing.
-# The arguments are for places.pl.
+# An argument FOLDER:NAME names a container whose databases are wanted. The other arguments are for places.pl.
 # shellcheck disable=SC2034,SC2046,SC2154,SC2317 # The parts share the variables, and call the functions.
 #: as root
 cd -P / || exit
-name='' staging=''
+name='' staging='' container_id=''
+. backup/parts/container.sh
 
 say() { printf '%s=%s\n' "$1" "$2"; }
 # as USER COMMAND... has a time limit, so that a server which hangs hides no other data.
-as() { if [ "$1" = root ]; then shift && timeout 5 "$@"; else (user=$1 && shift && exec timeout 5 runuser -u "$user" -- "$@"); fi; }
+as() { if [ "$1" = root ]; then shift && timeout 8 "$@"; else (user=$1 && shift && exec timeout 5 runuser -u "$user" -- "$@"); fi; }
 
 # describe and list print a server and its databases, in the form of look.sh.
 describe() {
 	say server "$kind $1 $2 0"
+	[ "${1%%/*}" != docker ] || return 0
 	say directory "$(printf %s "$3" | sed 's/%/%25/g; s/+/%2B/g; s/ /+/g')"
 	# A server that is stopped can't be asked, but each of its databases has a folder.
 	if [ "$kind" = postgresql ]; then
@@ -23,7 +25,7 @@ describe() {
 	as root find "$@" -printf 'stored=yes\n' -quit
 }
 list() {
-	said=$("$@" 2>&1) || { say refusal "$(printf '%s\n' "${said:-no answer in 5 s}" | head -n 1)" && return 1; }
+	said=$("$@" 2>&1) || { say refusal "$(printf '%s\n' "${said:-no answer in time}" | head -n 1)" && return 1; }
 	printf '%s\n' "$said" | sed -n '/^database=/p'
 	# Every PostgreSQL has the database postgres, and few have tables in it.
 	[ "$kind" != postgresql ] || sql postgres <<'SQL'
@@ -33,8 +35,6 @@ SQL
 	return 1
 }
 
-ask_docker() { DOCKER_HOST=unix:///run/docker.sock PATH="$PATH:/snap/bin" timeout 8 docker "$@"; }
-
 # inspect TYPE FORMAT NAME... tolerates what has been removed since it was listed.
 inspect() {
 	[ $# -gt 2 ] || return 0
@@ -43,8 +43,7 @@ inspect() {
 }
 
 list_mounts() {
-	# A call would start a Docker that is off, and its containers with it.
-	if [ ! -S /run/docker.sock ] || ! systemctl -q is-active docker.service snap.docker.dockerd.service; then
+	if ! docker_is_on; then
 		for volume in var/lib/docker/volumes/*/_data; do [ ! -d "$volume" ] || say volume "/$volume"; done
 		for container in var/lib/docker/containers/*; do [ ! -d "$container" ] || { say docker off && break; }; done
 		return 0
@@ -63,10 +62,12 @@ facts=$(
 	(
 		. backup/postgresql/parts/server.sh
 		look
+		look_in_containers postgresql "$@"
 	)
 	(
 		. backup/mariadb/parts/server.sh
 		look
+		look_in_containers mariadb "$@"
 	)
 	list_mounts || say docker silent
 )

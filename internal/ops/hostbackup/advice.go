@@ -3,10 +3,7 @@ package hostbackup
 import (
 	"maps"
 	"path"
-	"regexp"
-	"strings"
 
-	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 )
@@ -58,21 +55,4 @@ func OfferCopy(r model.Request, c model.Cluster) model.Advice {
 		command += " --file " + model.Quote(r.Flag(flagFile))
 	}
 	return model.Advise("To restore the copy elsewhere, type %s.", c.Command(command, "--node HOST"))
-}
-
-// shellCommand fills in one of the commands of a kind of source.
-func shellCommand(template string, part source.Part, from string) model.Typed {
-	return model.Typed(strings.NewReplacer("{server}", part.Server, "{database}", shellWord(part.Database, "DATABASE"),
-		"{from}", shellWord(from, "OTHER_DATABASE")).Replace(template))
-}
-
-var plainWord = regexp.MustCompile(`^[\pL\d_][\pL\d_.-]*$`)
-
-// shellWord returns a name if a shell and a database's client take it as it is, and otherwise a placeholder. People paste these
-// commands as root, and whoever can create a database chooses its name.
-func shellWord(name, placeholder string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return placeholder
 }

@@ -19,7 +19,7 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 			paths = append(paths, s.Named()[0].Paths...)
 		}
 		if len(sources) > 0 {
-			probes = append(probes, siteOf(c, host).look(kindsOf(sources), "", paths...))
+			probes = append(probes, siteOf(c, host).look(scopesOf(sources, ""), "", paths...))
 		}
 	}
 	return probes
@@ -43,7 +43,7 @@ func SourceFindings(c model.Cluster, rs model.Results) (found model.Findings) {
 				model.Advise("Correct `paths` or `on` in backup.sources, unless a hook creates it."))
 		}
 		for _, f := range l.remarks {
-			if f.Key == findingUntested {
+			if f.Key == findingUntested || f.Key == findingLimited {
 				found.Add(f)
 			}
 		}

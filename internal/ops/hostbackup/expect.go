@@ -61,7 +61,7 @@ func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) (o
 		all = slices.Concat(all, orphans)
 	}
 	i := slices.IndexFunc(all, func(a backups.Archive) bool {
-		return continues(part, *a.Source) && (a.Node != l.host.host || !l.backsUp(a.File))
+		return l.continues(part, *a.Source) && (a.Node != l.host.host || !l.backsUp(a.File))
 	})
 	if i < 0 || isEmpty(all[i]) || (len(own) > 0 && own[0].Taken().After(all[i].Taken())) {
 		return own
@@ -70,7 +70,11 @@ func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) (o
 }
 
 // continues reports whether a part should have the data of an older one: it is a database of the same name, or has all its paths.
-func continues(part, old source.Part) bool {
+// A container that still has a source keeps its own data, because two stacks may use one name for their databases.
+func (l *listing) continues(part, old source.Part) bool {
+	if part.Container() != old.Container() && old.Container() != "" && len(l.serversOf(old.Kind, old.Container())) > 0 {
+		return false
+	}
 	lacksPath := slices.ContainsFunc(old.Paths, func(path string) bool { return !slices.Contains(part.Paths, path) })
 	return part.Kind.StandsFor(old.Kind) && !old.Accounts && part.Database == old.Database && !lacksPath
 }
@@ -83,7 +87,7 @@ func (l *listing) backsUp(name string) bool {
 // hasMoved reports whether a database of the last backup has appeared on another server of the host.
 func (l *listing) hasMoved(old source.Part) bool {
 	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool {
-		return continues(work.Part, old) && !slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Name() == work.Part.Name() })
+		return l.continues(work.Part, old) && !slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Name() == work.Part.Name() })
 	})
 }
 

@@ -138,7 +138,7 @@ func checksOfFile(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []model.Step{siteOf(c, host).look([]source.Kind{source.Paths}, "")}, nil
+	return []model.Step{siteOf(c, host).look([]source.Part{{Kind: source.Paths}}, "")}, nil
 }
 
 func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {

@@ -1,7 +1,6 @@
 package hostbackup
 
 import (
-	"cmp"
 	"encoding/hex"
 	"path"
 	"regexp"
@@ -24,14 +23,13 @@ type host struct {
 
 	mount   backups.Mount
 	servers []server
-	notes   source.Notes // notes has the tables that would break a switch of the database that was asked for.
-	absent  []string     // absent has the paths that were asked for, and don't exist.
+	absent  []string // absent has the paths that were asked for, and don't exist.
 	// unpackIn is the directory for restored files. room and homeRoom are the bytes that alsbot may write there and in the home.
 	unpackIn       string
 	room, homeRoom int64
 }
 
-// server is a PostgreSQL cluster, or the server of MariaDB or MySQL.
+// server is a PostgreSQL cluster, the server of MariaDB or MySQL, or one of those in a container.
 type server struct {
 	source.Part
 	obstacle obstacle
@@ -39,9 +37,16 @@ type server struct {
 	room     int64
 	// databases has all names, and closed those that accept no connections.
 	databases, closed []string
+	notes             source.Notes // notes has the tables that would break a switch of the database that was asked for.
 	// version is what the server calls itself, if its kind has an oldest version.
 	version string
 	replication
+
+	// The remaining fields are for a server in a container. neighbours has the running containers if its own is absent, and folders
+	// has those of its data directory if the login is limited.
+	state               containerState
+	login               login
+	neighbours, folders []string
 }
 
 func readHost(c model.Cluster, name string, rs model.Results) host {
@@ -58,14 +63,13 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 			model.Advise("Give that directory to the user, or set backup.directory to one that alsbot may create.")}
 	}
 	h.dir = seen["real"]
-	h.notes = readNotes(res)
 	for _, line := range printed.Lines(res.Output) {
 		h.read(line)
 	}
 	return h
 }
 
-var serverLine = regexp.MustCompile(`^server=(\w+) (?:-|([0-9.]+/[\w.-]+)) (\w+) (\d+)$`)
+var serverLine = regexp.MustCompile(`^server=(\w+) (?:-|((?:[0-9.]+|docker)/[\w.-]+)) (\w+) (\d+)$`)
 
 func (h *host) read(line string) {
 	m := serverLine.FindStringSubmatch(line)
@@ -74,7 +78,10 @@ func (h *host) read(line string) {
 		h.absent = append(h.absent, absent)
 	case m != nil && source.Kind(m[1]).HasServers():
 		s := server{Part: source.Part{Kind: source.Kind(m[1]), Server: m[2]}, retired: m[3] == "retired", room: prose.ParseBytes(m[4])}
-		if m[3] != "online" {
+		if s.Container() != "" {
+			s.state = containerState(m[3])
+			s.obstacle = s.state.obstacle(s.Part, "")
+		} else if m[3] != "online" {
 			s.obstacle = obstacle{s.Name() + " isn't running", model.Advise("Start it. If it is unused, write manual into its start.conf.")}
 		}
 		h.servers = append(h.servers, s)
@@ -92,8 +99,23 @@ func (s *server) read(line string) {
 			s.obstacle = obstacle{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
 				model.Advise("Upgrade it, or back it up with a procedure that produces a file.")}
 		}
+	case "login":
+		s.login = readLogin(value)
+	case "socket":
+		s.login.socket = value
+	case "folder":
+		s.folders = append(s.folders, value)
+	case "neighbour":
+		if source.IsContainerName(value) {
+			s.neighbours = append(s.neighbours, value)
+		}
+	case "note", "more":
+		addNote(&s.notes, line)
 	case "refusal":
-		if s.obstacle.isSet() { // A server that is too old explains the refusal.
+		if s.Container() != "" && s.state != containerOnline {
+			s.obstacle = s.state.obstacle(s.Part, value)
+		}
+		if s.obstacle.isSet() { // The container's state, or the server's age, explains the refusal.
 			return
 		}
 		s.obstacle = obstacle{s.Name() + " doesn't answer: " + printed.Quotation(value, maxQuoted),
@@ -149,36 +171,4 @@ func (s server) product() string {
 func (s server) isUntested() bool {
 	tested := s.Kind.Traits().Tested
 	return len(tested) > 0 && (s.isFork() || !slices.Contains(tested, s.release()))
-}
-
-func (h host) serversOf(kind source.Kind) []server {
-	return slices.DeleteFunc(slices.Clone(h.servers), func(s server) bool { return !kind.StandsFor(s.Kind) })
-}
-
-// serverFor returns the server into which a part is restored: the named one, the one that it came from, or the only one.
-func (h host) serverFor(part source.Part, named string) (server, obstacle) {
-	if h.obstacle.isSet() || !part.Kind.HasServers() {
-		return server{Part: part, room: h.room}, h.obstacle
-	}
-	all := slices.DeleteFunc(h.serversOf(part.Kind), func(s server) bool { return s.retired })
-	var names []string
-	for _, s := range all {
-		if s.Kind != part.Kind {
-			return server{}, obstacle{h.host + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
-				model.Advise("Choose a host with %s with --node.", part.Kind.Title()).NeedingOtherWords()}
-		}
-		isNamed := named == s.Server || named == strings.Replace(s.Server, "/", "-", 1)
-		if (named != "" && isNamed) || (named == "" && (s.Server == part.Server || len(all) == 1)) {
-			return s, obstacle{}
-		}
-		names = append(names, s.Server)
-	}
-	switch {
-	case len(all) == 0:
-		return server{}, obstacle{h.host + " has no " + part.Kind.Title(), model.Advise("Install it there, or choose another host with --node.")}
-	case part.Server == "":
-		return server{}, obstacle{"--server is only for PostgreSQL", model.Advise("Leave it out.").NeedingOtherWords()}
-	}
-	return server{}, obstacle{h.host + " has no " + part.Kind.Title() + " " + cmp.Or(named, part.Server),
-		model.Advise("Choose with --server: %s.", prose.List(names)).NeedingOtherWords()}
 }

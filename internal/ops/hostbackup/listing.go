@@ -24,6 +24,7 @@ const (
 	findingLeftOut  = "not-backed-up"
 	findingEnded    = "series-ended"
 	findingUntested = "untested-server"
+	findingLimited  = "limited-login"
 )
 
 // ofRestore matches the names of the databases that a restore loads, keeps, or sets beside the live one.
@@ -55,7 +56,7 @@ func listSeries(h host, sources []source.Source, recorded []backups.Archive) *li
 	}
 	l.checkMount(recorded)
 	for _, s := range sources {
-		switch servers := h.serversOf(s.Kind); {
+		switch servers := h.serversOf(s.Kind, s.Container); {
 		case l.obstacle.isSet():
 			l.fail(s, s.Named(), l.obstacle)
 		case !s.Kind.HasServers():
@@ -102,6 +103,7 @@ func (l *listing) addPaths(s source.Source) {
 func (l *listing) addDatabases(s source.Source, servers []server) {
 	unknown := obstacle{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
 	for _, one := range servers {
+		one.obstacle.fix = one.obstacle.fix.And(one.offerNeighbours())
 		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })
 		switch {
 		case !one.obstacle.isSet():
@@ -130,13 +132,20 @@ func (l *listing) addServer(s source.Source, one server) {
 		l.remark(findingUntested, "%s runs %s, and alsbot is tested with %s %s. Rehearse its backups", l.host.host, one.product(),
 			one.Kind.Title(), prose.Series(one.Kind.Traits().Tested))
 	}
-	for _, name := range one.databases {
+	if one.login.isLimited {
+		l.remarkOnLogin(one)
+	}
+	hidden := one.hiddenDatabases()
+	for _, name := range slices.Concat(one.databases, hidden) {
 		part := one.Part
 		part.Database = name
 		switch {
 		case ofRestore.MatchString(name) && !slices.Contains(s.Names, name):
 			l.ofRestores = append(l.ofRestores, source.Quoted(name))
 		case !s.Covers(part):
+		case slices.Contains(hidden, name):
+			l.add(part, obstacle{"the user " + source.Quoted(one.login.user) + " can't read it",
+				givePassword(one.Part).And(model.Advise("Or exclude the database."))})
 		case isAll && l.isClosed(part):
 			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
@@ -147,8 +156,17 @@ func (l *listing) addServer(s source.Source, one server) {
 			isUsed = true
 		}
 	}
-	if isUsed {
+	if isUsed && one.hasAccounts() {
 		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true}, obstacle{})
+	}
+}
+
+// remarkOnLogin says what follows from a login without a superuser's rights. That needs attention on the night on which it begins.
+func (l *listing) remarkOnLogin(one server) {
+	l.remark(findingLimited, "On %s, %s. The backup has what the user %s can read, and a restore needs that password. %s", l.host.host,
+		one.lackOfRights(), source.Quoted(one.login.user), strings.TrimSuffix(givePassword(one.Part).Text, "."))
+	if !one.hasAccounts() && slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Accounts && one.Includes(p) }) {
+		l.remark(findingEnded, "The users of %s on %s get no more backups", one.Name(), l.host.host)
 	}
 }
 

@@ -34,10 +34,14 @@ func undumpedServers(p model.Plan, work model.SeriesWork, rs model.Results) (fou
 			continue
 		}
 		s := liveServer{Part: source.Part{Kind: source.Kind(m[1])}, isReachable: m[2] == "source", dir: m[4]}
-		if s.isReachable {
-			s.Server = m[3]
-		} else {
-			s.container = m[3]
+		switch name := m[3]; {
+		case s.isReachable:
+			s.Server = name
+		case s.Kind.HasServers() && isLastingName(name):
+			s.Server, s.isReachable = source.ServerIn(name), true
+			fallthrough
+		default:
+			s.container = name
 		}
 		dumps := func(other model.SeriesWork) bool { return other.Node == work.Node && s.Includes(other.Part) }
 		if !s.isReachable || !slices.ContainsFunc(p.Series, dumps) {
@@ -49,17 +53,17 @@ func undumpedServers(p model.Plan, work model.SeriesWork, rs model.Results) (fou
 
 // title names the server. MongoDB is the only product here that is no kind of source.
 func (s liveServer) title() string {
-	title := strings.TrimSpace(cmp.Or(s.Kind.Title(), "MongoDB") + " " + s.Server)
+	title := cmp.Or(s.Kind.Title(), "MongoDB")
 	if s.container != "" {
-		title += " of the container " + s.container
+		return title + " of the container " + s.container
 	}
-	return title
+	return strings.TrimSpace(title + " " + s.Server)
 }
 
 // cure says how the server gets a backup that can be trusted.
 func (s liveServer) cure(work model.SeriesWork) string {
 	if s.isReachable {
-		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, On: []string{work.Node}}) + "` to backup.sources."
+		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, Container: s.container, On: []string{work.Node}}) + "` to backup.sources."
 	}
 	leaveOut := "add " + printed.QuotedName(s.dir, maxQuoted) + " to `exclude`"
 	if i := slices.IndexFunc(work.Part.Paths, func(path string) bool { return source.IsWithin(path, s.dir) }); i >= 0 {

@@ -15,21 +15,26 @@ import (
 func readNotes(rs ...model.Result) (notes source.Notes) {
 	for _, res := range rs {
 		for _, line := range printed.Lines(res.Output) {
-			key, value, _ := strings.Cut(line, "=")
-			kind, subject, _ := strings.Cut(value, " ")
-			switch key {
-			case "note":
-				notes.Add(source.NoteKind(kind), subject)
-			case "more":
-				notes.AddUnlisted(source.NoteKind(kind), int(prose.ParseBytes(subject)))
-			case "created": // A run that 1.3.0 has begun prints this line and the next.
-				notes.Add(source.Created, strings.Trim(value, `"`))
-			case "warning":
-				notes.Add(source.TarWarning, value)
-			}
+			addNote(&notes, line)
 		}
 	}
 	return notes
+}
+
+// addNote takes a line of a script, if that is a note.
+func addNote(notes *source.Notes, line string) {
+	key, value, _ := strings.Cut(line, "=")
+	kind, subject, _ := strings.Cut(value, " ")
+	switch key {
+	case "note":
+		notes.Add(source.NoteKind(kind), subject)
+	case "more":
+		notes.AddUnlisted(source.NoteKind(kind), int(prose.ParseBytes(subject)))
+	case "created": // A run that 1.3.0 has begun prints this line and the next.
+		notes.Add(source.Created, strings.Trim(value, `"`))
+	case "warning":
+		notes.Add(source.TarWarning, value)
+	}
 }
 
 // noteListedPaths adds the notes that a backup's script has printed about its paths. The script gives their numbers, because later
@@ -46,13 +51,14 @@ func noteListedPaths(notes *source.Notes, paths []string, res model.Result) {
 
 // cures says what to do about a note of a new backup.
 var cures = map[source.NoteKind]model.Advice{
-	source.NoPath:  problems["path"].fix,
-	source.Emptied: model.Advise("Mount or restore what is missing, and back up again."),
-	source.Live:    model.Advise("Back up such a database with a dump, as %s shows.", coverage.PageOfDumps),
-	source.NoTable: model.Advise("Check the host's option files for ignore-table. A standby can't save unlogged tables."),
-	source.Torn:    model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
-	source.Link:    model.Advise("To save what the link leads to, add the link to the source's `paths`. Otherwise, add it to its `exclude`."),
-	source.Stalled: model.Advise("Repair the replication, or back up the primary."),
+	source.NoPath:    problems["path"].fix,
+	source.Emptied:   model.Advise("Mount or restore what is missing, and back up again."),
+	source.Live:      model.Advise("Back up such a database with a dump, as %s shows.", coverage.PageOfDumps),
+	source.NoTable:   model.Advise("Check the host's option files for ignore-table. A standby can't save unlogged tables."),
+	source.NoRoutine: model.Advise("Give the container the password of root, as %s#passwords shows.", pageOfContainers),
+	source.Torn:      model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
+	source.Link:      model.Advise("To save what the link leads to, add the link to the source's `paths`. Otherwise, add it to its `exclude`."),
+	source.Stalled:   model.Advise("Repair the replication, or back up the primary."),
 }
 
 // maxRemarks is how many notes a summary has.

@@ -72,6 +72,8 @@ func obstacleOf(res model.Result) obstacle {
 		return obstacle{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}
 	case seen["full"] != "":
 		return problems["room"]
+	case containerTrouble(seen).isSet():
+		return containerTrouble(seen)
 	case res.Exit > 128:
 		return obstacle{why: "the command was killed"}
 	case !isKnown:
@@ -198,12 +200,13 @@ func (f *failures) details() string {
 func noteSweeps(v *model.Verdict, rs model.Results) {
 	var hosts []string
 	for _, res := range rs {
-		if res.Key == stepSweep.Key && !res.OK() {
+		if isSweep(res) && !res.OK() {
 			hosts = append(hosts, res.Node)
 		}
 	}
 	if len(hosts) > 0 {
-		v.AddRemark("Temporary data may be left on "+prose.NameOrCount(hosts, "host")+", until this command runs again", model.Advice{})
+		v.AddRemark("Temporary data may be left on "+prose.NameOrCount(prose.Unique(hosts), "host")+", until this command runs again",
+			model.Advice{})
 	}
 }
 

@@ -72,7 +72,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	}
 	t.supply(&p, r, c, rs)
 	p.Series = []model.SeriesWork{{Node: t.site.host, Part: *t.backup.Source, Backup: t.backup.Run}}
-	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}), t.after)
+	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
 	return p, nil
 }
 
@@ -92,6 +92,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 	for _, name := range hosts {
 		h := readHost(c, name, byNode[name])
 		var steps []model.Step
+		var parts []source.Part
 		for _, part := range partsToRehearse(sourcesOn(c, name), name, round) {
 			a, isGood := newest[backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()]
 			into, why := h.serverFor(part, r.Flag(flagServer))
@@ -109,10 +110,11 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			if !why.isSet() {
 				part.Server = into.Server
 				steps = append(steps, h.rehearse(part, a, accounts))
+				parts = append(parts, part)
 			}
 		}
 		if len(steps) > 0 {
-			p.Steps = append(p.Steps, h.lane(steps)...)
+			p.Steps = append(p.Steps, h.lane(steps, parts...)...)
 		}
 	}
 	warnOfObstacles(&p, "No test restore of")
@@ -159,7 +161,7 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
 		}
 		switch problem := seen["problem"]; {
-		case problem == problemLoad && seen["full"] == "":
+		case problem == problemLoad && seen["full"]+seen["container"] == "":
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
 		case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})

@@ -93,14 +93,16 @@ func (t *target) refuseReplica(p *model.Plan, r model.Request, c model.Cluster) 
 	address := t.server.sources[0]
 	primary := cmp.Or(printed.QuotedName(address, 120), "a primary that its config doesn't name")
 	fix := model.Advise("Restore on the primary, with --node. It has to be a host in alsbot's config.")
+	if t.part.Container() != "" {
+		fix = fix.And(model.Advise("Name its container with --server."))
+	}
 	for _, name := range c.NodeNames() {
 		if name != t.site.host && (name == address || c.Roll.Addresses[name] == address) {
 			primary = name
 			fix = model.Advise("To restore there, type %s.", commandWith(r, c, model.FlagNode, name, flagServer))
 		}
 	}
-	promote := model.Advise("If the primary is dead for good, promote %s with %s, and try again.", t.site.host,
-		shellCommand(t.part.Kind.Traits().Promote, t.part, ""))
+	promote := model.Advise("If the primary is dead for good, promote %s with %s, and try again.", t.site.host, t.server.promotion())
 	p.Findings.StopAt(t.site.host, t.server.Name()+" on "+t.site.host+" is a replica of "+primary, fix.And(promote).NeedingOtherWords())
 }
 

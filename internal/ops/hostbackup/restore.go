@@ -1,7 +1,6 @@
 package hostbackup
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -48,7 +47,7 @@ var Restore = model.Operation{
 	Flags: []model.Flag{
 		{Name: flagFile, Kind: model.KindListed, Label: "One file or folder", Help: "unpack only this path, such as /srv/uploads/3.jpg"},
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},
-		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "with `latest`, the database or directory"},
+		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "with `latest`, the database, container or directory"},
 		{Name: flagBeside, Label: "beside the live database: replace nothing, and get single tables back",
 			Help: "load the database under another name, and replace nothing"},
 		{Name: flagPartial, Label: "partial: leave out what doesn't load", Help: "leave out the objects that don't load, and list them"},
@@ -81,8 +80,10 @@ const findingRepeated = "restore"
 
 // effectOfRestore returns Change for a database or a file that is set beside the live one on its own host. On another host, the
 // dump's SQL would run with the rights of a superuser that it hasn't had before, and other people could read the file.
+// The same holds in another container.
 func effectOfRestore(r model.Request) model.Effect {
-	if searchesAll(r) || isBeside(r) && !r.Has(model.FlagNode) && !r.Has(flagUndo) {
+	mayMove := r.Has(model.FlagNode) || r.Has(flagBeside) && r.Has(flagServer) && !ofCluster.MatchString(r.Flag(flagServer))
+	if searchesAll(r) || isBeside(r) && !mayMove && !r.Has(flagUndo) {
 		return model.Change
 	}
 	return model.Destroy
@@ -106,59 +107,6 @@ func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bo
 	r.Flags = maps.Clone(r.Flags)
 	delete(r.Flags, model.FlagNode)
 	return r, isOwn
-}
-
-// chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
-// A backup that lacks the path which --of names doesn't count. With --file, only the run's search can choose.
-func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
-	if searchesAll(r) {
-		return r, nil
-	}
-	name := r.Flag(archives.FlagOf)
-	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
-		return slices.ContainsFunc(a.Notes.AbsentPaths(), func(dir string) bool { return strings.HasPrefix(name+"/", dir+"/") })
-	})
-	all := slices.DeleteFunc(archives.NewestUsable(c), func(a backups.Archive) bool {
-		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
-	})
-	all = archives.PreferHost(c, archives.Of(all, name), r.Flag(model.FlagNode))
-	all = preferPresent(r, c, all)
-	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
-	case err != nil:
-		return r, err
-	case len(all) == 0:
-		next := archives.SeeBackups(c)
-		if name != "" {
-			next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
-		}
-		return r, model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
-	case len(all) == 1 && all[0].Node == archives.UnknownHost:
-		next := model.Advise("Write an ID in the place of latest, and name the host with --node.").And(archives.SeeBackups(c))
-		return r, model.Refuse(next.NeedingOtherWords(), "nothing shows which host the backups of %s are from", all[0].File)
-	case len(all) > 1:
-		slices.SortFunc(all, func(a, b backups.Archive) int {
-			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
-		})
-		return r, model.Refuse(model.Advise("Choose with --of NAME and --node HOST, or write an ID in the place of latest: %s.",
-			archives.Choices(c, all)).NeedingOtherWords(),
-			"`latest` fits %d series, and a restore takes one", len(all))
-	}
-	r.Args = []string{all[0].Run}
-	return r, nil
-}
-
-// preferPresent leaves out the backups of ended series where a present one fits too. A host that has lost its data is why people
-// restore, so another host's series never wins over one that the request could restore.
-func preferPresent(r model.Request, c model.Cluster, all []backups.Archive) []backups.Archive {
-	present, hosts := map[string]bool{}, map[string]bool{}
-	for _, a := range archives.OfPresentSeries(c, all) {
-		present[a.Run] = true
-		hosts[a.Node] = true
-	}
-	return slices.DeleteFunc(all, func(a backups.Archive) bool {
-		lacksTarget := archives.HasLeft(c, a) && !r.Has(model.FlagNode) && a.AdoptedFrom == ""
-		return !present[a.Run] && (hosts[a.Node] || (lacksTarget && len(present) > 0))
-	})
 }
 
 // checksOfRestore refuses the flags that make no sense for the request's backup.
@@ -189,6 +137,10 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 			return nil, model.Refuse(leaveOut.And(model.Advise("Files always go into a new directory.")),
 				"--%s is for a database, and backup %s has files", flag, a.Run)
 		}
+	}
+	if a.Source.Container() != "" && r.Has(flagServer) && effectOfRestore(r) == model.Change {
+		return nil, model.Refuse(model.Advise("Type %s.", commandWith(r, c, flagServer, ownServer)).NeedingOtherWords(),
+			"backup %s is from a container, so loading it into the host's own server needs approval", a.Run)
 	}
 	return lookAtTarget(r, c)
 }
@@ -227,7 +179,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if r.Has(flagBeside) {
 		other = besideName(t.part.Database, c.Run)
 	}
-	if t.checkServer(&p, r, c, other); isStopped(p) {
+	if t.checkServer(&p, r, c, rs, other); isStopped(p) {
 		return p, nil
 	}
 	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.part, Backup: t.backup.Run}}
@@ -264,24 +216,26 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		place.Database = other
 	}
 	last.Finishes = t.part.Kind.HasServers()
-	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{last, clean}, t.after)
-	p.Verify = []model.Step{t.look([]source.Kind{t.part.Kind}, ""),
+	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{last}, t.releases(t.part), []model.Step{clean}, t.after)
+	p.Verify = []model.Step{t.look([]source.Part{t.part}, ""),
 		probeCount.Probe(t.site.host, call(probeCount, "count").Argv).WithLimit(model.ReadLimit)}
 	return p, nil
 }
 
 // checkServer stops a plan if the server can't take the restore, and warns of what won't follow it.
 // other is the name that the run gives to the old database, or to the one beside it.
-func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, other string) {
+func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, other string) {
 	why := t.server.obstacle
 	switch {
 	case why.isSet():
+	case t.server.login.isLimited:
+		t.refuseLimited(p, r, c, rs)
 	case t.server.isReplica():
 		t.refuseReplica(p, r, c)
 	case slices.Contains(t.server.databases, other):
 		why = obstacle{"the name " + source.Quoted(other) + " is taken", model.Advise("Request the restore again, and it gets another name.")}
-	case immovable(t.notes).isSet() && !r.Has(flagBeside):
-		why = immovable(t.notes)
+	case immovable(t.server.notes).isSet() && !r.Has(flagBeside):
+		why = immovable(t.server.notes)
 	case t.part.Database != "":
 		t.warnOfReplication(p, r)
 	}

@@ -16,6 +16,9 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	a := t.backup
 	where := t.part.Name() + " on " + t.site.host + " of @" + c.Name
 	origin := originOf(c, a)
+	if a.Source.Container() != t.part.Container() {
+		p.Findings.Warn("Backup "+a.Run+" is from another server: "+a.File, model.Advice{})
+	}
 	proof, _ := a.Proof()
 	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()), prose.Size(a.Size))}

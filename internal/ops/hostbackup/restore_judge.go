@@ -38,7 +38,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	}
 	switch {
 	case began && swap.OK() && counted.OK() && model.KeyValues(counted.Output)["count"] != "":
-		v = restored(r, c, p, what+": "+contents(work.Part, model.KeyValues(counted.Output)))
+		v = restored(r, c, p, now, what+": "+contents(work.Part, model.KeyValues(counted.Output)))
 	case began && swap.OK():
 		v.Outcome = model.Unconfirmed
 		v.Account.Wrong = []string{"the restore of " + what + " has ended, but its data couldn't be read afterwards"}
@@ -86,7 +86,7 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 }
 
 // restored returns the verdict on a restore that has worked. what names the data, and says what was counted.
-func restored(r model.Request, c model.Cluster, p model.Plan, what string) model.Verdict {
+func restored(r model.Request, c model.Cluster, p model.Plan, on server, what string) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	if r.Has(flagUndo) {
 		v.Account.Result = "Put back " + what + ", as before run " + r.Flag(flagUndo)
@@ -97,11 +97,13 @@ func restored(r model.Request, c model.Cluster, p model.Plan, what string) model
 	v.Account.Result = "Restored " + what + from
 	if work := p.Series[0]; r.Has(flagBeside) {
 		beside := besideName(work.Part.Database, c.Run)
+		on.Part = work.Part // The last look may have failed.
+		names := []string{"{database}", databaseWord(work.Part.Database), "{from}", shellWord(beside, "OTHER_DATABASE")}
 		traits := work.Part.Kind.Traits()
 		v.Account.Result = "Loaded " + what + from
 		v.Account.Touched = []string{"It is in the database " + source.Quoted(beside) + ", and no live data was touched"}
 		v.Next = model.Advise("To bring back a dropped table, run this on %s: %s. The table comes without its grants, triggers and policies. "+
-			"When you are done, run %s.", work.Node, shellCommand(traits.CopyTable, work.Part, beside), shellCommand(traits.Drop, work.Part, beside))
+			"When you are done, run %s.", work.Node, on.command(traits.CopyTable, names...), on.command(traits.Drop, names...))
 	}
 	if into := p.FactByKey(factInto).Value; into != "" {
 		v.Account.Touched = []string{"The files are in " + source.Quoted(into) + ", and no live file has changed"}
@@ -114,7 +116,7 @@ func restored(r model.Request, c model.Cluster, p model.Plan, what string) model
 func firstFailure(rs model.Results) obstacle {
 	for _, res := range rs {
 		switch {
-		case res.OK(), slices.Contains([]string{stepSweep.Key, model.StepClean.Key, probeLook.Key, probeCount.Key}, res.Key):
+		case res.OK(), isSweep(res), slices.Contains([]string{model.StepClean.Key, probeLook.Key, probeCount.Key}, res.Key):
 		case strings.HasPrefix(res.Key, archives.StepSame.Key) && res.Trouble == "":
 			return obstacle{"the backup's file is no longer the one that was approved", model.Advise("Find out what wrote to it.")}
 		default:

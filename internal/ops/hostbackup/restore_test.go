@@ -89,7 +89,7 @@ func TestARestoreOnAReplicaOffersItsPrimary(t *testing.T) {
 	replica := target{host: host{site: siteOf(c, "db2")}, part: part,
 		server: server{Part: part, replication: readReplication([]byte("source=10.0.0.1\nreadonly=yes\n"))}}
 	var p model.Plan
-	replica.checkServer(&p, model.Request{Operation: Restore.Name, Args: []string{"b1"}}, c, "other")
+	replica.checkServer(&p, model.Request{Operation: Restore.Name, Args: []string{"b1"}}, c, nil, "other")
 	if f, _ := p.Stopped(); !slices.Contains(f.Fix.Commands, "backups restore b1 --node db1 @web") {
 		t.Errorf("the plan has %+v", p.Findings)
 	}

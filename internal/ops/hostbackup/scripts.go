@@ -30,6 +30,7 @@ const (
 	take     action = "take.sh"
 	rehearse action = "rehearse.sh"
 	restore  action = "restore.sh"
+	release  action = "release.sh" // Only servers in containers need this action.
 )
 
 var (
@@ -64,22 +65,53 @@ func (s site) act(id model.StepID, a action, part source.Part, args ...string) m
 	return s.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
 }
 
-// look returns the probe whose result readHost reads. It lists the servers of some kinds, checks one of their databases unless
-// that is "", and checks that some paths exist.
-func (s site) look(kinds []source.Kind, database string, paths ...string) model.Step {
-	var folders []string
-	for _, kind := range kinds {
-		folders = append(folders, kind.Traits().Script)
+// look returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
+// unless that is "", and checks that some paths exist.
+func (s site) look(scopes []source.Part, database string, paths ...string) model.Step {
+	var folders, containers []string
+	for _, part := range scopes {
+		if part.Container() == "" {
+			folders = append(folders, part.Kind.Traits().Script)
+		} else {
+			containers = append(containers, containerWord(part))
+		}
 	}
-	subject := source.Part{Kind: source.Kind(strings.Join(prose.Unique(folders), " ")), Database: database}
+	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
+	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
 	return probeLook.Probe(s.host, s.argv(lookScript, subject, paths...)).Tolerated()
+}
+
+// containerWord returns the argument with which a script looks into the container of a part.
+func containerWord(part source.Part) string {
+	return part.Kind.Traits().Script + ":" + part.Container()
+}
+
+// keyRelease begins the keys of the steps that releases returns. The container's word follows.
+const keyRelease = "source-release:"
+
+// releases returns a clean-up for each container of some parts. A cancel ends the programs on the host, but none in a container.
+func (s site) releases(parts ...source.Part) (steps []model.Step) {
+	for _, part := range parts {
+		id := model.StepID{Key: keyRelease + containerWord(part), Label: "clean up in the container " + part.Container()}
+		if part.Container() != "" && !slices.ContainsFunc(steps, func(step model.Step) bool { return step.Key == id.Key }) {
+			steps = append(steps, s.act(id, release, source.Part{Kind: part.Kind, Server: part.Server}).AsCleanup().Tolerated())
+		}
+	}
+	return steps
+}
+
+// isSweep reports whether a result is that of a clean-up.
+func isSweep(res model.Result) bool {
+	return res.Key == stepSweep.Key || strings.HasPrefix(res.Key, keyRelease)
 }
 
 func (s site) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
 
 // lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
-func (s site) lane(work []model.Step) []model.Step {
-	steps := slices.Concat([]model.Step{s.prepare()}, work, []model.Step{s.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
+// parts has what the steps work on.
+func (s site) lane(work []model.Step, parts ...source.Part) []model.Step {
+	steps := slices.Concat([]model.Step{s.prepare()}, work, s.releases(parts...),
+		[]model.Step{s.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
 	for i := range steps {
 		steps[i].Parallel = true
 		steps[i].Tolerate = true

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file runs survey.sh, and reads the facts that it prints.
@@ -38,7 +39,12 @@ func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []mod
 		add("root", coverage.Roots)
 		add("path", terms[host].Paths())
 		add("process", slices.Sorted(maps.Keys(productOfProcess)))
-		step := probeSurvey.Probe(host, surveyScript.Command(args...)).Tolerated()
+		for _, s := range terms[host].Sources { // A login takes time, and matters only if a source leaves out some databases.
+			if s.Container != "" && len(s.Names)+len(s.Exclude) > 0 {
+				args = append(args, containerWord(s.Named()[0]))
+			}
+		}
+		step := probeSurvey.Probe(host, surveyScript.Command(prose.Unique(args)...)).Tolerated()
 		step.Limit = surveyLimit
 		if !terms[host].IgnoresAll() {
 			probes = append(probes, step)
@@ -84,11 +90,7 @@ func readSurvey(res model.Result) coverage.Survey {
 	return f.Survey
 }
 
-const (
-	killed       = 137
-	dockerOff    = "off"
-	dockerSilent = "silent"
-)
+const killed = 137
 
 // facts has the lines of survey.sh, and the survey that is made of them.
 type facts struct {
@@ -96,7 +98,7 @@ type facts struct {
 	host       host
 	stores     []serverStore // stores has an entry for each of the host's servers.
 	processes  []process
-	docker     string
+	docker     containerState
 	containers []container
 	volumes    []string
 	devices    map[string]string // devices has the directory that a volume stands for, if it has one.
@@ -144,7 +146,7 @@ func (f *facts) read(line string) {
 	case "count":
 		store.hasEmptyDefault = value == "0"
 	case "docker":
-		f.docker = value
+		f.docker = containerState(value)
 	case "volume":
 		f.volumes = append(f.volumes, words[0])
 	case "device":

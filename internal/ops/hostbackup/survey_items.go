@@ -40,21 +40,25 @@ var (
 	// ofSystem matches the paths that containers mount to watch or to use their host.
 	ofSystem = regexp.MustCompile(`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
 		`^/(proc|sys|dev|run|tmp|boot|snap|var/(log|cache|tmp)|(usr/)?(s?bin|lib(32|64|exec)?)|usr/(share|src))(/|$)`)
-	// taskOfSwarm matches the end of a container's name that changes at each deployment.
-	taskOfSwarm       = regexp.MustCompile(`\.\w+\.[a-z0-9]{25}$`)
+	// tooOld matches the images of servers that no source can dump.
+	tooOld            = regexp.MustCompile(`(^|/)(mysql(-server)?:5|mariadb:(5|10\.[0-3]))\b`)
 	ofAnonymousVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
 )
 
-// addServers adds the databases of the servers that alsbot can reach with the host's own programs.
+// addServers adds the databases of the servers that alsbot can reach with the host's own programs, and of the containers
+// that it has logged in to.
 func (f *facts) addServers() {
 	// pg_upgradecluster leaves a retired server beside the new one.
-	hasSuccessor := slices.ContainsFunc(f.host.serversOf(source.PostgreSQL), func(s server) bool { return !s.retired })
+	hasSuccessor := slices.ContainsFunc(f.host.serversOf(source.PostgreSQL, ""), func(s server) bool { return !s.retired })
 	for i, s := range f.host.servers {
 		store := f.stores[i]
 		directory := f.Real(store.directory)
 		f.addLive(directory)
 		isRunning := f.claimProcesses(s, directory)
 		item := coverage.Item{Kind: coverage.Database, Product: string(s.Kind), Server: s.Server}
+		if s.Container() != "" {
+			item.Server, item.Container = "", s.Container()
+		}
 		switch {
 		case s.retired && hasSuccessor, s.obstacle.isSet() && !isRunning && !store.hasDatabases:
 		case s.isOlderThan(s.Kind.Traits().Oldest):
@@ -63,7 +67,7 @@ func (f *facts) addServers() {
 			item.IsLocked, item.IsStopped = isRunning, !isRunning
 			f.Items = append(f.Items, item)
 		default:
-			for _, name := range s.databases {
+			for _, name := range slices.Concat(s.databases, s.hiddenDatabases()) {
 				isUnused := name == "postgres" && store.hasEmptyDefault
 				if !isUnused && !ofRestore.MatchString(name) && !slices.Contains(s.closed, name) {
 					item.Database = strings.ToValidUTF8(name, "?")
@@ -121,10 +125,27 @@ func (f *facts) addContainers() {
 			servers = []process{{product: c.product()}}
 		}
 		for _, p := range servers {
-			if directories := c.dataOf(p); p.where != "" || slices.ContainsFunc(directories, f.isUsed) {
+			switch directories := c.dataOf(p); {
+			case strings.HasPrefix(c.name, "alsbot-rehearsal-"), p.where == "" && !slices.ContainsFunc(directories, f.isUsed):
+			case source.Kind(p.product).HasServers() && isLastingName(c.name) && !tooOld.MatchString(c.image):
+				f.addDatabasesIn(c.name, p, directories)
+			default:
 				f.addServer(coverage.Item{Product: p.product, Container: taskOfSwarm.ReplaceAllString(c.name, "")}, directories...)
 			}
 		}
+	}
+}
+
+// addDatabasesIn adds a container's server as a whole, unless addServers has added its databases. Its dump covers its directories.
+func (f *facts) addDatabasesIn(container string, p process, directories []string) {
+	for _, directory := range directories {
+		f.addLive(f.Real(directory))
+	}
+	asked := f.host.serversOf(source.Kind(p.product), container)
+	item := coverage.Item{Kind: coverage.Database, Product: p.product, Container: container, IsStopped: p.where == ""}
+	item.IsLocked = len(asked) > 0 && !item.IsStopped
+	if (len(asked) == 0 || asked[0].obstacle.isSet()) && !slices.Contains(f.Items, item) {
+		f.Items = append(f.Items, item)
 	}
 }
 

@@ -72,6 +72,9 @@ func sourcesFact(c model.Cluster) model.Fact {
 	var all []string
 	for _, s := range c.Sources {
 		words := string(s.Kind) + " " + cmp.Or(strings.Join(s.Names, " "), "all") + " on " + cmp.Or(strings.Join(s.On, " "), "every host")
+		if s.Container != "" {
+			words += " in " + s.Container
+		}
 		if len(s.Exclude) > 0 {
 			words += " without " + strings.Join(s.Exclude, " ")
 		}
@@ -98,16 +101,17 @@ func hostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
 func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := hostsWithSources(r, c)
 	for _, host := range hosts {
-		probes = append(probes, siteOf(c, host).look(kindsOf(sourcesOn(c, host)), ""))
+		probes = append(probes, siteOf(c, host).look(scopesOf(sourcesOn(c, host), r.Flag(flagServer)), ""))
 	}
 	return probes, err
 }
 
-func kindsOf(sources []source.Source) (kinds []source.Kind) {
+// scopesOf is scopesFor for some sources.
+func scopesOf(sources []source.Source, named string) (scopes []source.Part) {
 	for _, s := range sources {
-		kinds = append(kinds, s.Kind)
+		scopes = append(scopes, scopesFor(s.Named()[0], named)...)
 	}
-	return kinds
+	return scopes
 }
 
 func divideCluster(c model.Cluster) model.Advice {
@@ -167,6 +171,7 @@ func warnOfObstacles(p *model.Plan, lead string) {
 // addTo adds a host's series and their steps to a plan. orphans is the result of orphansOf.
 func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archive) {
 	var steps []model.Step
+	var parts []source.Part
 	for i, work := range l.series {
 		if work.Obstacle != "" {
 			continue
@@ -185,9 +190,10 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 			args = append(append(args, l.ifEmpty(listed)...), listed)
 		}
 		steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
+		parts = append(parts, work.Part)
 	}
 	if len(steps) > 0 {
-		p.Steps = append(p.Steps, l.lane(steps)...)
+		p.Steps = append(p.Steps, l.lane(steps, parts...)...)
 	}
 	p.Series = append(p.Series, l.series...)
 	p.Findings.Add(l.remarks...)

@@ -59,7 +59,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	v.Next = v.Next.And(howToAccept(c, v.Archives)).Or(cure)
 	for _, f := range p.Findings {
 		switch f.Key {
-		case findingEnded, findingLeftOut, findingUntested:
+		case findingEnded, findingLeftOut, findingUntested, findingLimited:
 			v.Account.Remarks = append(v.Account.Remarks, f.Text)
 			v.Concern = v.Concern || f.Key == findingEnded
 		case findingObstacle:

@@ -15,11 +15,6 @@ import (
 
 // This file finds the backup that a request names, and the host and the server that it goes to.
 
-const flagServer = "server"
-
-var serverFlag = model.Flag{Name: flagServer, Kind: model.KindListed, Label: "PostgreSQL cluster",
-	Help: "the PostgreSQL cluster, such as 15/main; default: the backup's own, or the only one"}
-
 // AccountsOf returns the backups of the accounts that may go with a database, the better one first. That is the one of the same
 // run, or else the newest older one, or else the oldest newer one. If it has no copy, the best one with a copy follows.
 func AccountsOf(all []backups.Archive, database backups.Archive) (found []backups.Archive) {
@@ -96,7 +91,7 @@ func lookAtTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	probes := []model.Step{siteOf(c, host).look([]source.Kind{a.Source.Kind}, a.Source.Database)}
+	probes := []model.Step{siteOf(c, host).look(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
 	if !r.Has(flagUndo) {
 		needed := supplyOf(r, c, a, host)
 		for _, probe := range append(needed.Probes(), needed[1:].OriginProbes(c)...) {
@@ -157,7 +152,7 @@ func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs mode
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{"other-accounts"},
 				Text: "The " + accounts + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) + " take their place"})
 		}
-	case t.part.Database != "" && !r.Has(flagBeside):
+	case t.part.Database != "" && !r.Has(flagBeside) && t.server.hasAccounts():
 		p.Findings.Warn("The server's "+accounts+" have no backup within reach, so those that the database needs must exist", model.Advice{})
 	}
 	for _, s := range t.before {

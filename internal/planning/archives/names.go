@@ -33,9 +33,11 @@ func CopyName(a backups.Archive) string {
 	if a.File == "" || !model.IsHostName(a.Node) {
 		return OwnCopyName(a)
 	}
-	const longest = 60
-	return nameWith(a, fmt.Sprintf("%s-%.*s-%s", a.Cluster, longest, a.Node, Slug(a.File, longest)))
+	return nameWith(a, fmt.Sprintf("%s-%.*s-%s", a.Cluster, MaxInCopyName, a.Node, Slug(a.File, MaxInCopyName)))
 }
+
+// MaxInCopyName is how many bytes the name of a copy has of its host, and of its series.
+const MaxInCopyName = 60
 
 var unfitForFileName = regexp.MustCompile(`[^A-Za-z0-9_]+`)
 

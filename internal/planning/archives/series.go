@@ -169,7 +169,7 @@ func IsOf(a backups.Archive, name string) bool {
 	case name == "" || IsNamed(a, name):
 		return true
 	case a.Source != nil && a.Source.Database != "":
-		return false
+		return a.Source.Container() == name
 	case a.Source != nil && slices.ContainsFunc(a.Source.Paths, func(dir string) bool { return strings.HasPrefix(name, dir+"/") }):
 		return true
 	}

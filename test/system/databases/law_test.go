@@ -63,7 +63,11 @@ func (s site) obey(p product, all map[string]awkward, tighten func()) {
 		s.do(restored.Next.Commands[0], runs.Succeeded, "Put back "+name)
 		s.equal(name+" after the undo", state(name)+p.run(n, name, "select sum(n) from marks"), damaged+"3")
 	}
-	s.equal("what is left", leftovers(n), "")
+	if n.Has("/etc/docker") {
+		s.isClean(n)
+	} else {
+		s.equal("what is left", leftovers(n), "")
+	}
 }
 
 // withoutSearchPaths makes the functions as people have written them before version 17, which needs a search path to create these objects.

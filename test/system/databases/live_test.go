@@ -31,8 +31,7 @@ func TestARunningDatabaseBelowPathsIsNamed(t *testing.T) {
 }
 
 func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
-	o := options(1, "sources: [{paths: [/var/lib/docker/volumes, /srv/mongo]}]")
-	o.Databases, o.Containers = false, true
+	o := withDocker(1, "sources: [{paths: [/var/lib/docker/volumes, /srv/mongo]}]")
 	s := siteWith(t, o)
 	n := s.web1
 	n.AddPrograms("postgresql14", "postgresql=14")
@@ -48,13 +47,14 @@ func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
 	r := s.do("backup", runs.Succeeded, "MongoDB in /srv/mongo", "PostgreSQL of the container shop-db-1 in /var/lib/docker/volumes/shop/",
 		"remove /srv/mongo from `paths`")
 
-	o.Cluster = options(1, "sources: [{paths: /var/lib/docker/volumes, exclude: "+s.advised(r, `/var/lib/docker[\w/]+`)+"}]").Cluster
+	o.Cluster = options(1, "sources: [{paths: /var/lib/docker/volumes}, "+s.advised(r, `\{postgresql.*?\}`)+"]").Cluster
 	o.Config = configOn(t, s.advised(r, `reference/\S+\.md`), "hooks")
 	s.Reconfigure(o)
 	s.quietly("backup")
 	s.quietly("backups")
-	s.equal("the rows that come back", n.Run(`cd /var/backups/alsbot; sql() { docker exec -i shop-db-1 psql -U postgres -Atq "$@"; }
-		sql -c 'drop table orders'; cat shop-*.sql | sql >/dev/null 2>&1; sql -c 'table orders'
+	n.Run("docker exec shop-db-1 psql -U postgres -c 'drop table orders'")
+	s.do("restore latest --of postgres", runs.Succeeded)
+	s.equal("the rows that come back", n.Run(`cd /var/backups/alsbot; docker exec shop-db-1 psql -U postgres -Atc 'table orders'
 		echo '{"_id":1}' | mongoimport --quiet --drop -d shop -c orders
 		cat mongo-*.gz | mongorestore --quiet --drop --gzip --archive; mongoexport --quiet -d shop -c orders`), "42\n{\"_id\":42}")
 }

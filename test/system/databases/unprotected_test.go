@@ -79,13 +79,13 @@ func TestServersThatCantBeAskedAreNamed(t *testing.T) {
 
 func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 	t.Parallel()
-	withDocker := func(keys string) hostbot.Options {
+	config := func(keys string) hostbot.Options {
 		o := options(1, "sources: ["+onlyConfig+keys)
 		o.Databases, o.Containers = false, true
 		o.Program = hostbot.Program(t)
 		return o
 	}
-	bot := hostbot.Start(t, withDocker("]"))
+	bot := hostbot.Start(t, config("]"))
 	s := site{bot, t, bot.Nodes[0]}
 	s.finds()
 
@@ -106,12 +106,13 @@ func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 		docker exec app /bin/touch /anonymous/file
 		for volume in jobs rooms uploads; do echo data >/var/lib/docker/volumes/$volume/_data/file; done
 		until [ -e /srv/stack/db/postmaster.pid ]; do sleep 0.1; done`)
-	servers := []string{"PostgreSQL in the container shop-db-1", "MongoDB in the container chat"}
-	offered := s.finds(append(servers, "Redis in the container queue", "the volume uploads", "/opt/media", "/srv/stack")...)
-	s.Reconfigure(withDocker(offered + "]"))
+	servers := []string{"MongoDB in the container chat"}
+	offered := s.finds(append(servers, "PostgreSQL in shop-db-1", "Redis in the container queue", "the volume uploads",
+		"/opt/media", "/srv/stack")...)
+	s.Reconfigure(config(offered + "]"))
 	s.finds(servers...)
-	s.Reconfigure(withDocker(offered + "], ignore: [shop-db-1, mongodb]"))
-	s.do("backup", runs.Succeeded, "5 of 5 backups verified", `/srv/stack +verified, 1 file`)
+	s.Reconfigure(config(offered + "], ignore: [mongodb]"))
+	s.do("backup", runs.Succeeded, "7 of 7 backups verified", `/srv/stack +verified, 1 file`)
 	s.Shown(s.Ask("backups"), "Everything has a good backup")
 
 	s.web1.Run("pkill -STOP dockerd")

@@ -3,10 +3,12 @@
 package hostbot
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"os"
@@ -201,6 +203,22 @@ func (b *Bot) LoseMachine(program string) {
 	}
 	b.program = program
 	b.losses++
+}
+
+// Having returns the places that have a text: the channel, and alsbot's files, such as its store and its log.
+func (b *Bot) Having(text string) (places []string) {
+	b.t.Helper()
+	if strings.Contains(b.Slack.Transcript(scene.Prod), text) {
+		places = append(places, "Slack")
+	}
+	files := os.DirFS(b.dir)
+	b.must(fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, _ error) error {
+		if content, _ := fs.ReadFile(files, name); bytes.Contains(content, []byte(text)) { // Folders and sockets have no content.
+			places = append(places, name)
+		}
+		return nil
+	}))
+	return places
 }
 
 // PID returns the ID of alsbot's process.

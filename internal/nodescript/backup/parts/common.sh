@@ -10,12 +10,14 @@ cd / || exit
 
 # The tag stands for one host of one cluster. Several hosts may share the backup directory.
 dir=$1 tag=$2 run=$3
-# These say which part of a source the action is for: the kind, a server such as 15/main, and a database.
+# These say which part of a source the action is for: the kind, a server such as 15/main or docker/NAME, and a database.
 # An empty name stands for the server's accounts.
 kind=$4 server=$5 name=$6
 shift 6
 temp=$dir/.alsbot-$tag-$run
 staging=alsbot_loading_$run
+# container.sh sets this variable for a server in a container.
+container_id=
 
 say() { printf '%s=%s\n' "$1" "$2"; }
 hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
@@ -45,6 +47,7 @@ notes() {
 fail() {
 	say problem "$1"
 	[ -z "${2-}" ] || say why "$(complaint "$2")"
+	[ -z "$container_id" ] || explain_failure "$1"
 	exit 1
 }
 
@@ -75,9 +78,21 @@ as() {
 room() (
 	path=$1
 	until [ -e "$path" ]; do path=$(dirname -- "$path"); done
-	df -P -k -- "$path" | awk 'NR == 2 { spare = $2 / 10; if (spare > 5242880) spare = 5242880; left = ($4 - spare) * 1024 }
-		END { printf "%.0f\n", (left > 0 ? left : 0) }'
+	df -P -k -- "$path" | spare_bytes
 )
+spare_bytes() {
+	awk 'NR == 2 { spare = $2 / 10; if (spare > 5242880) spare = 5242880; left = ($4 - spare) * 1024 }
+		END { printf "%.0f\n", (left > 0 ? left : 0) }'
+}
+
+# room_of_server PATH is room for a path as the server sees it. It fails if the server's container can't be asked.
+room_of_server() {
+	[ -n "$container_id" ] || { room "$1"; return; }
+	disks=$(inside df -P -k "$1" </dev/null 2>/dev/null) && printf '%s\n' "$disks" | spare_bytes
+}
+
+# as_server COMMAND... runs a program where the server's files are.
+as_server() { if [ -n "$container_id" ]; then inside "$@"; else as "$account" "$@"; fi; }
 
 # local_dir prints the directory in which files are unpacked. A file server may not let root set their owners.
 local_dir() {

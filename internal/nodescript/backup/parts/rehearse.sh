@@ -10,29 +10,42 @@ unchanged() {
 unchanged "$file" "$sum"
 [ -z "$accounts" ] || unchanged "$accounts" "$accounts_sum"
 
-for parent in "$roomy" /var/tmp ''; do
-	[ -n "$parent" ] || fail room
-	[ "$(room "$parent")" -lt "$need" ] || break
-done
-must scratch as "$account" mktemp -d "$parent/.alsbot-$tag-$run-XXXXXX"
-scratch=$(printf '%s\n' "$said" | tail -n 1)
+if [ -n "$container_id" ]; then
+	parent=/tmp scratch=/tmp
+else
+	for parent in "$roomy" /var/tmp ''; do
+		[ -n "$parent" ] || fail room
+		[ "$(room "$parent")" -lt "$need" ] || break
+	done
+	must scratch as "$account" mktemp -d "$parent/.alsbot-$tag-$run-XXXXXX"
+	scratch=$(printf '%s\n' "$said" | tail -n 1)
+fi
+remove_scratch() { if [ -n "$container_id" ]; then remove_containers "$throwaway"; else discard "$scratch"; fi; }
 
 # This process removes the server if the disk runs short, or if the script is killed.
 (
 	trap '' TERM HUP
 	while kill -0 $$ && [ -d "$scratch" ]; do
-		[ "$(room "$parent")" -gt 0 ] || { say full yes && break; }
+		[ "$(room_of_server "$parent")" != 0 ] || { say full yes && break; }
 		sleep 1
 	done
-	discard "$scratch"
+	remove_scratch
 ) 2>/dev/null &
-trap 'discard "$scratch" || fail cleanup "$scratch"' EXIT
+trap 'remove_scratch || fail cleanup "${container_id:+$throwaway:}$scratch"' EXIT
 trap 'exit 143' TERM
 
-# A container may not be allowed to make a network namespace. The server listens on no port in either case.
-offline='unshare --net'
-as root $offline true 2>/dev/null || offline=
-serve() { as root $offline runuser -u "$account" -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"; }
+if [ -n "$container_id" ]; then
+	must scratch start_throwaway
+	[ "$(room_of_server "$parent" || echo 0)" -ge "$need" ] || fail room
+else
+	# A host that is itself a container may not be allowed to make a network namespace. The server listens on no port in either case.
+	offline='unshare --net'
+	as root $offline true 2>/dev/null || offline=
+fi
+serve() {
+	[ -z "$container_id" ] || { inside "$@"; return; }
+	as root $offline runuser -u "$account" -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"
+}
 
 must scratch start_scratch
 must load load "$file" "$accounts"

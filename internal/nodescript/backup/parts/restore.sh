@@ -7,7 +7,7 @@ shift
 # The plan has only estimated the room. This process drops what is being loaded before the disk of the live data is full.
 if [ "$1" = load ] && disk=$(data_dir 2>/dev/null); then
 	while sleep 1 && kill -0 $$; do
-		[ "$(room "$disk")" -gt 0 ] || { say full yes && clean; }
+		[ "$(room_of_server "$disk")" != 0 ] || { say full yes && clean; }
 	done 2>/dev/null &
 	trap 'kill $!' EXIT
 fi

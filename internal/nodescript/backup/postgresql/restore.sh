@@ -1,6 +1,9 @@
 #: name alsbot-source
 # Runs one step of the restore of a database of PostgreSQL, or its roles. The first and the last part describe the arguments.
 . backup/parts/common.sh
+. backup/parts/container.sh
+. backup/parts/container_work.sh
 . backup/postgresql/parts/server.sh
 . backup/postgresql/parts/load.sh
+enter_container
 . backup/parts/restore.sh

@@ -20,9 +20,17 @@ tables() {
 		and table_type not in ('SEQUENCE', 'TEMPORARY') and upper(coalesce(engine, '')) not in ('MRG_MYISAM', 'FEDERATED', 'SPIDER')"
 }
 
+# dump leaves out all routines if the login may not read one of them, because the dumper would save nothing.
 dump() {
+	set --
+	if [ "$rights" = limited ]; then
+		routines='from information_schema.routines where routine_schema = database()'
+		lacking=$(sql "$name" -e "select concat('note=routine ', routine_name) $routines
+			and exists (select 1 $routines and routine_definition is null)") || return
+		[ -z "$lacking" ] || { printf '%s\n' "$lacking" >&2 && set -- --skip-routines; }
+	fi
 	rm -f -- "$temp/dumped"
-	{ if [ -z "$name" ]; then dump_users; else dump_database "$name"; fi && : >"$temp/dumped"; } | gzip && [ -e "$temp/dumped" ]
+	{ if [ -z "$name" ]; then dump_users; else dump_database "$name" "$@"; fi && : >"$temp/dumped"; } | gzip && [ -e "$temp/dumped" ]
 }
 
 # inspect reads a whole dump. The servers would load one that is cut between two tables without an error.

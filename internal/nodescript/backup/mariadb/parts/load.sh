@@ -11,7 +11,7 @@ lenient="$session, lock_wait_timeout = 60, innodb_strict_mode = 0, max_heap_tabl
 
 # relax VARIABLE VALUE changes a rule that only the whole server has. tighten puts all of them back.
 # The file with the old values outlives the run, so that the next restore puts them back even if this one couldn't clean up.
-rules() { if [ -n "${scratch-}" ]; then echo "$temp/rules.sql"; else echo "$dir/.alsbot-rules-$tag.sql"; fi; }
+rules() { if [ -n "${scratch-}" ]; then echo "$temp/rules.sql"; else echo "$dir/.alsbot-rules-$tag${server:+-${server#*/}}.sql"; fi; }
 relax() {
 	old=$(sql mysql -e "select @@global.$1" 2>/dev/null) && [ "$old" != "$2" ] || return 0
 	echo "set global $1 = $old;" >>"$(rules)" && sql mysql -e "set global $1 = $2"
@@ -37,7 +37,8 @@ start_scratch() {
 		serve mysqld "$@" --initialize-insecure >"$temp/log" 2>&1
 	else
 		set -- "$@" --innodb-log-file-size=32M --skip-symbolic-links
-		serve mariadb-install-db "$@" --skip-test-db --skip-name-resolve >"$temp/log" 2>&1
+		serve mariadb-install-db "$@" --skip-test-db --skip-name-resolve ${container_id:+--auth-root-authentication-method=normal} \
+			>"$temp/log" 2>&1
 	fi || { scratch_failed <"$temp/log"; return; }
 	live sql mysql -e "select distinct coalesce(concat('plugin-load-add=', plugin_library), 'loose-mysql-native-password=ON')
 		from information_schema.plugins where plugin_status = 'ACTIVE'
@@ -53,7 +54,7 @@ start_scratch() {
 	) &
 	tries=3000
 	until refusal=$(sql mysql -e 'do 1' 2>&1); do
-		kill -0 $! 2>/dev/null || { as mysql cat "$scratch/log.err" | scratch_failed; return; }
+		kill -0 $! 2>/dev/null || { as_server cat "$scratch/log.err" | scratch_failed; return; }
 		# Waiting helps only against the errors from 2000 on, which are about the connection.
 		case $refusal in *'ERROR 2'???' '*) tries=$((tries - 1)) ;; *) tries=0 ;; esac
 		[ $tries -gt 0 ] || { printf '%s\n' "$refusal" && return 1; }
@@ -61,11 +62,17 @@ start_scratch() {
 	done
 }
 
+# add_owners gives a throw-away server the accounts that own views and routines. A login without root's rights can't back those up.
+add_owners() {
+	grep -Eo 'DEFINER=`[^`]+`@`[^`]+`' "$temp/objects.sql" | sort -u |
+		sed 's/^DEFINER=\(.*\)/create user if not exists \1; grant all on *.* to \1;/' | sql mysql
+}
+
 # scratch_failed prints the log on its input, and fails. It notes if AppArmor may be the cause.
 scratch_failed() {
 	log=$(cat)
 	printf '%s\n' "$log"
-	for profile in "/etc/apparmor.d/$daemon" "/etc/apparmor.d/usr.sbin.$daemon"; do
+	[ -n "$container_id" ] || for profile in "/etc/apparmor.d/$daemon" "/etc/apparmor.d/usr.sbin.$daemon"; do
 		case $log in *'Permission denied'*) ! grep -qs '^[^#]*{' "$profile" || note apparmor "$profile" ;; esac
 	done
 	return 1
@@ -159,6 +166,7 @@ load_tables() {
 	# A row is twice as large in a dump as in its table.
 	relax max_allowed_packet 1073741824 && relax innodb_force_primary_key 0 && play "$(on_refusal)" "$staging" with_tables "$1" || return
 	if [ -n "${scratch-}" ]; then
+		[ -z "$container_id" ] || [ -n "$2" ] || add_owners || return
 		# A throw-away server has no names of time zones.
 		sed -i "s/^\(\/\*!50003 SET time_zone  *= \)'[A-Za-z][^']*'/\1'SYSTEM'/" "$temp/objects.sql" && add_neighbours
 	else

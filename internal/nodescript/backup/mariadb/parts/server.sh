@@ -1,8 +1,10 @@
 # The functions that reach a server of MariaDB or MySQL, and read its state. The variable kind says which of the two it is.
 # shellcheck disable=SC2154,SC2034,SC2016 # The files before and after this one share the variables, and SQL quotes with back-ticks.
+. backup/mariadb/parts/container.sh
 
 # choose_dialect sets the programs, and the settings of each session. Those override the limits that are meant for applications.
 choose_dialect() {
+	[ -z "$container_id" ] || case $version in *MariaDB*) kind=mariadb ;; *) kind=mysql ;; esac
 	session="set lc_messages = 'en_US', autocommit = 1, sql_select_limit = 18446744073709551615, sql_big_selects = 1, wait_timeout = 604800"
 	if [ "$kind" = mysql ]; then
 		shell=mysql dumper=mysqldump daemon=mysqld sources='show replica status'
@@ -19,15 +21,20 @@ client() (
 	program=$1
 	shift
 	set -- --protocol=socket "$@"
-	# MySQL reads the password in .mylogin.cnf despite --no-defaults.
-	[ -z "${scratch-}" ] || set -- --no-defaults --user=root --skip-password "--socket=$scratch/socket" "$@"
-	as root "$program" "$@"
+	if [ -n "${scratch-}" ]; then
+		# MySQL reads the password in .mylogin.cnf despite --no-defaults.
+		set -- --no-defaults --user=root --skip-password "--socket=$scratch/socket" "$@"
+	elif [ -n "$container_id" ]; then
+		set -- --host=localhost "--user=$login_name" "$@"
+	fi
+	if [ -n "$container_id" ]; then client_inside "$program" "$@"; else as root "$program" "$@"; fi
 )
 
 # sql DATABASE [OPTION...] runs the statements of its input.
 sql() (
 	database=$1
 	shift
+	[ "$rights $database${scratch-}" != 'limited mysql' ] || database=information_schema
 	client "$shell" --default-character-set=utf8mb4 --max-allowed-packet=1G --binary-mode --comments -NBr \
 		--skip-reconnect --skip-force "--init-command=$session" "--database=$database" "$@"
 )
@@ -143,6 +150,10 @@ look() {
 	case $version in *MariaDB*) kind=mariadb ;; '') kind=${daemon##*/} && kind=${kind%d} ;; *) kind=mysql ;; esac
 	choose_dialect
 	describe - online "$(data_dir 2>/dev/null || echo /var/lib/mysql)"
+	look_at_databases
+}
+
+look_at_databases() {
 	say version "$version"
 	list sql mysql -e "select concat('database=', hex(schema_name), ' true') $other_databases order by 1" || return 0
 	replication 2>/dev/null || say replication unread

@@ -1,5 +1,5 @@
 # The functions that back up a database of PostgreSQL, or its roles.
-# shellcheck disable=SC2154 # common.sh sets the variables.
+# shellcheck disable=SC2154,SC2034 # The files before this one share the variables.
 
 measure() {
 	[ -z "$name" ] || say unpacked "$(echo "select pg_database_size(:'name')" | sql template1 2>/dev/null)"
@@ -17,7 +17,8 @@ SQL
 
 dump() {
 	if [ -z "$name" ]; then
-		client template1 pg_dumpall -w --roles-only
+		if [ "$rights" = limited ]; then set -- --no-role-passwords; else set --; fi
+		client template1 pg_dumpall -w --roles-only "$@"
 	else
 		client "$name" pg_dump -w -Fc --lock-wait-timeout=10min
 	fi
@@ -29,7 +30,8 @@ inspect() {
 		tail -n 8 "$1" | grep -qx -- '-- PostgreSQL database cluster dump complete' || { echo 'its end is missing' && return 1; }
 		say count "$(grep -c '^CREATE ROLE ' "$1")"
 	else
-		"$bin/pg_restore" -f /dev/null "$1" && "$bin/pg_restore" -l "$1" | awk '/^[0-9]+; 0 [0-9]+ TABLE DATA / { print $3 }' >"$temp/saved" &&
+		archive=$1
+		read_dump -f /dev/null && read_dump -l | awk '/^[0-9]+; 0 [0-9]+ TABLE DATA / { print $3 }' >"$temp/saved" &&
 			say count "$(wc -l <"$temp/saved")"
 	fi
 }

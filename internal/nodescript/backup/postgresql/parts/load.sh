@@ -1,22 +1,23 @@
 # The functions that restore a database of PostgreSQL, or its roles.
 # shellcheck disable=SC2154,SC2034,SC2016 # The files before and after this one share the variables, and awk and SQL have their own.
-account=postgres
-roomy=/var/lib/postgresql
 
-data_dir() { echo 'show data_directory' | sql template1; }
+# live_setting NAME reads the config of a host's server, so that it needn't run. In a container, settings may be on the command line.
+live_setting() {
+	[ -z "$container_id" ] || { echo "show $1" | live sql template1; return; }
+	as postgres "$bin/postgres" -C "$1" -c "config_file=/etc/postgresql/$server/postgresql.conf"
+}
 
-# start_scratch gives the throw-away server the live server's libraries and limits. They are read from the config, so that the live
-# server needn't run.
+# start_scratch gives the throw-away server the live server's libraries and limits.
 start_scratch() {
-	serve "$bin/initdb" -D "$scratch/server" --no-sync -A trust -E UTF8 --locale=C >/dev/null || return
+	serve "$bin/initdb" -D "$scratch/server" --no-sync -A trust -E UTF8 --locale=C ${container_id:+-U "$(first_role)"} >/dev/null || return
 	for setting in shared_preload_libraries session_preload_libraries dynamic_library_path extension_control_path \
 		max_locks_per_transaction max_stack_depth; do
-		value=$(as postgres "$bin/postgres" -C $setting -c "config_file=/etc/postgresql/$server/postgresql.conf" 2>/dev/null) || continue
+		value=$(live_setting $setting 2>/dev/null) || continue
 		printf "%s = '%s'\n" $setting "$(printf %s "$value" | sed "s/['\\\\]/&&/g")"
 	done | serve tee -a "$scratch/server/postgresql.conf" >/dev/null
 	serve "$bin/pg_ctl" -D "$scratch/server" -l "$scratch/log" -s -w -t 300 start -o "-k $scratch -c listen_addresses= -c fsync=off \
 		-c wal_level=minimal -c max_wal_senders=0 -c max_wal_size=64MB -c min_wal_size=32MB -c autovacuum=off -c max_worker_processes=0 \
-		-c dynamic_shared_memory_type=mmap" || { as postgres cat "$scratch/log" && return 1; }
+		-c dynamic_shared_memory_type=mmap" || { as_server cat "$scratch/log" && return 1; }
 }
 
 # attempt KIND DATABASE [OPTION...] runs the statements of its input, and goes on after those that the server refuses.
@@ -33,7 +34,7 @@ attempt() {
 # From version 16 on, only a role's administrators can grant it. The grantors in an older dump are left out, since they needn't be any.
 add_roles() {
 	echo 'select rolname from pg_roles' | sql template1 >"$temp/roles" || return
-	roles=$temp/roles awk -v version="${server%%[./]*}" -f backup/postgresql/awk/statements.awk -f backup/postgresql/awk/missing_roles.awk \
+	roles=$temp/roles awk -v version="$version" -f backup/postgresql/awk/statements.awk -f backup/postgresql/awk/missing_roles.awk \
 		"$1" >"$temp/roles.sql" && attempt skipped template1 -1 <"$temp/roles.sql" || return
 	echo 'select rolname from pg_roles' | sql template1 | grep -vFxf "$temp/roles" | sed 's/^/note=created /'
 }
@@ -41,18 +42,21 @@ add_roles() {
 # sort_entries divides the dump's list of contents into the stages of load, as files in the directory $stages.
 # A database beside the live one gets nothing that grants access or acts by itself. Row security stays on, without its policies.
 sort_entries() {
-	stages=$(as postgres mktemp -d "${scratch:-$roomy}/.alsbot-$tag-$run-XXXXXX") && "$bin/pg_restore" -l "$archive" >"$temp/entries" || return
+	stages=$(as_server mktemp -d "${scratch:-$roomy}/.alsbot-$tag-$run-XXXXXX") && read_dump -l >"$temp/entries" || return
 	awk -v beside="$beside" -f backup/postgresql/awk/stages.awk "$temp/entries" >"$temp/stages"
 }
 
-# choose STAGE writes the entries of a stage into a file that the server's account can read. It fails if there are none.
-choose() { grep -q "^$1 " "$temp/stages" && sed -n "s/^$1 //p" "$temp/stages" | as postgres tee "$stages/$1" >/dev/null; }
+# write_list NAME writes the entries of its input into a file that pg_restore can read. Only their numbers count.
+write_list() { sed 's/;.*/;/' | as_server tee "$stages/$1" >/dev/null; }
+
+has_entries() { grep -q "^$1 " "$temp/stages"; }
+choose() { sed -n "s/^$1 //p" "$temp/stages" | write_list "$1"; }
 
 # stage STAGE KIND loads the entries of a stage. Each one that the server refuses gets a note of the given kind.
 # With the kind "broken", the first one fails the load. Any other error always does.
 # shellcheck disable=SC2086 # The variables have several options, or none.
 stage() {
-	grep -q "^$1 " "$temp/stages" || return 0
+	has_entries "$1" || return 0
 	choose "$1" || return
 	strict=
 	[ "$2" != broken ] || strict=-e
@@ -99,7 +103,7 @@ of_database() { awk -v part="$1" -f backup/postgresql/awk/statements.awk -f back
 # shellcheck disable=SC2086 # $without has several options, or none.
 create_staging() {
 	without=
-	"$bin/pg_restore" -C -s -f - "$archive" | grep -E '^(-- Name: |CREATE DATABASE )' >"$temp/headings"
+	read_dump -C -s -f - | grep -E '^(-- Name: |CREATE DATABASE )' >"$temp/headings"
 	if sed -En 's/^-- Name: .*; Tablespace: //p; s/^CREATE DATABASE .* TABLESPACE = "?([^"]*)"?;$/\1/p' "$temp/headings" |
 		lacks pg_tablespace spcname; then
 		without=--no-tablespaces
@@ -109,8 +113,8 @@ create_staging() {
 		lacks pg_roles rolname; then
 		without="$without --no-owner"
 	fi
-	"$bin/pg_restore" -C -l "$archive" | grep -E '^[0-9]+; [0-9]+ [0-9]+ ((ACL|COMMENT|SECURITY LABEL) - )?DATABASE ' >"$temp/list" &&
-		"$bin/pg_restore" -C $without -L "$temp/list" -f "$temp/database.sql" "$archive" &&
+	read_dump -C -l | grep -E '^[0-9]+; [0-9]+ [0-9]+ ((ACL|COMMENT|SECURITY LABEL) - )?DATABASE ' >"$temp/list" &&
+		write_list database <"$temp/list" && read_dump -C $without -L "$stages/database" -f - >"$temp/database.sql" &&
 		of_database settings >"$temp/settings.sql" || return
 	search_path=$(of_database search_path)
 	search_path=${search_path:-'"$user", public'}
@@ -120,7 +124,7 @@ create_staging() {
 	# before version 15, everybody could create tables in its schema public.
 	echo "select pg_import_system_collations('pg_catalog')" | sql "$staging" >/dev/null 2>&1
 	dumped=$(sed -n 's/^; *Dumped from database version: \([0-9]*\).*/\1/p' "$temp/entries")
-	[ "$dumped" -ge 15 ] || [ "${server%%[./]*}" -lt 15 ] ||
+	[ "$dumped" -ge 15 ] || [ "$version" -lt 15 ] ||
 		echo 'alter schema public owner to current_user; grant create on schema public to public' | sql "$staging"
 }
 
@@ -152,8 +156,7 @@ load() {
 	guide all && stage rows $refused && guide indexed && stage indexes $refused && guide all || return
 	attempt $refused "$staging" <"$temp/checks.sql" >"$temp/unchecked" && cat "$temp/unchecked" || return
 	! grep -q '^note=broken ' "$temp/unchecked" || return
-	sed -n 's/^grants //p' "$temp/stages" >"$temp/list"
-	[ ! -s "$temp/list" ] || { "$bin/pg_restore" -L "$temp/list" -f "$temp/grants.sql" "$archive" &&
+	! has_entries grants || { choose grants && read_dump -L "$stages/grants" -f - >"$temp/grants.sql" &&
 		attempt skipped "$staging" <"$temp/grants.sql"; } || return
 	{ [ -z "$beside" ] || pause_jobs; } && timescale "$staging" post || return
 	stage views unfilled || return

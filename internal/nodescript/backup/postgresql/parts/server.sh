@@ -1,6 +1,17 @@
 # The functions that reach a PostgreSQL server, and read its state.
 # shellcheck disable=SC2154,SC2034 # The files before and after this one share the variables.
-bin=/usr/lib/postgresql/${server%/*}/bin
+. backup/postgresql/parts/container.sh
+account=postgres
+
+# choose_dialect sets the server's major version, its programs, and a directory in which it can write.
+choose_dialect() {
+	if [ -n "$container_id" ]; then
+		roomy=/dev/shm # A container's root may be read-only.
+	else
+		version=${server%%[./]*} bin=/usr/lib/postgresql/${server%/*}/bin roomy=/var/lib/postgresql
+	fi
+}
+choose_dialect
 
 # client DATABASE COMMAND... runs a program against the live server, or against the throw-away one.
 # The name is in the environment, where it can't be taken for an option or for a connection string.
@@ -8,10 +19,12 @@ bin=/usr/lib/postgresql/${server%/*}/bin
 client() (
 	database=$1
 	shift
-	options='-c client_min_messages=error -c lc_messages=C -c search_path=pg_catalog -c role=none -c default_transaction_read_only=off'
-	options="$options -c statement_timeout=0 -c lock_timeout=0 -c temp_file_limit=-1 -c synchronous_commit=local"
-	[ "${server%%[./]*}" -lt 10 ] || options="$options -c idle_in_transaction_session_timeout=0"
-	[ "${server%%[./]*}" -lt 17 ] || options="$options -c transaction_timeout=0"
+	options='-c client_min_messages=error -c search_path=pg_catalog -c role=none -c default_transaction_read_only=off'
+	options="$options -c statement_timeout=0 -c lock_timeout=0 -c synchronous_commit=local"
+	[ "$rights" = limited ] || options="$options -c lc_messages=C -c temp_file_limit=-1"
+	[ "$version" -lt 10 ] || options="$options -c idle_in_transaction_session_timeout=0"
+	[ "$version" -lt 17 ] || options="$options -c transaction_timeout=0"
+	[ -z "$container_id" ] || { client_inside "PGDATABASE=$database" "PGOPTIONS=$options" "$@"; return; }
 	if [ -n "${scratch-}" ]; then set -- "PATH=$bin" "PGHOST=$scratch" "$@"; else set -- PATH=/usr/bin:/bin "PGCLUSTER=$server" "$@"; fi
 	as postgres env -i "PGDATABASE=$database" "PGOPTIONS=$options" "$@"
 )
@@ -22,6 +35,11 @@ sql() (
 	shift
 	client "$database" psql -XAtqw -v ON_ERROR_STOP=1 -v VERBOSITY=terse -v "name=$name" -v "staging=$staging" "$@" -f -
 )
+
+# read_dump OPTION... runs pg_restore without a server on the file $archive.
+read_dump() { as_server "$bin/pg_restore" "$@" <"$archive"; }
+
+data_dir() { echo 'show data_directory' | sql template1; }
 
 # replication prints the facts that replication.go reads. A standby without a connection may still get its data from an archive.
 replication() {
@@ -40,7 +58,7 @@ select case when w.pid is null then 'idle=' else 'subscription=' end || s.subnam
 select 'slot=' || slot_name from pg_replication_slots where database = :'name';
 SQL
 	# Only the log says why a standby has no connection.
-	as postgres tail -n 50 "/var/log/postgresql/postgresql-${server%/*}-${server#*/}.log" |
+	[ -n "$container_id" ] || as postgres tail -n 50 "/var/log/postgresql/postgresql-${server%/*}-${server#*/}.log" |
 		sed -En 's/.*FATAL: +(.*(could not connect to the primary|could not receive data from WAL|could not start WAL).*)/detail=\1/p' |
 		sed 's/could not connect to the primary server: connection to server .* failed: \(FATAL: *\)\{0,1\}//' | tail -n 1
 }
@@ -52,12 +70,14 @@ from pg_database where datname not in ('template0', 'template1') order by datnam
 SQL
 }
 
+look_at_databases() { list databases && { replication </dev/null 2>/dev/null || say replication unread; }; }
+
 look() {
 	kind=postgresql
 	as root pg_lsclusters -h 2>/dev/null | while read -r version cluster _ state _ data _; do
 		server=$version/$cluster state=${state%%,*}
 		[ "$state" = online ] || ! grep -Eqs '^ *(manual|disabled)' "/etc/postgresql/$server/start.conf" || state=retired
 		describe "$server" "$state" "$data"
-		[ "$state" = online ] && list databases && { replication </dev/null 2>/dev/null || say replication unread; }
+		[ "$state" = online ] && choose_dialect && look_at_databases
 	done
 }
