@@ -18,6 +18,9 @@ func TestMistakesInSources(t *testing.T) {
 
 		"{on: db1}":                          "needs exactly one of",
 		"{postgresql: all, paths: /etc}":     "needs exactly one of",
+		"{mysql: all, container: Db_1.a}":    "",
+		"{paths: /etc, container: db}":       "is only for databases",
+		"{mysql: all, container: -a b}":      "isn't the name of a container",
 		"{postgres: all}":                    "postgresql",
 		"{postgresql: [all, shop]}":          "beside names",
 		"{mariadb: wiki, exclude: logs}":     "exclude has no use",
@@ -51,6 +54,7 @@ func TestSourcesThatMeanSomethingElseGetAWarning(t *testing.T) {
 		"{paths: /etc, exclude: [./k.log]}":          `write "k.log"`,
 		`{paths: "/etc, /var/www"}`:                  `write ["/etc", "/var/www"]`,
 		`{paths: ["/srv/*/data"]}`:                   "write each path, or /srv with exclude",
+		"{mysql: all, container: ab34567890cd}":      "looks like an ID",
 		"{postgresql: ALL}":                          "for all databases, write all",
 		`{postgresql: "*"}`:                          "for all databases, write all",
 		"{postgresql: true}":                         "for all databases, write all",

@@ -115,12 +115,14 @@ func withName(part source.Part, slug string, sources []source.Source) source.Par
 		guess := part
 		guess.Server = source.ServerIn(s.Container)
 		if s.Container != "" && s.Covers(guess) && archives.Slug(guess.Name(), archives.MaxInCopyName) == slug {
-			fitting = append(fitting, guess.Server)
+			fitting = prose.Unique(append(fitting, guess.Server))
 		}
 	}
 	switch container, cluster := containerInSlug.FindStringSubmatch(slug), serverInSlug.FindStringSubmatch(slug); {
-	case len(prose.Unique(fitting)) == 1:
+	case len(fitting) == 1:
 		part.Server = fitting[0]
+	case len(fitting) > 1: // A restore then needs --server.
+		part.Server = source.ServerIn("unknown")
 	case container != nil && part.Kind.HasServers() && source.IsContainerName(container[1]):
 		part.Server = source.ServerIn(container[1])
 	case cluster != nil && part.Kind == source.PostgreSQL:

@@ -110,17 +110,22 @@ func (c *Call) writeSQL(a archive, entries []entry) error {
 }
 
 // load goes on after an entry that the server refuses, unless it has the option -e.
-func (c *Call) load(s *session, a archive, entries []entry) (status error) {
+func (c *Call) load(s *session, a archive, entries []entry) error {
+	ignored := 0
 	for _, e := range entries {
 		if err := c.loadEntry(s, a, e); err != nil {
 			c.complain("pg_restore: error: could not execute query: ERROR:  %s", err)
-			status = statusError(1)
 			if c.has("-e") {
-				break
+				return statusError(1)
 			}
+			ignored++
 		}
 	}
-	return status
+	if ignored > 0 {
+		c.complain("pg_restore: warning: errors ignored on restore: %d", ignored)
+		return statusError(1)
+	}
+	return nil
 }
 
 func (c *Call) loadEntry(s *session, a archive, e entry) error {

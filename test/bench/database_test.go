@@ -16,6 +16,14 @@ consistency: {checks: [{name: data, frequency: always}]}
 hooks: {postgresql_databases: [{name: shop}]}
 `
 
+// growShop returns the script that fills the database shop up to a size.
+func growShop(bytes int) string {
+	return fmt.Sprintf(`psql -c 'create table if not exists orders (id int, at timestamp, customer text, note text)' shop
+		while [ $(psql -Atc "select pg_database_size('shop')") -lt %d ]; do
+			psql -c "insert into orders select n, now(), md5(random()::text), repeat(md5(random()::text), 4) from generate_series(1, 50000) n" shop
+		done; psql -c 'vacuum freeze' -c checkpoint shop`, bytes)
+}
+
 // backupOfADatabase backs up a real PostgreSQL database of 1 GiB, beside the same commands by hand and beside borgmatic.
 func backupOfADatabase(b *testing.B, f *figures) {
 	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Databases: true, Packages: "borgmatic",
@@ -24,11 +32,6 @@ func backupOfADatabase(b *testing.B, f *figures) {
 	n.Write("/etc/borgmatic/config.yaml", borgmaticConfig)
 	asPostgres := func(script string) float64 {
 		return timed(1, func() { n.Run(`runuser -l postgres -c "set -e; $1"`, script) })
-	}
-	growTo := func(bytes int) {
-		asPostgres(fmt.Sprintf(`while [ $(psql -Atc "select pg_database_size('shop')") -lt %d ]; do
-			psql -c "insert into orders select n, now(), md5(random()::text), repeat(md5(random()::text), 4) from generate_series(1, 50000) n" shop
-		done; psql -c 'vacuum freeze' -c checkpoint shop`, bytes))
 	}
 	backUp := func() (took, memory float64) {
 		bot.Restart()
@@ -40,10 +43,10 @@ func backupOfADatabase(b *testing.B, f *figures) {
 		must(b, err)
 		return took, 1024 * memory
 	}
-	asPostgres(`createdb shop; psql -c 'create table orders (id int, at timestamp, customer text, note text)' shop`)
-	growTo(100 * mib)
+	asPostgres("createdb shop")
+	asPostgres(growShop(100 * mib))
 	_, small := backUp()
-	growTo(1024 * mib)
+	asPostgres(growShop(1024 * mib))
 	for range rounds() {
 		took, memory := backUp()
 		beside := f.add("`backup` of a PostgreSQL database of 1 GiB", seconds, took)
@@ -52,6 +55,23 @@ func backupOfADatabase(b *testing.B, f *figures) {
 		asPostgres(`rm -rf /var/tmp/borg .cache/borg .config/borg; borg init -e none /var/tmp/borg`)
 		beside("`borgmatic create check`", asPostgres("borgmatic create check"), goal{})
 		f.add("… the bot's memory", size, memory)("the same with 100 MiB", small, goal{most: 1.05})
+	}
+}
+
+// backupInAContainer backs up the same database in a container, beside the same commands by hand.
+func backupInAContainer(b *testing.B, f *figures) {
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Containers: true,
+		Cluster: "backup: {sources: [{postgresql: shop, container: db}]}"})
+	n := bot.Nodes[0]
+	n.BuildImage("postgres:15")
+	n.StartDatabase("db", "-e POSTGRES_DB=shop -e POSTGRES_PASSWORD=secret postgres:15")
+	n.Run(`docker exec -u postgres db sh -ec "$1"`, growShop(1024*mib))
+	for range rounds() {
+		took := timed(1, func() { bot.Shown(bot.Ask("backup"), "2 of 2 backups verified") })
+		f.add("`backup` of that database in a container", seconds, took)("the same by hand, with `docker exec`", timed(1, func() {
+			n.Run(`cd /var/tmp; docker exec db pg_dump -U postgres -Fc shop >dump; docker exec -i db pg_restore -f /dev/null <dump
+				sha256sum dump; sync dump; rm dump`)
+		}), goal{most: 1.2})
 	}
 }
 

@@ -42,6 +42,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
 		{"history", history, false}, {"changes", changesOfALongLog, false},
 		{"output", output, false}, {"backups", backups, false}, {"database", backupOfADatabase, false},
+		{"container", backupInAContainer, false},
 		{"survey", surveyOfManyFiles, false},
 		{"files", backupOfManyFiles, false}, {"recovery", recovery, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},

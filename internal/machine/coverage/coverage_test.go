@@ -48,6 +48,7 @@ func databases(names ...string) (items []coverage.Item) {
 }
 
 func TestWhatIsOffered(t *testing.T) {
+	contained := []coverage.Item{{Kind: coverage.Database, Product: "mariadb", Container: "db"}}
 	for _, c := range []struct {
 		items      []coverage.Item
 		keys, want string
@@ -69,6 +70,10 @@ func TestWhatIsOffered(t *testing.T) {
 		{databases("wiki", "shop"), "sources: [{mysql: [wiki]}]", "{mariadb: all, on: web1}"},
 		{databases("wiki", "test"), "sources: [{mysql: all, exclude: [test]}]", ""},
 		{databases("wiki"), "sources: [{postgresql: all}, {paths: [/var/lib/mysql]}]", "{mariadb: all, on: web1}"},
+		{contained, "sources: [{mariadb: all}, {mariadb: all, container: other}]", "{mariadb: all, container: db, on: web1}"},
+		{contained, "sources: [{mysql: all, container: db}]", ""},
+		{contained, "ignore: db", ""},
+		{databases("wiki"), "sources: [{mariadb: all, container: db}]", "{mariadb: all, on: web1}"},
 		{databases("wiki"), "ignore: MySQL", ""},
 		{databases(""), "sources: [{mariadb: [wiki]}]", "{mariadb: all, on: web1}"},
 	} {

@@ -124,7 +124,8 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 func withKnownDatabases(items, earlier []Item) (all []Item) {
 	for _, item := range items {
 		count := len(all)
-		if server := item; item.IsStopped || item.IsLocked {
+		wasAsked := item.Container == "" || item.IsStopped || item.IsLocked
+		if server := item; item.Kind == Database && item.Database == "" && wasAsked {
 			for _, old := range earlier {
 				if old.Database != "" && item.part().Includes(old.part()) {
 					server.Database = old.Database

@@ -53,7 +53,7 @@ var kinds = map[Kind]Traits{
 		Promote:   "<mariadb> -e 'stop all slaves; reset slave all; set global read_only = 0'",
 		CopyTable: "<mariadb-dump> --skip-add-drop-table {from} TABLE | <mariadb> {database}",
 		Drop:      "<mariadb-admin> drop {from}",
-		Load:      withoutDefiners + " | <mariadb> {database}",
+		Load:      withoutDefiners + " | <mariadb> --force {database}",
 	},
 	MySQL: {
 		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
@@ -61,7 +61,7 @@ var kinds = map[Kind]Traits{
 		Promote:   "<mysql> -e 'stop replica; reset replica all; set global read_only = 0'",
 		CopyTable: "<mysqldump> --skip-add-drop-table --set-gtid-purged=OFF {from} TABLE | <mysql> {database}",
 		Drop:      "<mysqladmin> drop {from}",
-		Load:      withoutDefiners + " | <mysql> {database}",
+		Load:      withoutDefiners + " | <mysql> --force {database}",
 	},
 	Paths: {Script: "paths", Unit: "file", Ending: ".tgz"},
 }

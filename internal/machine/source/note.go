@@ -28,6 +28,7 @@ const (
 	Unsurveyed  NoteKind = "unsurveyed"   // The search for links and databases has failed.
 	Uncompared  NoteKind = "uncompared"   // The server's list of tables couldn't be read.
 	Idle        NoteKind = "idle"         // A primary's subscription or source delivered no data.
+	ReadOnly    NoteKind = "read-only"    // The server is read-only, and the subject names what couldn't be read.
 	Behind      NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
 	Changed     NoteKind = "changed"      // A file has changed while it was read.
 	OfExtension NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
@@ -81,6 +82,7 @@ var meanings = []struct {
 	{Unsurveyed, Concern, "its links and databases weren't checked, because %s has failed"},
 	{Uncompared, Concern, "it wasn't compared with the tables of %s, because their list couldn't be read"},
 	{Idle, Concern, "its server receives no data from %s"},
+	{ReadOnly, Concern, "its data may be old, because its server is read-only, and its %s couldn't be checked"},
 	{Behind, Concern, "it is from a replica that is %s behind"},
 	{Changed, Detail, "these files have changed while they were read: %s"},
 	{OfExtension, Detail, "it lacks the rows of tables that belong to extensions: %s"},

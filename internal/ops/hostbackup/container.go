@@ -36,7 +36,8 @@ func (state containerState) obstacle(server source.Part, refusal string) obstacl
 	docker := func(verb string) model.Typed { return model.Typed("sudo docker " + verb + " " + name) }
 	readLog := model.Advise("To see why, run %s there.", docker("logs --tail 20"))
 	again := model.Advise("Try again when its server is up.")
-	otherContainer := model.Advise("Name the container of the database server itself. %s says what it needs.", pageOfContainers)
+	otherContainer := model.Advise("Name the container of the database server itself. For an image that can't work, see %s#limits.",
+		pageOfContainers)
 	quoted := printed.Quotation(refusal, maxQuoted)
 	switch state {
 	case containerOnline:
@@ -52,6 +53,8 @@ func (state containerState) obstacle(server source.Part, refusal string) obstacl
 			model.Advise("Start its stack. If it has a new name, correct `container` in backup.sources.")}
 	case "paused":
 		return obstacle{it + " is paused", model.Advise("Run %s there.", docker("unpause"))}
+	case "hung":
+		return obstacle{it + " doesn't answer", readLog}
 	case "restarting":
 		return obstacle{it + " keeps restarting", readLog}
 	case "restarted", "recreated":

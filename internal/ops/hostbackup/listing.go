@@ -163,8 +163,9 @@ func (l *listing) addServer(s source.Source, one server) {
 
 // remarkOnLogin says what follows from a login without a superuser's rights. That needs attention on the night on which it begins.
 func (l *listing) remarkOnLogin(one server) {
-	l.remark(findingLimited, "On %s, %s. The backup has what the user %s can read, and a restore needs that password. %s", l.host.host,
-		one.lackOfRights(), source.Quoted(one.login.user), strings.TrimSuffix(givePassword(one.Part).Text, "."))
+	l.remarkWith(givePassword(one.Part), findingLimited,
+		"On %s, %s. The backup has what the user %s can read, and a restore needs that password", l.host.host, one.lackOfRights(),
+		source.Quoted(one.login.user))
 	if !one.hasAccounts() && slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Accounts && one.Includes(p) }) {
 		l.remark(findingEnded, "The users of %s on %s get no more backups", one.Name(), l.host.host)
 	}
@@ -203,8 +204,12 @@ func (l *listing) isClosed(part source.Part) bool {
 }
 
 func (l *listing) remark(key, format string, args ...any) {
+	l.remarkWith(model.Advice{}, key, format, args...)
+}
+
+func (l *listing) remarkWith(fix model.Advice, key, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if !slices.ContainsFunc(l.remarks, func(f model.Finding) bool { return f.Text == text }) {
-		l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text})
+		l.remarks.Add(model.Finding{Level: model.Warn, Key: key, Volatile: true, Text: text, Fix: fix})
 	}
 }

@@ -91,6 +91,9 @@ func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, 
 		}
 		fix = fix.And(model.Advise("Or run this on %s, which overwrites the live tables for good: %s.", t.site.host,
 			t.server.command(t.part.Kind.Traits().Load, "{file}", shellPath(file), "{database}", databaseWord(t.part.Database))))
+		if t.part.Kind != source.PostgreSQL {
+			fix = fix.And(model.Advise("It skips the views, triggers and routines that need root, and prints an error for each."))
+		}
 		if file != t.backup.Path {
 			fix = fix.And(model.Advise("FILE is a copy of backup %s, which you have to bring there first.", t.backup.Run))
 		}

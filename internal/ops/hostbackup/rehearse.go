@@ -1,6 +1,7 @@
 package hostbackup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -33,12 +34,7 @@ func Rehearsal() model.Operation {
 		},
 		// `latest` stays in the request, and means every series.
 		ChooseLatest: func(r model.Request, _ model.Cluster) (model.Request, error) { return r, nil },
-		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
-			if r.Arg(0) == model.Latest {
-				return lookAtSources(r, c)
-			}
-			return lookAtTarget(r, c)
-		},
+		Checks:       checksOfRehearsal,
 		Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 			if r.Arg(0) == model.Latest {
 				return planRehearsalOfAll(r, c, rs)
@@ -49,6 +45,24 @@ func Rehearsal() model.Operation {
 
 		LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries,
 	}
+}
+
+// checksOfRehearsal keeps a container's dump away from the host's programs. Its SQL would run under the account of the host's live data.
+func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
+	named := r.Flag(flagServer)
+	if r.Arg(0) == model.Latest {
+		hasContainer := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" })
+		if hasContainer && named != "" && !ofCluster.MatchString(named) {
+			return nil, model.Refuse(model.Advise("Leave --server out, or write an ID in the place of latest.").NeedingOtherWords(),
+				"`latest` rehearses each container's backups on its own image")
+		}
+		return lookAtSources(r, c)
+	}
+	if a, _, err := namedBackup(r, c); err == nil && a.Source.Container() != "" && containerFor(*a.Source, named) == "" {
+		return nil, model.Refuse(model.Advise("Name a container with --server, or leave it out.").NeedingOtherWords(),
+			"backup %s is from a container, so it is rehearsed only in one", a.Run)
+	}
+	return lookAtTarget(r, c)
 }
 
 // emptyServer is the room that a throw-away database server takes with its logs.
@@ -95,7 +109,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 		var parts []source.Part
 		for _, part := range partsToRehearse(sourcesOn(c, name), name, round) {
 			a, isGood := newest[backups.Archive{Source: &part, File: part.Name(), Node: name}.Series()]
-			into, why := h.serverFor(part, r.Flag(flagServer))
+			into, why := h.serverFor(part, cmp.Or(source.ServerIn(part.Container()), r.Flag(flagServer)))
 			var accounts backups.Archive
 			if isGood {
 				accounts = append(AccountsOf(c.History.Archives, a), backups.Archive{})[0]

@@ -80,6 +80,8 @@ func (r replication) addTo(notes *source.Notes) {
 		notes.Add(source.Stalled, cmp.Or(r.detail, state))
 	case r.stalled != "":
 		notes.Add(source.Idle, prose.JoinAll(r.sources))
+	case r.isUnread && r.isReadOnly:
+		notes.Add(source.ReadOnly, "replication")
 	case r.behind > farBehind:
 		notes.Add(source.Behind, prose.Duration(r.behind))
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 )
@@ -26,7 +27,7 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
 	})
 	all = archives.PreferHost(c, archives.Of(all, name), r.Flag(model.FlagNode))
-	all = preferPresent(r, c, preferServer(all, r.Flag(flagServer)))
+	all = preferPresent(r, c, all)
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
 		return r, err
@@ -43,39 +44,53 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
 		})
-		return r, model.Refuse(model.Advise("Choose with --of NAME and --node HOST, or write an ID in the place of latest: %s.",
+		what := "NAME"
+		if slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Source.Container() != "" }) {
+			what = "CONTAINER/DATABASE"
+		}
+		return r, model.Refuse(model.Advise("Choose with --of %s and --node HOST, or write an ID in the place of latest: %s.", what,
 			archives.Choices(c, all)).NeedingOtherWords(),
 			"`latest` fits %d series, and a restore takes one", len(all))
+	case leavesContainerUnnamed(r, *all[0].Source):
+		part := all[0].Source
+		return r, model.Refuse(model.Advise("If you mean that one, write %s.", model.Typed("--of "+model.Quote(part.Container()+"/"+part.Database))).
+			NeedingOtherWords(), "the only backup that fits is from another server: %s", part.Name())
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
 }
 
-// preferServer leaves only the backups from the container that --server names, if it has any. Two stacks may use one name for
-// their databases.
-func preferServer(all []backups.Archive, named string) []backups.Archive {
-	own := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool {
-		return a.Source.Container() == "" || a.Source.Container() != containerFor(*a.Source, named)
-	})
-	if named == "" || len(own) == 0 {
-		return all
+// leavesContainerUnnamed reports whether a request would move a database out of a container that it doesn't name. Two stacks may
+// use one name for their databases.
+func leavesContainerUnnamed(r model.Request, part source.Part) bool {
+	of, from := r.Flag(archives.FlagOf), part.Container()
+	isNamed := of == from || of == from+"/"+part.Database || of == part.Name()
+	return from != "" && !isNamed && containerFor(part, r.Flag(flagServer)) != from
+}
+
+// succeeds reports whether a present series has taken the place of an ended one on its host. Another container can have done so only
+// if it had no backups while the old series ran.
+func succeeds(c model.Cluster, present, ended backups.Archive) bool {
+	if present.Source.Container() == ended.Source.Container() {
+		return true
 	}
-	return own
+	return !archives.IsConfigured(c, ended) && !slices.ContainsFunc(c.History.Archives, func(a backups.Archive) bool {
+		return a.Series() == present.Series() && (a.Of == ended.Of || a.At.Before(ended.At))
+	})
 }
 
 // preferPresent leaves out the backups of ended series where a present one fits too. A host or a container that has lost its data is
 // why people restore, so the series of another one never wins over one that the request could restore.
 func preferPresent(r model.Request, c model.Cluster, all []backups.Archive) []backups.Archive {
-	present, hosts := map[string]bool{}, map[string]bool{}
-	containers := map[[2]string]bool{}
+	present := map[string]bool{}
+	byHost := map[string][]backups.Archive{}
 	for _, a := range archives.OfPresentSeries(c, all) {
 		present[a.Run] = true
-		hosts[a.Node] = true
-		containers[[2]string{a.Node, a.Source.Container()}] = true
+		byHost[a.Node] = append(byHost[a.Node], a)
 	}
 	return slices.DeleteFunc(all, func(a backups.Archive) bool {
 		lacksTarget := archives.HasLeft(c, a) && !r.Has(model.FlagNode) && a.AdoptedFrom == ""
-		isReplaced := containers[[2]string{a.Node, a.Source.Container()}] || hosts[a.Node] && !archives.IsConfigured(c, a)
-		return !present[a.Run] && (isReplaced || (lacksTarget && len(present) > 0))
+		replaces := func(other backups.Archive) bool { return succeeds(c, other, a) }
+		return !present[a.Run] && (slices.ContainsFunc(byHost[a.Node], replaces) || (lacksTarget && len(present) > 0))
 	})
 }

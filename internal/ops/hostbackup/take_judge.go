@@ -62,6 +62,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		case findingEnded, findingLeftOut, findingUntested, findingLimited:
 			v.Account.Remarks = append(v.Account.Remarks, f.Text)
 			v.Concern = v.Concern || f.Key == findingEnded
+			v.Next = v.Next.Or(f.Fix)
 		case findingObstacle:
 			v.Said = append(v.Said, f.Text)
 		}

@@ -148,13 +148,17 @@ func Of(all []backups.Archive, name string) []backups.Archive {
 	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return !fits(a, name) })
 }
 
-// IsNamed reports whether a name is that of a file's series, of its database, or of one of its paths.
+// IsNamed reports whether a name is that of a file's series, of its database, or of one of its paths. A database in a container
+// also has the names CONTAINER and CONTAINER/DATABASE.
 // The name may be typed as the lists print it. The parser has then removed its double quotes.
 func IsNamed(a backups.Archive, name string) bool {
 	names := []string{a.File}
 	if a.Source != nil {
 		for _, one := range append([]string{a.Source.Database}, a.Source.Paths...) {
 			names = append(names, one, source.Quoted(one))
+		}
+		if container := a.Source.Container(); container != "" && a.Source.Database != "" {
+			names = append(names, container, container+"/"+a.Source.Database)
 		}
 	}
 	unquoted := func(text string) string { return strings.ReplaceAll(text, `"`, "") }
@@ -169,7 +173,7 @@ func IsOf(a backups.Archive, name string) bool {
 	case name == "" || IsNamed(a, name):
 		return true
 	case a.Source != nil && a.Source.Database != "":
-		return a.Source.Container() == name
+		return false
 	case a.Source != nil && slices.ContainsFunc(a.Source.Paths, func(dir string) bool { return strings.HasPrefix(name, dir+"/") }):
 		return true
 	}

@@ -75,8 +75,9 @@ func TestADumpOfPostgreSQLIsInterrupted(t *testing.T) {
 	s.isClean(n)
 
 	id = s.blocked("backup", waiting)
-	n.Run("docker stop shop-db-1; docker rm shop-db-1")
-	n.StartDatabase("shop-db-1", arguments)
+	n.Run("docker rename shop-db-1 old; docker create --name shop-db-1 " + arguments + "; docker stop old; docker rm old")
+	n.Run("docker start shop-db-1")
+	n.AwaitDatabase("shop-db-1")
 	s.ends(id, runs.Failed, "was recreated meanwhile")
 
 	id = s.blocked("backup", waiting)
@@ -166,7 +167,9 @@ func TestRootsPasswordIsRandomOrStale(t *testing.T) {
 		s.says("doesn't have the password of root.*a restore needs that password", "check", "--connect")
 		s.quietly("backup")
 		s.quietly("backups rehearse latest")
-		p.run(n, "app", "drop table marks")
+		p.run(n, "app", "set global read_only = 1")
+		s.do("backup", runs.Succeeded, "its server is read-only, and its replication couldn't be checked")
+		p.run(n, "app", "set global read_only = 0; drop table marks")
 		paste(n, s.do("restore latest", runs.Failed, "A restore needs a superuser").Next.Commands[0])
 		s.equal("the rows after the command by hand", p.run(n, "app", "select n from above"), "3")
 

@@ -44,7 +44,8 @@ func TestTwoStacksComeBackAfterTheirHostIsLost(t *testing.T) {
 func TestAwkwardDatabasesOfPostgreSQLComeBackInAContainer(t *testing.T) {
 	s := newDockerSite(t, withDocker(1, "sources: ["+shopSource+"]"), "postgres:15")
 	n := s.web1
-	n.StartDatabase("shop-db-1", shopStack+"postgres:15 postgres -p 5544 -c shared_preload_libraries=pg_stat_statements")
+	n.StartDatabase("shop-db-1", shopStack+"postgres:15")
+	// The server gets a locale after it has been set up.
 	n.Run(`docker run --name change --entrypoint cp postgres:15 -a /usr/lib/locale/C.utf8 /usr/lib/locale/later.utf8
 		docker commit -c 'ENTRYPOINT ["docker-entrypoint.sh"]' change postgres:later; docker rm -fv change shop-db-1`)
 	n.StartDatabase("shop-db-1", shopStack+"postgres:later postgres -p 5544 -c shared_preload_libraries=pg_stat_statements")

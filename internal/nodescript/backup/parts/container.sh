@@ -32,7 +32,7 @@ inside() (
 	run_docker exec -i -e "ALSBOT_MARK=$mark" "--user=${login_account#-}" "$container_id" sh -c '
 		unset PGHOST PGHOSTADDR PGPORT PGSERVICE PGCLUSTER PGCLIENTENCODING PGTZ PGDATESTYLE secret
 		[ "$0" = none ] || eval "secret=\$$0"
-		case $0 in *_FILE) IFS= read -r secret <"$secret" ;; esac
+		case $0 in *_FILE) [ -r "$secret" ] || { echo "$0 names no readable file" >&2; exit 1; }; IFS= read -r secret <"$secret" ;; esac
 		[ -z "$secret" ] || export PGPASSWORD="$secret" MYSQL_PWD="$secret"
 		exec env LC_ALL=C "PATH=$PATH:/usr/sbin" "$@"' "$(echo "$login_variable" | grep -Ex '[A-Z_]+' || echo none)" "$@"
 )
@@ -53,8 +53,9 @@ log_in() {
 		full*) chosen="$greeting $login_account $login_variable $login_name" && break ;;
 		limited*) chosen=${chosen:-$greeting $login_account $login_variable $login_name} ;;
 		:-) first_error=${first_error:-$answer} ;;
-		*) refusal=${refusal:-$answer} stale=${stale:-$login_variable} ;;
+		*) refusal=${refusal:-$answer} ;;
 		esac
+		case $answer in *'ERROR 1045 '* | *'password authentication failed'*) stale=${stale:-${login_variable#-}} ;; esac
 	done <<LOGINS
 $(logins | awk '!seen[$0]++')
 LOGINS
@@ -74,9 +75,10 @@ STATE
 	container_facts=$(run_docker exec "$container_id" sh -c $(cat backup/parts/container_facts.sh) 2>&1)
 	case $? in
 	0) state=foreign ;;
-	124) state=silent ;;
+	124) state=hung ;;
 	*) state=closed refusal=$(printf '%s\n' "$container_facts" | tail -n 1 | sed 's/.*process: //' | cut -b 1-400) ;;
 	esac
+	[ "$(fact setup)" = '' ] || state=starting
 	[ $state = foreign ] && has_server && state=refused && log_in || return
 	# At a container's first start, its entrypoint runs a server without a port for a while, and then stops it.
 	state=starting

@@ -30,7 +30,7 @@ done </proc/net/unix
 
 for process in /proc/[0-9]*; do
 	read -r program <"$process/comm" || continue
-	case $program in sh | bash | docker-entry*) read -r words <"$process/cmdline" ;; *) continue ;; esac
-	case $words in *docker-entrypoint[.]sh*) echo entrypoint=running ;; esac
+	case $program in sh | bash | docker-entry* | setup.sh) read -r words <"$process/cmdline" ;; *) continue ;; esac
+	case $words in *docker-entrypoint[.]sh*) echo entrypoint=running ;; */bitnami/scripts/*/setup[.]sh*) echo setup=running ;; esac
 done
 echo complete=yes

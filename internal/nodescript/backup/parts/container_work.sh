@@ -72,6 +72,6 @@ release() {
 	docker_is_on || return 0
 	remove_containers "alsbot-rehearsal-$tag-" || return
 	patience=30
-	connect || case $state in silent | paused | refused | closed) return 1 ;; *) return 0 ;; esac
+	connect || case $state in silent | hung | paused | refused | closed) return 1 ;; *) return 0 ;; esac
 	end_own_sessions "alsbot-$tag"
 }

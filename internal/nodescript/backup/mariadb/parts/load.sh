@@ -89,10 +89,12 @@ objects_only='default trigger standin event routine view'
 
 # attempt DATABASE OPTION COMMAND... runs the statements that a command prints. OPTION is --force or --skip-force.
 # It leaves the errors of single statements in $temp/refused, and fails after any other.
+# The client and Docker both end with status 1, so only the answer to a last statement shows that all of them have run.
 attempt() {
-	rm -f -- "$temp/read"
-	{ (shift 2 && "$@" && : >"$temp/read") | sql "$1" "$2" "--init-command=$lenient" 2>&1 >/dev/null || echo "status $?"; } | sort_errors &&
-		{ [ -e "$temp/read" ] || { [ "$2" = --skip-force ] && [ -s "$temp/refused" ]; }; }
+	{
+		(shift 2 && "$@" && printf '\n%s\n' "select 'alsbot-ended';") | sql "$1" "$2" "--init-command=$lenient" 2>&1 >"$temp/answers" ||
+			echo "status $?"
+	} | sort_errors && { grep -qx alsbot-ended "$temp/answers" || { [ "$2" = --skip-force ] && [ -s "$temp/refused" ]; }; }
 }
 
 # play KIND DATABASE COMMAND... is attempt with a note of the given kind for each object that the server refuses.

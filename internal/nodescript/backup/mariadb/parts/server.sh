@@ -86,6 +86,7 @@ sort_errors() {
 	cut -b 1-500 | file=$temp/refused awk '
 		/^ERROR [0-9]+ .* at line [0-9]+/ && $2 !~ /^(2...|1021|1053|1114|1205|1290|1317|1927)$/ { print >ENVIRON["file"]; refused = 1; next }
 		/^(ERROR|sudo|mariadb|mysql)[ :]/ && !/\[Warning\]/ { print >"/dev/stderr"; fatal = fatal || /^ERROR/ }
+		/^(Error response from daemon|Cannot connect to the Docker|read unix|OCI runtime)/ { print >"/dev/stderr"; fatal = 1 }
 		/^status [0-9]+$/ { status = $2 }
 		END { exit fatal || status > 1 || (status && !refused) }'
 }
@@ -99,6 +100,7 @@ blame() {
 
 # replication prints the facts that replication.go reads.
 replication() {
+	sql mysql -e "select 'readonly=yes' from dual where @@read_only not in ('0', 'OFF')" || return
 	channels=$(sql mysql --column-names --vertical -e "$sources") || return
 	printf '%s\n' "$channels" | awk '{ value = $0; sub(/^[^:]*: /, "", value) }
 		$1 ~ /^(Master|Source)_Host:/ { print "source=" value }
@@ -107,8 +109,7 @@ replication() {
 		$1 ~ /^Last_(IO|SQL)_Error:/ && value != "" { sub(/ Query: .*/, "", value); sub(/.* message: /, "", value);
 			print "detail=" substr(value, 1, 300) }
 		$1 ~ /^Seconds_Behind_(Master|Source):/ { print "behind=" value }' | without_values
-	sql mysql -e "select 'readonly=yes' from dual where @@read_only not in ('0', 'OFF');
-		select concat('follower=', host) from information_schema.processlist where command like 'Binlog Dump%'" || return
+	sql mysql -e "select concat('follower=', host) from information_schema.processlist where command like 'Binlog Dump%'" || return
 	# Each server knows only some of these statements.
 	printf '%s\n' 'show master status;' 'show binary log status;' | sql mysql --force 2>/dev/null |
 		awk -F '\t' '$3 != "" { print "logged=" $3 }'

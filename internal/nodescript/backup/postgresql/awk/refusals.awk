@@ -8,6 +8,8 @@ sub(/^pg_restore: processing data for table /, "") { object = "rows of " $0; nex
   if (!named[object]++) print "note=" kind, object ": " $0
   refused = 1
 }
-/^sudo/ { print }
+/^(sudo|Error response from daemon|Cannot connect to the Docker|read unix|OCI runtime)/ { print }
+# Docker also ends with status 1, so only this line shows that pg_restore has come to its end.
+/errors ignored on restore: [0-9]+$/ { ended = 1 }
 /^status [0-9]+$/ { status = $2 }
-END { exit fatal || status > 1 || (status && (!refused || kind == "broken")) }
+END { exit fatal || status > 1 || (status && (!refused || !ended || kind == "broken")) }

@@ -26,7 +26,7 @@ attempt() {
 	{ (shift && sql "$@" -b -v ON_ERROR_STOP=0 -v ON_ERROR_ROLLBACK=on 2>&1 >/dev/null) || echo failed; } | awk -v kind="$1" '
 		/^psql:[^ ]* ERROR: / { why = $0; sub(/^[^ ]* ERROR: */, "", why); next }
 		sub(/^psql:[^ ]* STATEMENT: */, "") { sub(/( WITH | SET | IS | CHECK |;$).*/, ""); print "note=" kind, $0 ": " why; next }
-		/^(psql|sudo)/ { print }
+		/^(psql|sudo|Error response from daemon|Cannot connect to the Docker|read unix|OCI runtime)/ { print }
 		$0 == "failed" { exit 1 }'
 }
 
