@@ -26,8 +26,8 @@ type Traits struct {
 	Tested []string
 	// SwitchesInSteps is true if a switch can break off halfway.
 	SwitchesInSteps bool
-	// Superuser names the account that a restore needs, and PasswordVariable is where the clients look for a password.
-	Superuser, PasswordVariable string
+	// Superuser names the account that a restore needs, and LoginVariable is where the clients look for a password.
+	Superuser, LoginVariable string
 
 	// These are commands for people, with the placeholders {database}, {from} and {file}. <PROGRAM> runs a client against the server.
 	// Promote makes a replica a primary, CopyTable brings a table from another database, and Drop removes that database.
@@ -41,7 +41,7 @@ const withoutDefiners = `sudo gzip -dc {file} | sed -E '/^(CREATE|\/\*!5)/s/DEFI
 var kinds = map[Kind]Traits{
 	PostgreSQL: {
 		Script: "postgresql", Title: "PostgreSQL", Account: "role", Unit: "table", Ending: ".dump", AccountsEnding: ".sql",
-		Superuser: "the superuser", PasswordVariable: "PGPASSWORD",
+		Superuser: "the superuser", LoginVariable: "PGPASSWORD",
 		Promote:   "<psql> -c 'select pg_promote()' template1",
 		CopyTable: "<pg_dump> -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 {database}",
 		Drop:      "<dropdb> {from}",
@@ -49,7 +49,7 @@ var kinds = map[Kind]Traits{
 	},
 	MariaDB: {
 		Script: "mariadb", Title: "MariaDB", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
-		Oldest: "10.4", SwitchesInSteps: true, Superuser: "root", PasswordVariable: "MYSQL_PWD",
+		Oldest: "10.4", SwitchesInSteps: true, Superuser: "root", LoginVariable: "MYSQL_PWD",
 		Promote:   "<mariadb> -e 'stop all slaves; reset slave all; set global read_only = 0'",
 		CopyTable: "<mariadb-dump> --skip-add-drop-table {from} TABLE | <mariadb> {database}",
 		Drop:      "<mariadb-admin> drop {from}",
@@ -57,7 +57,7 @@ var kinds = map[Kind]Traits{
 	},
 	MySQL: {
 		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
-		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true, Superuser: "root", PasswordVariable: "MYSQL_PWD",
+		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true, Superuser: "root", LoginVariable: "MYSQL_PWD",
 		Promote:   "<mysql> -e 'stop replica; reset replica all; set global read_only = 0'",
 		CopyTable: "<mysqldump> --skip-add-drop-table --set-gtid-purged=OFF {from} TABLE | <mysql> {database}",
 		Drop:      "<mysqladmin> drop {from}",

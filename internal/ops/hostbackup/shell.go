@@ -45,7 +45,8 @@ func (s server) client(program string, needsInput bool) string {
 		if strings.HasSuffix(password, "_FILE") {
 			password = `$(cat "` + password + `")`
 		}
-		words = append(words, "sh -c '"+s.Kind.Traits().PasswordVariable+"="+password+` exec "$0" "$@"'`)
+		// A message would mask all that follows PGPASSWORD=, so the variable's name is an argument.
+		words = append(words, `sh -c 'export "$0=`+password+`"; exec "$@"'`, s.Kind.Traits().LoginVariable)
 	}
 	words = append(words, program)
 	if m := socketOfPostgreSQL.FindStringSubmatch(s.login.socket); m != nil {

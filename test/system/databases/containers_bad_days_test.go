@@ -21,7 +21,7 @@ func TestAContainerThatCantBeUsedIsNamed(t *testing.T) {
 	n.Run(`docker exec shop-db-1 rm /bin/sh`)
 	fails("can't run a shell")
 	n.Run(`docker rm -fv shop-db-1; docker run -d --name shop-db-1 --entrypoint sleep postgres:15 1d`)
-	paste(n, fails("the server in the container shop-db-1 doesn't answer").Next.Commands[0])
+	s.follow(fails("the server in the container shop-db-1 doesn't answer"))
 	n.Run(`docker rm -fv shop-db-1; docker run -d --name shop-db-1 -e HOLD=yes --tmpfs /tmp ` + shopStack + `postgres:15
 		until docker logs shop-db-1 2>&1 | grep -q 'server started'; do sleep 0.1; done`)
 	fails("is still setting up its server")
@@ -33,7 +33,7 @@ func TestAContainerThatCantBeUsedIsNamed(t *testing.T) {
 	for harm, pattern := range map[string]string{"stop": "is stopped", "pause": "is paused"} {
 		n.Run("docker $1 shop-db-1", harm)
 		s.do("restore latest --of app", runs.Failed, pattern)
-		paste(n, fails(pattern).Next.Commands[0])
+		s.follow(fails(pattern))
 		n.AwaitDatabase("shop-db-1")
 		s.quietly("backup")
 	}
@@ -82,7 +82,7 @@ func TestADumpOfPostgreSQLIsInterrupted(t *testing.T) {
 
 	id = s.blocked("backup", waiting)
 	n.Run("docker pause shop-db-1")
-	paste(n, s.ends(id, runs.Failed, "is paused", "Temporary data may be left").Next.Commands[0])
+	s.follow(s.ends(id, runs.Failed, "is paused", "Temporary data may be left"))
 	inShop.run(n, "app", "commit prepared 'migration'")
 	s.quietly("backup")
 	s.isClean(n)
@@ -170,7 +170,7 @@ func TestRootsPasswordIsRandomOrStale(t *testing.T) {
 		p.run(n, "app", "set global read_only = 1")
 		s.do("backup", runs.Succeeded, "its server is read-only, and its replication couldn't be checked")
 		p.run(n, "app", "set global read_only = 0; drop table marks")
-		paste(n, s.do("restore latest", runs.Failed, "A restore needs a superuser").Next.Commands[0])
+		s.follow(s.do("restore latest", runs.Failed, "A restore needs a superuser"))
 		s.equal("the rows after the command by hand", p.run(n, "app", "select n from above"), "3")
 
 		p.run(n, "app", "create procedure tidy() delete from marks; create database `old-shop`")
@@ -200,7 +200,7 @@ func TestTheNamedUserOfPostgreSQLIsNoSuperuser(t *testing.T) {
 	s.do("backup", runs.Succeeded, "what the user shop can read")
 	s.quietly("backups rehearse latest")
 	inShop.run(n, "app", "delete from marks")
-	paste(n, s.do("restore latest", runs.Failed, "A restore needs a superuser").Next.Commands[0])
+	s.follow(s.do("restore latest", runs.Failed, "A restore needs a superuser"))
 	s.equal("the rows after the command by hand", inShop.run(n, "app", "table total"), "3")
 
 	recreate("-u 999 -e POSTGRESQL_POSTGRES_PASSWORD=high postgres:15 postgres -k /tmp")

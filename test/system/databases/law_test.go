@@ -240,6 +240,7 @@ func (s site) getTableBack(p product, name string) (beside, drop string) {
 	s.do("backup", runs.Succeeded)
 	p.run(n, name, "insert into marks values (9); drop table log")
 	r := s.do("restore latest --beside --of "+name, runs.Succeeded, "no live data was touched")
+	s.showsCommands(r)
 	n.Run("export LC_ALL=C.UTF-8; " + strings.Replace(r.Next.Commands[0], "TABLE", "log", 1))
 	s.equal("the table and the newest row", p.run(n, name, "select max(n) from log; select max(n) from marks"), "8\n9")
 	return name + "_beside_alsbot_" + r.ID, "export LC_ALL=C.UTF-8; echo y | " + r.Next.Commands[1]

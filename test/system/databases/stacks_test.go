@@ -3,9 +3,12 @@
 package databases
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"alsbot/runs"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -101,4 +104,25 @@ func (s site) isClean(n *hostbed.Node) {
 // paste runs an offered command in a shell of the login user.
 func paste(n *hostbed.Node, command string) {
 	n.Run(`runuser -u "$1" -- bash -o pipefail -c "$2"`, hostbed.User, command)
+}
+
+// follow pastes the first command of a run's advice.
+func (s site) follow(r runs.Run) {
+	s.t.Helper()
+	s.showsCommands(r)
+	paste(s.web1, r.Next.Commands[0])
+}
+
+// showsCommands checks that Slack and the command line neither cut nor mask the commands for a shell in a run's advice.
+func (s site) showsCommands(r runs.Run) {
+	s.t.Helper()
+	s.Shown(r.ID, "Next:")
+	for _, command := range r.Next.Commands {
+		if strings.HasPrefix(command, "sudo ") {
+			s.says(regexp.QuoteMeta(command), "do", "run", r.ID)
+			if !slices.Contains(s.Having(command), "Slack") {
+				s.t.Errorf("Slack doesn't show %s", command)
+			}
+		}
+	}
 }

@@ -1,5 +1,4 @@
 # Makes an image of the archive on its input and of busybox. The arguments are its name, the folder of its server, and its entrypoint.
-# shellcheck shell=sh
 set -eu
 root=$(mktemp -d)
 cd "$root"

@@ -1,7 +1,7 @@
 # Each script begins with this file. Then come the functions of one kind of source, and last the action.
 # A kind's functions are in its folder: server.sh for every action, dump.sh for a backup, and load.sh for a restore or a rehearsal.
 # The scripts run as the login user, who owns the backups, and use sudo for single commands.
-# shellcheck disable=SC2034 # The files that follow use the variables.
+# shellcheck disable=SC2034,SC2154 # The files that follow share the variables.
 LC_ALL=C
 PATH=$PATH:/usr/sbin:/sbin
 export LC_ALL PATH

@@ -21,10 +21,11 @@ first_role() { if [ "$rights" = full ]; then printf '%s\n' "$login_name"; else e
 
 # client_inside NAME=VALUE NAME=VALUE PROGRAM ARGUMENT... runs one of the server's own programs.
 client_inside() (
-	[ -z "${scratch-}" ] || socket=$scratch/.s.PGSQL.5432 login_name=$(first_role)
+	address=$socket role=$login_name
+	[ -z "${scratch-}" ] || address=$scratch/.s.PGSQL.5432 role=$(first_role)
 	first=$1 second=$2 program=$bin/$3
 	shift 3
-	inside "$first" "$second" "PGHOST=${socket%/*}" "PGPORT=${socket##*.}" "PGUSER=$login_name" "PGAPPNAME=$mark" PGCONNECT_TIMEOUT=60 \
+	inside "$first" "$second" "PGHOST=${address%/*}" "PGPORT=${address##*.}" "PGUSER=$role" "PGAPPNAME=$mark" PGCONNECT_TIMEOUT=60 \
 		"$program" "$@"
 )
 
