@@ -74,6 +74,8 @@ func TestLatestNeverMeansTheStackThatStillWorks(t *testing.T) {
 	older.Run, older.Of = "older", "night-shop"
 	older.At = renamed.History.Archives[1].At
 	renamed.History.Archives = append(renamed.History.Archives, older)
+	dropped := twoStacks()
+	*dropped.History.Archives[0].Source = source.Part{Kind: source.PostgreSQL, Server: "docker/shop", Database: "logs"}
 	for i, c := range []struct {
 		model.Cluster
 		of, named, want string
@@ -81,6 +83,7 @@ func TestLatestNeverMeansTheStackThatStillWorks(t *testing.T) {
 		{twoStacks(), "app", "", "fits 2 series"},
 		{twoStacks(), "shop/app", "", "chose shop"},
 		{twoStacks(), "wiki", "shop", "chose wiki"},
+		{dropped, "shop", "", "fits 2 series"},
 		{onlyWiki, "app", "shop", "from another server"},
 		{renamed, "app", "", "fits 2 series"},
 		{renamed, "shop", "store", "chose shop"},

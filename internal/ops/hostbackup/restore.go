@@ -47,7 +47,8 @@ var Restore = model.Operation{
 	Flags: []model.Flag{
 		{Name: flagFile, Kind: model.KindListed, Label: "One file or folder", Help: "unpack only this path, such as /srv/uploads/3.jpg"},
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},
-		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory", Help: "with `latest`, the database, container or directory"},
+		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory",
+			Help: "with `latest`, the database, container or directory"},
 		{Name: flagBeside, Label: "beside the live database: replace nothing, and get single tables back",
 			Help: "load the database under another name, and replace nothing"},
 		{Name: flagPartial, Label: "partial: leave out what doesn't load", Help: "leave out the objects that don't load, and list them"},

@@ -53,8 +53,9 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 			"`latest` fits %d series, and a restore takes one", len(all))
 	case leavesContainerUnnamed(r, *all[0].Source):
 		part := all[0].Source
-		return r, model.Refuse(model.Advise("If you mean that one, write %s.", model.Typed("--of "+model.Quote(part.Container()+"/"+part.Database))).
-			NeedingOtherWords(), "the only backup that fits is from another server: %s", part.Name())
+		flag := model.Typed("--of " + model.Quote(part.Container()+"/"+part.Database))
+		return r, model.Refuse(model.Advise("If you mean that one, write %s.", flag).NeedingOtherWords(),
+			"the only backup that fits is from another server: %s", part.Name())
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
@@ -68,10 +69,10 @@ func leavesContainerUnnamed(r model.Request, part source.Part) bool {
 	return from != "" && !isNamed && containerFor(part, r.Flag(flagServer)) != from
 }
 
-// succeeds reports whether a present series has taken the place of an ended one on its host. Another container can have done so only
-// if it had no backups while the old series ran.
+// succeeds reports whether a present series has taken the place of an ended one on its host. With a container, that needs a change of
+// the config, and a series that had no backups while the old one ran.
 func succeeds(c model.Cluster, present, ended backups.Archive) bool {
-	if present.Source.Container() == ended.Source.Container() {
+	if present.Source.Container() == "" && ended.Source.Container() == "" {
 		return true
 	}
 	return !archives.IsConfigured(c, ended) && !slices.ContainsFunc(c.History.Archives, func(a backups.Archive) bool {

@@ -1,7 +1,7 @@
 # The functions that reach a server in one of Docker's containers. The name of such a server is docker/NAME.
 # Each kind of server adds the functions has_server, logins, greet, look_inside and end_own_sessions.
 #
-# Only one program runs inside at a time, and all pipes stay on the host. PostgreSQL is process 1 of its container, so it would take
+# Each call becomes one process inside, and all pipes stay on the host. PostgreSQL is process 1 of its container, so it would take
 # an orphan that fails for one of its own processes, and end all sessions.
 # shellcheck disable=SC2154,SC2034,SC2016 # The files before and after this one share the variables, and the container expands its own.
 patience='' mark=alsbot rights=full
