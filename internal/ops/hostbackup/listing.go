@@ -145,7 +145,7 @@ func (l *listing) addServer(s source.Source, one server) {
 		case !s.Covers(part):
 		case slices.Contains(hidden, name):
 			l.add(part, obstacle{"the user " + source.Quoted(one.login.user) + " can't read it",
-				givePassword(one.Part).And(model.Advise("Or exclude the database."))})
+				givePassword(one.Part).And(model.Advise("Or leave the database out in backup.sources."))})
 		case isAll && l.isClosed(part):
 			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):

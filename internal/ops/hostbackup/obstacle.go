@@ -33,6 +33,7 @@ var problems = map[string]obstacle{
 	"sudo":       {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
 	"directory":  {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
 	"cleanup":    {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
+	"throwaway":  {"the throw-away container couldn't be removed", model.Advise("Check Docker there. The next backup tries again.")},
 	"path":       {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
 	"inside":     {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
 	"excluded":   {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},

@@ -31,7 +31,7 @@ remove_scratch() { if [ -n "$container_id" ]; then remove_containers "$throwaway
 	done
 	remove_scratch
 ) 2>/dev/null &
-trap 'remove_scratch || fail cleanup "${container_id:+$throwaway:}$scratch"' EXIT
+trap 'remove_scratch || if [ -n "$container_id" ]; then fail throwaway "$throwaway"; else fail cleanup "$scratch"; fi' EXIT
 trap 'exit 143' TERM
 
 if [ -n "$container_id" ]; then
