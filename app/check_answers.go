@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/survey"
 	"alsbot/internal/text/printed"
 )
 

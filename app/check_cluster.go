@@ -11,12 +11,12 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
-	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/survey"
 )
 
 // maxSkew is the largest allowed error of a node's clock. Beyond it, the

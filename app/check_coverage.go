@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/coverage"
@@ -12,6 +11,7 @@ import (
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/survey"
 	"alsbot/internal/text/prose"
 )
 

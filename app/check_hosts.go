@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
-	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/internal/fanout"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/survey"
 	"alsbot/internal/text/printed"
 )
 

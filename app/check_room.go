@@ -4,12 +4,12 @@ import (
 	"context"
 	"strings"
 
-	"alsbot/app/internal/survey"
 	"alsbot/internal/model"
 	"alsbot/internal/offsite"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/capacity"
+	"alsbot/internal/survey"
 )
 
 // room warns if retention won't fit on the nodes of a cluster, or in its directories of copies.

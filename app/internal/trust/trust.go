@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/model"
+	"alsbot/internal/survey"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
