@@ -7,6 +7,7 @@
 //
 //   - inbox receives and parses deliveries, over Socket Mode or HTTP.
 //   - outbox sends the rows of the engine's outbox as messages.
+//   - setupchat is the connection during `alsbot setup`.
 //   - slackapi calls Slack and classifies its errors.
 //   - view renders messages, modals and the Home tab.
 //   - action has the IDs of buttons and modals, and the commands behind the buttons.

@@ -148,6 +148,9 @@ func (b *Bot) hint(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 
 // ask passes a command to the engine. If the engine fails, the answer says so.
 func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply.Answer {
+	if s.isForSetup(text) {
+		return reply.Answer{Bad: true, Private: true, Text: fmt.Sprintf(textSetUp, s.cfg.Slack.Command)}
+	}
 	ctx, cancel := context.WithTimeout(ctx, inbox.AskLimit)
 	defer cancel()
 	origin := runs.Origin{Channel: d.Channel, Thread: d.Thread}

@@ -13,6 +13,8 @@ const (
 	textNotIdentified   = "Nothing started: Slack hasn't told alsbot yet which workspace it belongs to. Try again in a minute."
 	textOtherCommand    = "Nothing started: alsbot uses another slash command here. " +
 		"Ask your alsbot admin which one, or see `slack.command` in its config."
+	textSetUp = "Nothing changed: alsbot is set up already, and takes no code. To see your access, type `%s whoami`. " +
+		"Your alsbot admin can add people under `access` in the config."
 	textUnknownButton = "alsbot doesn't know this button. It may come from an older version: type the command instead."
 	textStaleButton   = "Nothing was decided: this request has changed. Use the buttons on its current message."
 	textOldSchedule   = "Nothing started: schedule %s has changed in alsbot's config since this page was shown. " +

@@ -74,6 +74,7 @@ func methods() map[string]method {
 		"api.test":                     {do: func(*Workspace, params) (object, error) { return object{}, nil }},
 		"auth.test":                    {do: (*Workspace).authTest},
 		"apps.connections.open":        {appToken: true, do: (*Workspace).connectionsOpen},
+		"bots.info":                    {scope: "users:read", do: (*Workspace).botsInfo},
 		"chat.postMessage":             {scope: "chat:write", do: (*Workspace).chatPost},
 		"chat.postEphemeral":           {scope: "chat:write", do: (*Workspace).chatPostEphemeral},
 		"chat.update":                  {scope: "chat:write", do: (*Workspace).chatUpdate},

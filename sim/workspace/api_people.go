@@ -17,6 +17,13 @@ func (w *Workspace) authTest(params) (object, error) {
 	}, nil
 }
 
+func (w *Workspace) botsInfo(p params) (object, error) {
+	if p["bot"] != botID {
+		return nil, refuse("bot_not_found")
+	}
+	return object{"bot": object{"id": botID, "name": w.opts.BotName, "deleted": false, "user_id": BotUser, "app_id": appID}}, nil
+}
+
 func (w *Workspace) usersInfo(p params) (object, error) {
 	u, ok := w.names.users[p["user"]]
 	if !ok {

@@ -23,6 +23,9 @@ type Options struct {
 	AppToken      string // xapp-…; Socket Mode is off without it
 	SigningSecret string // signs the deliveries of HTTP mode
 
+	// AppOfAppToken is the app that greetings on sockets name (A…); "" is the app of BotToken.
+	AppOfAppToken string
+
 	// RequestURL is the base address of the app in HTTP mode, such as
 	// "http://127.0.0.1:8080". Deliveries go to /slack/commands,
 	// /slack/interactions and /slack/events under it. Empty means Socket Mode.
@@ -120,6 +123,7 @@ type Control struct {
 
 func (o Options) withDefaults() Options {
 	set(&o.Command, "/als")
+	set(&o.AppOfAppToken, appID)
 	set(&o.BotName, "alsbot")
 	set(&o.AckTimeout, 3*time.Second)
 	set(&o.TriggerLife, 3*time.Second)

@@ -50,6 +50,8 @@ func (w *Workspace) SayInThread(ctx context.Context, userID, channelID, ts, text
 		switch {
 		case ts != "":
 			return w.tell(userID, ch, word+" is not supported in threads. Sorry!")
+		case word == "/invite" && strings.TrimSpace(rest) == "@"+w.opts.BotName:
+			return w.inviteBot(userID, ch)
 		case word != w.opts.Command, user.Team != "" && user.Org == "":
 			return w.tell(userID, ch, word+" is not a valid command. In Slack, all messages that start with the \"/\" character are interpreted as commands.")
 		}
@@ -146,6 +148,9 @@ func (w *Workspace) showAnswer(userID, channelID string, answer json.RawMessage)
 func channelName(ch *channel) string {
 	if ch.dm != "" {
 		return "directmessage"
+	}
+	if ch.Private {
+		return "privategroup"
 	}
 	return ch.Name
 }

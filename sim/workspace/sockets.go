@@ -106,7 +106,7 @@ func (w *Workspace) register(s *socket) bool {
 	w.work.Add(1) // under the lock and after the check of ctx: Close may be waiting
 	w.hub.sockets = append(w.hub.sockets, s)
 	hello := must(json.Marshal(object{
-		"type": "hello", "num_connections": len(w.hub.sockets), "connection_info": object{"app_id": appID},
+		"type": "hello", "num_connections": len(w.hub.sockets), "connection_info": object{"app_id": w.opts.AppOfAppToken},
 		"debug_info": object{"host": "simulated", "build_number": 1, "approximate_connection_time": approximateConnection},
 	}))
 	again := w.hub.again

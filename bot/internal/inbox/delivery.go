@@ -20,9 +20,11 @@ type Delivery struct {
 	User        string
 	UserTeams   []string // the workspaces that the payload names as the person's
 	Channel     string
+	ChannelName string // only for KindCommand, and only to be shown
 	Thread      string
 	Command     string // the slash command, for KindCommand
 	Text        string // the text as the person typed it
+	encoded     string // the text as Slack has sent it, for KindCommand
 	Trigger     string // lets the bot open a modal, within three seconds
 	Action      string // the action ID of the button, for KindPress
 	Value       string

@@ -37,7 +37,7 @@ func parseSocketCommand(raw []byte, fallbackID string) (Delivery, error) {
 func newCommand(get func(string) string, fallbackID string) (Delivery, error) {
 	d := Delivery{
 		Kind: KindCommand, ID: cmp.Or(get("trigger_id"), fallbackID), Team: get("team_id"), Enterprise: get("enterprise_id"),
-		User: get("user_id"), Channel: get("channel_id"), Command: get("command"),
+		User: get("user_id"), Channel: get("channel_id"), ChannelName: get("channel_name"), Command: get("command"), encoded: get("text"),
 		Text: unescape(get("text")), ResponseURL: get("response_url"), Trigger: get("trigger_id"),
 	}
 	if d.User == "" || d.Command == "" {
@@ -284,4 +284,15 @@ func unescape(s string) string {
 		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
 	})
 	return strings.TrimSpace(unescaper.Replace(s))
+}
+
+// mention matches a reference to a user or a user group.
+var mention = regexp.MustCompile(`<(?:@([UW][A-Z0-9]+)|!subteam\^(S[A-Z0-9]+))(?:\|[^<>]*)?>`)
+
+// CutMentions returns the IDs of the users and user groups that a slash command mentions, and the rest of its text.
+func (d Delivery) CutMentions() (ids []string, rest string) {
+	for _, m := range mention.FindAllStringSubmatch(d.encoded, -1) {
+		ids = append(ids, cmp.Or(m[1], m[2]))
+	}
+	return ids, unescape(mention.ReplaceAllString(d.encoded, " "))
 }

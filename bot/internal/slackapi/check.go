@@ -183,11 +183,11 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	if err != nil || running {
 		return f
 	}
-	all, err := c.countSockets(ctx, url)
+	hello, err := c.readGreeting(ctx, url)
 	switch {
 	case err != nil:
 		f.Err = fmt.Errorf("opening a socket to Slack: %w. Check that this host reaches wss-primary.slack.com", err)
-	case all > 1:
+	case hello.Sockets > 1:
 		f.Warn = true
 		f.Text = sharedAppWarning
 	default:
@@ -196,18 +196,18 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	return f
 }
 
-// countSockets opens a socket, returns the number of sockets from Slack's greeting, and closes the socket.
-func (c *Client) countSockets(ctx context.Context, url string) (int, error) {
+// readGreeting opens a socket, returns Slack's greeting, and closes the socket.
+func (c *Client) readGreeting(ctx context.Context, url string) (Envelope, error) {
 	conn, err := c.route.dialSocket(ctx, url)
 	if err != nil {
-		return 0, err
+		return Envelope{}, err
 	}
-	defer conn.Close() //nolint:errcheck // the count is there
+	defer conn.Close() //nolint:errcheck // the greeting is there
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	defer SendClose(conn)
 	var hello Envelope
 	if err = conn.ReadJSON(&hello); err == nil && hello.Type != "hello" {
 		err = errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it
 	}
-	return hello.Sockets, err
+	return hello, err
 }

@@ -31,21 +31,8 @@ func (c *Client) Person(ctx context.Context, user string, f jobs.Freshness) (job
 }
 
 func (c *Client) fetchPerson(ctx context.Context, user string) (jobs.Person, error) {
-	if c.self.Load() == nil {
-		if err := c.AuthTest(ctx); err != nil {
-			return jobs.Person{}, err
-		}
-	}
-	u, err := c.retrying.GetUserInfoContext(ctx, user)
-	switch code := Classify(err).Code; {
-	case err == nil:
-		return jobs.Person{Name: userHandle(u.Name), Standing: standing(*u, *c.self.Load())}, nil
-	case code == "missing_scope":
-		return jobs.Person{Standing: jobs.NotLookedUp}, nil
-	case code == "user_not_found", code == "user_not_visible":
-		return jobs.Person{Standing: jobs.Stranger}, nil
-	}
-	return jobs.Person{}, fmt.Errorf("looking up user %s: %w", user, Explain(err))
+	a, err := c.Account(ctx, user)
+	return a.Person, err
 }
 
 // standing says what a user is in the bot's own workspace, or in the

@@ -75,6 +75,9 @@ type Envelope struct {
 	Answerable bool            `json:"accepts_response_payload"`
 	Sockets    int             `json:"num_connections"` // how many sockets the app has, in a greeting
 	Reason     string          `json:"reason"`          // why Slack disconnects
+	Connection struct {
+		App string `json:"app_id"`
+	} `json:"connection_info"` // whose socket this is, in a greeting
 }
 
 // SendClose sends a close frame. Without one, Slack goes on delivering to a socket that is gone.

@@ -1,0 +1,26 @@
+package bot
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"alsbot/bot/internal/setupchat"
+	"alsbot/config"
+	"alsbot/internal/model"
+	"alsbot/internal/setup/chat"
+)
+
+// OpenForSetup connects `alsbot setup` to Slack in Socket Mode. The result's type is internal, and not meant for other programs.
+func OpenForSetup(ctx context.Context, cfg config.Slack) (chat.Workspace, error) {
+	return setupchat.Open(ctx, cfg)
+}
+
+// isForSetup reports whether a text is the line that `alsbot setup` asks for. A procedure that begins with the same word wins.
+func (s *services) isForSetup(text string) bool {
+	begins := func(text string) bool {
+		words := strings.Fields(text)
+		return len(words) > 0 && strings.EqualFold(words[0], chat.Verb)
+	}
+	return begins(text) && !slices.ContainsFunc(s.engine.Commands(), func(op model.Operation) bool { return begins(op.Name) })
+}

@@ -1,0 +1,34 @@
+package pairing
+
+import (
+	"encoding/json"
+	"net/url"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"alsbot/bot"
+)
+
+// inQuery restores the signs that a URL's query may contain. It writes blanks in the form that every decoder knows.
+var inQuery = strings.NewReplacer("%3A", ":", "%2C", ",", "%2F", "/", "+", "%20")
+
+// Link returns the URL that creates the Slack app from the default manifest.
+// To be short, it leaves out the long description, and the manifest's version, which is Slack's default.
+func Link() (string, error) {
+	text, err := bot.Manifest(slash, mode)
+	if err != nil {
+		return "", err
+	}
+	var manifest map[string]map[string]any
+	if err := yaml.Unmarshal(text, &manifest); err != nil {
+		return "", err
+	}
+	delete(manifest, "_metadata")
+	delete(manifest["display_information"], "long_description")
+	compact, err := json.Marshal(manifest)
+	if err != nil {
+		return "", err
+	}
+	return "https://api.slack.com/apps?new_app=1&manifest_json=" + inQuery.Replace(url.QueryEscape(string(compact))), nil
+}
