@@ -38,7 +38,8 @@ func TestSecureSocketThroughASecureProxy(t *testing.T) {
 		c.UseProxy(&url.URL{Scheme: "https", Host: p.URL.Host, User: url.UserPassword("als", password)}, roots)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		return c.countSockets(ctx, "wss://"+host+"/link/")
+		hello, err := c.readGreeting(ctx, "wss://"+host+"/link/")
+		return hello.Sockets, err
 	}
 	if n, err := open("s3cret", p.Roots); n != 7 || err != nil || p.Tunnels.Load() != 1 {
 		t.Errorf("%d, %v, through %d tunnels", n, err, p.Tunnels.Load())
