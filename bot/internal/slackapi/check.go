@@ -21,7 +21,7 @@ type Finding struct {
 }
 
 // Check verifies that Slack accepts the tokens, grants the scopes that alsbot needs, and lets the bot into the channels that cfg
-// names. It posts nothing. running says that a bot with this config may be running now.
+// names. It looks up the people in cfg, and posts nothing. running says that a bot with this config may be running now.
 func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []Finding {
 	ctx, cancel := context.WithTimeout(ctx, 2*CallLimit)
 	defer cancel()
@@ -39,8 +39,10 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 	if cfg.Slack.Mode != "http" {
 		found = append(found, c.checkAppToken(ctx, running))
 	}
-	found = append(found, c.checkGroups(ctx, cfg)...)
-	return append(found, c.checkChannels(ctx, cfg)...)
+	groups, members := c.checkGroups(ctx, cfg)
+	channels := c.checkChannels(ctx, cfg)
+	people, refused := c.checkPeople(ctx, cfg, members) // These many calls come last, so that they can't make another check time out.
+	return slices.Concat(found, groups, people, checkQuorums(cfg, members, refused), channels)
 }
 
 // checkScopes compares the scopes that Slack has granted with those that alsbot
@@ -87,33 +89,20 @@ func checkScopes(header string) Finding {
 	return f
 }
 
-// checkGroups looks up every user group that the config gives rights to.
-func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding {
-	access := []config.Access{cfg.Access}
-	for _, cl := range cfg.Clusters {
-		access = append(access, cl.Access)
-	}
-	for _, p := range cfg.Procedures {
-		access = append(access, config.Access{Operator: p.Who})
-	}
-	var groups []string
-	for _, a := range access {
-		for _, id := range slices.Concat(a.Viewer, a.Operator, a.Approver) {
-			// In Slack, the ID of a user group begins with S.
-			if strings.HasPrefix(id, "S") && !slices.Contains(groups, id) {
-				groups = append(groups, id)
-			}
+// checkGroups looks up every user group that the config gives rights to. members has those that Slack has answered for.
+func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []Finding, members map[string][]string) {
+	members = map[string][]string{}
+	for _, id := range grantsOf(cfg).ids {
+		if !IsGroup(id) {
+			continue
 		}
-	}
-	var found []Finding
-	members := map[string][]string{}
-	for _, id := range groups {
 		f := Finding{What: "slack group " + id}
 		users, err := c.fetchMembers(ctx, id)
 		switch {
 		case err != nil:
 			f.Err = err
 		case len(users) == 0:
+			members[id] = nil
 			f.Err = errors.New("has no members, so it gives no one access")
 		default:
 			f.Text = phrase.Plural(len(users), "member", "members")
@@ -121,7 +110,7 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding 
 		}
 		found = append(found, f)
 	}
-	return append(found, checkQuorums(cfg, members)...)
+	return found, members
 }
 
 // checkChannels checks that the bot is a member of every configured channel.

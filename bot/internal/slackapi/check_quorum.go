@@ -3,40 +3,57 @@ package slackapi
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/config"
 )
 
-// checkQuorums finds the clusters whose user groups have fewer approvers than a request needs. members has the user groups that could
-// be looked up. The result is a warning, because releases have passed such a config, and the group may grow at any time.
-func checkQuorums(cfg *config.Config, members map[string][]string) (found []Finding) {
+// checkQuorums finds the clusters that have fewer approvers in Slack than a request needs. members has the user groups that could be
+// looked up, and refused has the users without access. The result is a warning, because releases have passed such a config, and a
+// group may grow at any time.
+func checkQuorums(cfg *config.Config, members map[string][]string, refused []string) (found []Finding) {
 	for _, cl := range cfg.Clusters {
-		rules := cfg.ApprovalOf(cl.Name)
-		n, known := countPeople(cl.AccessOf(cfg.Access).Approver, members)
-		if len(rules.Effects) > 0 && known && n > 0 && n < rules.Quorum {
-			found = append(found, Finding{What: "slack approvers of @" + cl.Name, Warn: true,
-				Text: fmt.Sprintf("the quorum of %d can't be reached, because the cluster has only %s. "+
-					"Add people to its user group or to access.approver, or lower approval.quorum",
-					rules.Quorum, phrase.Plural(n, "approver", "approvers"))})
+		rules, access := cfg.ApprovalOf(cl.Name), cl.AccessOf(cfg.Access)
+		approvers, known := peopleIn(access.Approver, members, refused)
+		if len(rules.Effects) == 0 || len(access.Approver) == 0 || !known {
+			continue
 		}
+		operators, _ := peopleIn(access.Operator, members, refused)
+		allApprove := len(operators) > 0 && !slices.ContainsFunc(operators, func(id string) bool { return !slices.Contains(approvers, id) })
+		// What the config shows by itself is checked without Slack.
+		slackKnowsMore := slices.ContainsFunc(slices.Concat(access.Approver, access.Operator), func(id string) bool {
+			return IsGroup(id) || slices.Contains(refused, id)
+		})
+		f := Finding{What: "slack approvers of @" + cl.Name, Warn: true}
+		count := phrase.Plural(len(approvers), "approver", "approvers")
+		switch {
+		case len(approvers) == 0:
+			f.Text = "nobody can approve a request, because no approver is a full member of the workspace. Add one to access.approver"
+		case len(approvers) < rules.Quorum:
+			f.Text = fmt.Sprintf("the quorum of %d can't be reached, because the cluster has only %s. "+
+				"Add people to its user group or to access.approver, or lower approval.quorum", rules.Quorum, count)
+		case len(approvers) == rules.Quorum && !rules.Self && allApprove && slackKnowsMore:
+			f.Text = fmt.Sprintf("no operator's request can be approved: the cluster has only %s, and people can't approve their own requests. "+
+				"Add a full member to access.approver, or set approval.self to true", count)
+		default:
+			continue
+		}
+		found = append(found, f)
 	}
 	return found
 }
 
-// countPeople counts the people in a list of access. known is false if the list has "*", or a group that isn't in members.
-func countPeople(ids []string, members map[string][]string) (n int, known bool) {
-	var users []string
+// peopleIn returns the users to whom a list gives access. known is false if the list has "*", or a group that isn't in members.
+func peopleIn(ids []string, members map[string][]string, refused []string) (users []string, known bool) {
 	for _, id := range ids {
 		if some, ok := members[id]; ok {
 			users = append(users, some...)
-		} else if id == "*" || strings.HasPrefix(id, "S") {
-			return 0, false
+		} else if id == "*" || IsGroup(id) {
+			return nil, false
 		} else {
 			users = append(users, id)
 		}
 	}
 	slices.Sort(users)
-	return len(slices.Compact(users)), true
+	return slices.DeleteFunc(slices.Compact(users), func(id string) bool { return slices.Contains(refused, id) }), true
 }

@@ -18,7 +18,7 @@ func TestCheckFindsAQuorumThatAUserGroupCannotReach(t *testing.T) {
 		Clusters: []config.Cluster{{Name: "dev", Core: "dev:22"}, strict("prod", "S0LEADS", "U0BOB"), strict("enough", "S0LEADS", "U0DAN"),
 			strict("everybody", "*"), strict("unknown", "S0OTHER", "U0BOB")},
 	}
-	found := checkQuorums(cfg, map[string][]string{"S0LEADS": {"U0BOB", "U0CAT"}})
+	found := checkQuorums(cfg, map[string][]string{"S0LEADS": {"U0BOB", "U0CAT"}}, nil)
 	if len(found) != 1 || found[0].What != "slack approvers of @prod" || !strings.Contains(found[0].Text, "only 2 approvers") {
 		t.Errorf("found %+v", found)
 	}
