@@ -34,6 +34,9 @@ func (d directory) Begin(ctx context.Context, s model.Save) (Draft, error) {
 	f := &file{want: s}
 	f.guard = &guard{ctx: ctx, disk: d, release: f.close}
 	return ask(ctx, d, func() (_ Draft, err error) {
+		if err := d.checkMount(); err != nil {
+			return nil, err
+		}
 		if f.dir, err = d.root(); err != nil {
 			return nil, err
 		}

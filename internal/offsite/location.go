@@ -40,6 +40,7 @@ type place interface {
 	RemoveNote(ctx context.Context, name string) error
 	Room(ctx context.Context) (model.Host, error)
 	TryWriting(ctx context.Context) error
+	CheckMount(ctx context.Context) error
 }
 
 // Location is a directory of the alsbot host, or a bucket with a prefix.
