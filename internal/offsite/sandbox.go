@@ -9,26 +9,50 @@ import (
 
 // This file knows where the sandbox of deploy/alsbot.service lets alsbot write.
 
-var (
-	// readOnlyTrees are visible to the service.
-	readOnlyTrees = []string{"/usr", "/boot", "/efi", "/etc", "/home", "/root", "/run/user", "/run/lock", "/var/crash", "/proc", "/sys"}
-	// privateTrees are replaced by the service's own.
-	privateTrees = []string{"/tmp", "/var/tmp", "/dev"}
-)
-
-// OutsideSandbox reports whether the shipped systemd unit keeps alsbot from writing to a directory. It follows symbolic links, and the
-// directory doesn't have to exist. It ignores drop-ins and the directory's owner.
-func OutsideSandbox(dir string) bool {
-	target, links := resolve(dir)
-	return inAny(readOnlyTrees, target) || slices.ContainsFunc(append(links, target), func(p string) bool { return inAny(privateTrees, p) })
+// sandbox has the settings of a systemd unit that decide where its service can write.
+type sandbox struct {
+	readOnly []string
+	private  []string // The service gets its own directories in the place of these.
+	writable []string // These are the exceptions from readOnly.
+	bound    []string // These are the exceptions from both readOnly and private.
 }
 
-// inAny reports whether a resolved path is one of some directories, or is below one.
-func inAny(trees []string, path string) bool {
-	return slices.ContainsFunc(trees, func(tree string) bool {
+// These are the directories of ProtectSystem=full, ProtectHome= and PrivateTmp=.
+var (
+	systemTrees    = []string{"/usr", "/boot", "/efi", "/etc"}
+	homeTrees      = []string{"/home", "/root", "/run/user"}
+	temporaryTrees = []string{"/tmp", "/var/tmp"}
+)
+
+// shipped is the sandbox of deploy/alsbot.service. A test compares the two.
+var shipped = sandbox{readOnly: slices.Concat([]string{"/run/lock", "/var/crash"}, systemTrees, homeTrees), private: temporaryTrees}
+
+// OutsideSandbox reports whether the shipped systemd unit keeps alsbot from writing to a directory. It follows symbolic links, and the
+// directory doesn't have to exist. It ignores drop-ins and the directory's owner, and blocks while the directory's disk hangs.
+func OutsideSandbox(dir string) bool { return shipped.hides(dir) || shipped.protects(dir) }
+
+// hides reports whether the service can't see a directory, or a link on the way there.
+func (s sandbox) hides(dir string) bool {
+	target, links := resolve(dir)
+	return slices.ContainsFunc(append(links, target), func(path string) bool { return nearest(s.private, path) > nearest(s.bound, path) })
+}
+
+// protects reports whether a directory is read-only for the service.
+func (s sandbox) protects(dir string) bool {
+	target, _ := resolve(dir)
+	closed := nearest(s.readOnly, target)
+	return closed > nearest(s.bound, target) && closed >= nearest(s.writable, target) // For the same path, read-only wins.
+}
+
+// nearest returns the length of the longest tree that contains a resolved path, or 0. systemd applies the setting of that tree.
+func nearest(trees []string, path string) (length int) {
+	for _, tree := range trees {
 		tree, _ = resolve(tree)
-		return strings.HasPrefix(path+"/", strings.TrimSuffix(tree, "/")+"/")
-	})
+		if strings.HasPrefix(path+"/", strings.TrimSuffix(tree, "/")+"/") {
+			length = max(length, len(tree))
+		}
+	}
+	return length
 }
 
 // resolve returns where a path leads, and the symbolic links on the way. Unlike filepath.EvalSymlinks, it accepts missing targets.
