@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -84,6 +85,9 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	}
 	c.store(ctx, cfg, connect)
 	c.snapshots(ctx, cfg, connect)
+	for _, warning := range offsite.UnitWarnings(ctx, cfg) {
+		c.say("warn", "service", "%s", warning)
+	}
 	for _, cl := range cfg.Clusters {
 		hint := ""
 		if cl.Zone == "UTC" { // the default
@@ -245,10 +249,19 @@ func (c *checker) snapshots(ctx context.Context, cfg *config.Config, connect boo
 
 // location checks a location of copies or snapshots, which a key of the config names.
 func (c *checker) location(ctx context.Context, cfg *config.Config, what, key, where string) {
-	if err := tryPlace(ctx, cfg, where); errors.Is(err, copies.ErrUndeletable) {
+	var unmounted error
+	place, err := offsite.Open(cfg, where)
+	if err == nil {
+		err = place.Try(ctx)
+		unmounted = place.CheckMount(ctx)
+	}
+	switch {
+	case errors.Is(err, copies.ErrUndeletable):
 		c.say("warn", what, "%s: %s", key, offsite.Undeletable(where, err))
-	} else if err != nil {
-		c.bad(what, fmt.Errorf("%s: alsbot can't write to %s: %w", key, where, err))
+	case err != nil:
+		c.bad(what, fmt.Errorf("%s: alsbot can't write to %s: %w", key, where, cmp.Or(unmounted, err)))
+	case unmounted != nil:
+		c.say("warn", what, "%s: %v", key, unmounted)
 	}
 }
 

@@ -114,8 +114,8 @@ func writableDirectory(key, dir string) error {
 		err = unix.Access(dir, unix.W_OK|unix.X_OK)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: alsbot can't write to %s (%w): make the bot's user its owner and, with systemd, add it to ReadWritePaths",
-			key, dir, err)
+		return fmt.Errorf("%s: alsbot can't write to %s (%w): make the bot's user its owner. "+
+			"If systemd's sandbox forbids the directory, `sudo alsbot check` shows the fix", key, dir, err)
 	}
 	return nil
 }
