@@ -218,8 +218,8 @@ func removeParts(root *os.Root, before time.Time) error {
 func withRemedy(err error, dir string) error {
 	switch {
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%s is on a %w. Under systemd, add ReadWritePaths=%[1]s with `systemctl edit alsbot`, and restart alsbot",
-			dir, syscall.EROFS)
+		return fmt.Errorf("%s is on a %w. Mount it for writing. If it is read-only just for alsbot's service, "+
+			"`sudo alsbot check` shows the fix", dir, syscall.EROFS)
 	case errors.Is(err, os.ErrPermission):
 		return fmt.Errorf("%w. Make alsbot's user the owner of %s", err, dir)
 	}

@@ -12,9 +12,9 @@ import (
 	"alsbot/test/system/hostbot"
 )
 
-// The host is a container, in which the unit's sandbox shows alsbot another boot ID than its logins see.
-func TestUnderItsUnitAlsbotKnowsItsHostAndItsSandbox(t *testing.T) {
-	t.Parallel()
+// underUnit starts alsbot under its own unit on web1, with copies in /srv/copies.
+func underUnit(t *testing.T) (site, *hostbed.Bed) {
+	t.Helper()
 	bed := hostbed.NewSystemd(t, suite, "web1")
 	s := site{t: t, web1: bed.Nodes[0]}
 	for path, from := range map[string]string{"/usr/bin/alsbot": hostbot.Program(t), "/etc/alsbot/key": bed.IdentityFile,
@@ -40,12 +40,18 @@ clusters:
 `, hostbed.User, s.web1.Address))
 	s.web1.Run(`useradd --system alsbot; mkdir -m 700 /srv/copies; chown -R alsbot /etc/alsbot /srv/copies; chmod 600 /etc/alsbot/*
 		chmod 755 /usr/bin/alsbot; systemctl enable --now alsbot || ! journalctl -u alsbot`)
-	do := func(command string) string { return s.web1.Run("alsbot do " + command + " 2>&1 || :") }
+	return s, bed
+}
+
+// The host is a container, in which the unit's sandbox shows alsbot another boot ID than its logins see.
+func TestUnderItsUnitAlsbotKnowsItsHost(t *testing.T) {
+	t.Parallel()
+	s, bed := underUnit(t)
 	bed.Install(hostbed.Package{Name: "app", Version: "1"})
 	bed.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: "2", Reboot: true})
 
 	for _, command := range []string{"os patch", "os status", "status"} {
-		answer := do(command)
+		answer := s.web1.Run("alsbot do " + command + " 2>&1 || :")
 		s.says(answer, "alsbot runs (on it|there)")
 		if strings.Contains(answer, "os reboot") {
 			t.Errorf("%s advises a reboot that alsbot wouldn't do:\n%s", command, answer)
@@ -54,8 +60,4 @@ clusters:
 	if reboots := bed.Reboots(); len(reboots) > 0 {
 		t.Errorf("alsbot has rebooted %q", reboots)
 	}
-
-	s.says(do("backup")+do("backups fetch latest"), "ReadWritePaths=/srv/copies")
-	s.web1.Write("/etc/systemd/system/alsbot.service.d/copies.conf", "[Service]\nReadWritePaths=/srv/copies\n")
-	s.web1.Run("systemctl daemon-reload; systemctl restart alsbot; alsbot do backups fetch latest; ls /srv/copies/*")
 }
