@@ -3,6 +3,7 @@ package gate
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/als"
@@ -251,7 +252,7 @@ func (q question) noFailureBefore() *Answer {
 	}
 	for _, e := range q.Night.missingBackups(q.run) {
 		if len(e.Lacking) == 0 { // Otherwise the rule backedUp decides, by the run's plan.
-			return q.endAfter(e.Run)
+			return q.endAfterBackup(e)
 		}
 	}
 	if !q.run.Slot.IsZero() && !IsAskedAhead(q.run) { // Schedules are independent of each other, apart from their backups.
@@ -283,12 +284,7 @@ func (q question) backedUp() *Answer {
 	for _, e := range q.Night.missingBackups(q.run) {
 		isLacking := func(s model.Step) bool { return slices.Contains(e.Lacking, s.Turn.Node) }
 		if disrupts(q.run) && !q.Resumes && (plan.Roll == nil || slices.ContainsFunc(plan.Steps, isLacking)) {
-			end := q.endAfter(e.Run)
-			end.Why += " on " + prose.NameOrCount(e.Lacking, "host")
-			if plan.Roll != nil && plan.Roll.AtOnce() <= len(e.Lacking) {
-				end.Why += ". roll.max_unavailable has no room to leave hosts out"
-			}
-			return end
+			return q.endAfterBackup(e)
 		}
 	}
 	return nil
@@ -327,6 +323,19 @@ func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 // endAfter makes a run void because another run before it has ended without success.
 func (q question) endAfter(other runs.Run) *Answer {
 	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), statewords.Of(other.State).Ended))
+}
+
+// endAfterBackup is endAfter for a backup. It repeats why the backup has failed, because that is what people have to fix.
+func (q question) endAfterBackup(e Earlier) *Answer {
+	end := q.endAfter(e.Run)
+	if len(e.Lacking) > 0 {
+		end.Why += " on " + prose.NameOrCount(e.Lacking, "host")
+	}
+	// The readers of this run may not be allowed to see another cluster.
+	if why := e.Run.Why(); why != "" && e.Run.State == runs.Failed && e.Run.Request.Cluster == q.run.Request.Cluster {
+		end.Why += ". " + strings.TrimSuffix(prose.Sentence(why), ".")
+	}
+	return end
 }
 
 // failures has each end that isn't known to be good, and that no person has chosen.

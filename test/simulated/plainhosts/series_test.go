@@ -130,7 +130,7 @@ func TestAHostWithoutItsNightsBackupIsNotPatched(t *testing.T) {
   - {name: patch, cluster: web, cron: "10 9 * * *", command: os patch --no-reboot}`
 	for _, c := range []struct{ name, budget, schedules, patched, said string }{
 		{"with room", "2", night, "web1 web3", `Left out: web2 \(backup failed\)`},
-		{"without room", "1", night, "", "failed on web2.*has no room"},
+		{"without room", "1", night, "", "failed on web2.*/srv/shop"},
 		{"approved", "2", "", "web1 web3", `Left out: web2 \(backup failed\)`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
