@@ -7,7 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
 	"alsbot/internal/present/audience"
+	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 )
 
@@ -40,7 +43,15 @@ func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	default:
 		says = "no one can approve this: no full member of the workspace is an approver on @" + cluster
 	}
-	return says + ". It will expire unless someone is added to `access.approver` or its user group"
+	says += ". It will expire unless someone is added to `access.approver` or its user group"
+	c, _ := rs.Config.Cluster(cluster)
+	var fix model.Advice
+	if own && able+1 >= quorum {
+		fix = configured.AdviseOwnApprovals(rs.Config, c)
+	} else if line := (policy.Rules{Config: rs.Config}).AdviseNoApproval(r); !line.Empty() && len(c.AccessOf(rs.Config.Access).Approver) == 0 {
+		fix = line.And(model.Advise("Then cancel this request, and type its command again."))
+	}
+	return strings.TrimRight(says+". "+fix.Text, ". ")
 }
 
 // approvers counts the people who can approve a run, up to most. own is true if the requester is an approver whose approval doesn't

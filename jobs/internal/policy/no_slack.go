@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/planning/configured"
 	"alsbot/runs"
 )
 
@@ -20,7 +21,7 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	if p.Config.HasSlack() || r.Request.Dry || !p.NeedsApproval(r) {
 		return nil
 	}
-	next := p.adviseBeside(r).And(p.adviseFile(r)).And(p.adviseNoApproval(r)).And(p.adviseBreakGlass(r)).
+	next := p.adviseBeside(r).And(p.adviseFile(r)).And(p.AdviseNoApproval(r)).And(p.adviseBreakGlass(r)).
 		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
 	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
 }
@@ -50,22 +51,17 @@ func (p Rules) adviseFile(r runs.Run) model.Advice {
 	return model.Advise("To unpack only that path on its own host, run `%s`. That needs no approval.", forShell(only))
 }
 
-// adviseNoApproval says how the config lets routine work run without approval. It doesn't advise that for destroying data.
-func (p Rules) adviseNoApproval(r runs.Run) model.Advice {
+// AdviseNoApproval gives the line with which a request would need no approval, which is also the line that `alsbot check` gives.
+// It doesn't advise that for destroying data if the config already allows --break-glass for that.
+func (p Rules) AdviseNoApproval(r runs.Run) model.Advice {
 	// No list of effects lifts an approval that is needed for another reason than the effect.
 	const noEffect = ""
-	if r.Effect == model.Destroy || p.Guards(r.Request, noEffect) {
+	hasOtherReason := p.Guards(r.Request, noEffect) || r.By.Source == runs.FromSchedule
+	if hasOtherReason || r.Effect == model.Destroy && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect)) {
 		return model.Advice{}
 	}
-	stronger := slices.Index(model.Effects, r.Effect) + 1
-	var kept []string
-	for _, effect := range model.Effects[stronger:] {
-		if slices.Contains(p.Config.ApprovalOf(r.Request.Cluster).Effects, string(effect)) {
-			kept = append(kept, string(effect))
-		}
-	}
-	return model.Advise("To let such commands run without approval, uncomment or add the line `approval: {effects: [%s]}` in %s, "+
-		"and run `alsbot reload`.", strings.Join(kept, ", "), p.Config.Path)
+	c, _ := p.Config.Cluster(r.Request.Cluster)
+	return configured.AdviseNoApprovals(p.Config, c)
 }
 
 // adviseBreakGlass gives the command that starts a run without approval, and first the setting that the config lacks for it.

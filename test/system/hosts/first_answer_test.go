@@ -136,7 +136,7 @@ func TestAnOrdinaryUserPatchesAHostWithoutSlack(t *testing.T) {
 	}()
 	me.awaits("do clusters", "@servers")
 	me.types("do os status", 0, "1 security update is waiting on web1 and web2")
-	me.types("do os patch --node web1", 1, "Connect Slack", `approval: \{effects: \[destroy\]\}`)
+	me.types("do os patch --node web1", 1, "Connect Slack", `approval: \{effects: \[\]\}`)
 	me.types("do os patch @all", 1, "approvals need Slack")
 	me.types("do plan os patch --node web1", 0, "app 1 → 2")
 	me.types("nagios alsbot", 0)
