@@ -111,6 +111,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	}
 	c.schedules(cfg)
 	c.unscheduled(cfg)
+	c.people(cfg)
 	c.freezes(cfg)
 	if connect {
 		c.connect(ctx, cfg, &nodeCount{show: progress})
@@ -156,6 +157,8 @@ func CheckNotify(ctx context.Context, cfg *config.Config, tell func(Checked)) bo
 type checker struct {
 	tell func(Checked)
 	good bool
+	// faults has the results that wait for forecast.
+	faults []fault
 }
 
 func (c *checker) say(verdict, what, format string, args ...any) {

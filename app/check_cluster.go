@@ -14,6 +14,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/precheck"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/survey"
@@ -32,8 +33,9 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r survey.Read
 	for _, w := range seen.Warnings {
 		c.say("warn", "@"+r.Cluster.Name, "%v", w)
 	}
+	defer c.forecast(cfg, r.Cluster, seen.Cluster)
 	if err != nil {
-		c.bad("@"+r.Cluster.Name, err)
+		c.lacks(noCore, "@"+r.Cluster.Name, err.Error(), model.Core)
 		return
 	}
 	cluster := seen.Cluster
@@ -48,12 +50,13 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r survey.Read
 	for _, n := range readNodes(ctx, r, cluster, probes, count) {
 		results = append(results, n.results...)
 		logins = append(logins, n.login...)
+		c.faults = append(c.faults, n.faults...)
 	}
 	c.answers(cluster, results)
 	c.retell(logins)
 	c.preconditions(cluster, results)
 	c.exclusions(cluster, results)
-	c.backupDirectory(ctx, r, cluster.Nodes)
+	c.backupDirectory(ctx, r, cluster)
 	c.room(ctx, r, cluster)
 }
 
@@ -64,29 +67,31 @@ func (c *checker) exclusions(cluster model.Cluster, rs model.Results) {
 
 func (c *checker) warnOf(cluster model.Cluster, found []model.Finding) {
 	for _, f := range found {
-		c.say("warn", "@"+cluster.Name, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
+		c.say("warn", "@"+cluster.Name, "%s", findingText(f))
 	}
 }
 
 // backupDirectory looks for the directory in which exports go, on the node that makes them.
-func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []kato.Node) {
+func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, cluster model.Cluster) {
 	cl := r.Cluster
 	if cl.Backup.Directory == "" {
 		return
 	}
 	// The node with the role filesystem makes the exports. Without such a node, the core does.
 	on := model.Core
-	if n, ok := (model.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
+	if n, ok := cluster.NodeWith("filesystem"); ok {
 		on = n.IP
 	}
 	probe := model.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
-	_, status, err := r.Read(ctx, nodes, probe)
+	_, status, err := r.Read(ctx, cluster.Nodes, probe)
 	switch {
 	case err != nil: // The check of the node has already reported the error.
 	case status == 0:
 		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
 	default:
-		c.say("warn", "@"+cl.Name, "backup.directory: %s on %s isn't a directory that %s can write to, so exports will fail: mount or create it", cl.Backup.Directory, on, cl.User)
+		text := fmt.Sprintf("backup.directory: %s on %s isn't a directory that %s can write to. Mount or create it, because exports go there",
+			cl.Backup.Directory, on, cl.User)
+		c.lacks(noDirectory, "@"+cl.Name, text, archives.ExportNode(model.Request{}, cluster))
 	}
 }
 
@@ -100,7 +105,7 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 		if !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
 			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
 		}
-		c.bad(what, err)
+		c.lacks(noContact, what, err.Error(), name)
 		return
 	}
 	asked := time.Now()
@@ -133,9 +138,16 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 func (c *checker) preconditions(cluster model.Cluster, rs model.Results) {
 	for _, need := range als.Preconditions(cluster) {
 		what := "@" + cluster.Name + " " + need.Node
-		if f, amiss := need.Finding(cluster, rs); amiss {
-			c.say("warn", what, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
-		} else {
+		switch f, amiss := need.Finding(cluster, rs); {
+		case amiss && f.Key == precheck.SudoAsksNothing.Key:
+			node := need.Node
+			if node == model.Core {
+				node = cluster.CoreIP()
+			}
+			c.lacks(noSudo, what, findingText(f), node)
+		case amiss:
+			c.say("warn", what, "%s", findingText(f))
+		default:
 			c.say("ok", what, "%s", precheck.Clause(need.Check))
 		}
 	}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"alsbot/als/kato"
@@ -24,6 +25,7 @@ echo asked`
 func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader, progress *nodeCount) {
 	names := r.Cluster.HostNames()
 	found := make([]findings, len(names))
+	faults := make([][]fault, len(names))
 	reached := make([]bool, len(names))
 	progress.add(0, len(names))
 	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
@@ -34,24 +36,37 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader
 			one.hostNeeds(ctx, r, name)
 		}
 		reached[i] = one.good
+		faults[i] = one.faults
 		progress.add(1, 0)
 	})
 	cluster := model.Cluster{Name: r.Cluster.Name, Kind: model.HostsCluster}
 	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	cluster.Sources = configured.Sources(r.Cluster)
 	cluster.BackupDir = r.Cluster.Backup.Directory
+	all, withSudo := cluster, cluster
 	for i, name := range names {
 		c.retell(found[i])
+		c.faults = append(c.faults, faults[i]...)
+		host := kato.Node{IP: name, Roles: r.Cluster.Hosts[i].Roles}
+		all.Nodes = append(all.Nodes, host)
 		if reached[i] {
-			cluster.Nodes = append(cluster.Nodes, kato.Node{IP: name, Roles: r.Cluster.Hosts[i].Roles})
+			cluster.Nodes = append(cluster.Nodes, host)
+		}
+		if reached[i] && !slices.ContainsFunc(faults[i], func(f fault) bool { return f.lack == noSudo }) {
+			withSudo.Nodes = append(withSudo.Nodes, host)
 		}
 	}
 	results, _ := r.Probe(ctx, cluster, ospatch.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
 	c.room(ctx, r, cluster)
-	results, _ = r.Probe(ctx, cluster, hostbackup.SourceProbes(cluster))
-	c.warnOf(cluster, hostbackup.SourceFindings(cluster, results))
-	c.unprotected(ctx, cfg, r, cluster)
+	results, _ = r.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
+	obstacles, remarks := hostbackup.SourceFindings(all, results)
+	c.warnOf(cluster, remarks)
+	for _, f := range obstacles {
+		c.lacks(noSource, "@"+cluster.Name, findingText(f), f.Nodes...)
+	}
+	c.forecast(cfg, r.Cluster, all)
+	c.unprotected(ctx, cfg, r, withSudo)
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.

@@ -16,6 +16,7 @@ type nodeReading struct {
 	ip      string // empty for a core that kato's list lacks
 	probes  []model.Step
 	login   findings
+	faults  []fault
 	results model.Results
 }
 
@@ -26,7 +27,9 @@ func readNodes(ctx context.Context, r survey.Reader, cluster model.Cluster, prob
 	count.add(0, len(readings))
 	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {
 		if n.ip != "" { // The login is checked alone, because it measures the node's clock and speed.
-			n.login.checker().node(ctx, r, cluster.Nodes, n.ip)
+			one := n.login.checker()
+			one.node(ctx, r, cluster.Nodes, n.ip)
+			n.faults = one.faults
 		}
 		n.results, _ = r.Probe(ctx, cluster, n.probes) // Each result has its own error.
 		count.add(1, 0)

@@ -78,7 +78,7 @@ func namesOf(clusters []Cluster) string {
 	return strings.Join(names, ", ")
 }
 
-// warnApproval warns of rules that are stricter than a cluster says, or that will keep its requests from being approved.
+// warnApproval warns of rules that are stricter than a cluster says, and of requests that have no channel.
 func (c *Config) warnApproval(p string, cl Cluster) {
 	rules := c.ApprovalOf(cl.Name)
 	own := cl.Approval.over(c.Approval)
@@ -91,22 +91,9 @@ func (c *Config) warnApproval(p string, cl Cluster) {
 	if cl.Approval.Effects != nil {
 		c.warnEffects(p+".approval.effects", rules.Effects)
 	}
-	n, known := people(access.Approver)
-	mayAlsoApprove := func(id string) bool { return slices.Contains(access.Approver, id) }
-	switch {
-	case len(rules.Effects) == 0, !c.HasSlack():
-	case len(access.Approver) == 0:
-		c.warnf("%s: no one is an approver on %s: commands that need approval can't run", p, cl.Name)
-	case cl.Approvals == "":
+	if len(rules.Effects) > 0 && c.HasSlack() && len(access.Approver) > 0 && cl.Approvals == "" {
 		c.warnf("%s.approvals: neither it nor channel is set: approval requests can't be posted", p)
-	case known && n == rules.Quorum && !rules.Self && len(access.Operator) > 0 && every(access.Operator, mayAlsoApprove):
-		c.warnf("%s: no operator's request on %s can be approved: it needs all approvers, and the requester is one of them. "+
-			"Add an approver, or set approval.self", p, cl.Name)
 	}
-}
-
-func every(ids []string, is func(string) bool) bool {
-	return !slices.ContainsFunc(ids, func(id string) bool { return !is(id) })
 }
 
 // differingKeys names the keys in which two sets of rules differ. Their lists must be in the same order.

@@ -215,8 +215,6 @@ func TestWarningsOfAFleet(t *testing.T) {
 		"defaults.scratch: lets rehearsals wipe": {"#defaults", "scratch: true",
 			"#dev", "nodes: [10.0.1.0/24]", "#prod", "scratch: false"},
 		"clusters[1].approval.effects: has restart and not destroy": {"#prod", "approval: {effects: [restart]}"},
-		"clusters[1]: no one is an approver on prod":                {"#prod", "access: {approver: []}"},
-		"clusters[1]: no operator's request on prod":                {"#prod", "access: {approver: [U0ANN]}"},
 	} {
 		if got := load(t, fleetWith(change...)).Warnings; len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("got %q, want %s", got, want)

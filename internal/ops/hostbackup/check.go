@@ -2,10 +2,14 @@ package hostbackup
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
 // This file compares backup.sources with the hosts, for `alsbot check --connect`.
@@ -25,12 +29,17 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 	return probes
 }
 
-// SourceFindings names what the next backup would fail to save.
-func SourceFindings(c model.Cluster, rs model.Results) (found model.Findings) {
+// SourceFindings names what the next backup would fail to save on the hosts that were probed. Each obstacle fails a backup of any of
+// its Nodes.
+func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model.Findings) {
 	var failed failures
 	series := 0
+	absentOn := map[string][]string{}
 	byNode := rs.ByNode()
 	for _, host := range c.NodeNames() {
+		if len(byNode[host]) == 0 {
+			continue
+		}
 		l := listSeries(readHost(c, host, byNode[host]), sourcesOn(c, host), nil)
 		series += len(l.series)
 		for _, work := range l.series {
@@ -38,21 +47,41 @@ func SourceFindings(c model.Cluster, rs model.Results) (found model.Findings) {
 				failed.add(work, obstacle{work.Obstacle, work.Fix})
 			}
 		}
-		for _, path := range l.absent {
-			found.Warn(printed.QuotedName(path, maxQuoted)+" doesn't exist on "+host,
-				model.Advise("Correct `paths` or `on` in backup.sources, unless a hook creates it."))
+		for _, path := range prose.Unique(l.absent) {
+			absentOn[path] = append(absentOn[path], host)
 		}
 		for _, f := range l.remarks {
 			if f.Key == findingUntested || f.Key == findingLimited {
-				found.Add(f)
+				remarks.Add(f)
 			}
 		}
 	}
+	for _, path := range slices.Sorted(maps.Keys(absentOn)) {
+		obstacles.Add(absentPath(c, path, absentOn[path]))
+	}
 	for _, o := range failed.causes {
-		found.Warn(failed.sentence("No backup of", o), o.fix)
+		f := model.Finding{Level: model.Warn, Text: failed.sentence("alsbot can't back up", o), Fix: o.fix}
+		for _, work := range failed.of[o.why] {
+			f.Nodes = append(f.Nodes, work.Node)
+		}
+		obstacles.Add(f)
 	}
 	if series > source.MaxSeries {
-		found.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", series, source.MaxSeries), divideCluster(c))
+		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", series, source.MaxSeries), divideCluster(c))
 	}
-	return found
+	return obstacles, remarks
+}
+
+// absentPath says that some hosts lack a path. Its fix keeps the backups of that path on all other hosts.
+func absentPath(c model.Cluster, path string, hosts []string) model.Finding {
+	hasPath := func(s source.Source) bool { return slices.Contains(s.Named()[0].Paths, path) }
+	others := slices.DeleteFunc(c.NodeNames(), func(host string) bool {
+		return slices.Contains(hosts, host) || !slices.ContainsFunc(sourcesOn(c, host), hasPath)
+	})
+	fix := problems["path"].fix
+	if len(others) > 0 {
+		fix = model.Advise("If it doesn't belong there, move it to its own entry of backup.sources, with `on: [%s]`.", strings.Join(others, ", "))
+	}
+	return model.Finding{Level: model.Warn, Nodes: hosts, Fix: fix,
+		Text: printed.QuotedName(path, maxQuoted) + " doesn't exist on " + prose.List(hosts)}
 }

@@ -92,7 +92,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 
 func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
-	hosts, err := hostsWithSources(r, c)
+	hosts, err := HostsWithSources(r, c)
 	if err != nil {
 		return p, err
 	}

@@ -88,8 +88,8 @@ func sourcesOn(c model.Cluster, host string) []source.Source {
 	return slices.DeleteFunc(slices.Clone(c.Sources), func(s source.Source) bool { return !s.IsOn(host, n.Roles) })
 }
 
-// hostsWithSources returns those of a request's hosts that have a source.
-func hostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
+// HostsWithSources returns those of a request's hosts that have a source.
+func HostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
 	choice, err := roll.Choose(r, c)
 	hosts := slices.DeleteFunc(choice.Nodes, func(host string) bool { return len(sourcesOn(c, host)) == 0 })
 	if err == nil && len(hosts) == 0 {
@@ -99,7 +99,7 @@ func hostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
 }
 
 func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
-	hosts, err := hostsWithSources(r, c)
+	hosts, err := HostsWithSources(r, c)
 	for _, host := range hosts {
 		probes = append(probes, siteOf(c, host).look(scopesOf(sourcesOn(c, host), r.Flag(flagServer)), ""))
 	}
@@ -120,7 +120,7 @@ func divideCluster(c model.Cluster) model.Advice {
 
 func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
-	hosts, err := hostsWithSources(r, c)
+	hosts, err := HostsWithSources(r, c)
 	if err != nil {
 		return p, err
 	}
