@@ -84,12 +84,13 @@ func (c *checker) hostNeeds(ctx context.Context, r survey.Reader, name string) {
 	case has("has-root"):
 		c.say("ok", what, "sudo asks for no password")
 	default:
-		c.say("warn", what, "sudo is missing or asks for a password, so alsbot can't patch or reboot it: "+
-			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD")
+		c.lacks(noSudo, what, "sudo is missing or asks for a password, so alsbot can't back up, patch or reboot it: "+
+			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD", name)
 	}
 	if has("has-apt") {
 		c.say("ok", what, "has apt")
 	} else {
-		c.say("warn", what, "has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu")
+		c.lacks(noApt, what, name+" has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu. "+
+			"Leave it out with `--skip "+name+"`", name)
 	}
 }
