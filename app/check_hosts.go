@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/config"
@@ -13,13 +12,7 @@ import (
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/survey"
-	"alsbot/internal/text/printed"
 )
-
-// hostNeeds prints a word for each thing that a plain host has of what the os commands need. It changes nothing.
-const hostNeeds = `[ "${USER-}" = root ] || sudo -n true 2>/dev/null && echo has-root
-command -v apt-get >/dev/null && command -v dpkg-query >/dev/null && echo has-apt
-echo asked`
 
 // hosts checks every host of a cluster of plain hosts. No host waits for another.
 func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader, progress *nodeCount) {
@@ -72,22 +65,21 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
 func (c *checker) hostNeeds(ctx context.Context, r survey.Reader, name string) {
 	what := "@" + r.Cluster.Name + " " + name
-	out, _, err := r.Read(ctx, nil, model.Step{Node: name, Argv: []string{"sh", "-c", hostNeeds}})
-	has := func(word string) bool { return strings.Contains(string(out), word+"\n") }
+	has, err := r.Needs(ctx, name)
 	switch {
 	case err != nil:
 		c.bad(what, err)
 		return
-	case !has("asked"):
-		c.say("warn", what, "sudo and apt couldn't be checked: its shell printed %q", printed.Printable(string(out), 200))
+	case !has.HasAnswered:
+		c.say("warn", what, "sudo and apt couldn't be checked: its shell printed %q", has.Output)
 		return
-	case has("has-root"):
+	case has.HasRoot:
 		c.say("ok", what, "sudo asks for no password")
 	default:
 		c.lacks(noSudo, what, "sudo is missing or asks for a password, so alsbot can't back up, patch or reboot it: "+
 			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD", name)
 	}
-	if has("has-apt") {
+	if has.HasApt {
 		c.say("ok", what, "has apt")
 	} else {
 		c.lacks(noApt, what, name+" has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu. "+

@@ -18,7 +18,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// initOptions are the flags of `alsbot init`.
+// initOptions are the flags of `alsbot init`, which `alsbot setup` has too.
 type initOptions struct {
 	inventory, core, name, sshConfig string
 }
@@ -45,12 +45,16 @@ func (c *cli) init() *cobra.Command {
 			return nil
 		},
 	}
+	o.addFlags(cmd, "servers")
+	return cmd
+}
+
+func (o *initOptions) addFlags(cmd *cobra.Command, usualName string) {
 	cmd.Flags().StringVar(&o.inventory, "inventory", "",
 		"take the hosts and their groups from this `file` of ansible-inventory --list, or from -")
 	cmd.Flags().StringVar(&o.core, "als", "", "add the ALS or Stackato cluster whose core is this `host`")
-	cmd.Flags().StringVar(&o.name, "name", "", "the `name` of the cluster: servers, or als with --als")
+	cmd.Flags().StringVar(&o.name, "name", "", "the `name` of the cluster: "+usualName+", or als with --als")
 	cmd.Flags().StringVar(&o.sshConfig, "ssh-config", "", "read this `file` in place of ~/.ssh/config")
-	return cmd
 }
 
 // write writes the config, and says what comes next.
@@ -62,23 +66,29 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 	if err != nil {
 		return err
 	}
-	var draft firstconfig.Draft
-	wanted, err := o.wanted(cmd, &draft, hosts)
-	if err != nil {
-		return err
-	}
-	err = draft.Add(cmd.Context(), &firstconfig.SSH{ConfigFile: o.sshConfig}, strings.TrimPrefix(o.name, "@"), wanted)
-	for _, note := range draft.Notes() {
-		show(cmd.ErrOrStderr(), "note: "+note+".")
-	}
+	draft, err := o.draft(cmd, hosts, &firstconfig.SSH{ConfigFile: o.sshConfig})
 	if err != nil {
 		return err
 	}
 	if err := writeNewConfig(path, draft.Text(own)); err != nil {
 		return err
 	}
-	show(cmd.OutOrStdout(), nextSteps(path, &draft))
+	show(cmd.OutOrStdout(), nextSteps(path, draft))
 	return nil
+}
+
+// draft asks ssh how to reach the hosts, and prints what can't be taken over.
+func (o initOptions) draft(cmd *cobra.Command, hosts []string, ssh *firstconfig.SSH) (*firstconfig.Draft, error) {
+	var draft firstconfig.Draft
+	wanted, err := o.wanted(cmd, &draft, hosts)
+	if err != nil {
+		return nil, err
+	}
+	err = draft.Add(cmd.Context(), ssh, strings.TrimPrefix(o.name, "@"), wanted)
+	for _, note := range draft.Notes() {
+		show(cmd.ErrOrStderr(), "note: "+note+".")
+	}
+	return &draft, err
 }
 
 func errExists(path string) error {
@@ -138,7 +148,7 @@ func readInventory(ctx context.Context, stdin io.Reader, draft *firstconfig.Draf
 func placesBeside(path string) (firstconfig.Places, error) {
 	path, err := filepath.Abs(path)
 	if path == systemConfig {
-		return firstconfig.Places{Store: "/var/lib/alsbot/alsbot.db", Socket: "/run/alsbot/alsbot.sock"}, err
+		return firstconfig.Places{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}, err
 	}
 	dir := filepath.Dir(path)
 	own := firstconfig.Places{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
@@ -185,7 +195,7 @@ func nextSteps(path string, draft *firstconfig.Draft) string {
 	start := program + " serve"
 	if path == systemConfig {
 		lines = append(lines, "",
-			"The service runs as the user alsbot, who must be able to read this file and its keys: see docs/install.md.")
+			"The service runs as the user alsbot, who must be able to read this file and its keys: see docs/reference/by-hand.md.")
 		start = "systemctl enable --now alsbot"
 	}
 	return strings.Join(append(lines, "", "Start alsbot, and ask it from a second terminal in this directory:", "  "+start,

@@ -24,6 +24,7 @@ import (
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/setup/firstconfig"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -83,7 +84,7 @@ func (c exitError) Error() string { return fmt.Sprintf("exit status %d", int(c))
 
 // systemConfig is the path that deploy/alsbot.service uses. With it, the
 // commands that messages name work in any directory of the alsbot host.
-const systemConfig = "/etc/alsbot/config.yaml"
+const systemConfig = firstconfig.ConfigFile
 
 // localConfig is the config of the working directory.
 const localConfig = "config.yaml"
@@ -115,7 +116,7 @@ func (c *cli) root() *cobra.Command {
 			"`alsbot serve` runs the bot. The other commands set it up, query it, and maintain its database, the store.\n" +
 			"\n" +
 			"docs/command-line.md explains the exit statuses, shell completion and --json.",
-		Example: `  alsbot init web1 web2         # write a first config
+		Example: `  alsbot setup web1 db1         # set up the service
   alsbot check --connect        # is everything set up?
   alsbot do status @prod        # ask the running bot, without Slack
   alsbot runs --cluster prod`,
@@ -132,7 +133,7 @@ func (c *cli) root() *cobra.Command {
 	})
 	root.AddCommand(c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
 		c.daily(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(),
-		c.replicas(), c.store(), demo(), version())
+		c.setup(), c.setupAsRoot(), c.replicas(), c.store(), demo(), version())
 	family(root)
 	answerUsage(root)
 	inOneVoice(root)

@@ -75,7 +75,9 @@ func (s screen) paragraphs(text string) string {
 				return span
 			})
 		}
-		if !strings.HasPrefix(l, " ") && !strings.HasPrefix(l, "\t") {
+		if strings.HasPrefix(l, "- ") {
+			lines[i] = wrap(l, s.columns, len("- "))
+		} else if !strings.HasPrefix(l, " ") && !strings.HasPrefix(l, "\t") {
 			lines[i] = wrap(l, s.columns, 0)
 		}
 	}

@@ -5,8 +5,7 @@ set -e
 case "$1 $2" in
 "configure " | "1 ")
 	echo "alsbot is installed. To try it, run 'alsbot demo' and follow /usr/share/doc/alsbot/docs/tutorial.md."
-	echo "To use it on servers that you reach with ssh, run 'alsbot init HOST...' as yourself, in a directory of your own."
-	echo "To set up the service, follow /usr/share/doc/alsbot/docs/install.md."
+	echo "To set it up for servers that you reach with ssh, run 'alsbot setup HOST...' as yourself, without sudo."
 	;;
 esac
 control=systemctl

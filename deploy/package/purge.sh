@@ -8,7 +8,7 @@ set -e
 deb-systemd-helper purge alsbot.service >/dev/null || true
 rm -rf /var/lib/alsbot/alsbot.db /var/lib/alsbot/alsbot.db.* /var/lib/alsbot/.alsbot.db.*
 cd /etc/alsbot 2>/dev/null || exit 0
-rm -f id_ecdsa id_ecdsa.pub known_hosts known_hosts.old app_token bot_token signing_secret
+rm -f id_ecdsa id_ecdsa.pub known_hosts known_hosts.old app_token bot_token signing_secret mail_url s3_access_key s3_secret_key setup.json
 grep -qs AGE_IDENTITY environment || rm -f environment
 cd /
 for dir in /etc/alsbot /var/lib/alsbot; do

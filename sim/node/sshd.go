@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -193,7 +194,7 @@ func (s *server) config(c *conn) *ssh.ServerConfig {
 			ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
 		PublicKeyCallback: func(meta ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permissions, error) {
 			s.stuck(c, "auth")
-			known := bytes.Equal(key.Marshal(), s.client.Marshal())
+			known := bytes.Equal(key.Marshal(), s.client.Marshal()) || meta.User() == s.user && s.authorizes(key)
 			if !known || !slices.Contains([]string{s.user, "root"}, meta.User()) {
 				return nil, errors.New("key not accepted")
 			}
@@ -206,6 +207,17 @@ func (s *server) config(c *conn) *ssh.ServerConfig {
 		cfg.AddHostKey(k)
 	}
 	return cfg
+}
+
+// authorizes reports whether the login user's authorized_keys has a key.
+func (s *server) authorizes(key ssh.PublicKey) bool {
+	text, _ := os.ReadFile(filepath.Join(userHome(s.root, s.user), ".ssh/authorized_keys")) // A missing file has no key.
+	for line := range bytes.Lines(text) {
+		if listed, _, _, _, err := ssh.ParseAuthorizedKey(line); err == nil && bytes.Equal(listed.Marshal(), key.Marshal()) {
+			return true
+		}
+	}
+	return false
 }
 
 // serve handles one connection to its end.

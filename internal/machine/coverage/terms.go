@@ -30,6 +30,16 @@ func SplitEntry(entry string) (host, pattern string) {
 	return host, pattern
 }
 
+// Patterns returns the patterns of those entries of backup.ignore that apply to a host.
+func Patterns(entries []string, host string) (patterns []string) {
+	for _, entry := range entries {
+		if only, pattern := SplitEntry(entry); only == "" || only == host {
+			patterns = append(patterns, pattern)
+		}
+	}
+	return patterns
+}
+
 // IgnoresAll reports whether the host needs no survey.
 func (t Terms) IgnoresAll() bool { return slices.Contains(t.Ignore, "*") }
 

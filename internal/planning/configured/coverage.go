@@ -17,13 +17,8 @@ func Terms(cfg *config.Config, in config.Cluster) map[string]coverage.Terms {
 		sources := Sources(c)
 		own := slices.Concat([]string{c.Backup.Directory}, c.Backup.Fetch, cfg.Store.Snapshots.To)
 		for _, h := range c.Hosts {
-			t := coverage.Terms{Own: own}
+			t := coverage.Terms{Own: own, Ignore: coverage.Patterns(c.Backup.Ignore, h.Name)}
 			t.Sources = slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
-			for _, entry := range c.Backup.Ignore {
-				if host, pattern := coverage.SplitEntry(entry); host == "" || host == h.Name {
-					t.Ignore = append(t.Ignore, pattern)
-				}
-			}
 			byName[machine.Name{Cluster: c.Name, Node: h.Name}] = t
 		}
 	}

@@ -1,5 +1,5 @@
-// Package firstconfig writes the config of `alsbot init`. It takes over what ssh knows about some hosts, and what an Ansible
-// inventory says about how to reach them. It connects to no host.
+// Package firstconfig writes the configs of `alsbot init` and `alsbot setup`. It takes over what ssh knows about some hosts, and what
+// an Ansible inventory says about how to reach them. It connects to no host.
 package firstconfig
 
 import (
@@ -120,7 +120,12 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 		}
 		h := &host{name: unique(hostName(w), taken), address: to.address, user: to.user, keys: to.keys, roles: w.Roles}
 		firstAt[id] = h
-		d.clusterFor(name, w, to).add(h, to)
+		c := d.clusterFor(name, w, to)
+		isAnother := func(other *cluster) bool { return other != c && !other.isALS }
+		if len(c.hosts) == 0 && !w.IsCore && !ssh.IsForOneLogin && slices.ContainsFunc(d.clusters, isAnother) {
+			d.notes.add(w.label(), "has other bastions or known hosts than the hosts before it, so it begins the cluster @"+c.name)
+		}
+		c.add(h, to)
 	}
 	if len(d.clusters) == 0 {
 		return ErrNoHost
@@ -165,9 +170,6 @@ func (d *Draft) clusterFor(name string, w Wanted, to way) *cluster {
 		name = cmp.Or(name, "als")
 	}
 	c := &cluster{name: unique(cmp.Or(name, "servers"), taken), knownHosts: to.knownHosts, via: to.via, isALS: w.IsCore}
-	if !w.IsCore && slices.ContainsFunc(d.clusters, func(other *cluster) bool { return !other.isALS }) {
-		d.notes.add(w.label(), "has other bastions or known hosts than the hosts before it, so it begins the cluster @"+c.name)
-	}
 	d.clusters = append(d.clusters, c)
 	return c
 }

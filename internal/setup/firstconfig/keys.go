@@ -78,6 +78,9 @@ func agentOf(set settings) string {
 
 // keyNotes says what may keep alsbot from logging in with some keys. It reads the same keys only once.
 func (s *SSH) keyNotes(ctx context.Context, k keys) []string {
+	if s.IsForOneLogin {
+		return nil
+	}
 	target := executor.Target{IdentityFile: k.file}.Offering(k.identities)
 	notes, _ := s.notesOfKeys.LoadOrStore(target, sync.OnceValue(func() []string {
 		login, err := target.Login(ctx)

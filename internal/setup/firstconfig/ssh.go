@@ -25,6 +25,8 @@ import (
 type SSH struct {
 	// ConfigFile takes the place of ~/.ssh/config, as with ssh -F. It may be "".
 	ConfigFile string
+	// IsForOneLogin is true if the person's keys and known hosts go into no lasting config, so that they need no notes.
+	IsForOneLogin bool
 
 	defaults    settings // defaults are the settings without any config file.
 	notesOfKeys sync.Map

@@ -27,7 +27,7 @@ store:
 
 # What restarts something needs the approval of a second person, in Slack: see docs/slack.md.
 # Until Slack is connected, remove the # from the last line here to patch and reboot without approval.
-# Only commands that destroy data need approval then.
+# Only commands that destroy data need approval then. With [], a restore needs none either.
 # approval: {effects: [destroy]}
 
 clusters:

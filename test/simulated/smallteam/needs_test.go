@@ -67,8 +67,8 @@ func TestAFixOnPlanIsGreenForPeopleAndMissingForPrograms(t *testing.T) {
 			t.Errorf("monitoring gets %+v", part)
 		}
 
-		l.Say(scene.Ann, "schedule pause weekly")
-		l.morning(monday, "needs you.*schedule weekly is paused")
+		l.Say(scene.Ann, "schedule pause patching")
+		l.morning(monday, "needs you.*schedule patching is paused")
 		l.pressFirst(l.report())
 		l.productionRuns("curl", false)
 		l.shows(l.Home(scene.Ann), "✅ @production")
@@ -89,7 +89,7 @@ func TestTheFirstButtonBringsAFixThatNoScheduleWill(t *testing.T) {
 		arrives int // arrives is the day on which production runs the fix.
 	}{
 		"untestable": {database, func(l *life) { l.edit(" --with-untestable", "") }, sunday, "@staging can't test " + database, sunday},
-		"unapproved": {"curl", func(*life) {}, friday, "schedule weekly has missed its run for curl", friday},
+		"unapproved": {"curl", func(*life) {}, friday, "schedule patching has missed its run for curl", friday},
 		"monthly":    {"curl", func(l *life) { l.edit(`\* \* Thu`, "1 * *") }, sunday, "curl would go out too late", tuesday},
 		"skipped": {"curl", func(l *life) { l.edit("os patch --tested", "os patch nginx --tested") },
 			tuesday, "no schedule installs curl", tuesday},
@@ -177,7 +177,7 @@ func TestAPackageThatChangesDailyNeedsSomebodyBeforeItIsLate(t *testing.T) {
 func TestALateHeldFixDoesNotHideTheButtonForOthers(t *testing.T) {
 	playPatches(t, func(l *life) {
 		l.edit("on_failure: undo", "$0, max_age: 1d")
-		l.edit(`(?m)^  - \{name: weekly,.*\n`, "")
+		l.edit(`(?m)^  - \{name: patching,.*\n`, "")
 		l.publish("nginx", "breaks=nginx")
 		l.publish("curl", "")
 		l.morning(tuesday, `@staging: no corrected version.*type /als os patch nginx.*\[Patch @production now\]`)

@@ -38,18 +38,26 @@ func (m *team) configOfReadme() string {
 	return m.filledIn(yamlBlock.FindStringSubmatch(read(m.t, "README.md"))[1])
 }
 
+// adoptConfig gives the config that setup has written the zone of the guide's examples, and times that don't come during the test.
+func (m *team) adoptConfig() {
+	written := m.machine.Run("cat /etc/alsbot/config.yaml")
+	m.config = m.filledIn(strings.ReplaceAll(written, zoneOfDay, "Europe/Berlin"))
+	m.awaitService()
+	m.must(m.addToConfig("{}"))
+}
+
 func (m *team) writeConfig(config string) {
 	m.machine.Run(`echo "$1" >/etc/alsbot/config.yaml`, config)
 }
 
-// addToConfig reloads alsbot with the README's config and the keys of an example. alsbot must find no fault with them.
+// addToConfig reloads alsbot with the team's config and the keys of an example. alsbot must find no fault with them.
 func (m *team) addToConfig(keys string) error {
 	if keys == "" && !m.hasAddedKeys {
 		return nil
 	}
 	m.hasAddedKeys = keys != ""
 	var config, added map[string]any
-	m.must(yaml.Unmarshal([]byte(m.configOfReadme()), &config))
+	m.must(yaml.Unmarshal([]byte(m.config), &config))
 	m.must(yaml.Unmarshal([]byte(m.filledIn(keys)), &added))
 	text, err := yaml.Marshal(merged(config, added))
 	m.must(err)

@@ -15,6 +15,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -29,22 +30,11 @@ const alsChapter = "docs/cluster.md"
 
 var chapterInReadme = regexp.MustCompile(`(?m)^\| \[\d+\. .*\]\((docs/.*\.md)\)`)
 
-// The reader installs alsbot's package, pastes the README's config, and follows each chapter on hosts with real systemd and PostgreSQL.
+// The reader installs alsbot's package, runs setup, and follows each chapter on hosts with real systemd and PostgreSQL.
 func TestTheGuide(t *testing.T) {
 	t.Parallel()
 	m := newTeam(t)
-	r := &reader{t: t, slack: m.slack, ann: ann, bob: bob, channels: []string{channel, m.slack.Direct(ann)}, ids: map[string]string{}}
-	r.others = map[string]func(string) error{
-		"console": func(block string) error { return m.console(r, block) },
-		"yaml":    m.addToConfig,
-		"meanwhile": func(name string) error {
-			if events[name] == nil {
-				return errors.New("there is no such event")
-			}
-			events[name](m)
-			return nil
-		},
-	}
+	r := m.reader()
 	chapters := chapterInReadme.FindAllStringSubmatch(read(t, "README.md"), -1)
 	if len(chapters) < 10 {
 		t.Fatalf("the README lists %d chapters", len(chapters))
@@ -57,10 +47,32 @@ func TestTheGuide(t *testing.T) {
 	}
 }
 
+func TestTheStepsByHand(t *testing.T) {
+	sweep.Slow(t)
+	t.Parallel()
+	newTeam(t).reader().follow("docs/reference/by-hand.md")
+}
+
+func (m *team) reader() *reader {
+	r := &reader{t: m.t, slack: m.slack, ann: ann, bob: bob, channels: []string{channel, m.slack.Direct(ann)}, ids: map[string]string{}}
+	r.others = map[string]func(string) error{
+		"console": func(block string) error { return m.console(r, block) },
+		"yaml":    m.addToConfig,
+		"meanwhile": func(name string) error {
+			if events[name] == nil {
+				return errors.New("there is no such event")
+			}
+			events[name](m)
+			return nil
+		},
+	}
+	return r
+}
+
 // console runs the commands of a block. Each has to succeed, and to print what the block shows below it, if it shows anything.
 func (m *team) console(r *reader, block string) (differences error) {
 	for _, c := range commandsOf(block) {
-		output, err := m.run(c.host, r.asTyped(c.line))
+		output, err := m.typed(command{c.host, r.asTyped(c.line), c.output})
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.line, err)
 		}
@@ -72,6 +84,26 @@ func (m *team) console(r *reader, block string) (differences error) {
 		}
 	}
 	return differences
+}
+
+var answered = regexp.MustCompile(`(?m)^(.*\? (?:\[.*?\]|\(yes or no\))) ?(.*)$|^App-level token`)
+
+// typed runs a command. setup gets a terminal, and the answers that the page shows.
+func (m *team) typed(c command) (string, error) {
+	if !strings.HasPrefix(c.line, "alsbot setup") {
+		return m.run(c.host, c.line)
+	}
+	term := m.open(c.line)
+	for _, question := range answered.FindAllStringSubmatch(c.output, -1) {
+		if question[1] != "" {
+			term.answer(question[1], question[2])
+			continue
+		}
+		term.pasteTokens(appToken, botToken)
+		m.says("/invite @alsbot")
+		m.says(term.await(codeLine) + " @bob")
+	}
+	return regexp.MustCompile(codeLine).ReplaceAllString(term.ends(0), "/als setup wdjb-mjht"), nil
 }
 
 // run runs a command in Ann's login on the alsbot host, or on a server. Ann answers every question with yes.

@@ -3,13 +3,16 @@
 package guide
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -45,26 +48,44 @@ type team struct {
 	// servers has the node that answers under each name. spare is a node that can take the place of one.
 	servers map[string]*atomic.Pointer[hostbed.Node]
 	spare   *hostbed.Node
-	// hasAddedKeys says that the config has more than the README shows.
+	// hasAddedKeys says that the config has the keys of an example.
 	hasAddedKeys bool
+	// config is the team's config without those keys.
+	config string
+	mail   *mailbox
 }
 
 func newTeam(t *testing.T) *team {
 	t.Helper()
+	m := newTeamOf(t, serverNames, "spare")
+	m.spare = m.Nodes[len(m.Nodes)-1]
+	m.furnishServers()
+	return m
+}
+
+// newTeamOf returns a team with some servers as Debian has installed them, and with further nodes that have no name yet.
+func newTeamOf(t *testing.T, names []string, further ...string) *team {
+	t.Helper()
 	deb := debOfAlsbot(t)
-	bed := hostbed.NewServers(t, "bookworm", append([]string{"ops", "spare"}, serverNames...)...)
-	m := &team{Bed: bed, t: t, machine: bed.Nodes[0], spare: bed.Nodes[1], servers: map[string]*atomic.Pointer[hostbed.Node]{}}
-	for i, name := range serverNames {
+	bed := hostbed.NewServers(t, "bookworm", slices.Concat([]string{"ops"}, names, further)...)
+	m := &team{Bed: bed, t: t, machine: bed.Nodes[0], servers: map[string]*atomic.Pointer[hostbed.Node]{}}
+	for i, name := range names {
 		server := new(atomic.Pointer[hostbed.Node])
-		server.Store(bed.Nodes[2+i])
+		server.Store(bed.Nodes[1+i])
 		m.servers[name] = server
 		address := fmt.Sprint("127.0.1.", 10+i)
 		m.machine.Run(`echo "$1 $2" >>/etc/hosts`, address, name)
 		m.machine.Forward(address+":22", func() string { return server.Load().Address })
 	}
 	m.startSlack()
-	m.furnishServers()
-	m.furnishMachine(deb)
+	m.startMail()
+	for _, n := range m.Nodes {
+		n.Run(`chown -R "$1:" "/home/$1/.ssh"`, hostbed.User)
+		if n.Name != "db1" && n.Name != "spare" {
+			n.Run(`systemctl disable --now postgresql`)
+		}
+	}
+	m.furnishMachine(deb, names)
 	return m
 }
 
@@ -100,22 +121,33 @@ func debOfAlsbot(t *testing.T) string {
 	if *builtDeb != "" {
 		return *builtDeb
 	}
-	dist := t.TempDir()
-	if output, err := exec.CommandContext(t.Context(), "make", "-C", root, "package", "DIST="+dist).CombinedOutput(); err != nil {
-		t.Fatalf("make package: %v\n%s", err, output)
+	content, err := buildDeb()
+	file := filepath.Join(t.TempDir(), "alsbot_test.deb")
+	if err := errors.Join(err, os.WriteFile(file, content, 0o600)); err != nil {
+		t.Fatal(err)
 	}
-	debs, err := filepath.Glob(dist + "/*.deb")
-	if err != nil || len(debs) != 1 {
-		t.Fatalf("make package has built %q: %v", debs, err)
-	}
-	return debs[0]
+	return file
 }
+
+var buildDeb = sync.OnceValues(func() ([]byte, error) {
+	dist, err := os.MkdirTemp("", "guide-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dist)
+	output, err := exec.Command("make", "-C", root, "package", "DIST="+dist).CombinedOutput()
+	debs, _ := filepath.Glob(dist + "/*.deb")
+	if err != nil || len(debs) != 1 {
+		return nil, fmt.Errorf("make package has built %q: %v\n%s", debs, err, output)
+	}
+	return os.ReadFile(debs[0])
+})
 
 func (m *team) startSlack() {
 	m.slack = workspace.New(workspace.Options{
 		Users:    []workspace.User{{ID: ann, Name: "ann"}, {ID: bob, Name: "bob"}},
 		Groups:   []workspace.Group{{ID: operators, Handle: "ops", Members: []string{ann}}, {ID: approvers, Handle: "leads", Members: []string{bob}}},
-		Channels: []workspace.Channel{{ID: channel, Name: "ops"}},
+		Channels: []workspace.Channel{{ID: channel, Name: "ops", BotAbsent: true}},
 		BotToken: botToken, AppToken: appToken,
 		AckTimeout: time.Minute, TriggerLife: time.Minute, // A busy machine may need more than Slack's three seconds.
 	})
@@ -152,12 +184,6 @@ func fixedRsync() hostbed.Package {
 
 // furnishServers gives db1 a database, the others the service shop, and all of them one waiting security update.
 func (m *team) furnishServers() {
-	for _, n := range m.Nodes {
-		n.Run(`chown -R "$1:" "/home/$1/.ssh"`, hostbed.User)
-		if n != m.server("db1") && n != m.spare {
-			n.Run(`systemctl disable --now postgresql`)
-		}
-	}
 	m.Install(rsync("3.2.7-1"))
 	working := shop("1.4", serves)
 	m.Publish(hostbed.Main, working)
@@ -176,7 +202,7 @@ func (m *team) sql(database, statements string) string {
 }
 
 // furnishMachine gives Ann her account, her login to the servers, and alsbot's package. /mnt/nas stands for a file server.
-func (m *team) furnishMachine(deb string) {
+func (m *team) furnishMachine(deb string, names []string) {
 	needed := hostbed.Package{Name: "ca-certificates", Version: "1"} // The simulated Slack has no TLS, so this package may be empty.
 	m.Publish(hostbed.Main, needed)
 	m.machine.Install(needed)
@@ -190,16 +216,24 @@ func (m *team) furnishMachine(deb string) {
 	m.must(upload.Run())
 	m.machine.Run(`useradd --create-home --shell /bin/bash ann; echo 'ann ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ann
 		mkdir /mnt/nas /home/ann/.ssh; cd /home/ann; mv /var/tmp/alsbot.deb "$1"
-		echo "$2" >.ssh/id_ed25519; echo "User $3" >.ssh/config; ssh-keyscan -t ed25519 $4 >.ssh/known_hosts
-		chown -R ann: .; chmod -R go= .ssh`, filepath.Base(deb), string(key), hostbed.User, strings.Join(serverNames, " "))
+		echo "$2" >.ssh/id_ed25519; echo "User $3" >.ssh/config; [ -z "$4" ] || ssh-keyscan -t ed25519 $4 >.ssh/known_hosts
+		chown -R ann: .; chmod -R go= .ssh`, filepath.Base(deb), string(key), hostbed.User, strings.Join(names, " "))
+	m.machine.Run(`ln -sf "/usr/share/zoneinfo/$1" /etc/localtime; mount -t tmpfs -o mode=755 nas:/backups /mnt/nas`, zoneOfDay)
 }
+
+// zoneOfDay is the zone of the alsbot host. It is between 10:00 and 18:00 there, so no schedule of setup comes during the test.
+var zoneOfDay = []string{"Australia/Brisbane", "Africa/Johannesburg", "America/Regina"}[time.Now().UTC().Hour()/8]
 
 // events are what happens to the team between two steps of the guide. A page names each of them in a comment.
 var events = map[string]func(*team){
 	"Ann presses Ctrl-C": func(m *team) {
 		m.machine.Run(`pkill -u ann -x alsbot; while pgrep -u ann -x alsbot >/dev/null; do sleep 0.1; done`)
 	},
-	"Ann pastes the config": func(m *team) { m.writeConfig(m.configOfReadme()) },
+	"Ann pastes the config": func(m *team) {
+		m.says("/invite @alsbot")
+		m.writeConfig(m.configOfReadme())
+	},
+	"the team works with the config of setup": (*team).adoptConfig,
 	"a bad version of shop is published": func(m *team) {
 		m.Publish(hostbed.Security, shop("1.5", `echo "ModuleNotFoundError: No module named 'cart'"; exit 1`))
 	},
@@ -221,9 +255,9 @@ var events = map[string]func(*team){
 	"shop has the rows of the backup": func(m *team) { m.hasRows("1000|200") },
 	// Before the alsbot host is lost, Ann saves the keys again, and alsbot writes the next day's snapshot.
 	"the alsbot host is lost, and Ann has a new one": func(m *team) {
-		m.machine.Run(`tar -czf /home/ann/alsbot-keys.tgz -C / etc/alsbot etc/systemd/system/alsbot.service.d; alsbot snapshot
+		m.machine.Run(`tar -czf /home/ann/alsbot-keys.tgz -C / etc/alsbot; alsbot snapshot
 			systemctl kill --signal KILL alsbot; systemctl stop alsbot; dpkg --purge alsbot; userdel alsbot; useradd --system other
-			rm -rf /etc/alsbot /var/lib/alsbot /etc/systemd/system/alsbot.service.d; systemctl daemon-reload`)
+			rm -rf /etc/alsbot /var/lib/alsbot; systemctl daemon-reload`)
 	},
 }
 

@@ -10,12 +10,7 @@ read_pins() {
 }
 read_pins
 
-# Sets $unattended if unattended-upgrades is on.
-find_unattended() {
-  unattended=''
-  command -v unattended-upgrade >/dev/null || return 0
-  case $(apt-config shell on APT::Periodic::Unattended-Upgrade) in *"='"[1-9a]*) unattended=yes ;; esac
-}
+. apt/parts/unattended.sh
 
 # Reports a checksum of what the pins depend on, apart from the held versions. It needs $packages and $unattended.
 report_pin_stamp() {

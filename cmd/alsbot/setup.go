@@ -1,0 +1,127 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"alsbot/config"
+	"alsbot/internal/firstrun"
+	"alsbot/internal/firstrun/dialog"
+	"alsbot/internal/firstrun/service"
+	"alsbot/internal/setup/firstconfig"
+)
+
+func (c *cli) setup() *cobra.Command {
+	var o initOptions
+	s := firstrun.Setup{Dialog: &dialog.Dialog{In: os.Stdin, Out: os.Stdout, Show: func(text string) { show(os.Stdout, text) }}}
+	cmd := &cobra.Command{
+		Use: "setup [HOST…]", Short: "set up the service, and take the first backup", Args: cobra.ArbitraryArgs,
+		Long: "Set up alsbot as a service for the hosts that you reach with ssh. Run this as yourself: it calls sudo when it needs to.\n" +
+			"It looks at the hosts, asks a few questions, and shows its plan before it changes anything.\n" +
+			"A second call does what is left, adds hosts, and changes the answers that you give as flags.\n" +
+			"A config that somebody has edited is never overwritten. docs/reference/setup.md has the details.",
+		Example: `  alsbot setup web1 web2 db1
+  alsbot setup web1 db1 --no-slack --copies /srv/copies --yes
+  alsbot setup --als helion@10.0.0.10`,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if cmd.Flags().Changed("config") && c.path != systemConfig {
+				return usageError{advised{errors.New("setup writes only " + systemConfig), "For another file, use `alsbot init`"}}
+			}
+			if len(args) > 0 || o.inventory != "" || o.core != "" {
+				if s.Draft, err = o.draft(cmd, args, &firstconfig.SSH{ConfigFile: o.sshConfig, IsForOneLogin: true}); err != nil {
+					return usageError{err}
+				}
+			}
+			s.Cluster = strings.TrimPrefix(o.name, "@")
+			err = s.Run(cmd.Context())
+			return endOfSetup(cmd.ErrOrStderr(), err, s.HasBegun)
+		},
+	}
+	o.addFlags(cmd, "production")
+	flags := cmd.Flags()
+	flags.StringVar(&s.Copies, "copies", "", "keep copies of the backups in this `directory`, or in s3://BUCKET/PREFIX")
+	flags.StringVar(&s.Patch, "patch", "", "patch at this `time`: a cron line, 'Thu 03:00', or never")
+	flags.StringSliceVar(&s.Staging, "staging", nil, "these `hosts` try each update first, and get no backups")
+	flags.StringSliceVar(&s.Ignore, "ignore", nil, "these paths or `databases` need no backup")
+	flags.StringVar(&s.Zone, "zone", "", "the time `zone` of the schedules, if not that of this machine")
+	flags.BoolVar(&s.NoSlack, "no-slack", false, "work without Slack, and without approvals")
+	flags.BoolVar(&s.Slack, "slack", false, "connect Slack, also after an earlier --no-slack")
+	flags.StringVar(&s.Mail, "mail", "", "send failures and the daily report to this `address`")
+	flags.StringVar(&s.SMTP, "smtp", "", "send mail through this `[LOGIN@]HOST:PORT`, if not localhost:25")
+	flags.BoolVar(&s.AcceptsHostKeys, "accept-host-keys", false, "trust the keys of the hosts that your ssh doesn't know yet")
+	flags.BoolVar(&s.TakesDefaults, "yes", false, "take the default of each question, and confirm the plan")
+	return cmd
+}
+
+// endOfSetup prints why setup has stopped, and whether it has changed anything.
+func endOfSetup(out io.Writer, err error, hasBegun bool) error {
+	if err == nil {
+		return nil
+	}
+	status := exitError(1)
+	if errors.Is(err, context.Canceled) {
+		status, err = service.Interrupted, errors.New("setup was interrupted")
+	} else if errors.As(err, new(firstrun.InputError)) {
+		status = exitConfig
+	}
+	next := "Nothing was changed."
+	if hasBegun {
+		next = "The setup isn't finished. To do what is left, run the same command again."
+	}
+	show(out, "\nalsbot: "+err.Error()+"\n"+next)
+	return status
+}
+
+// setupAsRoot is what setup calls through sudo.
+func (c *cli) setupAsRoot() *cobra.Command {
+	return &cobra.Command{
+		Use: service.Subcommand + " STEP", Short: "do one step for setup", Hidden: true, Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			root := service.Root{Show: func(text string) { show(cmd.OutOrStdout(), text) }, NoteTrust: noteTrust}
+			root.Connect = func(cfg *config.Config) service.Bot {
+				l := newLocal(cfg.Admin.Socket)
+				l.cfg = cfg
+				return newService{c, cmd, l}
+			}
+			switch err := root.Do(cmd.Context(), args[0]); {
+			case cmd.Context().Err() != nil:
+				return exitError(service.Interrupted)
+			case errors.Is(err, service.ErrShown):
+				return exitError(1)
+			default:
+				return err
+			}
+		},
+	}
+}
+
+// newService shows the runs of the service that setup has started, as `alsbot do` would.
+type newService struct {
+	cli   *cli
+	cmd   *cobra.Command
+	local *local
+}
+
+func (n newService) Ask(ctx context.Context, method, path string, answer any) error {
+	return n.local.decode(ctx, method, path, nil, answer)
+}
+
+func (n newService) Do(command string) error {
+	return asShown(n.cli.giveCommand(n.cmd, n.local, command, true, false))
+}
+
+func (n newService) Follow(ctx context.Context, id string) error {
+	return asShown(follow(ctx, n.local, id, "", n.cmd.OutOrStdout(), n.cmd.ErrOrStderr()))
+}
+
+func asShown(err error) error {
+	if errors.As(err, new(exitError)) {
+		return service.ErrShown
+	}
+	return err
+}

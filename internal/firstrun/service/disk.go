@@ -1,0 +1,148 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
+
+	"alsbot/config"
+	"alsbot/internal/machine/source"
+	"alsbot/internal/offsite"
+	"alsbot/internal/setup/firstconfig"
+)
+
+// This file finds out what a directory for copies would be lost with.
+
+// Wish is a directory for copies, and the paths of the alsbot host's own data that would be copied there.
+type Wish struct {
+	Directory string
+	Data      []string
+}
+
+// Place is where copies would be.
+type Place struct {
+	// Directory is that of the wish, or one inside it if that belongs to somebody else.
+	Directory string
+	// IsBesideData and IsBesideStore are true if the directory shares a disk with that data, or with alsbot's store.
+	IsBesideData, IsBesideStore bool
+	// FileServer is the host from which the directory is mounted, or "".
+	FileServer string
+}
+
+// examineTime limits the wait for a mount that hangs.
+const examineTime = 10 * time.Second
+
+func examine(ctx context.Context, w Wish) (Place, error) {
+	location, err := offsite.Open(new(config.Config), w.Directory)
+	if err == nil {
+		err = location.CheckMount(ctx)
+	}
+	if err != nil {
+		return Place{}, err
+	}
+	var found Place
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		found, err = w.place()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return found, err
+	case <-time.After(examineTime):
+		return Place{}, fmt.Errorf("%s doesn't answer. Check its file server, or choose another directory", w.Directory)
+	case <-ctx.Done():
+		return Place{}, ctx.Err()
+	}
+}
+
+func (w Wish) place() (p Place, err error) {
+	a, err := serviceAccount()
+	if err != nil {
+		return p, err
+	}
+	p.Directory = w.Directory
+	existing := w.Directory
+	switch info, err := os.Stat(existing); {
+	case err != nil:
+		existing = filepath.Dir(existing)
+	case !info.IsDir():
+		return p, fmt.Errorf("%s is no directory. Choose another one", w.Directory)
+	case int(info.Sys().(*syscall.Stat_t).Uid) != a.uid && filepath.Base(existing) != Name:
+		p.Directory = filepath.Join(w.Directory, Name)
+	}
+	if offsite.OutsideSandbox(p.Directory) {
+		return p, fmt.Errorf("the service may not write to %s. Choose a directory below /mnt, /srv or /var/backups", w.Directory)
+	}
+	resolved, err := filepath.EvalSymlinks(existing)
+	if err != nil {
+		return p, fmt.Errorf("%s doesn't exist. Mount or create it, or choose another directory", existing)
+	}
+	if p.FileServer, err = fileServerOf(resolved); err != nil {
+		return p, err
+	}
+	own := disksOf(resolved)
+	isBeside := func(path string) bool {
+		return slices.ContainsFunc(disksOf(path), func(disk string) bool { return slices.Contains(own, disk) })
+	}
+	p.IsBesideData = slices.ContainsFunc(w.Data, isBeside)
+	p.IsBesideStore = isBeside(filepath.Dir(firstconfig.StoreFile))
+	return p, nil
+}
+
+// remote matches the source of a mount over NFS, sshfs or SMB. One of its groups is the host.
+var remote = regexp.MustCompile(`^(?://([^/]+)/|(?:[^/@]+@)?(?:\[(.+)\]|([^/:]+)):)`)
+
+// fileServerOf returns the host from which a directory is mounted.
+func fileServerOf(dir string) (string, error) {
+	mounts, err := procfs.GetMounts()
+	if err != nil {
+		return "", err
+	}
+	var nearest procfs.MountInfo
+	for _, m := range mounts {
+		if source.IsWithin(dir, m.MountPoint) && len(m.MountPoint) >= len(nearest.MountPoint) {
+			nearest = *m
+		}
+	}
+	if groups := remote.FindStringSubmatch(nearest.Source); groups != nil {
+		return strings.Join(groups[1:], ""), nil
+	}
+	return "", nil
+}
+
+// disksOf returns the whole disks below a path. A file system without a block device counts as its own disk.
+func disksOf(path string) []string {
+	var st unix.Stat_t
+	if unix.Stat(path, &st) != nil {
+		return nil
+	}
+	device := uint64(st.Dev) //nolint:unconvert // The type differs between architectures.
+	return wholeDisks(fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(device), unix.Minor(device)))
+}
+
+// wholeDisks follows a device of sysfs through logical volumes, RAID and partitions.
+func wholeDisks(device string) (disks []string) {
+	dir, err := filepath.EvalSymlinks(device)
+	if err != nil {
+		return []string{device}
+	}
+	if _, err := os.Stat(dir + "/partition"); err == nil {
+		return wholeDisks(filepath.Dir(dir))
+	}
+	lower, _ := os.ReadDir(dir + "/slaves") // A plain disk has none.
+	for _, one := range lower {
+		disks = append(disks, wholeDisks(filepath.Join(dir, "slaves", one.Name()))...)
+	}
+	return append(disks, dir)
+}

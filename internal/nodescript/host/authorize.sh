@@ -1,0 +1,10 @@
+#: name alsbot-authorize
+# Lets the public key $1 log in as this user. A line that has the key stays as it is, with its options.
+set -e
+umask 077
+file=$HOME/.ssh/authorized_keys
+if grep -sv '^[[:space:]]*#' "$file" | grep -qF -- "$1"; then exit; fi
+mkdir -p "$HOME/.ssh"
+# Without its end, the last line would swallow the new one.
+if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >>"$file"; fi
+printf '%s alsbot\n' "$1" >>"$file"
