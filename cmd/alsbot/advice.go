@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,13 +19,15 @@ import (
 type advisor struct {
 	// config is the file that another call of alsbot must name with --config. It is "" if that call finds the file itself.
 	config string
+	// needsSudo is true if the person has reached the service through sudo.
+	needsSudo bool
 	// commands returns the commands of the bot. If it is nil, only the built-in ones are known.
 	commands func() model.Catalogue
 }
 
 func (c *cli) advisor() advisor {
 	if c.path == where(localConfig, systemConfig) {
-		return advisor{}
+		return advisor{needsSudo: c.path == systemConfig && os.Getenv("SUDO_USER") != ""}
 	}
 	return advisor{config: c.path}
 }
@@ -111,6 +114,9 @@ var plainWords = regexp.MustCompile(`^[\w@%+:,./-][\w@%+=:,./-]*(?: [\w@%+:,./-]
 // forShell returns a command as it is typed into the shell from which alsbot was called. A command for a node stays as it is.
 func (a advisor) forShell(command string) string {
 	program := "alsbot "
+	if a.needsSudo && !strings.HasPrefix(command, "alsbot setup") && !strings.HasPrefix(command, "alsbot init") {
+		program = "sudo alsbot "
+	}
 	if a.config != "" && !strings.Contains(command, "--config") {
 		program += "--config " + shellescape.Quote(a.config) + " "
 	}

@@ -48,6 +48,7 @@ func (c *cli) setup() *cobra.Command {
 	flags.StringVar(&s.Patch, "patch", "", "patch at this `time`: a cron line, 'Thu 03:00', or never")
 	flags.StringSliceVar(&s.Staging, "staging", nil, "these `hosts` try each update first, and get no backups")
 	flags.StringSliceVar(&s.Ignore, "ignore", nil, "these paths or `databases` need no backup")
+	flags.StringSliceVar(&s.Paths, "paths", nil, "also back up these `[HOST:]PATH`s, such as /home")
 	flags.StringVar(&s.Zone, "zone", "", "the time `zone` of the schedules, if not that of this machine")
 	flags.BoolVar(&s.NoSlack, "no-slack", false, "work without Slack, and without approvals")
 	flags.BoolVar(&s.Slack, "slack", false, "connect Slack, also after an earlier --no-slack")
@@ -85,7 +86,7 @@ func (c *cli) setupAsRoot() *cobra.Command {
 			root := service.Root{Show: func(text string) { show(cmd.OutOrStdout(), text) }, NoteTrust: noteTrust}
 			root.Connect = func(cfg *config.Config) service.Bot {
 				l := newLocal(cfg.Admin.Socket)
-				l.cfg = cfg
+				l.cfg, l.advisor = cfg, c.advisor()
 				return newService{c, cmd, l}
 			}
 			switch err := root.Do(cmd.Context(), args[0]); {
@@ -117,6 +118,14 @@ func (n newService) Do(command string) error {
 
 func (n newService) Follow(ctx context.Context, id string) error {
 	return asShown(follow(ctx, n.local, id, "", n.cmd.OutOrStdout(), n.cmd.ErrOrStderr()))
+}
+
+func (n newService) Refresh(ctx context.Context, command string) {
+	silent := &cobra.Command{}
+	silent.SetContext(ctx)
+	silent.SetOut(io.Discard)
+	silent.SetErr(io.Discard)
+	_ = n.cli.giveCommand(silent, n.local, command, true, false) // A host with a problem is no failure of setup.
 }
 
 func asShown(err error) error {

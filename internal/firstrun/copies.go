@@ -76,13 +76,34 @@ func (s *Setup) ownData() (paths []string) {
 func (s *Setup) besideCopies() (names []string) {
 	for _, g := range s.backedUp() {
 		for _, h := range g.Servers {
-			address, _, _ := net.SplitHostPort(h.Address) // The address comes from ssh, with its port.
-			if h.IsOwn && s.place.IsBesideData || s.place.FileServer == address || s.place.FileServer == h.Name {
+			if h.IsOwn && s.place.IsBesideData || s.isFileServer(h) {
 				names = append(names, h.Name)
 			}
 		}
 	}
 	return names
+}
+
+func (s *Setup) isFileServer(h firstconfig.Server) bool {
+	address, _, _ := net.SplitHostPort(h.Address) // The address comes from ssh, with its port.
+	return s.place.FileServer == address || s.place.FileServer == h.Name
+}
+
+// ignoreCopies keeps the copies that are on one of the hosts from getting backups themselves.
+func (s *Setup) ignoreCopies() {
+	for _, h := range s.answers.Servers {
+		if s.isFileServer(h) && s.place.Export != "" {
+			s.answers.Ignore = prose.Unique(append(s.answers.Ignore, h.Name+":"+s.place.Export))
+		}
+	}
+	if s.state.Answers != nil {
+		s.answers.IgnoreFormerCopies(s.state.Answers.Copies)
+	}
+}
+
+// makesDirectory reports whether this call has named the directory. If that of an earlier call is missing, its file server may be away.
+func (s *Setup) makesDirectory() bool {
+	return s.place.Directory != "" && (s.state.Answers == nil || s.Copies != "")
 }
 
 func (s *Setup) sharedDisk(hosts []string) string {

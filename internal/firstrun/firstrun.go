@@ -27,7 +27,7 @@ import (
 // Flags are the answers from the command line. An empty one is asked, or keeps the answer of an earlier call.
 type Flags struct {
 	Cluster, Copies, Patch, Zone, Mail, SMTP string
-	Staging, Ignore                          []string
+	Staging, Ignore, Paths                   []string
 	Slack, NoSlack, AcceptsHostKeys          bool
 }
 
@@ -87,7 +87,10 @@ func (s *Setup) recall(ctx context.Context) (err error) {
 
 // keepConfig refuses the servers that an edited config lacks, because they would get a key that nothing uses.
 func (s *Setup) keepConfig() error {
-	s.Show("Somebody has edited " + firstconfig.ConfigFile + ", so it stays as it is, and flags don't change it.")
+	s.Show("Somebody has edited " + firstconfig.ConfigFile + ", so it stays as it is.")
+	if s.Copies+s.Patch+s.Zone+s.Mail+s.SMTP != "" || len(s.Staging)+len(s.Ignore)+len(s.Paths) > 0 || s.Slack || s.NoSlack {
+		return InputError{errors.New("flags can't change an edited config. Make the change in that file, and run this with only the hosts")}
+	}
 	if s.Draft == nil {
 		return nil
 	}
@@ -110,7 +113,7 @@ func (s *Setup) look(ctx context.Context) error {
 		return nil
 	}
 	s.Show("Looking at your servers. That changes nothing.")
-	s.visit.Accepted = s.state.KnownHosts
+	s.visit.Accepted, s.visit.Earlier = s.state.KnownHosts, s.answers
 	s.visit.Accept = func(keys []executor.HostKeyOf) error { return s.acceptHostKeys(ctx, keys) }
 	if err := s.visit.Look(ctx, s.Draft); err != nil {
 		return err
@@ -118,8 +121,7 @@ func (s *Setup) look(ctx context.Context) error {
 	for i := range s.visit.Servers {
 		s.visit.Servers[i].Cluster = s.Cluster
 	}
-	s.answers.Add(s.visit.Servers)
-	return nil
+	return s.answers.Add(s.visit.Servers)
 }
 
 func (s *Setup) acceptHostKeys(ctx context.Context, keys []executor.HostKeyOf) error {
@@ -169,7 +171,7 @@ func (s *Setup) confirm(ctx context.Context) error {
 	}
 	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Go ahead? (yes or no)"})
 	if err == nil && !isYes {
-		return errors.New("the plan isn't confirmed")
+		return errors.New("setup has stopped, as you wished")
 	}
 	return err
 }
@@ -181,7 +183,7 @@ func (s *Setup) install(ctx context.Context) error {
 	if s.state.IsEdited {
 		answers = nil
 	}
-	key, err := service.Prepare.Run(ctx, service.Preparation{Answers: answers, Secrets: s.secrets})
+	key, err := service.Prepare.Run(ctx, service.Preparation{Answers: answers, Secrets: s.secrets, MakesDirectory: s.makesDirectory()})
 	if err != nil {
 		return err
 	}

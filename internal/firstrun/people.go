@@ -21,6 +21,8 @@ import (
 // This file asks how alsbot reaches people: in Slack, or by mail.
 
 func (s *Setup) askSlack(ctx context.Context) error {
+	q := dialog.Question{Prompt: "Connect Slack now?", Default: "yes",
+		About: "In Slack, people request and approve changes. Without Slack, you use the command line and mail."}
 	switch {
 	case s.NoSlack:
 		s.answers.Slack = nil
@@ -28,14 +30,12 @@ func (s *Setup) askSlack(ctx context.Context) error {
 	case s.Slack && s.answers.Slack == nil:
 		return s.pair(ctx)
 	case s.Slack:
-		s.Show("Slack is connected already. To give more people access, see docs/slack.md.")
-		return nil
+		q = dialog.Question{Prompt: "Connect it anew?", Default: "no",
+			About: "Slack is connected already. To change the tokens, the channel or the people, first run `sudo systemctl stop alsbot`."}
 	case s.state.Answers != nil:
 		return nil
 	}
-	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Connect Slack now?", Default: "yes",
-		About: "In Slack, people request and approve changes. Without Slack, you use the command line and mail."})
-	if !isYes {
+	if isYes, err := s.Confirm(ctx, q); !isYes {
 		return err
 	}
 	return s.pair(ctx)

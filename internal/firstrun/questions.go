@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -74,14 +75,12 @@ func (s *Setup) ask(ctx context.Context) error {
 		s.Show("Your earlier answers stay. To change one, use its flag from `alsbot setup --help`.")
 	}
 	s.answers.Zone = cmp.Or(s.Zone, s.answers.Zone, ownZone())
-	for _, question := range []func(context.Context) error{s.askStaging, s.askIgnore, s.askCopies, s.askPatch, s.askSlack, s.askMail} {
+	for _, question := range []func(context.Context) error{s.askStaging, s.takePaths, s.askIgnore, s.askCopies, s.askPatch, s.askSlack, s.askMail} {
 		if err := question(ctx); err != nil {
 			return err
 		}
 	}
-	if s.state.Answers != nil {
-		s.answers.IgnoreFormerCopies(s.state.Answers.Copies)
-	}
+	s.ignoreCopies()
 	return s.checkConfig()
 }
 
@@ -111,12 +110,33 @@ func words(answer string) (all []string) {
 	return all
 }
 
+// extended adds to the list of an earlier call. The answer none, which has no words, clears it.
+func extended(earlier, added []string) []string {
+	if len(added) == 0 {
+		return nil
+	}
+	return prose.Unique(slices.Concat(earlier, added))
+}
+
+// takePaths adds the paths of --paths, which has no question.
+func (s *Setup) takePaths(context.Context) error {
+	for _, entry := range s.Paths {
+		host, path := coverage.SplitEntry(entry)
+		hasHost := slices.ContainsFunc(s.backedUp(), func(g firstconfig.Group) bool { return host == "" || slices.Contains(g.Names(), host) })
+		if !isNone(entry) && (!hasHost || !filepath.IsAbs(path)) {
+			return ofFlag("paths", fmt.Errorf("%q is no path on a plain host with backups. Write one such as /home or web1:/opt/shop", entry))
+		}
+		s.answers.Paths = extended(s.answers.Paths, words(entry+","))
+	}
+	return nil
+}
+
 func (s *Setup) askStaging(ctx context.Context) error {
 	plain := firstconfig.Group{Servers: slices.DeleteFunc(slices.Clone(s.answers.Servers), func(h firstconfig.Server) bool { return h.IsCore })}
 	if len(plain.Servers) < 2 && len(s.Staging) == 0 {
 		return nil
 	}
-	q := dialog.Question{About: "Staging hosts try each update before the others, and get no backups.",
+	q := dialog.Question{About: "Staging hosts get no backups. If you choose a time to patch, they try the updates every night.",
 		Prompt: "Which hosts are staging?", Default: none}
 	return s.answer(ctx, "staging", strings.Join(s.Staging, ","), q, func(answer string) error {
 		var names []string
@@ -128,7 +148,8 @@ func (s *Setup) askStaging(ctx context.Context) error {
 			}
 			names = prose.Unique(append(names, found...))
 		}
-		if len(names) > 0 && len(names) == len(plain.Servers) {
+		names = extended(s.answers.Staging, names)
+		if len(names) > 0 && len(names) >= len(plain.Servers) {
 			return errors.New("no host would be left to back up. Name fewer hosts")
 		}
 		s.answers.Staging = names
@@ -167,11 +188,11 @@ func (s *Setup) askIgnore(ctx context.Context) error {
 		for _, entry := range words(answer) {
 			trial := s.answers
 			trial.Ignore = []string{entry}
-			if _, leftOut := s.data(trial); len(leftOut) == 0 && !s.isBelowData(entry) {
-				return fmt.Errorf("%q is none of the paths, databases, containers or volumes that setup has found", entry)
+			if _, leftOut := s.data(trial); len(leftOut) == 0 && !slices.Contains(s.answers.Ignore, entry) && !s.isBelowData(entry) {
+				return fmt.Errorf("%q isn't among the data that setup has found: %s", entry, prose.ListOrNone(proposed))
 			}
 		}
-		s.answers.Ignore = words(answer)
+		s.answers.Ignore = extended(s.answers.Ignore, words(answer))
 		return nil
 	})
 }
@@ -185,24 +206,32 @@ func (s *Setup) isBelowData(path string) bool {
 
 func (s *Setup) askPatch(ctx context.Context) error {
 	q := dialog.Question{About: "alsbot can install security updates each week. That restarts services, and reboots hosts that need it. " +
-		"Name a time such as Thu 03:00, or a cron line. The time zone is " + s.answers.Zone + ".", Prompt: "When should alsbot patch?", Default: "never"}
+		"Name a cron line, or a time such as Thu 03:00, which waits for that night's backup. The time zone is " + s.answers.Zone + ".",
+		Prompt: "When should alsbot patch?", Default: "never"}
 	return s.answer(ctx, "patch", s.Patch, q, func(answer string) (err error) {
 		s.answers.Patch, err = cronOf(answer)
 		return err
 	})
 }
 
-var dayAndTime = regexp.MustCompile(`(?i)^(mon|tue|wed|thu|fri|sat|sun)(?:(?:s|nes|rs|ur)?days?)? +(?:at +)?0?(\d\d?):0?(\d\d?)$`)
+var dayAndTime = regexp.MustCompile(`(?i)^(mon|tue|wed|thu|fri|sat|sun)(?:(?:s|nes|rs|ur)?days?)? +(?:at +)?(.+)$`)
 
 // cronOf returns the cron line for an answer, or "" for no time.
 func cronOf(answer string) (string, error) {
 	if isNone(answer) {
 		return "", nil
 	}
-	line := dayAndTime.ReplaceAllString(strings.Trim(answer, `"'`), "$3 $2 * * $1")
+	line := strings.Trim(answer, `"'`)
+	if parts := dayAndTime.FindStringSubmatch(line); parts != nil {
+		for _, layout := range []string{"15:04", "3pm", "3:04pm"} {
+			if at, err := time.Parse(layout, strings.ToLower(strings.ReplaceAll(parts[2], " ", ""))); err == nil {
+				line = fmt.Sprintf("%d %d * * %s", at.Minute(), at.Hour(), parts[1])
+			}
+		}
+	}
 	times, err := timetable.Parse(line, "UTC")
 	if err != nil || times.Next(time.Now()).IsZero() {
-		return "", fmt.Errorf(`%q is no time to patch. Write one such as "Thu 03:00" or "0 3 * * Thu", or never`, answer)
+		return "", fmt.Errorf(`alsbot can't read %q as a time. Write one such as "Thu 03:00" or "0 3 * * Thu", or never`, answer)
 	}
 	if first := times.Next(time.Now()); times.Next(first).Sub(first) < 24*time.Hour || times.Next(first.Add(-24*time.Hour)).Before(first) {
 		return "", fmt.Errorf(`%q comes more than once a day. Give it one minute and one hour, as in "0 3 * * Thu"`, answer)

@@ -1,10 +1,13 @@
 package firstrun
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"al.essio.dev/pkg/shellescape"
 
 	"alsbot/internal/firstrun/service"
 	"alsbot/internal/setup/firstconfig"
@@ -26,21 +29,44 @@ func (s *Setup) showPlan() {
 	}
 	writesConfig := !s.state.IsEdited && s.answers.Config() != s.state.Config
 	if writesConfig {
-		s.Say("This will be "+firstconfig.ConfigFile+":", "  "+strings.ReplaceAll(strings.TrimSpace(s.answers.Config()), "\n", "\n  "))
+		s.showConfig()
 		s.List("With this config:", slices.Concat(s.access(), s.patching()))
 	}
 	if beside := s.besideCopies(); len(beside) > 0 {
 		s.Say("Warning: " + s.sharedDisk(beside))
 	}
+	if _, err := os.Stat("alsbot.db"); err == nil && !s.state.HasStore {
+		s.Say("Warning: this directory has the records of a trial. Hosts that the trial has changed refuse another alsbot. " +
+			"First move the records, as docs/reference/installation.md#move-from-a-trial-to-the-service shows.")
+	}
 	add(!s.state.HasKey, "make an SSH key for the service. Whoever has that key can become root on your hosts.")
 	add(len(logins) > 0, "let the service log in to "+prose.JoinAll(logins)+", with the host keys that you trust.")
-	add(s.place.Directory != "" && (s.state.Answers == nil || s.state.Answers.Copies != s.answers.Copies),
-		"give the service the directory "+s.answers.Copies+".")
+	add(s.makesDirectory(), "give the service the directory "+s.answers.Copies+".")
 	add(len(s.secrets) > 0, "save the secrets in "+firstconfig.Directory+", for root and the service alone.")
 	add(writesConfig, "write the config.")
 	add(s.answers.Mail.To != "", "send a test mail to "+s.answers.Mail.To+".")
 	add(s.state.IsEdited, "send a test message to each target in the config's notify section.")
-	s.List("setup will now:", append(steps, "start the service, and take a backup unless there is a complete one."))
+	s.List("setup will now:", append(steps, "run the service, and back up each cluster that has had no complete backup with this config."))
+}
+
+// showConfig shows the first config whole, and of a later one the lines that differ.
+func (s *Setup) showConfig() {
+	only := func(mark, text, other string) (lines string) {
+		for line := range strings.Lines(text) {
+			if !strings.Contains("\n"+other, "\n"+line) {
+				lines += mark + line
+			}
+		}
+		return lines
+	}
+	text, old := s.answers.Config(), s.state.Config
+	changes := only("  old: ", old, text) + only("  new: ", text, old)
+	// A host that moves to staging keeps its line.
+	if earlier := s.state.Answers; earlier == nil || len(earlier.Servers) == 0 || !slices.Equal(earlier.Staging, s.answers.Staging) {
+		s.Say("This will be "+firstconfig.ConfigFile+":", only("  ", text, ""))
+	} else {
+		s.Say("These lines of "+firstconfig.ConfigFile+" change:", changes)
+	}
 }
 
 // access says who may do what.
@@ -121,7 +147,11 @@ func (s *Setup) showOutcome(o service.Outcome) {
 			safe.add(b)
 		}
 	}
-	s.List("Protected, with a verified backup and a copy:", safe.lines(""))
+	heading := "Protected, with a verified backup and a copy:"
+	if s.state.IsEdited {
+		heading = "Backed up and copied. Make sure that the copies are on another disk:"
+	}
+	s.List(heading, safe.lines(""))
 	s.List("Not protected:", slices.Concat(failed.lines(": there is no good backup."), uncopied.lines(": the backup has no copy."),
 		beside.lines(": the copy shares a disk with the data."), s.gaps()))
 	var next []string
@@ -157,6 +187,10 @@ func (s *Setup) gaps() (lines []string) {
 			for _, f := range left.Finds {
 				lines = append(lines, f.String()+". "+f.Cure())
 			}
+			for _, f := range s.answers.Gone(g) {
+				entry := f.Hosts[0] + ":" + cmp.Or(f.Path, f.Container, f.Product)
+				lines = append(lines, f.String()+" wasn't found again. If it is gone for good:\n  alsbot setup --ignore "+shellescape.Quote(entry))
+			}
 			lines = append(lines, left.DoubtSentences()...)
 		}
 	}
@@ -164,24 +198,24 @@ func (s *Setup) gaps() (lines []string) {
 		lines = append(lines, "Left out on purpose: "+prose.List(s.answers.Ignore)+".")
 	}
 	if len(s.backedUp()) > 0 {
-		lines = append(lines, "Files where alsbot doesn't search, such as /home and /opt.")
+		lines = append(lines, "Other files, such as those in /opt. To add a path:\n  alsbot setup --paths HOST:PATH")
 	}
 	if s.place.IsBesideStore {
-		lines = append(lines, "alsbot's own records: their snapshots share a disk with them.")
+		lines = append(lines, "alsbot's history, if this machine's disk fails. The copies are on that disk too.")
 	}
 	return lines
 }
 
 // chores returns what only the person can do, each with its command.
 func (s *Setup) chores() []string {
-	lines := []string{"Save alsbot's keys, and move that file to a safe place on another machine:\n" +
+	lines := []string{"Save alsbot's keys and config after each change, and move that file to a safe place on another machine:\n" +
 		"  (umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)"}
 	add := func(isNeeded bool, text, command string) {
 		if isNeeded && !s.state.IsEdited {
 			lines = append(lines, text+"\n  "+command)
 		}
 	}
-	add(len(s.besideCopies()) > 0, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
+	add(len(s.besideCopies()) > 0 || s.place.IsBesideStore, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
 	add(s.answers.Slack == nil && s.answers.Mail.To == "", "A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
 	add(s.answers.Patch == "", "No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
 	add(!filepath.IsAbs(s.answers.Copies), "The copies in the bucket aren't encrypted. To change that, see:", "docs/reference/copies.md")

@@ -34,8 +34,8 @@ type Place struct {
 	Directory string
 	// IsBesideData and IsBesideStore are true if the directory shares a disk with that data, or with alsbot's store.
 	IsBesideData, IsBesideStore bool
-	// FileServer is the host from which the directory is mounted, or "".
-	FileServer string
+	// FileServer is the host from which the directory is mounted, or "". Export is the directory's path there, if the mount shows it.
+	FileServer, Export string
 }
 
 // examineTime limits the wait for a mount that hangs.
@@ -88,7 +88,7 @@ func (w Wish) place() (p Place, err error) {
 	if err != nil {
 		return p, fmt.Errorf("%s doesn't exist. Mount or create it, or choose another directory", existing)
 	}
-	if p.FileServer, err = fileServerOf(resolved); err != nil {
+	if err := p.findFileServer(filepath.Join(resolved, strings.TrimPrefix(p.Directory, existing))); err != nil {
 		return p, err
 	}
 	own := disksOf(resolved)
@@ -103,11 +103,11 @@ func (w Wish) place() (p Place, err error) {
 // remote matches the source of a mount over NFS, sshfs or SMB. One of its groups is the host.
 var remote = regexp.MustCompile(`^(?://([^/]+)/|(?:[^/@]+@)?(?:\[(.+)\]|([^/:]+)):)`)
 
-// fileServerOf returns the host from which a directory is mounted.
-func fileServerOf(dir string) (string, error) {
+// findFileServer looks the real path of the directory up among the mounts.
+func (p *Place) findFileServer(dir string) error {
 	mounts, err := procfs.GetMounts()
 	if err != nil {
-		return "", err
+		return err
 	}
 	var nearest procfs.MountInfo
 	for _, m := range mounts {
@@ -116,9 +116,12 @@ func fileServerOf(dir string) (string, error) {
 		}
 	}
 	if groups := remote.FindStringSubmatch(nearest.Source); groups != nil {
-		return strings.Join(groups[1:], ""), nil
+		p.FileServer = strings.Join(groups[1:], "")
+		if export := strings.TrimPrefix(nearest.Source, groups[0]); filepath.IsAbs(export) {
+			p.Export = filepath.Join(export, strings.TrimPrefix(dir, nearest.MountPoint))
+		}
 	}
-	return "", nil
+	return nil
 }
 
 // disksOf returns the whole disks below a path. A file system without a block device counts as its own disk.

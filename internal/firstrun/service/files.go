@@ -22,7 +22,6 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"alsbot/app"
-	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/setup/firstconfig"
 )
@@ -103,8 +102,9 @@ func change(edit func(account, record) error) error {
 
 // Preparation is what is saved before the servers are changed, so that a second call doesn't ask again.
 type Preparation struct {
-	Answers *firstconfig.Answers // Answers is nil for an edited config.
-	Secrets map[firstconfig.SecretFile]string
+	Answers        *firstconfig.Answers // Answers is nil for an edited config.
+	Secrets        map[firstconfig.SecretFile]string
+	MakesDirectory bool
 }
 
 func prepare(_ context.Context, p Preparation) (publicKey string, err error) {
@@ -122,8 +122,7 @@ func prepare(_ context.Context, p Preparation) (publicKey string, err error) {
 
 func (p Preparation) save(a account, r record) error {
 	old := cmp.Or(r.Answers, &firstconfig.Answers{})
-	// A directory that was made once and is missing now is on a file server that is away.
-	if _, _, isBucket := config.Bucket(p.Answers.Copies); !isBucket && p.Answers.Copies != old.Copies {
+	if p.MakesDirectory {
 		if err := a.makeDirectory(p.Answers.Copies); err != nil {
 			return err
 		}

@@ -33,6 +33,8 @@ type Bot interface {
 	// Do sends a command, and Follow takes the ID of a run. Both show the run until it has ended.
 	Do(command string) error
 	Follow(ctx context.Context, id string) error
+	// Refresh runs a command that reads, and shows nothing. The daily report has its result.
+	Refresh(ctx context.Context, command string)
 }
 
 // ErrShown is a failure whose cause and fix are on the screen.
@@ -77,10 +79,19 @@ func (root Root) start(ctx context.Context) error {
 			return err
 		}
 	}
+	root.Show("\nReading the state of your servers, and their waiting updates.")
+	for _, cl := range cfg.Clusters {
+		updates := "patch status @"
+		if cl.IsHosts() {
+			updates = "os status @"
+		}
+		bot.Refresh(ctx, "status @"+cl.Name)
+		bot.Refresh(ctx, updates+cl.Name)
+	}
 	return failure
 }
 
-// check runs `alsbot check` as the service would see it, and shows what isn't in order.
+// check runs `alsbot check` as the service would see it, and shows the test messages and what isn't in order.
 func (root Root) check(ctx context.Context) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -106,7 +117,7 @@ func (root Root) check(ctx context.Context) error {
 		if c.Result == "bad" && !state.IsEdited && c.What == "notify "+firstconfig.MailTarget {
 			c.Text += ". To use another server, run `alsbot setup --smtp LOGIN@HOST:PORT`"
 		}
-		if c.Result == "bad" || c.Result == "warn" && (state.IsEdited || !isSettled(c)) {
+		if c.Result == "bad" || strings.HasPrefix(c.What, "notify ") || c.Result == "warn" && (state.IsEdited || !isSettled(c)) {
 			app.PrintChecks(&lines)(c)
 		}
 	}

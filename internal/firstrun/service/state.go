@@ -103,9 +103,9 @@ type State struct {
 	Config   string
 	IsEdited bool
 	// Machines has the hosts and cores that an edited config reaches with the service's usual files.
-	Machines   []machine.ID
-	HasKey     bool
-	KnownHosts []string
+	Machines         []machine.ID
+	HasKey, HasStore bool
+	KnownHosts       []string
 }
 
 func readState(context.Context, struct{}) (s State, err error) {
@@ -117,6 +117,11 @@ func readState(context.Context, struct{}) (s State, err error) {
 	}
 	_, noKey := os.Stat(firstconfig.KeyFile)
 	s = State{IsEdited: r.isEdited(text), HasKey: noKey == nil, KnownHosts: strings.Split(known, "\n")}
+	_, noStore := os.Stat(firstconfig.StoreFile)
+	s.HasStore = noStore == nil
+	if text == "" && len(r.Written) > 0 { // Whoever has moved the config away wants to begin anew.
+		return s, nil
+	}
 	if !s.IsEdited {
 		s.Answers, s.Config = r.Answers, text
 		return s, nil

@@ -17,6 +17,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/ops/hostbackup"
@@ -33,6 +34,9 @@ type Visit struct {
 	// Accepted has the lines of the service's known_hosts. Accept decides about the keys of hosts that nobody knows yet.
 	Accepted []string
 	Accept   func([]executor.HostKeyOf) error
+
+	// Earlier has the answers of an earlier call. The look for data passes over their copies.
+	Earlier firstconfig.Answers
 
 	Servers []firstconfig.Server
 	// Keys has the host keys that the person trusts.
@@ -96,7 +100,11 @@ func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []firstc
 	if err := each(targets, func(i int, t executor.Target) error { return readNeeds(ctx, r, t, &servers[i]) }); err != nil {
 		return err
 	}
-	results, _ := r.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, hostbackup.SurveyProbes(names, nil)) // A survey has its own doubt.
+	terms := map[string]coverage.Terms{}
+	for _, name := range names {
+		terms[name] = v.Earlier.Terms(name)
+	}
+	results, _ := r.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, hostbackup.SurveyProbes(names, terms)) // A survey has its own doubt.
 	surveys := hostbackup.ReadSurveys(results)
 	for i, s := range servers {
 		servers[i].Data = surveys[s.Name]

@@ -9,7 +9,6 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/coverage"
-	"alsbot/internal/machine/source"
 	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
 )
@@ -20,6 +19,7 @@ type Answers struct {
 	Servers []Server `json:"servers,omitempty"`
 	Staging []string `json:"staging,omitempty"`
 	Ignore  []string `json:"ignore,omitempty"`
+	Paths   []string `json:"paths,omitempty"` // Each is PATH or HOST:PATH.
 	Copies  string   `json:"copies,omitempty"`
 	S3      S3       `json:"s3,omitzero"`
 	Patch   string   `json:"patch,omitempty"` // Patch is a cron line.
@@ -69,6 +69,8 @@ type Server struct {
 	Cluster string   `json:"cluster,omitempty"` // Cluster is "" for the default name.
 
 	Data coverage.Survey `json:"data,omitzero"`
+	// Gone has the directories and database servers of Data that the last look hasn't found.
+	Gone []coverage.Item `json:"gone,omitempty"`
 	// IsOwn is true for the alsbot host itself.
 	IsOwn         bool `json:"is_own,omitempty"`
 	HasUnattended bool `json:"has_unattended,omitempty"`
@@ -103,7 +105,7 @@ func (d *Draft) Servers() (clusters [][]Server) {
 }
 
 // Add adds servers, and updates those that are known. It removes no server and no data: a database may only be stopped today.
-func (a *Answers) Add(servers []Server) {
+func (a *Answers) Add(servers []Server) error {
 	a.Servers = slices.Clone(a.Servers)
 	taken := map[string]bool{}
 	index := map[machine.ID]int{}
@@ -119,9 +121,13 @@ func (a *Answers) Add(servers []Server) {
 		if i := slices.IndexFunc(a.Servers, func(other Server) bool { return !other.IsCore }); i >= 0 && !s.IsCore {
 			s.Cluster = cmp.Or(s.Cluster, a.Servers[i].Cluster)
 		}
-		s.Name = unique(s.Name, taken)
+		if taken[s.Name] {
+			return fmt.Errorf("the config has %s at another address, or behind another bastion. If it has moved to %s, change that in %s",
+				s.Name, s.Address, ConfigFile)
+		}
 		a.Servers = append(a.Servers, s)
 	}
+	return nil
 }
 
 // after returns a server with the names under which its backups are recorded, and with the data that it had before.
@@ -133,6 +139,15 @@ func (s Server) after(old Server) Server {
 	items := slices.DeleteFunc(slices.Clone(old.Data.Items), func(i coverage.Item) bool {
 		return needsDecision(i) || i.Kind == coverage.Server && (i.Path == "" || i.IsEmpty)
 	})
+	for _, item := range items {
+		item.Database = ""
+		isThere := slices.ContainsFunc(s.Data.Items, func(i coverage.Item) bool {
+			return i.Path == item.Path && i.Product == item.Product && (i.Path != "" || i.Container == item.Container)
+		})
+		if !isThere && s.Data.Doubt == "" {
+			s.Gone = append(s.Gone, item)
+		}
+	}
 	for _, item := range s.Data.Items {
 		if !slices.Contains(items, item) {
 			items = append(items, item)
@@ -144,9 +159,6 @@ func (s Server) after(old Server) Server {
 	s.Data = coverage.Survey{Items: items, Links: links, Live: prose.Unique(slices.Concat(old.Data.Live, s.Data.Live)), Doubt: s.Data.Doubt}
 	return s
 }
-
-// needsDecision reports whether a source for an item would fail, or may be far too large.
-func needsDecision(i coverage.Item) bool { return i.IsShare || i.IsStopped || i.IsLocked }
 
 // Group is one cluster of the service's config.
 type Group struct {
@@ -186,64 +198,6 @@ func (a Answers) Groups() (groups []Group) {
 		groups[index[key]].Servers = append(groups[index[key]].Servers, s)
 	}
 	return groups
-}
-
-// etc is the source that every host gets.
-var etc = source.Source{Kind: source.Paths, Names: []string{"/etc"}}
-
-// Proposed returns the data of a group that gets a source.
-func (a Answers) Proposed(g Group) []coverage.Find {
-	return slices.DeleteFunc(a.finds(g, []source.Source{etc}).Finds, func(f coverage.Find) bool {
-		return f.Source.Kind == "" || needsDecision(f.Item)
-	})
-}
-
-// Left returns the data of a group that gets no source.
-func (a Answers) Left(g Group) coverage.Cluster { return a.finds(g, a.Sources(g)) }
-
-// Sources returns the value of backup.sources.
-func (a Answers) Sources(g Group) (sources []source.Source) {
-	index := map[string]int{}
-	for _, f := range a.Proposed(g) {
-		f.Source.On = nil
-		line := coverage.Line(f.Source)
-		if _, exists := index[line]; !exists {
-			index[line] = len(sources)
-			sources = append(sources, f.Source)
-		}
-		sources[index[line]].On = prose.Unique(append(sources[index[line]].On, f.Hosts...))
-	}
-	return append(sources, etc)
-}
-
-// IgnoreFormerCopies keeps an earlier directory of copies on one of the hosts from becoming a source.
-func (a *Answers) IgnoreFormerCopies(from string) {
-	hasOldCopies := func(s Server) bool {
-		return s.IsOwn && slices.ContainsFunc(coverage.Roots, func(root string) bool { return source.IsWithin(from, root) })
-	}
-	if from != a.Copies && slices.ContainsFunc(a.Servers, hasOldCopies) {
-		a.Ignore = prose.Unique(append(a.Ignore, from))
-	}
-}
-
-// Scope returns a text that changes whenever an earlier backup or its copy no longer has all that the config wants.
-func (a Answers) Scope() string {
-	scope := a.Copies
-	for _, g := range a.Groups() {
-		scope += fmt.Sprint(g.Name, g.Names(), a.Sources(g))
-	}
-	return scope
-}
-
-func (a Answers) finds(g Group, sources []source.Source) coverage.Cluster {
-	surveys := map[string]coverage.Survey{}
-	terms := map[string]coverage.Terms{}
-	for _, s := range g.Servers {
-		t := coverage.Terms{Own: []string{a.Copies}, Ignore: coverage.Patterns(a.Ignore, s.Name)}
-		t.Sources = slices.DeleteFunc(slices.Clone(sources), func(one source.Source) bool { return !one.IsOn(s.Name, nil) })
-		surveys[s.Name], terms[s.Name] = s.Data, t
-	}
-	return coverage.OfCluster(g.Names(), surveys, terms)
 }
 
 // NamesOf returns the names of the servers for which some hosts stand, as people give them to ssh. It returns nil if one is missing.

@@ -121,8 +121,9 @@ func TestSetupAloneOnABadDay(t *testing.T) {
 	}
 	m.isProtected("/srv/copies")
 
+	m.script("sudo alsbot daily", 0, "all is well")
 	m.sql("shop", "delete from orders")
-	m.script("sudo alsbot do restore latest --of shop", 0)
+	m.open("sudo alsbot do restore latest --of shop").ends(0, "sudo alsbot do .* --undo")
 	if rows := m.sql("shop", "select count(*) from orders"); rows != "1000" {
 		t.Errorf("the restored table has %s rows", rows)
 	}
@@ -201,6 +202,8 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 func TestSetupOnTheServerItself(t *testing.T) {
 	sweep.Slow(t)
 	m := installed(t, "web1")
+	m.machine.Run(`mkdir /mnt/web1; mount -t tmpfs web1:/srv/site /mnt/web1`)
+	m.script("alsbot setup web1 --no-slack --copies /mnt/web1", 2, `exclude: \[/srv/site/alsbot\]`, "is on a disk of web1", "add --yes")
 	m.machine.Run(`echo 127.0.1.99 self >>/etc/hosts`)
 	m.machine.Forward("127.0.1.99:22", func() string { return m.machine.Address })
 	term := m.open("alsbot setup self --no-slack --accept-host-keys --patch never --mail ann@example.com --smtp localhost:1")
@@ -225,12 +228,19 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	if text := term.ends(0, "Protected.*/etc on self", "aren't encrypted"); strings.Contains(text, "paths: [/srv/copies") {
 		t.Error("the former copies have become a source")
 	}
-	m.script("alsbot setup --copies /mnt/nas/alsbot --yes", 0, "Protected")
+	m.machine.Run(`mkdir /opt/shop /srv/old; echo 1 | tee /opt/shop/data /srv/old/data`)
+	m.script("alsbot setup self --copies /mnt/nas/alsbot --paths self:/opt/shop --yes", 0, "Protected", "/srv/old", "/opt/shop on self")
+	m.machine.Run(`rm -r /srv/old`)
+	m.script(m.offered(m.script("alsbot setup self --yes", 0, "wasn't found again"), "--ignore")+" --yes", 0, "old: .*/srv/old")
+	if listed := m.machine.Run(`for copy in /srv/copies/alsbot-backup-*gz; do tar -tf "$copy"; done`); strings.Contains(listed, "alsbot/id_ecdsa") {
+		t.Error("a copy has the service's key")
+	}
 
 	m.machine.Run(`echo '# mine' >>/etc/alsbot/config.yaml`)
 	entry := regexp.MustCompile(`\{name: web1.*\}`).FindString(m.script("alsbot setup web1 --yes", 1, "stays as it is", unchanged))
 	edited := m.machine.Run(`sed -i "s/^    hosts:/&\n      - $1/" /etc/alsbot/config.yaml; cat /etc/alsbot/config.yaml`, entry)
-	m.script("alsbot setup web1 --patch 'Thu 03:00' --yes", 0, "No backup of /srv/site on web1", "Protected", "/etc on web1 and self")
+	m.script("alsbot setup web1 --patch 'Thu 03:00' --yes", 2, "flags can't change", unchanged)
+	m.script("alsbot setup web1 --yes", 0, "No backup of /srv/site on web1", "Backed up and copied", "/etc on web1 and self")
 	m.isProtected("/mnt/nas/alsbot")
 	if now := m.machine.Run("cat /etc/alsbot/config.yaml"); now != edited {
 		t.Errorf("setup has changed an edited config:\n%s", now)
