@@ -26,6 +26,7 @@ var kinds = []string{
 	DemoDirectory,
 	`127\.0\.0\.1:\d+`,
 	anyTime,
+	`on \w+day(?: ` + date + `)?`,
 	`\d+ (?:s|min)(?: \d+ s)?\b`,
 	`\d+(?:\.\d)? (?:B|KiB|MiB)\b`,
 	`SHA256:[\w+/]{43}`,

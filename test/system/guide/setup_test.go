@@ -266,7 +266,7 @@ func TestSetupOfALS(t *testing.T) {
 	m.script(call+" --accept-host-keys", 0, "Protected", "@prod", "Not protected", "External databases", "patch install @prod")
 	m.script(call, 0, "Protected", "@prod")
 	m.machine.Run("tar -tzf /mnt/nas/alsbot/helion-export-prod-*.tgz")
-	if exports, err := cluster.Did("kato", "data", "export"); len(exports) != 1 {
+	if exports, err := cluster.Called("data", "export"); len(exports) != 1 {
 		t.Errorf("kato has made %d exports: %v", len(exports), err)
 	}
 	for _, scheduled := range regexp.MustCompile(`cluster: prod, .* command: ([^,]*)`).FindAllStringSubmatch(m.machine.Run("cat /etc/alsbot/config.yaml"), -1) {
