@@ -5,12 +5,17 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/records/backupstore"
+	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
+	"alsbot/store"
 )
 
 // guess returns what a person probably means with a text that the parser has refused, or has misread.
@@ -29,9 +34,18 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 	if name, err := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(text), a.Origin.Channel); err == nil && seen.Has(name) {
 		c, _ := e.cfg.Cluster(name)
 		around.Hosts = c.HostNames()
+		known := sync.OnceValue(func() []string { return e.namesOn(ctx, name) })
+		around.Knows = func(word string) bool {
+			return slices.ContainsFunc(known(), func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, ".service"), word) })
+		}
 		around.LastUpdate = func() string {
 			id, _ := e.planner.LastUpdate(ctx, name) // Without it, the offer opens a form that asks for the run.
 			return id
+		}
+	}
+	for _, c := range seen {
+		if !c.IsHosts() {
+			around.Clusters = append(around.Clusters, c.Name)
 		}
 	}
 	for _, s := range e.cfg.Schedules {
@@ -41,6 +55,24 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 	}
 	g, _ = grammar.GuessFrom(text, seen.Catalogue(e.commandsFor(ctx, a, text)), around)
 	return g
+}
+
+// namesOn returns the services, the waiting packages and the databases that the store knows on a cluster.
+func (e *Engine) namesOn(ctx context.Context, cluster string) (names []string) {
+	_ = e.st.View(ctx, func(tx store.Tx) error { // Without the names, a guess is only offered.
+		states, err := machinestore.States(tx, cluster)
+		for _, s := range states {
+			names = slices.Concat(names, s.Services.Lasting, s.Services.Failed, s.Updates.Names, s.Updates.Packages)
+		}
+		current, unread := backupstore.Current(tx, cluster, time.Now())
+		for _, b := range current {
+			if b.Source != nil {
+				names = append(names, b.Source.Database)
+			}
+		}
+		return errors.Join(err, unread)
+	})
+	return names
 }
 
 // isDecisionOrCrontab reports whether a text has an answer of its own.

@@ -1,12 +1,11 @@
 package grammar
 
 import (
-	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
@@ -14,7 +13,8 @@ import (
 
 // Guess is the command that a text probably means, although it is none.
 type Guess struct {
-	// Command only reads, so it may run at once. It is "" if the text gets the Refusal instead, which offers what helps.
+	// Command only reads, and uses every word that has a meaning, so it may run at once.
+	// It is "" if the text gets the Refusal instead, which offers what helps.
 	Command string
 	Refusal *model.Refusal
 }
@@ -22,6 +22,10 @@ type Guess struct {
 // Surroundings has the names that a guess may contain.
 type Surroundings struct {
 	Hosts, Schedules []string
+	// Clusters has the ALS clusters.
+	Clusters []string
+	// Knows reports whether the cluster has a service, a waiting package or a database with a name. It may be nil.
+	Knows func(name string) bool
 	// LastUpdate returns the ID of the run that an undo takes back, or "". It may be nil.
 	LastUpdate func() string
 }
@@ -32,13 +36,16 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 	var p parser
 	beforeFlags, _, _ := strings.Cut(text, " --") // The values of flags stay as they are.
 	words, err := split(apostrophe.ReplaceAllString(beforeFlags, "$1$2") + text[len(beforeFlags):])
+	p.catalogue = c
+	if g, found := p.guessMove(words, around); found {
+		return g, true
+	}
 	if err == nil {
 		words, err = p.takeClusters(words)
 	}
 	if err != nil || len(words) == 0 {
 		return Guess{}, false
 	}
-	p.catalogue = c
 	if p.req.Dry = strings.EqualFold(words[0].text, PlanCommand.Name) && len(words) > 1; p.req.Dry {
 		words = words[1:]
 	}
@@ -48,7 +55,7 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 		}
 	}
 	g, found := p.guess(words, around)
-	if asksHelp(words) && (g.Command == "" || strings.Contains(text, "--help")) { // In `df -h`, the option asks for no help.
+	if asksHelp(words) && (!isAmong(words[0].text, "df du free") || strings.Contains(text, "--help")) { // In `df -h`, the option asks for no help.
 		return p.guessTopic(words, around)
 	}
 	return g, found
@@ -58,11 +65,17 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	s := readSentence(words, around)
 	topic := model.Request{Operation: HelpCommand.Name, Cluster: p.req.Cluster}
-	if w, found := s.wish(p.catalogue); found {
-		op, _, _ := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
-		topic.Args = strings.Fields(op.Name)
-	} else if len(s.besides(fillers)) > 0 {
+	w, found := s.wish(p.catalogue)
+	op, _, _ := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
+	topic.Args = strings.Fields(op.Name)
+	unused := s.besides(strings.Join([]string{fillers, doing, machines, updating, backingUp, w.words, w.answers, showing}, " "))
+	switch {
+	case !found && len(s.besides(fillers)) > 0:
 		return Guess{}, false
+	case w.advice != "" && onlyReads(op): // alsbot has no command for the wish.
+		return p.fulfil(w, s, words, around)
+	case len(unused) > 0 && (w.names == nowhere || onlyReads(op)):
+		return refused(model.Offer("The nearest is %s.", model.Typed(model.Command(topic))), "There is no help on %q", s.spelled(unused[0]))
 	}
 	return Guess{Command: model.Command(topic)}, true
 }
@@ -102,109 +115,14 @@ func LooseWords(text string) (words []string) {
 	return words
 }
 
-const (
-	punctuation = "?!.,:;"
-	digits      = "0123456789"
-)
-
-// sentence is what a person has typed, sorted by the kinds of its words.
-type sentence struct {
-	words           []string // words has all but the flags, in lower case. A host's name is there as the constant host.
-	hosts           []string
-	schedule, runID string
-	flags           []word            // flags has the first flag and all that follows it.
-	spellings       map[string]string // spellings has each word as it was typed.
-	// hasLostWords is true if a number or a short option was left out of words.
-	hasLostWords bool
-}
-
-var (
-	cveID     = regexp.MustCompile(`^cve-\d{4}-\d{4,}$`)
-	address   = regexp.MustCompile(`^\d+(\.\d+){3}$`)
-	likeHost  = regexp.MustCompile(`^\pL[\pL.-]*\d+$`)
-	clockTime = regexp.MustCompile(`^\d+(:\d\d|[ap]m)`)
-)
-
-func readSentence(words []word, around Surroundings) (s sentence) {
-	line := " "
-	s.spellings = map[string]string{}
-	for i, w := range words {
-		if strings.HasPrefix(w.text, "--") && !w.quoted {
-			s.flags = words[i:]
-			break
-		}
-		switch {
-		case w.text == "?":
-			line += "? "
-		case strings.HasPrefix(w.text, "-"): // Other tools have such options. Only the one of `apt upgrade -y` limits nothing.
-			s.hasLostWords = s.hasLostWords || w.text != "-y"
-		case w.quotes && strings.HasPrefix(w.text, "/"): // A path in quotes stays one word.
-			key := strings.Join(strings.Fields(w.text), "_")
-			s.spellings[key] = w.text
-			line += key + " "
-		default:
-			for text := range strings.FieldsSeq(strings.Trim(strings.ReplaceAll(w.text, ",", " "), punctuation)) {
-				s.spellings[strings.ToLower(text)] = text
-				line += strings.ToLower(text) + " "
-			}
-		}
-	}
-	for _, text := range strings.Fields(phrases.Replace(line)) {
-		isIt := func(name string) bool { return strings.EqualFold(name, text) }
-		if i := slices.IndexFunc(around.Hosts, isIt); i >= 0 {
-			s.hosts = append(s.hosts, around.Hosts[i])
-			text = host
-		} else if address.MatchString(text) {
-			s.hosts = append(s.hosts, text)
-			text = host
-		} else if i := slices.IndexFunc(around.Schedules, isIt); i >= 0 {
-			s.schedule = around.Schedules[i]
-		} else if model.IDPattern.MatchString(text) && strings.ContainsAny(text, digits) {
-			s.runID = text
-			continue
-		} else if strings.Trim(text, digits) == "" { // A count, as in `tail -n 100`, is no name.
-			s.hasLostWords = true
-			continue
-		}
-		s.words = append(s.words, text)
-	}
-	return s
-}
-
-// isAmong reports whether a list has a word, or its singular.
-func isAmong(text, list string) bool {
-	return strings.Contains(" "+list+" ", " "+text+" ") || len(text) > 2 && strings.Contains(" "+list+" ", " "+strings.TrimSuffix(text, "s")+" ")
-}
-
-// has reports whether the sentence has a word of a list.
-func (s sentence) has(list string) bool {
-	return s.schedule != "" && isAmong(schedule, list) || slices.ContainsFunc(s.words, func(text string) bool {
-		isName := text == host || !isAmong(text, vocabulary())
-		return isAmong(text, list) || isName && isAmong(named, list) || cveID.MatchString(text) && isAmong("cve", list)
-	})
-}
-
-// vocabulary returns all words of the table.
-var vocabulary = sync.OnceValue(func() string {
-	all := []string{fillers, earlier, later, negations, doing}
-	for _, w := range wishes {
-		all = append(all, w.words)
-	}
-	return strings.Join(all, " ")
-})
-
-// spelled returns a word of the sentence as it was typed.
-func (s sentence) spelled(text string) string { return cmp.Or(s.spellings[text], text) }
-
-// besides returns the words that aren't in a list.
-func (s sentence) besides(list string) []string {
-	return slices.DeleteFunc(slices.Clone(s.words), func(text string) bool { return text == host || isAmong(text, list) })
-}
-
 // guess applies the first wish that fits some words.
 func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	if p.mayMeanProcedure(words) {
 		return Guess{}, false
+	}
+	plural := slices.Concat([]word{{text: words[0].text + "s"}}, words[1:])
+	if op, _, found := findByName(p.catalogue, plural); found && strings.Contains(op.Name, " ") && op.Definition == "" {
+		return refused(p.corrections("Did you mean %s?", []string{op.Name}, plural), "There is no command %q", firstTwo(words))
 	}
 	s := readSentence(words, around)
 	if len(s.words) == 0 && s.runID != "" {
@@ -222,11 +140,21 @@ func (s sentence) wish(c model.Catalogue) (wish, bool) {
 		lacksOne := slices.ContainsFunc(strings.Split(w.words, " + "), func(list string) bool { return !s.has(list) })
 		// `disable nginx` and `continue RUN` are about no schedule.
 		isAboutOther := w.names == asSchedule && !s.has(timers+" "+schedule) && (s.has(named) || s.runID != "")
-		if !lacksOne && !isAboutOther && w.commandIn(c) != "" {
+		// `install pending updates` has the words of a question, and is none.
+		op, _, _ := findByName(c, asWords(w.commandIn(c)))
+		if !lacksOne && !isAboutOther && op.Name != "" && (w.advice != "" || s.order() == "" || !onlyReads(op)) {
 			return w, true
 		}
 	}
 	return wish{}, false
+}
+
+func onlyReads(op model.Operation) bool {
+	return op.Effect(model.Request{Operation: op.Name}) == model.Read
+}
+
+func refused(next model.Advice, format string, args ...any) (Guess, bool) {
+	return Guess{Refusal: &model.Refusal{Text: fmt.Sprintf(format, args...), Next: next}}, true
 }
 
 func (w wish) commandIn(c model.Catalogue) string {
@@ -249,73 +177,90 @@ func begins(words []word, name string) bool {
 	return found
 }
 
-// fulfil makes the command of a wish from a sentence.
+// fulfil makes the command of a wish from a sentence. That runs only if it reads, and no word is left over.
 func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (Guess, bool) {
 	op, rest, found := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
 	if !found || op.Definition != "" { // A procedure may have replaced the operation, and no guess may lead to that.
 		return Guess{}, false
 	}
-	reads := op.Effect(model.Request{Operation: op.Name}) == model.Read
-	// A read loses nothing with a word of another wish. For a change, any such word may be a name.
-	names := s.besides(vocabulary())
-	if !reads {
-		names = s.besides(strings.Join([]string{w.words, fillers, doing, later, earlier, negations, "last latest", fixes, machines, updating,
-			backingUp}, " "))
-		names = slices.DeleteFunc(names, clockTime.MatchString)
-	}
-	if w.names == asSchedule {
-		names = nil
-	} else if w.names == asArgument && s.has(cron) && !slices.Contains(names, cron) {
-		names = append(names, cron)
-	}
+	names, unused := w.divide(s, onlyReads(op))
 	if p.saysMore(typed, op, s, names) || w.names == asSeries && s.runID != "" { // No guess puts another backup in the place of an ID.
 		return Guess{}, false
 	}
-	if i := slices.IndexFunc(names, likeHost.MatchString); i >= 0 && op.Name == "status" && len(around.Hosts) > 0 {
-		return Guess{Refusal: &model.Refusal{Text: "There is no host " + model.Code(s.spelled(names[i])),
-			Next: model.Offer("To see how all hosts are, type %s.", model.Typed(model.Command(model.Request{Operation: op.Name,
-				Cluster: p.req.Cluster})))}}, true
+	flags, foreign, isDry := flagsFor(op, s.flags)
+	isDry = isDry || p.req.Dry
+	if isDry && op.Builtin { // The button would do what was only to be tried.
+		foreign = append(foreign, PlanCommand.Name)
 	}
-	flags, isDry, knowsAll := flagsFor(op, s.flags)
-	lacksPlan := op.Builtin && (isDry || p.req.Dry) // The button would do what was only to be tried.
-	knowsAll = knowsAll && !s.hasLostWords && !lacksPlan
-	isDry = (isDry || p.req.Dry) && !op.Builtin
-	reads = reads || isDry
-	whole := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry}}
-	arguments, fits := w.arguments(op, s, names, around)
+	whole := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry && !op.Builtin}}
+	arguments, unplaced := w.arguments(op, s, names, around)
 	err := whole.rest(op, slices.Concat(rest, arguments, flags))
 	no, _ := errors.AsType[*model.Refusal](err)
-	isComplete, mayAsk := err == nil, no != nil && no.Lacks
-	switch {
-	case (isDry || reads && w.advice == "") && isComplete:
-		return Guess{Command: model.Command(whole.req)}, true
-	// The further words are no names after all. Behind the command's own name, they are wrong arguments.
-	case reads && !isDry && !isComplete && !mayAsk && len(arguments) > 0 && len(s.flags) == 0 && !begins(typed, op.Name):
-		return p.fulfil(wish{words: w.words, onHosts: w.onHosts, onALS: w.onALS, advice: w.advice}, sentence{}, typed, around)
-	case !isComplete && !mayAsk, op.Builtin && !fits: // `stop nginx` is about no run.
+	if err != nil && (no == nil || !no.Lacks) || op.Name == "cancel" && len(unplaced) > 0 { // `stop nginx` is about no run.
 		return Guess{}, false
 	}
-	return Guess{Refusal: w.offer(s, whole.req, reads, fits && knowsAll && !w.doesMore)}, true
+	unused = slices.Concat(unplaced, unused, s.lost, foreign)
+	isSure := !slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, around) })
+	if err == nil && len(unused) == 0 && isSure && (whole.req.Dry && !w.doesMore && !s.has(negations) || onlyReads(op) && w.advice == "") {
+		return Guess{Command: model.Command(whole.req)}, true
+	}
+	next := w.offer(s, whole.req, onlyReads(op) || whole.req.Dry, len(unused) == 0)
+	switch {
+	case len(unused) == 0 || w.advice != "" && onlyReads(op):
+		return refused(next, "Nothing started")
+	case slices.Contains(s.hosts, unused[0]):
+		return refused(next, "Nothing started, because alsbot can't limit that to %s", unused[0])
+	}
+	return refused(next, "Nothing started, because alsbot would have to ignore %q", s.spelled(unused[0]))
 }
 
-// flagsFor returns the typed flags that an operation has, with their values. isDry is true if another one asks for a plan, as it
-// does in other tools. knowsAll is false if a flag was left out otherwise.
-func flagsFor(op model.Operation, typed []word) (flags []word, isDry, knowsAll bool) {
-	knowsAll = true
+// divide returns the words that the wish doesn't account for: those that may be names, and those that ask for something else.
+func (w wish) divide(s sentence, reads bool) (names, unused []string) {
+	used := []string{w.words, w.answers, idle, showing}
+	if !reads {
+		used = []string{w.words, w.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
+	}
+	for _, text := range s.besides(strings.Join(used, " ")) {
+		isOther := isAmong(text, later+" "+earlier+" "+negations) || clockTime.MatchString(text) || reads && isAmong(text, vocabulary())
+		switch {
+		case w.names == asSchedule && !isAmong(text, negations):
+		case isOther:
+			unused = append(unused, text)
+		default:
+			names = append(names, text)
+		}
+	}
+	if w.names == asArgument && s.has(cron) && !slices.Contains(names, cron) {
+		names = append(names, cron)
+	}
+	// In `patch the db server`, a word that is a filler elsewhere names some hosts.
+	if i := slices.IndexFunc(s.words, func(text string) bool { return isAmong(text, databases) }); i >= 0 && !reads && w.names != asSeries && w.names != harmless {
+		unused = append(unused, s.words[i])
+	}
+	return names, unused
+}
+
+// flagsFor returns the typed flags that an operation has, with their values, and the names of the others. isDry is true if one asks for
+// a plan, as it does in other tools.
+func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string, isDry bool) {
 	keeps := true
 	for _, w := range typed {
+		isForPlan := false
 		if name, _, _ := strings.Cut(w.text, "="); strings.HasPrefix(name, "--") && !w.quoted {
 			_, unknown := findFlag(op, name)
 			keeps = unknown == nil
-			asksForPlan := !keeps && isAmong(name, "--dry-run --dryrun --simulate --check --plan --noop")
-			isDry = isDry || asksForPlan
-			knowsAll = knowsAll && (keeps || asksForPlan)
+			isForPlan = isAmong(name, "--dry-run --dryrun --simulate --check --plan --noop")
 		}
-		if keeps {
+		switch {
+		case keeps:
 			flags = append(flags, w)
+		case isForPlan:
+			isDry = true
+		default:
+			foreign = append(foreign, w.text)
 		}
 	}
-	return flags, isDry, knowsAll
+	return flags, foreign, isDry
 }
 
 // saysMore reports whether the words begin with a command whose own refusal is of more use than the guess op with some names.
@@ -351,8 +296,8 @@ func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []
 	return len(names) > 0 && own.Name != op.Name
 }
 
-// arguments returns the words that give a command its names and hosts. fits is false if something that was typed has no place there.
-func (w wish) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, fits bool) {
+// arguments returns the words that give a command its names and hosts, and those that have no place there.
+func (w wish) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, unplaced []string) {
 	add := func(texts ...string) {
 		for _, text := range texts {
 			words = append(words, word{text: text})
@@ -366,13 +311,12 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 	if s.runID == "" && isUndo && around.LastUpdate != nil {
 		s.runID = around.LastUpdate()
 	}
-	fits = true
 	switch {
 	case takesRun && s.runID != "":
 		add(s.runID)
 		add(names...)
 	case takesRun:
-		fits = len(names) == 0
+		unplaced = names
 	case w.names == asArgument:
 		for _, name := range names {
 			if cveID.MatchString(name) {
@@ -388,7 +332,10 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 	case w.names == asSchedule && s.schedule != "":
 		add(s.schedule)
 	default:
-		fits = len(names) == 0 || w.names == harmless
+		unplaced = names
+	}
+	if s.runID != "" && !takesRun {
+		unplaced = append(unplaced, s.runID)
 	}
 	hostsFlag := model.FlagNode
 	if s.has(exceptions) {
@@ -396,24 +343,26 @@ func (w wish) arguments(op model.Operation, s sentence, names []string, around S
 	}
 	if len(s.hosts) > 0 && takes(hostsFlag) {
 		add("--"+hostsFlag, strings.Join(s.hosts, ","))
-	} else if len(s.hosts) > 0 && !op.Builtin {
-		fits = false
+	} else {
+		unplaced = append(unplaced, s.hosts...)
 	}
-	// In `patch the db server`, a word that is a filler elsewhere names some hosts.
-	return words, fits && (w.names == asSeries || w.names == harmless || !s.has(databases))
+	return words, unplaced
 }
 
-// offer returns the refusal that names the command of a wish. It has a button only if the command does no more than was typed.
-func (w wish) offer(s sentence, req model.Request, reads, fits bool) *model.Refusal {
+// offer returns the advice that names the command of a wish. It has a button only if the command does no more than was typed.
+func (w wish) offer(s sentence, req model.Request, reads, fits bool) model.Advice {
 	command := model.Typed(model.Command(req))
 	advice := w.advice
-	if advice == "" {
+	if advice == "" && fits {
 		advice = "Did you mean %s?"
+	} else if advice == "" {
+		advice = "The nearest is %s."
 	}
 	next := model.Advise(advice, command)
 	isLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
-	limitsTime := w.names != asSchedule && s.has(earlier)
 	switch {
+	case reads:
+		next = next.WithOffers(command)
 	case w.names == asSeries && s.has(earlier) && req.Has(flagFile):
 		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
 		next = model.Offer("To choose a backup, type %s.", model.Typed(model.Command(list))).
@@ -427,14 +376,12 @@ func (w wish) offer(s sentence, req model.Request, reads, fits bool) *model.Refu
 			list.Flags = map[string][]string{"all": {""}}
 		}
 		next = model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(model.Command(list)))
-	case reads:
-		next = next.WithOffers(command)
 	case isLater && w.names != asSchedule:
 		next = next.And(model.Advise("For a later time, add --at and the time."))
-	case fits && !limitsTime && !s.has(negations):
+	case (fits || w.names == harmless) && !w.doesMore && !s.has(negations):
 		next = next.WithOffers(command)
 	}
-	return &model.Refusal{Text: "Nothing started", Next: next}
+	return next
 }
 
 // asRefusal returns a guess for callers that run nothing on a guess, such as the check of a schedule.

@@ -1,6 +1,7 @@
 package grammar_test
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 )
 
 var around = grammar.Surroundings{Hosts: []string{"web1", "web2"}, Schedules: []string{"weekly-patch"},
+	Clusters: []string{"prod", "prod-us"}, Knows: func(name string) bool { return name == "nginx" || name == "shop" },
 	LastUpdate: func() string { return "k3v9t2abcd" }}
 
 // outcome returns "runs COMMAND", "offers COMMAND", "names COMMAND" for advice without a button, or "" without a guess.
@@ -40,15 +42,15 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"patch web1 @web":                  "offers os patch --node web1 @web",
 		"reboot WEB1":                      "offers os reboot --all --node web1",
 		"restart nginx on web1, web2":      "offers restart nginx --node web1,web2",
-		"status web2":                      "runs status",
+		"status web2":                      "offers status",
 		"what’s broken":                    "runs status",
-		"df -h web1":                       "runs status",
-		"update":                           "runs os status",
+		"df -h web1":                       "offers status",
+		"update":                           "offers os patch",
 		"install updates":                  "offers os patch",
 		"cve-2026-1234":                    "runs os status CVE-2026-1234",
 		"update web1 --dry-run":            "runs plan os patch --node web1",
 		"plan patch web1":                  "runs plan os patch --node web1",
-		"tail -n 50 nginx web2":            "runs logs nginx --node web2",
+		"tail -n 50 nginx web2":            "offers logs nginx --node web2",
 		"report":                           "runs daily",
 		"history":                          "runs runs",
 		"run weekly-patch":                 "offers schedule run weekly-patch",
@@ -59,7 +61,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"restart cron on web1":             "offers restart cron --node web1",
 		"tail NetworkManager web1":         "runs logs NetworkManager --node web1",
 		"test restore":                     "offers backups rehearse latest",
-		"list restores":                    "runs runs",
+		"list restores":                    "offers runs",
 		"is db7 down":                      "offers status",
 		`reboot web1 --reason "it's hung"`: `offers os reboot --all --node web1 --reason "it's hung"`,
 		"hold nginx":                       "offers os status",
@@ -71,6 +73,35 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"restore /etc/hosts from yesterday":  "offers backups --of /etc/hosts",
 		"restore latest --file /srv/a b.jpg": "",
 		"restore k3v9t2abcd /etc/hosts":      "",
+
+		// A guess that would drop a word of meaning is only offered.
+		"backup verify latest":     "offers backups verify latest",
+		"backup verify k3v9t2abcd": "offers backups verify k3v9t2abcd",
+		"verify the last backup":   "offers backups verify latest",
+		"os update --all":          "offers os patch --all",
+		"reboot if needed":         "offers os reboot",
+		"deploy web1":              "offers help",
+		"remove host web2":         "offers nodes",
+		"how do I remove a host":   "offers nodes",
+		"mute web2 2h":             "offers status",
+		"disk space":               "offers status",
+		"history web1":             "offers runs",
+		"install pending updates":  "offers os patch",
+		"I need to reboot web1":    "offers os reboot --all --node web1",
+		"delete old backups":       "names backups prune",
+		"encrypt backups":          "offers backups --of encrypt",
+		"what failed yesterday":    "offers runs failed",
+		"is the database up":       "offers status",
+		// These drop nothing.
+		"reboot required?":                         "runs os status",
+		"which hosts need a reboot":                "runs os status",
+		"any security updates for openssl on web1": "runs os status openssl --node web1",
+		"apt list --upgradable":                    "runs os status",
+		"last shop backup":                         "runs backups --of shop",
+		"nginx logs":                               "runs logs nginx",
+		"when is the next backup":                  "runs schedule list",
+		"is everything ok":                         "runs status",
+		"what can you do":                          "runs help",
 
 		// A button never does more than was typed.
 		"reboot db7":                   "names os reboot",
@@ -138,6 +169,57 @@ func TestAProcedureWinsOverAGuess(t *testing.T) {
 	for _, text := range []string{"backup dbs", "backup db now", "report please", "reboot web1"} {
 		if got := outcome(text, c); got != "" {
 			t.Errorf("%s %s", text, got)
+		}
+	}
+}
+
+// A question that runs stops running when a word is added that asks for something else. A name may only narrow the question.
+func TestNoGuessDropsAWordOfMeaning(t *testing.T) {
+	random := rand.New(rand.NewPCG(107, 1))
+	usual := strings.Fields("backup backups list show last what is the any pending updates security reboot needed history logs status " +
+		"broken hosts next report runs failed of for on nginx check ok load approvals version")
+	added := strings.Fields("xyzzy encrypt certificate web7 2h 50 web1 web2 10.0.0.11 k3v9t2abcd yesterday not --force -f " +
+		"delete remove install restart deploy mute stop disable clean")
+	verbs := added[slices.Index(added, "delete"):]
+	for _, c := range []model.Catalogue{jobs.Operations.For(model.HostsCluster), jobs.Operations.For(model.ALSCluster)} {
+		questions := 0
+		for range 1500 {
+			var words []string
+			for range 1 + random.IntN(3) {
+				words = append(words, usual[random.IntN(len(usual))])
+			}
+			if g, _ := grammar.GuessFrom(strings.Join(words, " "), c, around); g.Command == "" {
+				continue
+			}
+			questions++
+			word, at := added[random.IntN(len(added))], random.IntN(len(words)+1)
+			isName := slices.Contains([]string{"web1", "web2", "10.0.0.11"}, word) || at > 0 && (words[at-1] == "of" || words[at-1] == "for")
+			text := strings.Join(slices.Insert(words, at, word), " ")
+			g, _ := grammar.GuessFrom(text, c, around)
+			if g.Command != "" && (!isName || slices.Contains(verbs, word) || !strings.Contains(g.Command, word)) {
+				t.Errorf("%s runs %s", text, g.Command)
+			}
+		}
+		if questions < 300 {
+			t.Errorf("only %d texts have run", questions)
+		}
+	}
+}
+
+func TestMigrateOffersTheMove(t *testing.T) {
+	const move = "import cluster latest --from prod @prod-us"
+	for text, want := range map[string]string{
+		"migrate prod to prod-us":                "offers " + move,
+		"migrate @prod @prod-us":                 "offers " + move,
+		"move the cluster to @prod-us from prod": "offers " + move,
+		"migrate @prod-us --from prod":           "offers " + move,
+		"migrate prod to prod-us tomorrow":       "names " + move,
+		"migrate @prod":                          "names import cluster latest --from prod @NEW",
+		"how do I migrate":                       "names import cluster latest --from OLD @NEW",
+		"move droplets @prod":                    "",
+	} {
+		if got := outcome(text, jobs.Operations.For(model.ALSCluster)); got != want {
+			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}
 }

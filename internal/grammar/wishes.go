@@ -8,11 +8,13 @@ import "strings"
 type wish struct {
 	// words has lists with " + " between them. A text must have one word of each list, in any order.
 	words string
+	// answers has further words that the command accounts for. Any other word keeps a guess from running.
+	answers string
 	// onHosts and onALS are the commands that help on each kind of cluster, or "".
 	onHosts, onALS string
 	// names says where the words go that the table doesn't know. They may name a package, a service or a database.
 	names place
-	// advice has the command as %s. Without advice, a command that only reads runs at once, and others are offered.
+	// advice has the command as %s. Without advice, a command that only reads may run at once. Others are offered.
 	advice string
 	// doesMore is true if the command does more than the words ask for, so that it gets no button.
 	doesMore bool
@@ -22,8 +24,8 @@ type wish struct {
 type place int
 
 const (
-	nowhere    place = iota // A read ignores further words. A change gets no button, because they may limit what was meant.
-	harmless                // The command ignores further words, and does no harm if they limit what was meant.
+	nowhere    place = iota // With further words, a change gets no button, because they may limit what was meant.
+	harmless                // The command does no harm if further words limit what was meant.
 	asArgument              // The words are the command's arguments.
 	asSeries                // One word is the value of --of, or a path is that of --file.
 	asSchedule              // The name of a schedule is the argument, and further words don't matter.
@@ -31,30 +33,37 @@ const (
 
 // These lists have words with one meaning. A word may also be typed with a plural s.
 const (
-	asking = "list ls show see view get display print what whats which any check status state available pending waiting outstanding " +
-		"missing due last latest newest recent did does was were is are has have when info ok need needed required"
-	doing     = "now take make create run start do new trigger go"
-	backingUp = "backup dump snapshot export archive copy copies"
-	updating  = "patch patches patching patched update updating updated upgrade upgrading upgradable dist-upgrade full-upgrade install apply"
-	fixes     = "cve security vulnerability vulnerabilities vulnerable vuln outdated uptodate package"
-	rebooting = "reboot rebooting rebooted"
-	undoing   = "undo rollback revert downgrade unpatch"
-	databases = "database db"
-	cron      = "cron" // This word may also name the service.
-	timers    = cron + " schedule scheduled crontab cronjob timer nightly weekly"
-	pausing   = "pause suspend disable snooze skip"
-	resuming  = "resume unpause enable reenable continue"
-	stopping  = "cancel stop abort kill halt"
-	machines  = "host node server machine box boxes inventory fleet"
-	trouble   = "status health healthy state ok okay good fine alive up down broken wrong problem issue trouble alert ping check disk " +
-		"df space full fix repair why dead everything work working worked succeed succeeded successful"
+	showing = "list ls show see view get display print tell give what whats which any check status state info did does do was were is are has have"
+	waiting = "available pending waiting outstanding missing due need needed required"
+	newest  = "last latest newest recent"
+	asking  = showing + " " + waiting + " " + newest + " when ok"
+	// changing has the words that always ask for a change. Those of verbOrNoun may also name what a question is about.
+	changing = "install apply restart bounce remove delete purge uninstall add deploy mute silence clean cleanup clear prune rotate " +
+		"stop kill cancel abort disable enable start create make take set reset wipe erase drop destroy shutdown poweroff"
+	verbOrNoun = "backup dump snapshot export archive copy patch update upgrade reboot restore fix repair run schedule change"
+	doing      = "now take make create run start do new trigger go"
+	backingUp  = "backup dump snapshot export archive copy copies"
+	updating   = "patch patches patching patched update updating updated upgrade upgrading upgradable dist-upgrade full-upgrade install apply"
+	fixes      = "cve security vulnerability vulnerabilities vulnerable vuln outdated uptodate package"
+	rebooting  = "reboot rebooting rebooted"
+	undoing    = "undo rollback revert downgrade unpatch"
+	databases  = "database db"
+	cron       = "cron" // This word may also name the service.
+	timers     = cron + " schedule scheduled crontab cronjob timer nightly weekly"
+	pausing    = "pause suspend disable snooze skip"
+	resuming   = "resume unpause enable reenable continue"
+	stopping   = "cancel stop abort kill halt"
+	machines   = "host node server machine box boxes inventory fleet"
+	trouble    = "status health healthy state ok okay good fine alive up down broken wrong problem issue trouble alert ping check dead work working"
+	outcomes   = "ok okay good fine work worked succeed succeeded successful fail failed"
 )
 
-// fillers mean nothing for a command. Those of a shell are among them.
-const fillers = "a an the to of on in for from with and or at it its this that these those my me our us we i you your please pls plz can " +
-	"could would should will want let lets how there be been just hey hi all every right asap again everything everywhere " +
-	"os apt apt-get sudo systemctl service unit about up " + databases + " " +
-	"still currently current am im going one each by time line past since"
+// idle words mean nothing for any command. The further fillers mean nothing for a change.
+const (
+	idle = "a an the to of on in for and at it its this that these those me our us we i you your please pls plz can could would will want " +
+		"let lets how there be been just hey hi all every right now asap again everything anything everywhere about still currently current sudo"
+	fillers = idle + " from with or my should os apt apt-get systemctl service unit up " + databases + " am im going one each by time line past since"
+)
 
 // A change that is meant for later, or not for everything, gets no button.
 const (
@@ -66,13 +75,24 @@ const (
 )
 
 const (
-	toInstall = "To install the security updates, type %s. For all updates, add --all."
+	toInstall = "To install updates, type %s. Without --all or a name, that means the security updates."
 	toBackUp  = "To take a backup, type %s."
 )
 
 // wishes has the more exact wishes first.
 var wishes = []wish{
-	{words: "approval approve request", onHosts: "approvals", onALS: "approvals"},
+	{words: "add remove delete retire decommission rename + " + machines + " " + host, onHosts: "nodes",
+		advice: "No command adds or removes a host, or anything on it. For a new host, run `alsbot setup HOST` on the alsbot host. " +
+			"docs/reference/hosts.md shows how to remove one. To list the hosts, type %s."},
+	{words: "mute unmute silence", onHosts: "status", onALS: "status",
+		advice: "No command mutes alerts. To see what they are about, type %s."},
+	{words: "deploy redeploy", onHosts: "help", onALS: "help",
+		advice: "alsbot deploys nothing, unless your team has a procedure for that. To see all commands, type %s."},
+	{words: "disk df du space", onHosts: "status",
+		advice: "No command lists the free space. To see whether a disk is nearly full, type %s."},
+	{words: "memory ram free top htop", onHosts: "uptime", advice: "No command shows memory or processes. To see the load, type %s."},
+
+	{words: "approval request", answers: waiting + " open", onHosts: "approvals", onALS: "approvals"},
 
 	{words: "log journal journalctl tail + " + cron, onHosts: "logs", names: asArgument},
 	{words: "restart bounce + " + cron, onHosts: "restart", names: asArgument},
@@ -81,10 +101,12 @@ var wishes = []wish{
 	{words: pausing, onHosts: "schedule pause", onALS: "schedule pause", names: asSchedule},
 	{words: timers + " + " + stopping, onHosts: "schedule pause", onALS: "schedule pause", names: asSchedule},
 	{words: "run trigger start + " + schedule, onHosts: "schedule run", onALS: "schedule run", names: asSchedule},
-	{words: timers + " next upcoming planned", onHosts: "schedule list", onALS: "schedule list"},
+	{words: timers + " next upcoming planned", answers: "when job run backup patch patches update", onHosts: "schedule list", onALS: "schedule list"},
+	{words: "schedule scheduled", onHosts: "schedule list", onALS: "schedule list",
+		advice: "Schedules are in alsbot's config, and --at starts one command later. To list the schedules, type %s."},
 
 	{words: "restore + test try verify check", onHosts: "backups rehearse latest", names: asSeries},
-	{words: "restore + list ls show status history restores", onHosts: "runs"},
+	{words: "restore + list ls show status history restores", onHosts: "runs", advice: "Restores are among the runs. To list those, type %s."},
 	{words: "restore recover undelete", onHosts: "backups restore latest", names: asSeries},
 	{words: undoing + " + " + backingUp + " " + databases, onHosts: "backups restore latest", names: asSeries},
 	{words: undoing, onHosts: "os undo", names: asArgument, advice: "To take an update back, type %s."},
@@ -100,21 +122,30 @@ var wishes = []wish{
 	{words: "os apt apt-get package + remove purge uninstall", onHosts: "os status", onALS: "os status",
 		advice: "No command removes a package that you name. Do that on the host. To see the installed versions, type %s."},
 
-	{words: "log journal journalctl tail syslog", onHosts: "logs", onALS: "logs", names: asArgument},
+	{words: "log journal journalctl tail syslog", answers: newest + " from service unit line", onHosts: "logs", onALS: "logs", names: asArgument},
 
-	{words: backingUp + " + " + asking + " verify", onHosts: "backups", onALS: "backups", names: asSeries},
+	{words: backingUp + " + verify validate integrity", onHosts: "backups verify latest", onALS: "backups verify latest",
+		advice: "To read the latest backup again, type %s."},
+	{words: backingUp + " + test rehearse", onHosts: "backups rehearse latest", names: asSeries},
+	{words: backingUp + " + prune delete remove clean cleanup", onHosts: "backups prune", onALS: "backups prune", doesMore: true,
+		advice: "alsbot removes only the backups that backup.keep no longer wants. To do that now, type %s."},
+	{words: backingUp + " + " + asking + " " + outcomes + " size", answers: "my run old why " + databases, onHosts: "backups", onALS: "backups", names: asSeries},
 	{words: "backup dump snapshot + " + doing, onHosts: "backups take", onALS: "export cluster", names: harmless, advice: toBackUp},
-	{words: "backups dumps snapshots", onHosts: "backups", onALS: "backups", names: asSeries},
+	{words: "backups dumps snapshots", answers: "my " + databases, onHosts: "backups", onALS: "backups", names: asSeries},
 	{words: "backup dump snapshot", onHosts: "backups take", onALS: "export cluster", names: harmless, advice: toBackUp},
 
 	{words: "changed change + what whats", onHosts: "changes", onALS: "changes"},
-	{words: "who history + patched updated upgraded installed rebooted restarted changed", onHosts: "changes", onALS: "changes"},
-	{words: "failed failure failing + run job last " + earlier, onHosts: "runs failed", onALS: "runs failed"},
-	{words: "runs history happened happening activity queue job progress", onHosts: "runs", onALS: "runs"},
-	{words: "run + " + asking, onHosts: "runs", onALS: "runs"},
+	{words: "who when last history + patched updated upgraded installed rebooted restarted changed", onHosts: "changes", onALS: "changes"},
+	{words: "history last + patch update upgrade", answers: "when", onHosts: "changes"},
+	{words: "did + " + outcomes, onHosts: "runs", onALS: "runs"},
+	{words: "failed failure + run job what whats " + newest, onHosts: "runs failed", onALS: "runs failed"},
+	{words: "runs history happened happening activity queue job progress", answers: newest, onHosts: "runs", onALS: "runs"},
+	{words: "run + " + showing + " " + newest, onHosts: "runs", onALS: "runs"},
 	{words: "running doing + what whats anything", onHosts: "runs", onALS: "runs"},
 
-	{words: rebooting + " + " + asking, onHosts: "os status", onALS: "os status"},
+	{words: rebooting + " + when " + newest, onHosts: "uptime", onALS: "uptime"},
+	{words: rebooting + " + " + showing + " " + waiting, answers: machines, onHosts: "os status", onALS: "os status"},
+	{words: rebooting + " + " + waiting + " necessary", answers: "if where when which what", onHosts: "os reboot", onALS: "os reboot"},
 	{words: rebooting + " + all everything " + host, onHosts: "os reboot --all", onALS: "os reboot --all"},
 	{words: rebooting, onHosts: "os reboot", onALS: "os reboot"},
 	{words: "restart bounce + " + machines, onHosts: "os reboot"},
@@ -123,24 +154,24 @@ var wishes = []wish{
 
 	{words: "os apt apt-get + upgrade dist-upgrade full-upgrade install", onHosts: "os patch", onALS: "os patch", names: asArgument,
 		advice: toInstall},
-	{words: "apt apt-get + update list", onHosts: "os status", onALS: "os status"},
-	{words: updating + " + " + asking, onHosts: "os status", onALS: "patch status", names: asArgument},
-	{words: "install apply " + doing + " + " + updating + " " + fixes, onHosts: "os patch", names: asArgument, advice: toInstall},
-	{words: "patches updates upgrades", onHosts: "os status", names: asArgument},
-	{words: "patch upgrade", onHosts: "os patch", names: asArgument, advice: toInstall},
-	{words: "update + all everything " + machines + " " + named, onHosts: "os patch", names: asArgument, advice: toInstall},
-	{words: fixes, onHosts: "os status", onALS: "os status", names: asArgument},
-	{words: "update version", onHosts: "os status", names: asArgument},
-	{words: "os + update", onALS: "os status"},
+	{words: "apt apt-get + update upgradable", onHosts: "os status", onALS: "os status"},
+	{words: updating + " + " + showing + " " + waiting, answers: "os security package new " + machines, onHosts: "os status", onALS: "patch status", names: asArgument},
+	{words: "install apply " + doing + " + " + updating + " " + fixes, answers: waiting, onHosts: "os patch", names: asArgument, advice: toInstall},
+	{words: "patches updates upgrades", answers: "os security package new", onHosts: "os status", names: asArgument},
+	{words: "patch upgrade update", onHosts: "os patch", names: asArgument, advice: toInstall},
+	{words: fixes, answers: "os affected by open fixes " + waiting + " " + machines, onHosts: "os status", onALS: "os status", names: asArgument},
+	{words: "version + " + named, answers: "installed", onHosts: "os status", names: asArgument},
+	{words: "os + update", onALS: "os patch", advice: toInstall},
 
-	{words: "report summary digest", onHosts: "daily"},
-	{words: "error + " + host, onHosts: "logs", names: asArgument},
-	{words: "uptime load top htop cpu memory ram free", onHosts: "uptime", onALS: "uptime"},
+	{words: "report summary digest", answers: "daily", onHosts: "daily"},
+	{words: "error + " + host, onHosts: "logs", names: asArgument, advice: "To read the log, type %s."},
+	{words: "uptime load cpu", answers: "average " + machines, onHosts: "uptime", onALS: "uptime"},
 	{words: "pending waiting waits", onHosts: "approvals", onALS: "approvals"},
 	{words: "help command usage manual man ?", onHosts: "help", onALS: "help"},
 	{words: "what + can", onHosts: "help", onALS: "help"},
-	{words: trouble + " failed failing error overview dashboard", onHosts: "status", onALS: "status"},
-	{words: machines + " list ls", onHosts: "nodes", onALS: "nodes"},
+	{words: trouble + " failed failing error overview dashboard", answers: "my cluster " + machines, onHosts: "status", onALS: "status"},
+	{words: "clusters freezes", onHosts: "clusters", onALS: "clusters"},
+	{words: machines + " list ls", answers: "my", onHosts: "nodes", onALS: "nodes"},
 	{words: "how what whats + going thing " + host, onHosts: "status", onALS: "status"},
 	{words: host, onHosts: "status"},
 }
@@ -154,4 +185,4 @@ const (
 
 // phrases are several words with the meaning of one.
 var phrases = strings.NewReplacer(" back up ", " backup ", " backed up ", " backup ", " roll back ", " rollback ", " take back ", " undo ",
-	" up to date ", " uptodate ", " turn off ", " pause ", " turn on ", " resume ")
+	" up to date ", " uptodate ", " turn off ", " pause ", " turn on ", " resume ", " need to ", " to ")
