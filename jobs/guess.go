@@ -29,6 +29,7 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 	if err != nil {
 		return g // The refusal reports that.
 	}
+	a.Text = grammar.WithoutApostrophes(a.Text)
 	text := e.withMeantCluster(ctx, a, seen)
 	var around grammar.Surroundings
 	if name, err := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(text), a.Origin.Channel); err == nil && seen.Has(name) {

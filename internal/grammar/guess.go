@@ -34,8 +34,7 @@ type Surroundings struct {
 // refusal of the command with which it begins says more.
 func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool) {
 	var p parser
-	beforeFlags, _, _ := strings.Cut(text, " --") // The values of flags stay as they are.
-	words, err := split(apostrophe.ReplaceAllString(beforeFlags, "$1$2") + text[len(beforeFlags):])
+	words, err := split(WithoutApostrophes(text))
 	p.catalogue = c
 	if g, found := p.guessMove(words, around); found {
 		return g, true
@@ -107,6 +106,12 @@ func asWords(text string) (words []word) {
 // apostrophe matches one within a word, as in "what's". Parse takes it for a quotation mark.
 var apostrophe = regexp.MustCompile(`(\pL)['’](\pL)`)
 
+// WithoutApostrophes returns a text that can be split into words. The values of flags stay as they are.
+func WithoutApostrophes(text string) string {
+	beforeFlags, _, _ := strings.Cut(text, " --")
+	return apostrophe.ReplaceAllString(beforeFlags, "$1$2") + text[len(beforeFlags):]
+}
+
 // LooseWords returns the words of any text in lower case, without punctuation.
 func LooseWords(text string) (words []string) {
 	for _, w := range strings.Fields(strings.ToLower(unmarked(text))) {
@@ -138,8 +143,9 @@ func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 func (s sentence) wish(c model.Catalogue) (wish, bool) {
 	for _, w := range wishes {
 		lacksOne := slices.ContainsFunc(strings.Split(w.words, " + "), func(list string) bool { return !s.has(list) })
-		// `disable nginx` and `continue RUN` are about no schedule.
-		isAboutOther := w.names == asSchedule && !s.has(timers+" "+schedule) && (s.has(named) || s.runID != "")
+		// `disable nginx` and `continue RUN` are about no schedule, and `list users` is about no host.
+		isAboutOther := w.names == asSchedule && !s.has(timers+" "+schedule) && (s.has(named) || s.runID != "") ||
+			w.words == listing && s.has(named)
 		// `install pending updates` has the words of a question, and is none.
 		op, _, _ := findByName(c, asWords(w.commandIn(c)))
 		if !lacksOne && !isAboutOther && op.Name != "" && (w.advice != "" || s.order() == "" || !onlyReads(op)) {

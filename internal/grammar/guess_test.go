@@ -105,7 +105,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 
 		// A button never does more than was typed.
 		"reboot db7":                   "names os reboot",
-		"don't reboot web1":            "names os reboot --all --node web1",
+		"don't reboot web1":            "offers schedule list",
 		"patch web1 tomorrow":          "names os patch --node web1",
 		"patch all --limit web1":       "names os patch",
 		"reboot web1 in 10 minutes":    "names os reboot --all --node web1",

@@ -33,7 +33,8 @@ const (
 
 // These lists have words with one meaning. A word may also be typed with a plural s.
 const (
-	showing = "list ls show see view get display print tell give what whats which any check status state info did does do was were is are has have"
+	listing = "list ls"
+	showing = listing + " show see view get display print tell give what whats which any check status state info did does do was were is are has have"
 	waiting = "available pending waiting outstanding missing due need needed required"
 	newest  = "last latest newest recent"
 	asking  = showing + " " + waiting + " " + newest + " when ok"
@@ -61,7 +62,7 @@ const (
 // idle words mean nothing for any command. The further fillers mean nothing for a change.
 const (
 	idle = "a an the to of on in for and at it its this that these those me our us we i you your please pls plz can could would will want " +
-		"let lets how there be been just hey hi all every right now asap again everything anything everywhere about still currently current sudo"
+		"let lets how many so there be been just hey hi all every right now asap again everything anything everywhere about still currently current sudo"
 	fillers = idle + " from with or my should os apt apt-get systemctl service unit up " + databases + " am im going one each by time line past since"
 )
 
@@ -84,6 +85,9 @@ var wishes = []wish{
 	{words: "add remove delete retire decommission rename + " + machines + " " + host, onHosts: "nodes",
 		advice: "No command adds or removes a host, or anything on it. For a new host, run `alsbot setup HOST` on the alsbot host. " +
 			"docs/reference/hosts.md shows how to remove one. To list the hosts, type %s."},
+	{words: "dont never + reboot restart patch update upgrade install", onHosts: "schedule list", onALS: "schedule list",
+		advice: "To keep a change from starting, pause its schedule or set a freeze. To see what is planned, type %s."},
+	{words: "who + logged", onHosts: "uptime", onALS: "uptime", advice: "No command lists logins. To count them, type %s."},
 	{words: "mute unmute silence", onHosts: "status", onALS: "status",
 		advice: "No command mutes alerts. To see what they are about, type %s."},
 	{words: "deploy redeploy", onHosts: "help", onALS: "help",
@@ -171,7 +175,8 @@ var wishes = []wish{
 	{words: "what + can", onHosts: "help", onALS: "help"},
 	{words: trouble + " failed failing error overview dashboard", answers: "my cluster " + machines, onHosts: "status", onALS: "status"},
 	{words: "clusters freezes", onHosts: "clusters", onALS: "clusters"},
-	{words: machines + " list ls", answers: "my", onHosts: "nodes", onALS: "nodes"},
+	{words: machines, answers: "my", onHosts: "nodes", onALS: "nodes"},
+	{words: listing, onHosts: "nodes", onALS: "nodes"},
 	{words: "how what whats + going thing " + host, onHosts: "status", onALS: "status"},
 	{words: host, onHosts: "status"},
 }
