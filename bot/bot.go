@@ -76,7 +76,7 @@ type services struct {
 func New(cfg *config.Config, client *Client, engine engine, st store.Store, log *slog.Logger) *Bot {
 	s := &services{
 		cfg: cfg, client: client.api, engine: engine, st: st, log: log,
-		render: view.Renderer{Cleaner: client.api.Cleaner, Slash: cfg.Slack.Command},
+		render: view.Renderer{Cleaner: client.api.Cleaner, Slash: cfg.Slack.Command, Commands: engine.Commands()},
 		timing: inbox.DefaultTiming(),
 	}
 	return &Bot{

@@ -10,7 +10,10 @@ import (
 	"alsbot/runs"
 )
 
-const restartDea = "restart dea --node 10.0.0.12 @prod"
+const (
+	restartDea   = "restart dea --node 10.0.0.12 @prod"
+	restartLabel = "Restart dea on 10.0.0.12"
+)
 
 func TestOfferIsRequestedByPresser(t *testing.T) {
 	t.Parallel()
@@ -19,14 +22,14 @@ func TestOfferIsRequestedByPresser(t *testing.T) {
 		s.engine.set(t, bottest.RunWithOffers("status @prod", restartDea), runs.TellRun)
 		s.waitAllSent()
 		on := s.ws.Messages(prod)[0]
-		if got := on.Buttons(); strings.Join(got, "; ") != "status @prod; "+restartDea || strings.Contains(string(on.Blocks), `"value":"restart`) {
+		if got := on.Buttons(); strings.Join(got, "; ") != "Check @prod; "+restartLabel || strings.Contains(string(on.Blocks), `"value":"restart`) {
 			t.Fatalf("buttons %q in %s", got, on.Blocks)
 		}
 		s.ws.DuplicateDeliveries(1)
-		if _, err := s.ws.Press(s.ctx, ben, prod, on.TS, restartDea); err != nil {
+		if _, err := s.ws.Press(s.ctx, ben, prod, on.TS, restartLabel); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.ws.Press(s.ctx, ann, prod, on.TS, restartDea); err != nil {
+		if _, err := s.ws.Press(s.ctx, ann, prod, on.TS, restartLabel); err != nil {
 			t.Fatal(err)
 		}
 		s.until("both are answered", func() bool {
@@ -86,7 +89,7 @@ func TestUnknownOfferIsRefused(t *testing.T) {
 	for n, value := range []string{"r1 1", "r1 -1", "r1 x", "r1", "r2 0", "r3 0", "r4 0", "gone 0", "r1 " + restartDea} {
 		old := s.ws.Messages(prod)[0]
 		old.Blocks = json.RawMessage(strings.Replace(string(old.Blocks), `"value":"r1 0"`, `"value":"`+value+`"`, 1))
-		if _, err := s.ws.PressOld(s.ctx, ann, old, restartDea); err != nil {
+		if _, err := s.ws.PressOld(s.ctx, ann, old, restartLabel); err != nil {
 			t.Fatal(err)
 		}
 		s.until("it is answered", func() bool { return len(s.ws.Ephemerals(ann, prod)) == n+1 })

@@ -1,7 +1,7 @@
 // Package action names what people can do in Slack. It has the IDs and values that travel to Slack with a button or a modal
 // and come back with a press, and the commands that the buttons stand for. Views write these IDs, and the inbox reads them.
 //
-// Messages stay in Slack for years, so an ID must never change. commands.go is the only file of the bot that names operations.
+// Messages stay in Slack for years, so an ID must never change. In the bot, only commands.go and package label name operations.
 package action
 
 import (

@@ -72,7 +72,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	}
 	var forms []slack.BlockElement
 	for i, f := range a.Forms {
-		forms = append(forms, button(fmt.Sprintf("%s-%d", action.FormPrefix, i), action.NoRun+" "+f.Command, f.Label, false))
+		forms = append(forms, answerButton(card, fmt.Sprintf("%s-%d", action.FormPrefix, i), f))
 	}
 	if len(forms) > 0 {
 		card.add(slack.NewActionBlock("forms", forms...))

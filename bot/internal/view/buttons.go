@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/label"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/reply"
@@ -71,34 +72,41 @@ func addEndButtons(card *card, r runs.Run) {
 func suggestedButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 	for i, command := range r.Offers() {
 		if card.Cleaner.Line(command) != "" {
-			buttons = append(buttons, offerButton(card, r, i))
+			buttons = append(buttons, offerButton(card, r, i, r.Request.Cluster))
 		}
 	}
 	return buttons
 }
 
-// offerButton returns the button of the command that a run suggests at a position.
-func offerButton(card *card, r runs.Run, position int) *slack.ButtonBlockElement {
+// labelFor returns the label of a button that stands for a command. Secrets are masked first, because a label may be cut.
+func (c *card) labelFor(b label.Button) string {
+	b.Command, b.Words = c.Cleaner.Line(b.Command), c.Cleaner.Line(b.Words)
+	return c.labels.Add(b)
+}
+
+// answerButton returns the button of a command in an answer.
+func answerButton(card *card, id string, f reply.Filled) *slack.ButtonBlockElement {
+	b := label.Button{Command: f.Command, Words: f.Label}
+	if f.Label != f.Command { // An answer that words its buttons says which cluster they are about.
+		b.Here = grammar.NamedCluster(f.Command)
+	}
+	return button(id, action.NoRun+" "+f.Command, card.labelFor(b), false)
+}
+
+// offerButton returns the button of the command that a run suggests at a position. The text above it is about the cluster here.
+func offerButton(card *card, r runs.Run, position int, here string) *slack.ButtonBlockElement {
 	command := card.Cleaner.Line(r.Offers()[position])
-	label := command
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
+	offer := label.Button{Command: command, Here: here, Undoes: r.Next.Undo, SaysWhen: inShortReport || r.By.Source == runs.FromSchedule}
 	hasScreen := runview.ScreenOf(r) != nil
 	own := cmp.Or(r.Next.Buttons, &model.Buttons{}).Labels
-	switch {
-	case position < len(own):
-		label = card.Cleaner.Line(own[position])
-	case label == "output "+r.ID:
-		label = buttonOutput
-	case strings.HasPrefix(label, "backups fetch ") && hasScreen:
-		label = "Make the copy"
-	case strings.HasPrefix(label, "run ") || inShortReport, r.By.Source == runs.FromSchedule && r.State != runs.Failed:
-		label = action.Label(label)
-	}
-	if r.Next.Undo {
-		label = "Undo…"
+	if position < len(own) {
+		offer.Words = own[position]
+	} else if command == "output "+r.ID {
+		offer.Words = buttonOutput
 	}
 	n := strconv.Itoa(position)
-	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
+	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(card.labelFor(offer), maxButton))
 	if position == 0 && (hasScreen || len(own) > 0 && r.State == runs.Failed) {
 		b.Style = slack.StylePrimary
 	}
@@ -119,7 +127,7 @@ func (m Message) WithShareButton(run string) Message {
 func addChoices(card *card, commands []reply.Filled) {
 	var buttons []slack.BlockElement
 	for i, c := range commands {
-		buttons = append(buttons, button(action.ChoicePrefix+strconv.Itoa(i), action.NoRun+" "+c.Command, card.Cleaner.Line(c.Label), false))
+		buttons = append(buttons, answerButton(card, action.ChoicePrefix+strconv.Itoa(i), c))
 	}
 	if len(buttons) > 0 {
 		card.add(slack.NewActionBlock("choices", buttons...))

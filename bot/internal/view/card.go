@@ -7,6 +7,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/bot/internal/label"
 	"alsbot/bot/internal/phrase"
 )
 
@@ -33,10 +34,13 @@ type card struct {
 	truncated     bool // Something was left out.
 	hasTable      bool // The card has a table, or may not get one.
 	noButtonsHint string
+	labels        label.Set
 	blockLimit    int // how many blocks fit; 0 stands for maxBlocks
 }
 
-func (rd Renderer) newCard() *card { return &card{Renderer: rd, remaining: MaxMessage} }
+func (rd Renderer) newCard() *card {
+	return &card{Renderer: rd, remaining: MaxMessage, labels: label.Set{Commands: rd.Commands}}
+}
 
 // span is a part of a line of rich text.
 type span []slack.RichTextSectionElement

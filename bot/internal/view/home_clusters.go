@@ -10,6 +10,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/label"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
@@ -68,7 +69,7 @@ func addManyClusters(card *card, all []clusterHealth, chosen string) {
 	troubled := 0
 	for ; troubled < min(len(all), maxHomeTroubled) && rows[troubled].NeedsAttention(); troubled++ {
 		card.line(clusterRow(card, rows[troubled])...)
-		card.add(slack.NewActionBlock("row-"+all[troubled].Name, all[troubled].firstAid()))
+		card.add(slack.NewActionBlock("row-"+all[troubled].Name, all[troubled].firstAid(card)))
 	}
 	card.within(maxHomeText/2, func() { addClusterRows(card, rows[troubled:], maxRowsAtHome-troubled) })
 }
@@ -100,18 +101,24 @@ func (c clusterHealth) addDetails(card *card) {
 		lines = c.unreachableLines
 	}
 	card.lines(append(lines(card), c.backupLine(card)...)...)
-	card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons()...))
+	card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(card)...))
 }
 
 // firstAid returns the one button that helps with a cluster's worst problem.
-func (c clusterHealth) firstAid() slack.BlockElement {
+func (c clusterHealth) firstAid(card *card) slack.BlockElement {
 	fix := c.commandFor(c.health.Problems[0])
 	status := action.HomeCommand(action.Status, c.Name)
 	forbiddenBackup := fix == string(c.BackUp()) && !c.mayBackUp
 	if fix == "" || fix == status || forbiddenBackup {
-		return button(action.Status, action.NoRun+" "+c.Name, action.Label(status), false)
+		return button(action.Status, action.NoRun+" "+c.Name, homeLabel(card, status), false)
 	}
-	return button(action.FormPrefix+"-do", action.NoRun+" "+fix, action.Label(fix), false)
+	return button(action.FormPrefix+"-do", action.NoRun+" "+fix, homeLabel(card, fix), false)
+}
+
+// homeLabel returns the label of a command on the Home tab. The tab shows many clusters, so the label names its own.
+// The same command may stand in a cluster's row and in its details. It is labelled on a new card, so that it gets no number.
+func homeLabel(card *card, command string) string {
+	return card.newCard().labelFor(label.Button{Command: command, SaysWhen: true})
 }
 
 // commandFor returns the command that helps with a problem. A person who may not patch gets the list of patches.
@@ -127,11 +134,11 @@ func isUnreachable(h reply.Home, cluster string) bool {
 	return slices.ContainsFunc(h.Clusters, func(w report.Cluster) bool { return w.Name == cluster && w.Contact.Lost() })
 }
 
-func (c clusterHealth) buttons() []slack.BlockElement {
+func (c clusterHealth) buttons(card *card) []slack.BlockElement {
 	if c.health.Unreachable() {
 		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
 	}
-	buttons := append(c.formButtons(), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
+	buttons := append(c.formButtons(card), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
 	if do := string(c.BackUp()); c.mayBackUp && c.IsHosts() && do != "" {
 		buttons = append(buttons, button(action.FormPrefix+"-backup", action.NoRun+" "+do, buttonBackUp, false))
 	} else if c.operator && !c.IsHosts() {
@@ -153,7 +160,7 @@ func (c clusterHealth) buttons() []slack.BlockElement {
 
 // formButtons returns buttons that open the forms of helpful commands: those that fix a problem or, if there is no problem, those
 // that check what is unknown. It leaves out the commands for which the cluster always has a button.
-func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
+func (c clusterHealth) formButtons(card *card) (buttons []slack.BlockElement) {
 	var commands []string
 	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
 		commands = append(commands, c.commandFor(about))
@@ -167,7 +174,8 @@ func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
 	for i, do := range commands {
 		if !slices.Contains(offered, do) {
 			offered = append(offered, do)
-			buttons = append(buttons, button(fmt.Sprintf("%s-do-%d", action.FormPrefix, i), action.NoRun+" "+do, action.Label(do), false))
+			words := homeLabel(card, do)
+			buttons = append(buttons, button(fmt.Sprintf("%s-do-%d", action.FormPrefix, i), action.NoRun+" "+do, words, false))
 		}
 	}
 	return buttons

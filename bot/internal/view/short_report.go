@@ -24,7 +24,7 @@ func shortReport(card *card, r runs.Run) Message {
 		}
 		card.lines(lines...)
 		if i := slices.Index(r.Offers(), string(paragraph[0].Do)); i >= 0 {
-			b := offerButton(card, r, i)
+			b := offerButton(card, r, i, strings.TrimPrefix(paragraph[0].Head, "@"))
 			if i == 0 {
 				b.Style = slack.StylePrimary
 			}

@@ -1,6 +1,6 @@
 // Package view renders runs, approval requests, answers, forms and the Home tab as Slack blocks. Views are pure: they do no
 // I/O and read no clock, so equal input gives equal output. They name no operation: forms are built from the catalogue,
-// and the commands behind buttons come from package action.
+// and the commands behind buttons come from package action, and their labels from package label.
 //
 // Every view is built on a card (card.go), which cleans all text and keeps the result within Slack's limits. The words that
 // people read are in text.go.
@@ -8,6 +8,7 @@ package view
 
 import (
 	"alsbot/bot/internal/action"
+	"alsbot/internal/model"
 	"alsbot/internal/present/mask"
 	"alsbot/jobs/reply"
 )
@@ -16,6 +17,8 @@ import (
 type Renderer struct {
 	Cleaner mask.Cleaner
 	Slash   string // the slash command, which is put before commands that people are told to type
+	// Commands is the catalogue with which the commands of buttons are read; nil stands for one without procedures.
+	Commands model.Catalogue
 
 	promotion reply.Promotion // See WithPromotion.
 	freeze    string          // See WithFreeze.

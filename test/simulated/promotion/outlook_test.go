@@ -28,7 +28,7 @@ schedules:
 		}
 		m.Say(scene.Ann, "schedule pause weekly")
 		m.Say(scene.Ann, "daily @prod")
-		m.PressOn(scene.Ann, "Resume weekly @prod", m.See("needs you.*schedule weekly is paused"))
+		m.PressOn(scene.Ann, "Resume weekly", m.See("needs you.*schedule weekly is paused"))
 		m.Sleep(27 * time.Hour)
 		m.has("one two")
 	})
