@@ -22,7 +22,8 @@ func TestOfferIsRequestedByPresser(t *testing.T) {
 		s.engine.set(t, bottest.RunWithOffers("status @prod", restartDea), runs.TellRun)
 		s.waitAllSent()
 		on := s.ws.Messages(prod)[0]
-		if got := on.Buttons(); strings.Join(got, "; ") != "Check @prod; "+restartLabel || strings.Contains(string(on.Blocks), `"value":"restart`) {
+		if got := on.Buttons(); strings.Join(got, "; ") != "Check @prod; "+restartLabel ||
+			strings.Contains(string(on.Blocks), `"value":"restart`) {
 			t.Fatalf("buttons %q in %s", got, on.Blocks)
 		}
 		s.ws.DuplicateDeliveries(1)
