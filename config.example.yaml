@@ -8,7 +8,8 @@
 # docs/reference/concepts.md explains the terms. The "alsbot host" is the machine on which alsbot runs.
 #
 # Values
-#   Durations need a unit: 90s, 15m, 26h, 30d. Sizes need a unit too: 500GiB, 1.5TiB.
+#   Durations need a unit: 90s, 15m, 26h, 30d, 2w, 1d 12h, 7 days. The unit m means minutes,
+#   except in keep.within. Sizes need a unit too: 500GiB, 1.5TiB.
 #   In a path on the alsbot host, ~/ is the home directory of alsbot's user.
 #
 # Environment variables
@@ -339,7 +340,7 @@ clusters:
         monthly: 12         # keeps the newest backup of each month, for this many months
         yearly: 0           # keeps the newest backup of each year, for this many years
         # Keeps every backup in this period, counted back from the newest verified backup. The units
-        # are y, m (months), d and h, as in 1y6m, 30d or 72h.
+        # are y, m (months), w, d and h, as in 1y6m, 2w, 72h or 6 months.
         within: ""
       # How many backups of each series stay on a node, such as 2. alsbot removes an older file after
       # it has read its copy in every location of `fetch`, and `keep` then governs the copies.

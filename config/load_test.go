@@ -164,7 +164,7 @@ clusters:
     identity_file: [a, b]
     known_hosts: hosts
     addresses: {10.0.0.11: 192.0.2.1}
-    backup: {max_age: 26x, max_size: 9EiB, keep: {daily: many, within: 30 days}}
+    backup: {max_age: 26x, max_size: 9EiB, keep: {daily: many, within: 30 dais}}
     windows: ["Sat 02:00-05:00 Europe/Berlin", "Funday 02:00-03:00"]
 scheduls: []
 schedules:
@@ -190,7 +190,7 @@ schedules:
 		`c.yaml:12: clusters[0].backup.max_age: "26x" isn't a duration`,
 		`c.yaml:12: clusters[0].backup.max_size: "9EiB" isn't a size`,
 		`c.yaml:12: clusters[0].backup.keep.daily: "many" isn't a whole number`,
-		`c.yaml:12: clusters[0].backup.keep.within: "30 days" isn't a time span: write years, months, days and hours in this order, such as 1y6m, 30d or 72h`,
+		`c.yaml:12: clusters[0].backup.keep.within: "30 dais" isn't a time span: write whole years, months, weeks, days or hours`,
 		`c.yaml:13: clusters[0].windows[1]: "Funday 02:00-03:00" isn't a window: "Funday" aren't days`,
 		`c.yaml:14: scheduls: isn't a key (did you mean schedules?)`,
 		`c.yaml:16: schedules[0].cluster: "prd" isn't configured`,

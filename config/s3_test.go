@@ -27,7 +27,7 @@ func TestCopiesAreChecked(t *testing.T) {
 		{"no keys", "", "fetch: s3://bucket/als", ""},
 		{"one key", "s3: {access_key: a}\n", "fetch: s3://bucket/als", "s3.secret_key: is required with s3.access_key"},
 		{"no bucket", keys, "fetch: s3://", "clusters[0].backup.fetch[0]: "},
-		{"a prefix that ends in a slash", keys, "fetch: [s3://bucket/als/]", "clusters[0].backup.fetch[0]: "},
+		{"a prefix that ends in a slash", keys, "fetch: [s3://bucket/als/]", ""},
 		{"twice", keys, "fetch: [s3://bucket, s3://bucket]", "clusters[0].backup.fetch[1]: "},
 		{"an endpoint without a scheme", "s3: {endpoint: \"s3.example.com:9000\"}\n", "fetch: /var/backups", "s3.endpoint: "},
 		{"an endpoint with a path", "s3: {endpoint: https://example.com/s3}\n", "fetch: /var/backups", "s3.endpoint: "},

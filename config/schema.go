@@ -96,7 +96,10 @@ func (r *reader) scalar(path, text string, t reflect.Type) any {
 	if t == reflect.TypeFor[Size]() {
 		r.doubtSize(path, text)
 	}
-	return text
+	if t == reflect.TypeFor[time.Duration]() {
+		r.doubtMinutes(path, text)
+	}
+	return withoutEndingSlash(path, text)
 }
 
 // key returns the type of the value at a key of t. It reports a key that doesn't exist, and returns nil. It doesn't

@@ -240,7 +240,7 @@ func (rd *routineReader) test(in config.Cluster, req model.Request) *outlook.Tes
 	other, _ := rd.cfg.Cluster(req.Flag(model.FlagTestedOn))
 	t := &outlook.Test{Staging: rd.staging(other), WithUntestable: req.Has(model.FlagWithUntestable),
 		Hidden: !audience.OfCluster(rd.cfg, in.Name).MaySee(other.Name)}
-	t.For, _ = span.ParseWords(req.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
+	t.For, _ = span.ParseDuration(req.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
 	return t
 }
 

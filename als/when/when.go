@@ -86,7 +86,7 @@ func Since(text string, now time.Time) (time.Time, error) {
 	}
 	rest, last := strings.CutPrefix(text, "last ")
 	// "Last hour" is read as the distance "1 hour".
-	if last && spanForm.FindString("1 "+rest) == "1 "+rest {
+	if one, _ := distance("1 " + rest); last && one > 0 {
 		rest = "1 " + rest
 	}
 	p, err := read(rest, now)
@@ -129,11 +129,9 @@ var (
 	errNoTime = errors.New("isn't a time")
 	errNoDay  = errors.New("is on no calendar")
 
-	spanForm  = regexp.MustCompile(`(\d{1,4}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)\b`)
 	clockForm = regexp.MustCompile(`^(\d\d?)(?::([0-5]\d)(?::([0-5]\d))?)?(am|pm)?$`)
-	units     = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour, 'w': 7 * 24 * time.Hour}
 	spelled   = strings.NewReplacer(",", " ", " am", "am", " pm", "pm", " AM", "am", " PM", "pm", "noon", "12:00")
-	joined    = regexp.MustCompile(`(\d)T(\d)|(\d[dhm])(\d)`)
+	joined    = regexp.MustCompile(`(\d)T(\d)`)
 
 	// basicStamp matches a time in the name of a file: 20261226T140533Z.
 	basicStamp = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$`)
@@ -151,21 +149,15 @@ func inWords(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	text = basicStamp.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6 Z")
 	text = stampEnd.ReplaceAllString(text, "$1 $2")
-	return joined.ReplaceAllString(spelled.Replace(text), "$1$3 $2$4")
+	return joined.ReplaceAllString(spelled.Replace(text), "$1 $2")
 }
 
 // read parses a text into a phrase: either a distance from now, or conditions on the day together with a time of day.
 func read(text string, now time.Time) (p phrase, err error) {
 	text = inWords(text)
-	rest := strings.TrimSpace(spanForm.ReplaceAllStringFunc(strings.ToLower(text), func(part string) string {
-		m := spanForm.FindStringSubmatch(part)
-		n, _ := strconv.Atoi(m[1])
-		p.span += time.Duration(n) * units[m[2][0]]
-		return ""
-	}))
 	p.from = now
-	p.ago = rest == "ago"
-	if p.span > 0 && (p.ago || rest == "in" || rest == "") {
+	p.span, p.ago = distance(text)
+	if p.span > 0 {
 		return p, nil
 	}
 	words := p.takeZone(strings.Fields(text))

@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/span"
 )
 
 // flagCluster means the same as @cluster, which Slack may turn into a mention. Every command takes it.
@@ -347,6 +349,9 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 	}
 	if f.Kind == model.KindPerson || f.Kind == model.KindCluster {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
+	}
+	if d, err := span.ParseDuration(value); f.Kind == model.KindSeconds && err == nil {
+		value = strconv.FormatFloat(d.Seconds(), 'f', -1, 64)
 	}
 	if f.Kind != "" {
 		if err := model.CheckValue("--"+f.Name, f.Kind, value); err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/internal/model"
+	"alsbot/internal/text/span"
 )
 
 // This file finds the words of a time that has no quotation marks.
@@ -31,8 +32,9 @@ var (
 // continuesTime reports whether a word belongs to the value of a time flag. Arguments may follow --at, so the `mon` of
 // `service restart --at 02:00 mon` stays a service.
 func continuesTime(flag model.Flag, value, next string) bool {
+	_, notDuration := span.ParseDuration(strings.TrimPrefix(strings.ToLower(value+" "+next), "in "))
 	switch {
-	case alwaysTime.MatchString(next):
+	case alwaysTime.MatchString(next), notDuration == nil:
 		return true
 	case flag.Name == model.FlagAt && completeStart.MatchString(value):
 		return monthName.MatchString(next) && endsInDayNumber.MatchString(value)

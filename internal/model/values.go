@@ -102,7 +102,7 @@ func CheckForm(name string, k Kind, v string) error {
 	}
 	next := Advise("Type %s.", DescribeKind(k))
 	if k == KindDuration { // It may have blanks, and never reaches a node.
-		if _, err := span.ParseWords(v); err != nil {
+		if _, err := span.ParseDuration(v); err != nil {
 			return Refuse(next, "%s isn't a duration: %q", name, v)
 		}
 		return nil

@@ -1,76 +1,158 @@
-// Package span reads and writes the lengths of time that the config and commands have: durations, and spans of the calendar.
+// Package span has the one grammar for lengths of time, in the config and in commands.
+//
+// A length is 0, or one or more terms. A term is a number and a unit, such as 90s, 1.5h, 2w or "7 days". Case and blanks don't matter.
+// The unit m is minutes in a duration, and months in a span of the calendar.
 package span
 
 import (
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
-var errDuration = errors.New("isn't a duration: write a number and a unit, such as 90s, 15m, 26h or 30d")
+// The fields of a span of the calendar.
+const (
+	years = iota
+	months
+	days
+	hours
+)
 
-// ParseDuration reads what time.ParseDuration reads, with optional days of 24
-// hours in front: 30d, 1d12h. It refuses negative durations.
-func ParseDuration(text string) (time.Duration, error) {
-	rest := text
-	var days time.Duration
-	if d, after, found := strings.Cut(text, "d"); found {
-		n, err := strconv.ParseUint(d, 10, 16) // up to 65535 days can't overflow
-		if err != nil {
-			return 0, errDuration
-		}
-		days = time.Duration(n) * 24 * time.Hour
-		rest = after
-		if rest == "" {
-			return days, nil
-		}
-	}
-	d, err := time.ParseDuration(rest)
-	if err != nil || d < 0 || days+d < 0 || strings.ContainsAny(rest, "+-") {
-		return 0, errDuration
-	}
-	return days + d, nil
+// unit is a multiple of a unit of package time. Years and months have no such base, because their length varies.
+type unit struct {
+	names  string
+	base   string
+	factor time.Duration
+	field  int // field is the part of a span to which the unit adds.
 }
 
-var unitWord = regexp.MustCompile(`(?i)^(\d{1,4}) ?(weeks?|w|days?|d|hours?|hrs?|h|minutes?|mins?|m)(?: |$)`)
+var month = unit{names: "mo month months", field: months}
 
-// ParseWords is ParseDuration for what people type. It also reads units as words, and blanks: "2 days", "2d 12h", "1 week".
-func ParseWords(text string) (total time.Duration, err error) {
-	if d, err := ParseDuration(text); err == nil || text == "" {
-		return d, err
+var units = []unit{
+	{names: "y yr yrs year years", field: years},
+	month,
+	{"w week weeks", "h", 7 * 24, days},
+	{"d day days", "h", 24, days},
+	{"h hr hrs hour hours", "h", 1, hours},
+	{"m min mins minute minutes", "m", 1, hours},
+	{"s sec secs second seconds", "s", 1, hours},
+	{"ms", "ms", 1, hours},
+	{"us µs μs", "us", 1, hours},
+	{"ns", "ns", 1, hours},
+}
+
+type term struct {
+	unit
+	number, name string
+}
+
+var termForm = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?(\pL+) ?`)
+
+// read splits a length into its terms.
+func read(text string) (terms []term, ok bool) {
+	rest := strings.ToLower(strings.Join(strings.Fields(text), " "))
+	if rest == "0" || strings.HasSuffix(rest, "d0") { // Zero needs no unit. Releases have accepted that after days too.
+		rest += "h"
 	}
-	units := map[string]time.Duration{"w": 7 * 24 * time.Hour, "d": 24 * time.Hour, "h": time.Hour, "m": time.Minute}
-	last := 2 * units["w"]
-	for rest := strings.Join(strings.Fields(text), " "); rest != "" || last > units["w"]; {
-		m := unitWord.FindStringSubmatch(rest)
-		if m == nil || units[strings.ToLower(m[2][:1])] >= last {
-			return 0, errDuration
+	for rest != "" {
+		m := termForm.FindStringSubmatch(rest)
+		if m == nil {
+			return nil, false
 		}
-		count, _ := strconv.Atoi(m[1]) // The pattern has matched a few digits.
-		last = units[strings.ToLower(m[2][:1])]
-		total += time.Duration(count) * last
+		i := slices.IndexFunc(units, func(u unit) bool { return slices.Contains(strings.Fields(u.names), m[2]) })
+		if i < 0 {
+			return nil, false
+		}
+		terms = append(terms, term{units[i], m[1], m[2]})
 		rest = rest[len(m[0]):]
+	}
+	return terms, len(terms) > 0
+}
+
+// Each error is a clause that follows the value in a message.
+var (
+	errDuration = errors.New("isn't a duration: write a number and a unit, such as 90s, 15m, 26h, 30d or 2w")
+	errVaries   = errors.New("isn't a duration, because months and years vary in length: write days or weeks, such as 180d or 26w")
+	errSpan     = errors.New("isn't a time span: write whole years, months, weeks, days or hours, such as 1y6m, 2w, 30d or 72h")
+)
+
+// addTo returns the sum of a duration and the term.
+func (t term) addTo(total time.Duration) (time.Duration, error) {
+	if t.base == "" {
+		return 0, errVaries
+	}
+	d, err := time.ParseDuration(t.number + t.base)
+	if err != nil || d > (math.MaxInt64-total)/t.factor {
+		return 0, errDuration
+	}
+	return total + d*t.factor, nil
+}
+
+// ParseDuration reads a fixed length, in which a day has 24 hours. The result is never negative.
+func ParseDuration(text string) (total time.Duration, err error) {
+	terms, ok := read(text)
+	if !ok {
+		return 0, errDuration
+	}
+	for _, t := range terms {
+		if total, err = t.addTo(total); err != nil {
+			return 0, err
+		}
 	}
 	return total, nil
 }
 
-var spanForm = regexp.MustCompile(`^(?:(\d{1,5})y)?(?:(\d{1,5})m)?(?:(\d{1,5})d)?(?:(\d{1,5})h)?$`)
-
-// Parse reads years, months, days and hours, as restic writes them:
-// 1y5m7d2h. The order is fixed: in 1h30m, a person means minutes, and restic
-// reads months.
+// Parse reads a span of the calendar as years, months, days and hours. An empty text is an empty span.
+// As in restic's 1y5m7d2h, m is months. After a shorter unit, as in 1h30m, a person means minutes, so Parse refuses m there.
 func Parse(text string) (span [4]int, err error) {
-	m := spanForm.FindStringSubmatch(text)
-	if m == nil {
-		return span, errors.New("isn't a time span: write years, months, days and hours in this order, such as 1y6m, 30d or 72h")
+	terms, ok := read(text)
+	if !ok && text != "" {
+		return span, errSpan
 	}
-	for i := range span {
-		span[i], _ = strconv.Atoi(m[i+1]) // A missing number is 0.
+	for i, t := range terms {
+		if t.name == "m" {
+			t.unit = month
+		}
+		count, isWhole := t.count()
+		if !isWhole || t.name == "m" && i > 0 && terms[i-1].field != years {
+			return [4]int{}, errSpan
+		}
+		span[t.field] += count
+	}
+	if slices.Max(span[:]) > maxCount {
+		return [4]int{}, errSpan
 	}
 	return span, nil
+}
+
+// maxCount limits each field of a span, so that no calculation with dates overflows.
+const maxCount = 99999
+
+// count returns what a term adds to its field of a span.
+func (t term) count() (count int, isWhole bool) {
+	if t.base == "" {
+		n, err := strconv.Atoi(t.number)
+		return n, err == nil && n <= maxCount
+	}
+	one := time.Hour
+	if t.field == days {
+		one *= 24
+	}
+	d, err := t.addTo(0)
+	return int(d / one), err == nil && d%one == 0
+}
+
+// MinutesOrMonths returns the number of a text such as 6m, which is minutes as a duration and months as a span. Otherwise it returns 0.
+func MinutesOrMonths(text string) (n int) {
+	if terms, _ := read(text); len(terms) == 1 && terms[0].name == "m" {
+		n, _ = strconv.Atoi(terms[0].number) // A fraction can't be months, and gives 0.
+	}
+	return n
 }
 
 // Text writes what Parse reads.

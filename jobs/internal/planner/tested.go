@@ -89,7 +89,7 @@ func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error
 	}
 	other, _ := p.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
 	t := &model.Tested{On: other.Name, WithUntestable: r.Request.Has(model.FlagWithUntestable)}
-	t.For, _ = span.ParseWords(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
+	t.For, _ = span.ParseDuration(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
 	if gate.IsAskedAhead(r) {
 		p.awaitChanges(ctx, other.Name, time.Until(r.At)/4) // The approvers keep most of their time.
 	} else if r.By.Source == runs.FromSchedule {
