@@ -15,13 +15,13 @@ import (
 	"strings"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/app/internal/metrics"
 	"alsbot/bot"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 	"alsbot/notify"
 	"alsbot/runs"
@@ -195,7 +195,7 @@ func ownership(err error, path string, uid int) error {
 	}
 	me := userName(uid)
 	return fmt.Errorf("%w. This ran as %s. If that is the bot's user, run `chown -R %s: %s*` as root. If not, run this as the bot's user",
-		err, me, strings.TrimPrefix(me, "uid "), shellescape.Quote(path))
+		err, me, strings.TrimPrefix(me, "uid "), shell.Quote(path))
 }
 
 // Run works until ctx ends or a part fails. Commands on nodes go on after Run

@@ -8,10 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/text/shell"
 )
 
 // keys checks what alsbot logs in with: at the nodes, and at each host or bastion that has a key of its own.
@@ -77,7 +76,7 @@ func canOpenKey(path string) error {
 		return nil
 	}
 	f, err := os.Open(path)
-	file := shellescape.Quote(path)
+	file := shell.Quote(path)
 	create := "ssh-keygen -t ecdsa -N '' -f " + file
 	give := "chown " + serviceUser + " " + file
 	who := "the user who runs alsbot"

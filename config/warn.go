@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
+	"alsbot/internal/text/shell"
 
 	"alsbot/config/internal/window"
 )
@@ -148,10 +149,10 @@ func (c *Config) warnFile(path string, secrets bool) {
 		return
 	}
 	if info.Mode().Perm()&0o022 != 0 {
-		c.warnf("%s: others can change it and give themselves access: run chmod go-w %s", path, path)
+		c.warnf("%s: others can change it and give themselves access: run chmod go-w %s", path, shell.Names(path))
 	}
 	if info.Mode().Perm()&0o004 != 0 && secrets {
-		c.warnf("%s: everyone on this host can read it, and it has secrets in it: run chmod o-rwx %s", path, path)
+		c.warnf("%s: everyone on this host can read it, and it has secrets in it: run chmod o-rwx %s", path, shell.Names(path))
 	}
 }
 

@@ -4,15 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
-	"strings"
 
 	"github.com/minio/minio-go/v7"
 
 	"alsbot/backups"
 	"alsbot/config"
-	"alsbot/executor"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/shell"
 )
 
 // This file recognizes objects that a bucket has moved to archive storage, such as Glacier. They are listed with their size, but
@@ -37,11 +35,8 @@ func (a *ArchivedError) Remedy() string {
 	if a.isThawing {
 		return "It is being thawed, which can take hours. Try again later"
 	}
-	return "Thaw it with `" + strings.Join(a.thaw, " ") + "`. That can take hours. Then try again"
+	return "Thaw it with `" + shell.Names(a.thaw...) + "`. That can take hours. Then try again"
 }
-
-// plainWord matches what a shell needs no quotation marks for.
-var plainWord = regexp.MustCompile(`^[\w./:=-]+$`)
 
 const classHeader = "X-Amz-Storage-Class"
 
@@ -56,11 +51,6 @@ func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
 	a.thaw = []string{"aws", "s3api", "restore-object", "--bucket", b.name, "--key", b.key(name), "--restore-request", request}
 	if endpoint := b.core.EndpointURL().String(); endpoint != amazon {
 		a.thaw = append(a.thaw, "--endpoint-url", endpoint)
-	}
-	for i, word := range a.thaw {
-		if !plainWord.MatchString(word) {
-			a.thaw[i] = executor.Quote([]string{word})
-		}
 	}
 	return a
 }

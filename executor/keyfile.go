@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/ssh"
+
+	"alsbot/internal/text/shell"
 )
 
 // keyFile is the content of a file with a private key, a public key or a certificate.
@@ -32,7 +34,7 @@ func readKeyFile(file string) (keyFile, *Error) {
 		return keyFile{}, unreadableKey(file, err)
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return keyFile{}, keyError(file, fmt.Sprintf("others can read it (mode %04o)", mode), nil).advised("run %s", "chmod 600 "+file)
+		return keyFile{}, keyError(file, fmt.Sprintf("others can read it (mode %04o)", mode), nil).advised("run %s", "chmod 600 "+shell.Names(file))
 	}
 	signer, err := ssh.ParsePrivateKey(text)
 	if err == nil {
@@ -46,7 +48,8 @@ func readKeyFile(file string) (keyFile, *Error) {
 	if public == nil { // The older format encrypts the public half too.
 		if public, err = readPublicKey(file + ".pub"); err != nil {
 			const cause = "it has a passphrase, and alsbot needs its public half to find it in the SSH agent: "
-			return keyFile{}, keyError(file, cause+err.Error(), err).advised("run %s", fmt.Sprintf("ssh-keygen -y -f %s >%[1]s.pub", file))
+			return keyFile{}, keyError(file, cause+err.Error(), err).
+				advised("run %s", fmt.Sprintf("ssh-keygen -y -f %s >%[1]s.pub", shell.Names(file)))
 		}
 	}
 	return keyFile{public: public, whyAgent: "it has a passphrase"}, nil
@@ -62,7 +65,7 @@ func keyError(file, cause string, err error) *Error {
 func unreadableKey(file string, err error) *Error {
 	if errors.Is(err, os.ErrNotExist) {
 		return keyError(file, "there is no such file", err).
-			advised("make a key with %s, or correct the path in the config", "ssh-keygen -t ecdsa -f "+file)
+			advised("make a key with %s, or correct the path in the config", "ssh-keygen -t ecdsa -f "+shell.Names(file))
 	}
 	return keyError(file, err.Error(), err).advised("let alsbot's user read it, or correct the path in the config")
 }

@@ -16,9 +16,10 @@ import (
 	"strings"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"alsbot/internal/text/shell"
 )
 
 var errOtherProgram = fmt.Errorf("%w by another program: stop that program first", ErrHeld)
@@ -238,16 +239,16 @@ func readAll(name []byte, b *bolt.Bucket, also func(k, v []byte) error) error {
 // complete and belongs to the present file's owner, which is the bot: the line
 // may be run by root. Where the file is gone, the owner is that of what it left.
 func RestoreCommand(snapshot, path string) string {
-	file := shellescape.Quote(path)
-	fresh := shellescape.Quote(path + ".restored")
-	old := shellescape.Quote(path + ".old-")
+	file := shell.Quote(path)
+	fresh := shell.Quote(path + ".restored")
+	old := shell.Quote(path + ".old-")
 	owned := file // The restored file gets the owner of this path.
 	aside := fmt.Sprintf("mv %s %s$(date +%%s) && ", file, old)
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		candidates := append(companions(path), filepath.Dir(path))
-		owned = shellescape.Quote(candidates[0])
+		owned = shell.Quote(candidates[0])
 		aside = ""
 	}
 	return fmt.Sprintf("cp %s %s && chown --reference=%s %s && %smv %s %s",
-		shellescape.Quote(snapshot), fresh, owned, fresh, aside, fresh, file)
+		shell.Quote(snapshot), fresh, owned, fresh, aside, fresh, file)
 }

@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 )
 
@@ -108,9 +107,6 @@ func (a advisor) withExample(out io.Writer, help string) string {
 	return before + "\n" + grammar.ExampleLabel + a.forShell(example) + "\n" + after
 }
 
-// plainWords matches a command that every shell passes on unchanged.
-var plainWords = regexp.MustCompile(`^[\w@%+:,./-][\w@%+=:,./-]*(?: [\w@%+:,./-][\w@%+=:,./-]*)*$`)
-
 // forShell returns a command as it is typed into the shell from which alsbot was called. A command for a node stays as it is.
 func (a advisor) forShell(command string) string {
 	program := "alsbot "
@@ -118,7 +114,7 @@ func (a advisor) forShell(command string) string {
 		program = "sudo alsbot "
 	}
 	if a.config != "" && !strings.Contains(command, "--config") {
-		program += "--config " + shellescape.Quote(a.config) + " "
+		program += "--config " + shell.Quote(a.config) + " "
 	}
 	if quoted, ok := strings.CutPrefix(command, `alsbot do "`); ok && strings.HasSuffix(quoted, `"`) {
 		command = strings.TrimSuffix(quoted, `"`)
@@ -127,8 +123,8 @@ func (a advisor) forShell(command string) string {
 	} else if !a.isForBot(command) {
 		return command
 	}
-	if !plainWords.MatchString(command) {
-		command = shellescape.Quote(command)
+	if shell.Join(strings.Fields(command)...) != command {
+		command = shell.Quote(command)
 	}
 	return program + "do " + command
 }

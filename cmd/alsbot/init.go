@@ -9,13 +9,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"alsbot/config"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // initOptions are the flags of `alsbot init`, which `alsbot setup` has too.
@@ -185,7 +185,7 @@ func writeNewConfig(path string, text []byte) error {
 func nextSteps(path string, draft *firstconfig.Draft) string {
 	program := "alsbot"
 	if path != where(localConfig, systemConfig) {
-		program += " --config " + shellescape.Quote(path)
+		program += " --config " + shell.Quote(path)
 	}
 	lines := []string{"Wrote " + path + ": " + prose.Visible(draft.Summary()) + "."}
 	clusters, sentences := draft.Untrusted()

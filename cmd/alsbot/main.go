@@ -18,13 +18,13 @@ import (
 	"syscall"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/setup/firstconfig"
+	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -206,7 +206,7 @@ func meantForBot(cmd *cobra.Command, words []string) error {
 		typed = append([]string{"do"}, words...)
 	}
 	return usageError{advised{fmt.Errorf("%q is a command of the running bot, and `alsbot do` sends it there", words[0]),
-		"Run `alsbot " + shellescape.QuoteCommand(typed) + "`"}}
+		"Run `alsbot " + shell.Join(typed...) + "`"}}
 }
 
 // answerUsage makes every command answer too many or too few words with its

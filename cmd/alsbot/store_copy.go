@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"alsbot/app"
+	"alsbot/internal/text/shell"
 	"alsbot/store"
 )
 
@@ -65,7 +65,7 @@ func (c *cli) storeCopy() *cobra.Command {
 // restoreLines say how a snapshot is put back.
 func restoreLines(engine, snapshot, path string) string {
 	if engine == "etcd" {
-		return "stop all replicas and run\n  alsbot store copy --from " + shellescape.Quote("bolt:"+snapshot) + " --to etcd: --replace"
+		return "stop all replicas and run\n  alsbot store copy --from " + shell.Quote("bolt:"+snapshot) + " --to etcd: --replace"
 	}
 	return "stop alsbot and run\n  " + store.RestoreCommand(snapshot, path)
 }

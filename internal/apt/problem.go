@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/model/cause"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // Problem is something that keeps a node from being read or patched.
@@ -210,7 +211,7 @@ func (p Problem) adviseOnPackages(command model.Typed) model.Advice {
 	if len(p.Detail) > maxLength || !packageList.MatchString(p.Detail) {
 		return model.Advise("Run %s there, and do what it asks for.", model.Typed("sudo dpkg --audit"))
 	}
-	return model.Advise("Run %s there.", command+" "+model.Typed(p.Detail))
+	return model.Advise("Run %s there.", command+" "+model.Typed(shell.Names(strings.Fields(p.Detail)...)))
 }
 
 // names lists the packages in the detail, each with its version if it has one.

@@ -7,11 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/internal/firstrun/service"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file words the plan and the outcome.
@@ -189,7 +188,7 @@ func (s *Setup) gaps() (lines []string) {
 			}
 			for _, f := range s.answers.Gone(g) {
 				entry := f.Hosts[0] + ":" + cmp.Or(f.Path, f.Container, f.Product)
-				lines = append(lines, f.String()+" wasn't found again. If it is gone for good:\n  alsbot setup --ignore "+shellescape.Quote(entry))
+				lines = append(lines, f.String()+" wasn't found again. If it is gone for good:\n  alsbot setup --ignore "+shell.Quote(entry))
 			}
 			lines = append(lines, left.DoubtSentences()...)
 		}

@@ -13,6 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file words what `alsbot check`, which runs outside the sandbox, can foresee about the service.
@@ -109,7 +110,7 @@ func (s service) fragile(w word) string {
 			w.file, w.text, applyUnit)
 	case !isNeeded && w.isAlone:
 		return fmt.Sprintf("%s. The service doesn't need that file. Run `sudo rm %s && %s`",
-			problem, executor.Quote([]string{w.file}), applyUnit)
+			problem, shell.Names(w.file), applyUnit)
 	case !isNeeded:
 		return fmt.Sprintf("%s. The service doesn't need that path. Remove it, and run `%s`", problem, applyUnit)
 	case isOptional:

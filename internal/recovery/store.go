@@ -12,12 +12,11 @@ import (
 	"syscall"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/app"
 	"alsbot/crashpoint"
 	"alsbot/internal/records/installation"
 	"alsbot/internal/snapshots"
+	"alsbot/internal/text/shell"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -74,7 +73,7 @@ func (r *recovery) moveAway() string {
 		return "set another store.etcd.prefix"
 	}
 	path := r.Config.Store.Path
-	return "run `" + shellescape.QuoteCommand([]string{"mv", path, fmt.Sprintf("%s.old-%d", path, time.Now().Unix())}) + "`"
+	return "run `mv " + shell.Names(path, fmt.Sprintf("%s.old-%d", path, time.Now().Unix())) + "`"
 }
 
 // workDir is beside the store, so that a snapshot can take the store's place in one step.

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/survey"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -170,8 +171,8 @@ func addKeys(trusted Addition, lines []string, note func(Addition) error) error 
 
 func changedKey(k executor.HostKeyOf, file string) error {
 	return fmt.Errorf("the %s key of %s has changed: find out why. If the node was rebuilt, "+
-		"run `ssh-keygen -f %s -R %q && chmod 644 %[3]s` as the owner of that directory. Then run this again",
-		k.Type, k.Addr, file, knownName(k.Addr))
+		"run `ssh-keygen -f %s -R %s && chmod 644 %[3]s` as the owner of that directory. Then run this again",
+		k.Type, k.Addr, shell.Names(file), shell.Names(knownName(k.Addr)))
 }
 
 // IgnoredLine returns the warning for a line of known_hosts that alsbot can't parse.

@@ -7,10 +7,10 @@ import (
 	"os"
 	"slices"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/skeema/knownhosts"
 
 	"alsbot/executor"
+	"alsbot/internal/text/shell"
 )
 
 // copyOf returns a copy of the person's known_hosts, which takes the keys that are accepted during the visit.
@@ -71,7 +71,7 @@ func (v *Visit) choose(offered []executor.HostKeyOf, isKnown bool) ([]executor.H
 	}
 	if isKnown {
 		return nil, fmt.Errorf("its host key isn't the one that your ssh knows: find out why. If the host was rebuilt, run `ssh-keygen -R %s`",
-			shellescape.Quote(knownhosts.Normalize(offered[0].Addr)))
+			shell.Quote(knownhosts.Normalize(offered[0].Addr)))
 	}
 	return offered[:1], nil
 }

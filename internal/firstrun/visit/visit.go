@@ -12,8 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
@@ -24,6 +22,7 @@ import (
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/survey"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 )
 
@@ -166,7 +165,7 @@ func readNeeds(ctx context.Context, r survey.Reader, t executor.Target, s *first
 	case !has.HasAnswered:
 		return fmt.Errorf("the login of %s runs no commands. Its shell has printed %q", t.User, has.Output)
 	case !has.HasRoot:
-		rule := shellescape.Quote(`"` + t.User + `" ALL=(ALL) NOPASSWD: ALL`)
+		rule := shell.Quote(`"` + t.User + `" ALL=(ALL) NOPASSWD: ALL`)
 		return fmt.Errorf("sudo is missing or asks %s for a password, which the service can't type. Run this there as root:\n  "+
 			"(umask 337; echo %s >>/etc/sudoers.d/zz-alsbot)", t.User, rule)
 	case !has.HasApt:

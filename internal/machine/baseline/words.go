@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file fills in the words of the table of parts. No decision depends on them.
@@ -126,9 +127,14 @@ func (w Words) filled(facts Loss, where, host string) Words {
 		"{was}", fmt.Sprint(facts.Was), "{is}", fmt.Sprint(facts.Is),
 		"{port}", strconv.Itoa(facts.Port), "{detail}", Short(facts.Detail), "{quotation}", printed.Quotation(facts.Detail, maxQuotation))
 	w.Entry = cmp.Or(w.Entry, "{plain}")
-	for _, text := range []*string{&w.Clause, &w.Cure, &w.Command, &w.Entry} {
+	for _, text := range []*string{&w.Clause, &w.Cure, &w.Entry} {
 		*text = fill.Replace(*text)
 	}
+	name := shell.Names(Plain(facts.Name))
+	if strings.HasPrefix(facts.Name, "-") {
+		name = "-- " + name
+	}
+	w.Command = strings.NewReplacer("{plain}", name, "{detail}", shell.Names(facts.Detail)).Replace(w.Command)
 	return w
 }
 

@@ -18,6 +18,7 @@ import (
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // An export must produce an archive that its node has read to the end and that nothing casts doubt on. The archive's
@@ -213,7 +214,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
 	case a.Verdict == backups.Suspect:
 		end.Again = model.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
-			model.Typed("tar -tzf "+a.Path), model.NodeName(a.Node), c.Command("status"))
+			model.Typed("tar -tzf "+shell.Names(a.Path)), model.NodeName(a.Node), c.Command("status"))
 	case probe.OK() && again.Value != "" && again.Value != byteCount(a.Size):
 		a.Verdict = backups.Failed
 		why = "the archive was good, but is no longer there"

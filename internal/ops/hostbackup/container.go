@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file says why a server in a container can't be used, and what to do about that.
@@ -33,7 +34,7 @@ var wrongPassword = regexp.MustCompile(`authentication failed|no password suppli
 func (state containerState) obstacle(server source.Part, refusal string) obstacle {
 	name := server.Container()
 	it := "the container " + name
-	docker := func(verb string) model.Typed { return model.Typed("sudo docker " + verb + " " + name) }
+	docker := func(verb string) model.Typed { return model.Typed("sudo docker " + verb + " " + shell.Names(name)) }
 	readLog := model.Advise("To see why, run %s there.", docker("logs --tail 20"))
 	again := model.Advise("Try again when its server is up.")
 	otherContainer := model.Advise("Name the container of the database server itself. For an image that can't work, see %s#limits.",

@@ -2,12 +2,11 @@ package hostbackup
 
 import (
 	"path"
-	"regexp"
-	"strings"
 
 	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/shell"
 )
 
 // This file writes the commands that get one file back.
@@ -40,8 +39,8 @@ func OnlyFile(r model.Request) (model.Request, bool) {
 // putInPlace returns the command that copies an unpacked file to its live place, from what file_keep.sh has printed. No such command
 // loses live data, even if it is pasted twice.
 func putInPlace(host, into string, seen map[string]string) model.Advice {
-	from, to := shellPath(fromHex(seen["from"])), shellPath(fromHex(seen["to"]))
-	aside := shellPath(into + "/replaced")
+	from, to := shell.Names(fromHex(seen["from"])), shell.Names(fromHex(seen["to"]))
+	aside := shell.Names(into + "/replaced")
 	lead, command := "To put it in place", "sudo cp -anT "+from+" "+to
 	const keeps = " That keeps the live version as `replaced` in the new directory."
 	after := ""
@@ -49,7 +48,7 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 	case seen["linked"] != "": // Whoever has made the link would choose where root writes.
 		return model.Advise("A folder above the live file has become a link. Check where that leads, and copy %s by hand.", "`"+from+"`")
 	case seen["orphan"] != "":
-		command = "sudo install -d " + shellPath(path.Dir(fromHex(seen["to"]))) + " && " + command
+		command = "sudo install -d " + shell.Names(path.Dir(fromHex(seen["to"]))) + " && " + command
 	case seen["sqlite"] != "" && unpacked == "f": // The live journal would corrupt the restored database.
 		lead = "Stop the program that uses this SQLite database. " + lead
 		command = "for e in '' -wal -shm -journal; do sudo test ! -e " + to + "$e || " +
@@ -68,21 +67,5 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 		command, after = "sudo cp -aT --backup=t "+to+" "+aside+" && sudo cp -aT --remove-destination "+from+" "+to, keeps
 	}
 	return model.Advise("%s, run this on %s: %s.%s When you are done, run %s.", lead, host, model.Typed(command), after,
-		model.Typed("sudo rm -r "+shellPath(into)))
-}
-
-var (
-	plainPath    = regexp.MustCompile(`^[\w/.+-]+$`)
-	quotablePath = regexp.MustCompile(`^( ?[\pL\d_/.+,()\[\]{}#%!?$;~'"-])+$`)
-)
-
-// shellPath quotes a path for a shell. Characters that a message or a clipboard might change get the escapes of bash.
-func shellPath(file string) string {
-	switch {
-	case plainPath.MatchString(file):
-		return file
-	case quotablePath.MatchString(file):
-		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
-	}
-	return "$'" + escapeBytes(file, `\%03o`, "/._-") + "'"
+		model.Typed("sudo rm -r "+shell.Names(into)))
 }

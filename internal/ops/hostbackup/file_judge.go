@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // searched is what a run has learned from its backups about one path.
@@ -267,7 +268,7 @@ func linkInTheWay(c model.Cluster, a backups.Archive, file string, seen map[stri
 		o.fix = model.Advise("To save what it leads to from now on, add the link to `paths`.").NeedingOtherWords()
 	}
 	if link == file {
-		o.fix = o.fix.And(model.Advise("To make the link again, run %s.", model.Typed("sudo ln -sT -- "+shellPath(target)+" "+shellPath(link))))
+		o.fix = o.fix.And(model.Advise("To make the link again, run %s.", model.Typed("sudo ln -sT -- "+shell.Names(target, link))))
 	}
 	return o
 }

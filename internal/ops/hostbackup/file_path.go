@@ -76,7 +76,7 @@ func spellings(name string) string {
 	for _, r := range norm.NFC.String(name) {
 		forms := prose.Unique(append(strings.Split(lookalikes[r], ""), string(r), norm.NFD.String(string(r))))
 		for i, form := range forms {
-			forms[i] = escapeBytes(form, `\x%02x`, "")
+			forms[i] = escapeBytes(form)
 		}
 		if len(forms) == 1 {
 			pattern.WriteString(forms[0])
@@ -85,19 +85,19 @@ func spellings(name string) string {
 		}
 	}
 	if !norm.NFC.IsNormalString(name) {
-		pattern.WriteString("|" + escapeBytes(name, `\x%02x`, ""))
+		pattern.WriteString("|" + escapeBytes(name))
 	}
 	return pattern.String()
 }
 
-// escapeBytes writes each byte of a text in a format, apart from ASCII's letters and digits and some further characters.
-func escapeBytes(text, format, kept string) string {
+// escapeBytes writes each byte of a text in hex, apart from ASCII's letters and digits.
+func escapeBytes(text string) string {
 	var out strings.Builder
 	for _, b := range []byte(text) {
-		if 'a' <= b && b <= 'z' || 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' || strings.IndexByte(kept, b) >= 0 {
+		if 'a' <= b && b <= 'z' || 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' {
 			out.WriteByte(b)
 		} else {
-			fmt.Fprintf(&out, format, b)
+			fmt.Fprintf(&out, `\x%02x`, b)
 		}
 	}
 	return out.String()

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
+	"alsbot/internal/text/shell"
 )
 
 // This file is about the login to a server in a container, and about one that lacks a superuser's rights.
@@ -90,7 +91,7 @@ func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, 
 			file = "FILE"
 		}
 		fix = fix.And(model.Advise("Or run this on %s, which overwrites the live tables for good: %s.", t.site.host,
-			t.server.command(t.part.Kind.Traits().Load, "{file}", shellPath(file), "{database}", databaseWord(t.part.Database))))
+			t.server.command(t.part.Kind.Traits().Load, "{file}", shell.Names(file), "{database}", databaseWord(t.part.Database))))
 		if t.part.Kind != source.PostgreSQL {
 			fix = fix.And(model.Advise("It skips the views, triggers and routines that need root, and prints an error for each."))
 		}

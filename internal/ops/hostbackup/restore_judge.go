@@ -98,7 +98,7 @@ func restored(r model.Request, c model.Cluster, p model.Plan, on server, what st
 	if work := p.Series[0]; r.Has(flagBeside) {
 		beside := besideName(work.Part.Database, c.Run)
 		on.Part = work.Part // The last look may have failed.
-		names := []string{"{database}", databaseWord(work.Part.Database), "{from}", shellWord(beside, "OTHER_DATABASE")}
+		names := []string{"{database}", databaseWord(work.Part.Database), "{from}", clientWord(beside, "OTHER_DATABASE")}
 		traits := work.Part.Kind.Traits()
 		v.Account.Result = "Loaded " + what + from
 		v.Account.Touched = []string{"It is in the database " + source.Quoted(beside) + ", and no live data was touched"}

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
+	"alsbot/internal/text/shell"
 )
 
 // This file writes the commands for a database server that people paste into the shell of its host.
@@ -29,7 +30,7 @@ func (s server) client(program string, needsInput bool) string {
 	isPostgreSQL := s.Kind == source.PostgreSQL
 	switch {
 	case s.Container() == "" && isPostgreSQL:
-		return "sudo -u postgres " + program + " --cluster " + s.Server
+		return "sudo -u postgres " + program + " --cluster " + shell.Names(s.Server)
 	case s.Container() == "":
 		return "sudo " + program
 	}
@@ -38,9 +39,9 @@ func (s server) client(program string, needsInput bool) string {
 		words = append(words, "-i")
 	}
 	if s.login.account != "" {
-		words = append(words, "-u", s.login.account)
+		words = append(words, "-u", shell.Names(s.login.account))
 	}
-	words = append(words, s.Container())
+	words = append(words, shell.Names(s.Container()))
 	if password := "$" + s.login.variable; s.login.variable != "" {
 		if strings.HasSuffix(password, "_FILE") {
 			password = `$(cat "` + password + `")`
@@ -56,26 +57,26 @@ func (s server) client(program string, needsInput bool) string {
 	if isPostgreSQL {
 		option = "-U"
 	}
-	return strings.Join(append(words, option, shellWord(s.login.user, "USER")), " ")
+	return strings.Join(append(words, option, clientWord(s.login.user, "USER")), " ")
 }
 
 // promotion returns the command that makes a replica a primary. Debian's command also works before PostgreSQL 12.
 func (s server) promotion() model.Typed {
 	if s.Kind == source.PostgreSQL && s.Container() == "" {
-		return model.Typed("sudo pg_ctlcluster " + s.Server + " promote")
+		return model.Typed("sudo pg_ctlcluster " + shell.Names(s.Server) + " promote")
 	}
 	return s.command(s.Kind.Traits().Promote)
 }
 
-func databaseWord(name string) string { return shellWord(name, "DATABASE") }
+func databaseWord(name string) string { return clientWord(name, "DATABASE") }
 
-var plainWord = regexp.MustCompile(`^[\pL\d_][\pL\d_.-]*$`)
+var plainForClients = regexp.MustCompile(`^[\pL\d_][\pL\d_.-]*$`)
 
-// shellWord returns a name if a shell and a database's client take it as it is, and otherwise a placeholder. People paste these
-// commands as root, and whoever can create a database chooses its name.
-func shellWord(name, placeholder string) string {
-	if plainWord.MatchString(name) {
-		return name
+// clientWord returns a name if a database's client takes it as it is, and otherwise a placeholder. Quotes wouldn't help: a client reads
+// some names as options or as addresses, and whoever can create a database chooses its name.
+func clientWord(name, placeholder string) string {
+	if plainForClients.MatchString(name) {
+		return shell.Names(name)
 	}
 	return placeholder
 }

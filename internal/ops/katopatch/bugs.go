@@ -7,6 +7,7 @@ import (
 	"alsbot/als/state"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/text/shell"
 )
 
 // bug describes a known bug of kato: where it occurs, how to recognize it, and how to work around it.
@@ -34,7 +35,7 @@ var bugs = []bug{
 			name = "NAME"
 		}
 		return next.And(model.Advise("If the list stays as it is and the patch is on the nodes, run %s on the core.",
-			model.Typed("kato patch mark --installed "+name)))
+			model.Typed("kato patch mark --installed "+shell.Names(name))))
 	}},
 }
 

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file names the services that may still run old modules after an update. An interpreter reads its modules and doesn't map
@@ -89,7 +90,7 @@ func userRestart(nodes []node) model.Advice {
 	for _, n := range nodes {
 		for _, name := range n.OldCode.Names(apt.OfUser) {
 			user, service, _ := strings.Cut(name, "/")
-			return model.Advise("As %s, run %s there.", user, model.Typed("systemctl --user restart "+service))
+			return model.Advise("As %s, run %s there.", user, model.Typed("systemctl --user restart "+shell.Names(service)))
 		}
 	}
 	return model.Advice{}

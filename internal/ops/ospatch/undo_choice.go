@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file decides which packages go back on a host, and says why the others stay.
@@ -149,12 +150,14 @@ func obstacle(c model.Cluster, n node, p changelog.Package, ofSource []changelog
 	}
 	switch state := n.Undo.Debs[p.Name]; {
 	case has.OnHold:
-		return "it is on hold", model.Advise("Run %s there, and request the undo again.", model.Typed("sudo apt-mark unhold "+p.Name))
+		return "it is on hold", model.Advise("Run %s there, and request the undo again.",
+			model.Typed("sudo apt-mark unhold "+shell.Names(p.Name)))
 	case state == apt.DebSound, state == apt.DebOtherScripts:
 		return "", fix
 	case state == apt.DebLinked:
 		return "one of its directories has become a link, through which the old version would overwrite other files",
-			model.Advise("To go back anyway, remove that link there, and request the undo again. %s lists it.", model.Typed("dpkg -L "+p.Name))
+			model.Advise("To go back anyway, remove that link there, and request the undo again. %s lists it.",
+				model.Typed("dpkg -L "+shell.Names(p.Name)))
 	case state == apt.DebDamaged:
 		return "its kept file is damaged", byApt(ofSource)
 	case c.OS.UndoWithin == 0:
@@ -176,7 +179,7 @@ func byApt(packages []changelog.Package) model.Advice {
 	if len(versions) == 0 {
 		return model.Advise("The versions before are in /var/log/apt/history.log there.")
 	}
-	install := "sudo apt-get install --allow-downgrades " + strings.Join(versions[:min(len(versions), maxOffered)], " ")
+	install := "sudo apt-get install --allow-downgrades " + shell.Names(versions[:min(len(versions), maxOffered)]...)
 	if len(versions) > maxOffered {
 		return model.Advise("If the archive still has them, run %s there. /var/log/apt/history.log has the other versions.", model.Typed(install))
 	}

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/repair"
+	"alsbot/internal/text/shell"
 )
 
 // This file is about held versions that other installers may bring to a host, or have brought there.
@@ -19,7 +20,8 @@ func (l List) wordLeak(s *Statement, g group) {
 	pin, leak := "the pin against "+repair.Named(g.subjects), g.first.Leak
 	s.Label = pin + " doesn't hold"
 	s.Text = s.Label + " on " + g.nodes
-	s.ByHand = "Run " + model.Typed("apt-cache policy "+machine.PackageOf(g.subjects[0])).String() + " there, and remove the cause."
+	policy := model.Typed("apt-cache policy " + shell.Names(machine.PackageOf(g.subjects[0])))
+	s.ByHand = "Run " + policy.String() + " there, and remove the cause."
 	switch {
 	case leak.Unwritten:
 		s.Text = pin + " couldn't be written on " + g.nodes
@@ -30,7 +32,7 @@ func (l List) wordLeak(s *Statement, g group) {
 	case leak.Rival != "":
 		s.Text += ", because a pin in " + leak.Rival + " beats it"
 		// apt follows the first pin that names a version. The new name comes right after that of alsbot's file.
-		move := model.Typed("sudo mv -i " + leak.Rival + " " + pinDirectory + "/00-local-" + path.Base(leak.Rival))
+		move := model.Typed("sudo mv -i " + shell.Names(leak.Rival, pinDirectory+"/00-local-"+path.Base(leak.Rival)))
 		s.ByHand = "Run " + move.String() + " there, so that apt reads alsbot's pin first."
 	}
 	s.Do = l.command("status")

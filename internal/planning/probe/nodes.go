@@ -7,6 +7,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // The IDs of the probes that list the nodes, before and after a change.
@@ -72,7 +73,7 @@ func MergeUnreachable(p *model.Plan, c model.Cluster, checks model.Results) {
 	once := model.Finding{Level: model.Stop, Key: FindingUnreachable, Subjects: nodes,
 		Text: areUnreachable(nodes) + ". Nothing changed",
 		Fix: model.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
-			model.Typed("kato node remove --skip-detach "+nodes[0]))}
+			model.Typed("kato node remove --skip-detach "+shell.Names(nodes[0])))}
 	if c.IsHosts() {
 		once.Fix = model.Advise("Check that the host is up and that sshd is running there. " +
 			"If it is permanently gone, remove it from the config.")

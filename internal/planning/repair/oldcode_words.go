@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file words the cases about old code, and the hazards that follow from them.
@@ -52,7 +53,7 @@ func downgrade(old []baseline.OldCode, where string) model.Advice {
 		return model.Advise("Replace %s %s with a version that works. /var/log/apt/history.log has the earlier ones.",
 			prose.UpToThree(versionsIn(old)), where)
 	}
-	install := "sudo apt-get install --allow-downgrades " + strings.Join(back[:min(len(back), maxPackages)], " ")
+	install := "sudo apt-get install --allow-downgrades " + shell.Names(back[:min(len(back), maxPackages)]...)
 	return model.Advise("If the archive still has the old version, run %s %s.", model.Typed(install), where)
 }
 

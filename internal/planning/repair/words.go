@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file makes commands, buttons and sentences from actions.
@@ -136,7 +137,7 @@ func Advice(w machine.Way, own model.Advice) model.Advice {
 		advice = advice.And(log.offer(readLog))
 	}
 	if baseline.IsContainer(w.Service) { // Docker doesn't try again to start a container, and alsbot starts none.
-		start := model.Typed("docker start " + baseline.Plain(w.Service))
+		start := model.Typed("docker start " + shell.Names(baseline.Plain(w.Service)))
 		advice = advice.And(remark(model.Advise("If the container stays down, run %s there.", start)))
 	}
 	if own = own.Specific(); !own.Empty() && (w.Service == "" || own.Reword) && !slices.Contains(own.Offers, advice.Offers[0]) {

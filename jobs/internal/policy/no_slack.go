@@ -7,12 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/text/shell"
 	"alsbot/runs"
 )
 
@@ -108,7 +107,7 @@ var plainForShell = regexp.MustCompile(`^[\w@%+=:,./ -]+ --reason "[\w@%+=:,./ -
 func forShell(req model.Request) string {
 	command := model.Command(req)
 	if !plainForShell.MatchString(command) {
-		command = shellescape.Quote(command)
+		command = shell.Quote(command)
 	}
 	return "alsbot do " + command
 }
