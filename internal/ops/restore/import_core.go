@@ -16,6 +16,7 @@ import (
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // To import from a running old core, kato logs in there from the new core by SSH. Nobody could answer a prompt from ssh or
@@ -180,10 +181,10 @@ func oldCoreReach(rs model.Results, host, from string) (model.Finding, bool) {
 	case "strange":
 		return stop("the host key of "+host+" is unknown on "+from+", and the import would hang at a prompt",
 			model.Advise("As the system user on %s, run %s, and answer yes only if the fingerprint is the one that %s shows on the old core.",
-				from, model.Typed("ssh "+host), model.Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
+				from, model.Typed("ssh "+shell.Names(host)), model.Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
 	case "denied":
 		return stop(host+" asks "+from+" for a password, and the import would hang",
-			model.Advise("Copy the key there as the system user on %s: %s.", from, model.Typed("ssh-copy-id "+host)))
+			model.Advise("Copy the key there as the system user on %s: %s.", from, model.Typed("ssh-copy-id "+shell.Names(host))))
 	case "unknown":
 		return stop("the name "+host+" is unknown on "+from,
 			model.Advise("Use a name or address that %s can resolve, or add it to /etc/hosts there.", from))
@@ -220,7 +221,7 @@ func serviceFindings(r model.Request, c model.Cluster, held []string, who string
 		if !slices.Contains(archives.Services, service) || here(service) {
 			continue
 		}
-		fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+service))
+		fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+shell.Names(service)))
 		// A node whose roles couldn't be read may have the role.
 		if unread {
 			p.Findings.Warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported",

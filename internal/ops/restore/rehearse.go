@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/planning/judge"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // A rehearsal imports a backup into a scratch cluster, which holds nothing of
@@ -133,7 +134,7 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		gap = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without))
 		want.Doubt = false
 		end.Again = model.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
-			model.Typed("kato role add "+without[0]))
+			model.Typed("kato role add "+shell.Names(without[0])))
 	case a.Services == nil:
 		gap = "the backup is older than alsbot's record of which services a backup holds"
 		end.Again = model.Advise("Rehearse a newer backup.")
