@@ -80,7 +80,7 @@ func serviceNames(units []string) (names []string) {
 }
 
 func serviceName(unit string) string {
-	return printed.Printable(strings.TrimSuffix(unit, ".service"), 80)
+	return printed.Printable(strings.TrimSuffix(unit, ".service"), model.MaxUnit) // Offered commands need the whole name.
 }
 
 // take reads a line "CLASS NAME" of the scripts.

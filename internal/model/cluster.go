@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // Generation names a group of kato versions that behave alike.
@@ -283,6 +284,12 @@ func (c Cluster) KatoName() string {
 
 // Command returns a whole command, with the cluster.
 func (c Cluster) Command(words ...string) Typed {
+	words = slices.Clone(words)
+	for i, word := range words {
+		if unitPattern.MatchString(word) { // A message would mask the end of a name such as vault@token:a.
+			words[i] = shell.NoLabel(word)
+		}
+	}
 	s := strings.Join(words, " ")
 	if c.Name != "" {
 		s += " @" + c.Name

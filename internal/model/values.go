@@ -22,17 +22,22 @@ var (
 	versionPattern = regexp.MustCompile(`^[0-9]{1,6}(\.[0-9]{1,6}){0,3}$`)
 	packagePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]+(:[a-z0-9-]+)?$`)
 	secondsPattern = regexp.MustCompile(`^[1-9][0-9]{0,5}$`)
-	unitPattern    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:._@-]*$`)
+	unitPattern    = regexp.MustCompile(`^(\.?[\w:]|\\x[[:xdigit:]]{2})([\w:.@-]|\\x[[:xdigit:]]{2})*$`)
 	secretPattern  = regexp.MustCompile(`(?i)(pass|pwd|secret|token|key)[^/=:]*[=:]`)
 	tokenPattern   = regexp.MustCompile(`(^|[^A-Za-z0-9_])((xox[a-z]|xapp)-[0-9A-Za-z-]{6}|xoxe\.xox|AKIA[0-9A-Z]{16})`)
 	hostPattern    = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?)*$`)
 )
+
+// MaxUnit is the length of the longest name of a unit, a container or a site, with its suffix.
+const MaxUnit = 260
 
 // maxLength returns how many bytes a value of a kind may have.
 func maxLength(k Kind) int {
 	switch k {
 	case KindPath, KindArchive, KindSource, KindFile:
 		return 255
+	case KindUnit:
+		return MaxUnit
 	case KindWords, KindHosts, KindListed:
 		return MaxText
 	default:
@@ -107,6 +112,9 @@ func CheckForm(name string, k Kind, v string) error {
 		}
 		return nil
 	}
+	if k == KindUnit && unitPattern.MatchString(v) { // systemd writes other characters with a backslash, as in site@my\x2dshop.
+		return nil
+	}
 	if strings.Contains(v, "*") {
 		next = Advise("Type it in full: alsbot has no wildcards.")
 	}
@@ -121,7 +129,7 @@ func CheckForm(name string, k Kind, v string) error {
 	case KindHosts:
 		return checkHosts(name, v)
 	case KindUnit:
-		return checkPattern(unitPattern, next, name, "isn't a unit's name", v)
+		return Refuse(next, "%s isn't a unit's name: %q", name, v)
 	case KindRole, KindHostRole:
 		return checkPattern(kato.RolePattern, next, name, "isn't a role's name", v)
 	case KindVersion:

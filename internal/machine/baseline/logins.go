@@ -28,7 +28,7 @@ type user struct {
 
 var (
 	userSlice   = regexp.MustCompile(`/user-(\d+)\.slice/`)
-	userService = regexp.MustCompile(`/user@\d+\.service/(?:[^/]+\.slice/)*([A-Za-z0-9:_.@-]{1,100}\.service)`)
+	userService = regexp.MustCompile(`/user@\d+\.service/(?:[^/]+\.slice/)*([A-Za-z0-9:_.@\\-]{1,250}\.service)`)
 	sshService  = regexp.MustCompile(`/sshd?\.service$`)
 	notInName   = regexp.MustCompile(`[^A-Za-z0-9_.:@+-].*`)
 )
