@@ -34,7 +34,8 @@ func readKeyFile(file string) (keyFile, *Error) {
 		return keyFile{}, unreadableKey(file, err)
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return keyFile{}, keyError(file, fmt.Sprintf("others can read it (mode %04o)", mode), nil).advised("run %s", "chmod 600 "+shell.Names(file))
+		return keyFile{}, keyError(file, fmt.Sprintf("others can read it (mode %04o)", mode), nil).
+			advised("run %s", "chmod 600 "+shell.Names(file))
 	}
 	signer, err := ssh.ParsePrivateKey(text)
 	if err == nil {
