@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"time"
 
-	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
@@ -41,7 +40,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		story = &board{out: out, progress: p, accepted: accepted}
 	}
 	var archive meter
-	hasWarned := false
+	warnings := warner{out: out}
 	answered := time.Now() // This is when the bot last answered.
 	for ; ; <-tick.C {
 		var r runs.Run
@@ -67,10 +66,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		answered = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
 		story.tell(ctx, l, r, answered)
-		if warning := runview.Warning(r); warning != "" && !hasWarned {
-			hasWarned = true
-			show(out, "Warning: "+warning)
-		}
+		warnings.tell(ctx, l, r)
 		if r.State.Final() {
 			p.end()
 			return ended(ctx, l, r, out)

@@ -83,6 +83,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		addWaitReason(card, v)
 	}
 	if a := v.Approval; a != nil && r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
+		addWarningsForRequester(card, v)
 		addRequestLocation(card, v.Request, a.Expires)
 	}
 	if r.Remark != "" && !r.State.Final() {

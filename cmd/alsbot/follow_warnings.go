@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"alsbot/internal/planning/impact"
+	"alsbot/internal/present/runview"
+	"alsbot/internal/text/prose"
+	"alsbot/runs"
+)
+
+// warner prints the warnings of a run's plan, once for each run. The requester gets all that the approvers get.
+type warner struct {
+	out    io.Writer
+	warned []string // warned has the runs whose request has been shown.
+	early  string   // early is the warning that was printed without a request.
+}
+
+func (w *warner) tell(ctx context.Context, l *local, r runs.Run) {
+	for _, m := range r.Members {
+		if m.State == runs.Awaiting && !slices.Contains(w.warned, m.Run) {
+			w.showRequest(l, currentMember(ctx, l, r))
+		}
+	}
+	w.showRequest(l, r)
+	if warning := runview.Warning(r); warning != "" && w.early == "" && len(w.warned) == 0 {
+		w.early = warning
+		show(w.out, "Warning: "+warning)
+	}
+}
+
+// showRequest prints what a run risks and the warnings of its checks, if the run has begun to wait for approval.
+func (w *warner) showRequest(l *local, r runs.Run) {
+	if r.State != runs.Awaiting || r.Plan == nil || slices.Contains(w.warned, r.ID) {
+		return
+	}
+	w.warned = append(w.warned, r.ID)
+	if risk := impact.Risk(*r.Plan); risk != "" {
+		show(w.out, risk)
+	}
+	for _, f := range r.Plan.Warnings() {
+		if text := prose.Sentence(f.Text); text != w.early {
+			l.advisor.say(w.out, strings.TrimSpace("Warning: "+text+" "+f.Fix.Text))
+		}
+	}
+}
