@@ -62,8 +62,8 @@ func (p *parser) read(text string) error {
 func (p *parser) takeClusters(words []word) ([]word, error) {
 	var rest []word
 	for i, w := range words {
-		// The value of --by is a person, and that of --tested-on is another cluster. Both may begin with @.
-		isValue := i > 0 && (words[i-1].text == "--by" || words[i-1].text == "--"+model.FlagTestedOn)
+		// The value of --by is a person, and those of --tested-on and --from are other clusters. All may begin with @.
+		isValue := i > 0 && slices.Contains([]string{"--by", "--" + model.FlagTestedOn, "--" + model.FlagFrom}, words[i-1].text)
 		if w.quoted || !strings.HasPrefix(w.text, "@") || isValue {
 			rest = append(rest, w)
 			continue
@@ -346,6 +346,9 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 		return nil
 	case flagCluster:
 		return p.setCluster(value)
+	}
+	if f.Kind == model.KindCluster && model.CheckMention(value) != nil { // The usual advice, --cluster, would make it the run's cluster.
+		return model.Refuse(model.Advise("Type the cluster's name there without @ or #."), "Slack turned the value of --%s into a mention", f.Name)
 	}
 	if f.Kind == model.KindPerson || f.Kind == model.KindCluster {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")

@@ -88,6 +88,9 @@ func AlwaysQuote(s string) string {
 // Latest stands for the ID of the last verified backup, wherever a command names a backup.
 const Latest = "latest"
 
+// FlagFrom names the cluster whose backup Latest stands for, if that isn't the request's own cluster.
+const FlagFrom = "from"
+
 // NamesLatest reports whether a request names its backup as `latest`.
 func (op Operation) NamesLatest(r Request) bool { return op.LatestArg(r) >= 0 }
 

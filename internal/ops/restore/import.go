@@ -37,6 +37,7 @@ const importDetail = "The import deletes the cluster's current data before it re
 	"- A .tgz file on the core, or on the node for `import node`.\n" +
 	"- The ID of a backup. It may be a backup of another cluster, if you are an operator of both.\n" +
 	"- `latest`, the cluster's own last verified backup. Approvers see the ID of that backup.\n" +
+	"- `latest --from prod`, the last verified backup of @prod, if you are an operator of both clusters. This moves a cluster.\n" +
 	"- The host name of an old core that is still running. " +
 	"Include the domain, because alsbot reads any ten lower-case letters and digits as an ID.\n" +
 	"If a backup isn't on the node, alsbot copies it to the login user's home there, and removes the copy afterwards.\n" +
@@ -70,7 +71,7 @@ var ImportNode = importOp(opImportNodeName, "replace one node's data with data f
 // importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only
 // the owners of the applications can check more.
 func importOp(name, summary, restores string, flags []model.Flag) model.Operation {
-	flags = append(flags, legacyFlags...)
+	flags = slices.Concat(flags, []model.Flag{importFrom}, legacyFlags)
 	return model.Operation{
 		Name: name, Also: "restore recover", Shell: archives.KatoData(name), Family: archives.Family,
 		Purpose: model.RestoresBackup,
@@ -93,7 +94,7 @@ func importOp(name, summary, restores string, flags []model.Flag) model.Operatio
 		Plan:   planImport,
 		Judge:  judge.ByWants(importWording),
 
-		LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
+		ChooseLatest: chooseImport, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
 	}
 }
 
@@ -113,7 +114,7 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return nil, err
 	}
-	if err := c.RequireFlags(r, legacyFlags); err != nil {
+	if err := cmp.Or(c.RequireFlags(r, legacyFlags), checkFrom(r, c)); err != nil {
 		return nil, err
 	}
 	on := importNode(r, c)

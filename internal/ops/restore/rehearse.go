@@ -2,7 +2,6 @@ package restore
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -21,8 +20,6 @@ import (
 // A rehearsal imports a backup into a scratch cluster, which holds nothing of
 // value. Nothing else proves that the backup can be restored.
 
-const flagFrom = "from"
-
 // Rehearse is `backups rehearse`, which restores a backup where that does no harm, and records that it can be restored.
 var Rehearse = model.Both(rehearseOnALS, hostbackup.Rehearsal())
 
@@ -40,7 +37,7 @@ var rehearseOnALS = model.Operation{
 	Example: "backups rehearse latest --from prod @scratch",
 	Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
 		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags: append([]model.Flag{{Name: flagFrom, Label: "Cluster of the backup", Kind: model.KindName,
+	Flags: append([]model.Flag{{Name: model.FlagFrom, Label: fromLabel, Kind: model.KindCluster,
 		Help: "the cluster whose `latest` backup to use; optional if there is only one"}}, legacyFlags...),
 	Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 		r, err := rehearsal(r, c)
@@ -80,27 +77,7 @@ func rehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 		}
 		return r, nil
 	}
-	last := map[string]backups.Archive{}
-	for _, a := range c.History.Archives {
-		from := r.Flag(flagFrom)
-		if a.Cluster != c.Name && (from == "" || a.Cluster == from) && a.Whole() && a.Good() && a.At.After(last[a.Cluster].At) {
-			last[a.Cluster] = a
-		}
-	}
-	clusters := slices.Sorted(maps.Keys(last))
-	switch {
-	case len(clusters) > 1:
-		return r, model.Refuse(model.Advise("Name one: %s.", model.Typed("--from "+clusters[0])),
-			"more than one cluster has a verified backup: %s", prose.List(clusters))
-	case len(clusters) == 0 && r.Has(flagFrom):
-		return r, model.Refuse(model.Advise("To see the backups, type %s.", model.Typed("backups @"+r.Flag(flagFrom))),
-			"there is no verified backup of @%s, or you aren't an operator there", r.Flag(flagFrom))
-	case len(clusters) == 0:
-		return r, model.Refuse(model.Advise("To take one, type %s.", model.Typed("export cluster")),
-			"there is no verified backup of another cluster")
-	}
-	r.Args = []string{last[clusters[0]].Run}
-	return r, nil
+	return withLatestElsewhere(r, c)
 }
 
 // judgeRehearsal judges the import, and puts on record that the backup can be restored.

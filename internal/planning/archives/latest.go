@@ -32,6 +32,15 @@ func WithBackupID(op model.Operation, r model.Request, c model.Cluster) (model.R
 // another cluster, or of a former core: people have to name those.
 // takesOthers is true if the command accepts the ID of another cluster's backup, which only changes the advice.
 func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, error) {
+	next := model.Advise("To take one, type %s.", c.Command("export", "cluster"))
+	if takesOthers {
+		next = model.Advise("To use a backup of another cluster, give its ID. %s lists the IDs.", model.Typed("backups @CLUSTER"))
+	}
+	return LatestBackupOr(r, c, next)
+}
+
+// LatestBackupOr is LatestBackup with the advice for an ALS cluster that has no backup.
+func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string, error) {
 	if a, ok := formerBackup(c); ok {
 		byID := r.Plain()
 		byID.Args = []string{a.Run}
@@ -44,10 +53,6 @@ func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, e
 	}
 	if c.IsHosts() {
 		return "", model.Refuse(TakeOneOnHosts(c), "@%s has no verified backup yet", c.Name)
-	}
-	next := model.Advise("To take one, type %s.", c.Command("export", "cluster"))
-	if takesOthers {
-		next = model.Advise("To use a backup of another cluster, give its ID. %s lists the IDs.", model.Typed("backups @CLUSTER"))
 	}
 	return "", model.Refuse(next, "@%s has no verified backup of the whole cluster yet", c.Name)
 }

@@ -80,15 +80,19 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 	return settled, err
 }
 
-// addForeignBackups adds to a history the backup of another cluster that a request names, and for a rehearsal the last good backup
-// of each cluster. It adds only backups of clusters that the requester operates.
+// mayMeanLatestOf reports whether `latest` in a request may stand for the backup of another cluster. A rehearsal needs no --from.
+func mayMeanLatestOf(op model.Operation, req model.Request, cluster string) bool {
+	return op.Scratch || op.NamesLatest(req) && req.Flag(model.FlagFrom) == cluster
+}
+
+// addForeignBackups adds to a history the backups of other clusters that a request names, or may mean by `latest`. It adds only
+// backups of clusters that the requester operates.
 func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r runs.Run, h *model.History) error {
 	var found []runs.Backup
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		found, err = runs.BackupsElsewhere(tx, r.Request.Cluster, r.Request.Args)
 		for _, c := range p.Config.Clusters {
-			// Only a rehearsal, which runs on a scratch cluster, may use the last backups of other clusters.
-			if !op.Scratch || c.Name == r.Request.Cluster || err != nil {
+			if !mayMeanLatestOf(op, r.Request, c.Name) || c.Name == r.Request.Cluster || err != nil {
 				continue
 			}
 			last, ok, bad := runs.LastBackup(tx, c.Name)
@@ -219,12 +223,21 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, c.Name)
 			cluster.History.Archives = slices.DeleteFunc(all, func(b runs.Backup) bool {
-				// Of another cluster, only the named backups matter, unless the run is a rehearsal on a scratch cluster.
-				return b.Seen != backups.Missing || c.Name != r.Request.Cluster && !op.Scratch && !slices.Contains(r.Request.Args, b.Run)
+				mayBeUsed := c.Name == r.Request.Cluster || mayMeanLatestOf(op, r.Request, c.Name) || slices.Contains(r.Request.Args, b.Run)
+				return b.Seen != backups.Missing || !mayBeUsed
 			})
 			return err
 		}); err != nil {
 			return err
+		}
+		if c.Name != r.Request.Cluster && len(cluster.History.Archives) > 0 { // An error of the search could reveal a hidden cluster.
+			ok, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
+			if err != nil {
+				return p.Rights.LookupFailed(r.By, err)
+			}
+			if !ok {
+				continue
+			}
 		}
 		seen, err := p.Prober.Probe(ctx, cluster, archives.ProbeAll(cluster))
 		if err != nil {
