@@ -42,7 +42,7 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 	if err == nil {
 		words, err = p.takeClusters(words)
 	}
-	if err != nil || len(words) == 0 {
+	if err != nil || len(words) == 0 || hasLostName(words) {
 		return Guess{}, false
 	}
 	if p.req.Dry = strings.EqualFold(words[0].text, PlanCommand.Name) && len(words) > 1; p.req.Dry {
