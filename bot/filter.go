@@ -48,7 +48,7 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 	if no, tooMany := f.limitSender(d); tooMany {
 		return no, true
 	}
-	if !f.client.IsOwnWorkspace(d.Team, d.Enterprise) {
+	if !f.client.IsOwnWorkspace(d.Team, d.Enterprise) && !f.client.IsOwnWorkspace(d.InstalledIn, "") {
 		d.Logger(f.log).Warn("a delivery from another workspace", "team", d.Team)
 		if f.client.IsOrgWide() {
 			return reply.Answer{Bad: true, Text: "Nothing changed: " + slackapi.ErrOrgWide.Error()}, true

@@ -112,13 +112,17 @@ func unslack(text string) string {
 // mention matches what Slack makes of @name where a person has that name.
 var mention = regexp.MustCompile(`<@([A-Z0-9]+)(?:\|([^<>|]*))?>`)
 
+// groupMention matches what Slack makes of @name in a message, where a user group has that name.
+var groupMention = regexp.MustCompile(`<!subteam\^([A-Z0-9]+)>`)
+
 // unmarked returns a text as it was typed or copied, without the marks of a block of code.
 func unmarked(text string) string {
 	return strings.TrimSpace(strings.Trim(strings.TrimSpace(unslack(text)), "`"))
 }
 
-// mentionsAsNames writes the mentions of people in a sentence as names.
+// mentionsAsNames writes the mentions of people and user groups in a sentence as names.
 func mentionsAsNames(text string) string {
+	text = groupMention.ReplaceAllString(text, "@$1")
 	return mention.ReplaceAllStringFunc(text, func(m string) string {
 		if part := mention.FindStringSubmatch(m); part[2] != "" {
 			return "@" + part[2]

@@ -2,6 +2,7 @@ package workspace
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -180,10 +181,10 @@ func (w *Workspace) sign(req *http.Request, body []byte) {
 
 // deliverEvent sends an event until the app acknowledges it or the retries are
 // used up. Every attempt has the same event_id.
-func (w *Workspace) deliverEvent(ctx context.Context, event object) error {
+func (w *Workspace) deliverEvent(ctx context.Context, in Channel, event object) error {
 	payload := object{
-		"token": "simulated", "team_id": teamID, "api_app_id": appID, "type": "event_callback", "event": event,
-		"event_id": "Ev" + secret()[:10], "event_time": w.opts.Now().Unix(),
+		"token": "simulated", "team_id": cmp.Or(in.Team, teamID), "api_app_id": appID, "type": "event_callback", "event": event,
+		"event_id": "Ev" + secret()[:10], "event_time": w.opts.Now().Unix(), "is_ext_shared_channel": in.ExtShared,
 		"authorizations": []object{{"team_id": teamID, "user_id": BotUser, "is_bot": true}},
 	}
 	var err error

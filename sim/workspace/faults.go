@@ -18,7 +18,7 @@ type Fault struct {
 	afterwards bool // executes the call first
 }
 
-// RateLimited answers 429 and asks the client to wait that many seconds.
+// RateLimited answers 429 and asks the client to wait that many seconds. With 0, the answer has no Retry-After.
 func RateLimited(seconds int) Fault {
 	return Fault{name: "ratelimited", status: http.StatusTooManyRequests, retryAfter: seconds, slackError: "ratelimited"}
 }

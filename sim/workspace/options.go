@@ -101,7 +101,8 @@ type Channel struct {
 	BotAbsent bool
 	Private   bool
 	Archived  bool
-	ExtShared bool // with another organization, by Slack Connect
+	ExtShared bool   // with another organization, by Slack Connect
+	Team      string // the workspace that has created a shared channel; "" is this one
 }
 
 // Suggestion is one completion: Text is the whole text after the command, Help

@@ -34,6 +34,15 @@ func (w *Workspace) Say(ctx context.Context, userID, channelID, text string) (Ac
 
 // SayInThread replies to the message ts. Slash commands don't work there.
 func (w *Workspace) SayInThread(ctx context.Context, userID, channelID, ts, text string) (Ack, error) {
+	return w.enter(ctx, userID, channelID, ts, text, false)
+}
+
+// Broadcast replies to the message ts with "Also send to channel".
+func (w *Workspace) Broadcast(ctx context.Context, userID, channelID, ts, text string) (Ack, error) {
+	return w.enter(ctx, userID, channelID, ts, text, true)
+}
+
+func (w *Workspace) enter(ctx context.Context, userID, channelID, ts, text string, broadcast bool) (Ack, error) {
 	user, ok := w.names.users[userID]
 	if !ok {
 		return Ack{}, fmt.Errorf("no user %q in the workspace", userID)
@@ -57,7 +66,7 @@ func (w *Workspace) SayInThread(ctx context.Context, userID, channelID, ts, text
 		}
 		return w.command(ctx, user, ch, strings.TrimSpace(rest))
 	}
-	return w.say(ctx, user, ch, ts, text)
+	return w.say(ctx, user, ch, ts, text, broadcast)
 }
 
 // tell shows a line to one person only and returns it as an error.
@@ -68,10 +77,10 @@ func (w *Workspace) tell(userID string, ch *channel, line string) (Ack, error) {
 	return Ack{TS: m.ts, Text: line}, errors.New(line)
 }
 
-func (w *Workspace) say(ctx context.Context, user User, ch *channel, ts, text string) (Ack, error) {
+func (w *Workspace) say(ctx context.Context, user User, ch *channel, ts, text string, broadcast bool) (Ack, error) {
 	encoded := w.encode(text, false)
 	w.mu.Lock()
-	m := w.post(&message{channel: ch.ID, user: user.ID, text: encoded, thread: w.parent(ch, ts)})
+	m := w.post(&message{channel: ch.ID, user: user.ID, text: encoded, thread: w.parent(ch, ts), broadcast: broadcast})
 	event := object{"type": "app_mention", "user": user.ID, "text": encoded, "ts": m.ts, "event_ts": m.ts, "channel": ch.ID, "team": user.team()}
 	if user.Team != "" {
 		event["user_team"], event["source_team"] = user.Team, user.Team
@@ -79,6 +88,13 @@ func (w *Workspace) say(ctx context.Context, user User, ch *channel, ts, text st
 	if m.thread != "" {
 		event["thread_ts"] = m.thread
 	}
+	if broadcast { // Slack's example of this subtype names no workspace of the author.
+		event["subtype"] = "thread_broadcast"
+		delete(event, "team")
+		delete(event, "user_team")
+		delete(event, "source_team")
+	}
+	in := ch.Channel
 	received := strings.Contains(encoded, "<@"+BotUser+">") && ch.botIn()
 	if ch.dm != "" {
 		event["type"], event["channel_type"] = "message", "im"
@@ -88,7 +104,7 @@ func (w *Workspace) say(ctx context.Context, user User, ch *channel, ts, text st
 	started := time.Now()
 	var err error
 	if received {
-		err = w.deliverEvent(ctx, event)
+		err = w.deliverEvent(ctx, in, event)
 	}
 	return Ack{TS: m.ts, Took: time.Since(started)}, err
 }

@@ -151,7 +151,7 @@ func (w *Workspace) OpenHome(ctx context.Context, userID string) error {
 		event["view"] = w.wireView(v)
 	}
 	w.mu.Unlock()
-	return w.deliverEvent(ctx, event)
+	return w.deliverEvent(ctx, Channel{}, event)
 }
 
 // known refuses values for elements that the form doesn't have.

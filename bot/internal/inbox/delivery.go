@@ -17,6 +17,7 @@ type Delivery struct {
 	ID          string // the ID of a trigger, an event or an envelope; it stays the same if Slack repeats the delivery
 	Team        string
 	Enterprise  string
+	InstalledIn string // the workspace for whose app an event is meant; in a shared channel, Team is the channel's workspace
 	User        string
 	UserTeams   []string // the workspaces that the payload names as the person's
 	Channel     string

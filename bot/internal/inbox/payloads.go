@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/slackapi"
 )
 
 // errPayload reports a body that isn't a payload of Slack.
@@ -211,6 +212,29 @@ type event struct {
 		Edited      json.RawMessage   `json:"edited"`
 		Files       []json.RawMessage `json:"files"`
 	} `json:"event"`
+
+	WithOutsiders  bool `json:"is_ext_shared_channel"`
+	Authorizations []struct {
+		TeamID string `json:"team_id"`
+	} `json:"authorizations"`
+}
+
+// installedIn returns the workspace of the installation that gets the event. Slack names at most one.
+func (e event) installedIn() string {
+	if len(e.Authorizations) == 0 {
+		return e.TeamID
+	}
+	return cmp.Or(e.Authorizations[0].TeamID, e.TeamID)
+}
+
+// userTeams returns the workspaces that an event names as its author's. They prove nothing in another workspace's channel, and a reply
+// that is also sent to the channel may name none.
+func (e event) userTeams() []string {
+	teams := []string{e.Event.UserTeam, e.Event.SourceTeam, e.Event.Team}
+	if e.installedIn() != e.TeamID || e.WithOutsiders && cmp.Or(teams...) == "" {
+		return append(teams, slackapi.UnknownTeam)
+	}
+	return teams
 }
 
 // parseEvent parses a mention of the bot, a direct message to it, or the opening of the Home tab. It ignores messages from bots
@@ -226,12 +250,14 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 	}
 	m := e.Event
 	if e.Type == "event_callback" && m.Type == "app_home_opened" && m.Tab == "home" && m.User != "" {
-		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, User: m.User}, "", nil
+		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, InstalledIn: e.installedIn(), User: m.User,
+			UserTeams: e.userTeams()}, "", nil
 	}
 	direct := m.Type == "message" && m.ChannelType == "im"
 	toBot := e.Type == "event_callback" && (m.Type == "app_mention" || direct)
 	fromProgram := m.BotID != "" || m.AppID != ""
-	justTyped := m.Subtype == "" && len(m.Edited) == 0 && len(m.Files) == 0
+	// A thread_broadcast is a reply with "Also send to channel".
+	justTyped := (m.Subtype == "" || m.Subtype == "thread_broadcast") && len(m.Edited) == 0 && len(m.Files) == 0
 	if !toBot || fromProgram || !justTyped || m.User == "" || m.Channel == "" {
 		return Delivery{}, "", nil
 	}
@@ -239,7 +265,7 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 	// If Slack reports a message twice, the event IDs differ. The channel and the timestamp stay the same, so they are the ID.
 	return Delivery{
 		Kind: KindMention, ID: m.Channel + " " + m.TS, Team: e.TeamID, User: m.User, Channel: m.Channel,
-		UserTeams: []string{m.UserTeam, m.SourceTeam, m.Team}, Mentioned: mentioned, Direct: direct,
+		InstalledIn: e.installedIn(), UserTeams: e.userTeams(), Mentioned: mentioned, Direct: direct,
 		TS: m.TS, Thread: cmp.Or(m.ThreadTS, m.TS), Text: unescape(rest),
 	}, "", nil
 }
@@ -279,6 +305,9 @@ func unescape(s string) string {
 		case "#":
 			return sign + cmp.Or(label, id)
 		case "!":
+			if label == "" && strings.HasPrefix(id, "subteam^") { // The typed name is lost, and the parser says what to type instead.
+				return m
+			}
 			return cmp.Or(label, "@"+id)
 		}
 		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))

@@ -52,6 +52,9 @@ func Classify(err error) Failure {
 	}
 	var status slack.StatusCodeError
 	if errors.As(err, &status) {
+		if status.Code == http.StatusTooManyRequests { // slack-go reports a rate limit in this way if the answer has no Retry-After.
+			return Failure{Class: RateLimited, RetryAfter: RetryMax}
+		}
 		if status.Code >= 500 || status.Code == http.StatusRequestTimeout {
 			return Failure{Class: Temporary}
 		}

@@ -79,7 +79,7 @@ func (id *identity) isOwnTeam(team string) bool {
 
 // namesOtherTeam reports whether any of the IDs belongs to a foreign workspace.
 func (id *identity) namesOtherTeam(teams []string) bool {
-	return slices.ContainsFunc(teams, func(team string) bool { return team != "" && !id.isOwnTeam(team) })
+	return slices.ContainsFunc(teams, func(team string) bool { return team != "" && team != UnknownTeam && !id.isOwnTeam(team) })
 }
 
 // HasIdentity reports, without waiting, whether Slack has said who the bot is.

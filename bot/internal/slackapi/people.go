@@ -64,13 +64,19 @@ func userHandle(s string) string {
 	return s
 }
 
+// UnknownTeam stands among a person's workspaces if a payload doesn't prove where the person belongs. users.info decides then.
+const UnknownTeam = "?"
+
 // IsStranger reports whether a user belongs to another organization. In a channel that is shared through Slack Connect, such
 // people can mention the bot and press its buttons. teams has the workspaces that the payload names as the user's. If the bot's
 // organization has several workspaces, users.info decides. Without that permission, only the bot's workspace counts.
 func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (bool, error) {
 	elsewhere := c.namesOtherTeam(teams)
-	if self := c.self.Load(); !elsewhere || self == nil || self.EnterpriseID == "" {
-		return elsewhere, nil
+	if self := c.self.Load(); elsewhere && (self == nil || self.EnterpriseID == "") {
+		return true, nil
+	}
+	if !elsewhere && !slices.Contains(teams, UnknownTeam) {
+		return false, nil
 	}
 	p, err := c.Person(ctx, user, jobs.Cached)
 	return p.Standing == jobs.Stranger || p.Standing == jobs.NotLookedUp, err
