@@ -348,7 +348,8 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 		return p.setCluster(value)
 	}
 	if f.Kind == model.KindCluster && model.CheckMention(value) != nil { // The usual advice, --cluster, would make it the run's cluster.
-		return model.Refuse(model.Advise("Type the cluster's name there without @ or #."), "Slack turned the value of --%s into a mention", f.Name)
+		return model.Refuse(model.Advise("Type the cluster's name there without @ or #."),
+			"Slack turned the value of --%s into a mention", f.Name)
 	}
 	if f.Kind == model.KindPerson || f.Kind == model.KindCluster {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
