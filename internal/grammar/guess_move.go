@@ -33,8 +33,9 @@ func (p *parser) guessMove(words []word, around Surroundings) (Guess, bool) {
 	}
 	s := sentence{words: others}
 	const moving = "migrate migration move clone copy"
-	hasBoth := from != "" && to != ""
-	if !s.has(moving) || !hasBoth && (p.catalogue.IsForHosts() || !s.has("migrate migration cluster")) || p.mayMeanProcedure(words) {
+	hasBoth := from != "" && to != "" && from != to
+	if !s.has(moving) || !hasBoth && (p.catalogue.IsForHosts() || !s.has("migrate migration cluster")) ||
+		p.mayMeanProcedure(words) || hasLostName(words) {
 		return Guess{}, false
 	}
 	command := model.Typed("import cluster latest --from " + cmp.Or(from, "OLD") + " @" + cmp.Or(to, "NEW"))
