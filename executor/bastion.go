@@ -42,7 +42,7 @@ func (t Target) Bastions() ([]Target, error) {
 				Next: "correct via in the config"}
 		}
 		b := Target{Name: "bastion " + hop, Addr: addr, User: user, IdentityFile: t.IdentityFile, KnownHosts: t.KnownHosts,
-			Via: strings.Join(hops[:i], ","), Legacy: t.Legacy}
+			Via: strings.Join(hops[:i], ","), Legacy: t.Legacy, cluster: t.cluster}
 		if i < len(own)-1 {
 			b.IdentityFile = own[i]
 		}

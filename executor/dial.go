@@ -38,6 +38,7 @@ type endpoint Target
 
 func (t Target) endpoint() endpoint {
 	t.Name = ""
+	t.cluster = ""
 	t.RunAs = ""
 	t.RunsDir = ""
 	return endpoint(t)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -81,15 +82,26 @@ func (e *Error) advised(words string, commands ...string) *Error {
 	return e
 }
 
+// InCluster returns the target with the name of its cluster, which the advice of its errors then uses.
+func (t Target) InCluster(name string) Target {
+	t.cluster = name
+	return t
+}
+
 // withNode returns err with the node's name. Errors of shared connections have
 // none at first.
-func withNode(node string, err error) error {
+func withNode(t Target, err error) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Node != "" {
 		return err
 	}
 	named := *e
-	named.Node = node
+	named.Node = t.Name
+	if i := slices.Index(e.Commands, trustCommand); i >= 0 && t.cluster != "" {
+		named.Commands = slices.Clone(e.Commands)
+		named.Commands[i] = "alsbot trust " + t.cluster
+		named.Next = strings.ReplaceAll(e.Next, trustCommand, named.Commands[i])
+	}
 	return &named
 }
 

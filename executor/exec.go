@@ -45,10 +45,10 @@ func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Read
 		return 0, contextError(ctx, t, loginError(t, s, r, err))
 	}
 	if _, err := io.CopyBuffer(out, readerOnly{r.Reader}, make([]byte, 64<<10)); err != nil {
-		return 0, contextError(ctx, t, withNode(t.Name, err))
+		return 0, contextError(ctx, t, withNode(t, err))
 	}
 	status, err := s.status()
-	return status, withNode(t.Name, err)
+	return status, withNode(t, err)
 }
 
 // readerOnly hides bufio.Reader's WriteTo, which would copy in small pieces.
@@ -114,12 +114,12 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 		return e.advised("give that user a Bourne shell: on the node, %s", "chsh -s /bin/bash "+t.suUser())
 	}
 	if !errors.Is(err, io.EOF) && !errors.Is(err, errBadReply) {
-		return withNode(t.Name, err)
+		return withNode(t, err)
 	}
 	if errors.Is(err, io.EOF) {
 		status, lost := s.status()
 		if lost != nil {
-			return withNode(t.Name, lost)
+			return withNode(t, lost)
 		}
 		err = fmt.Errorf("the login shell ended with status %d", status)
 	}

@@ -28,6 +28,7 @@ type Target struct {
 	Legacy       bool   // Legacy also offers the algorithms that x/crypto calls insecure.
 	RunsDir      string // RunsDir is absolute, or relative to the login user's home.
 
+	cluster    string // cluster is set by InCluster.
 	viaKeys    string // viaKeys is set by Through. Without it, the bastions get IdentityFile.
 	identities string // identities is set by Offering. It is JSON, so that targets stay comparable.
 }
@@ -169,7 +170,7 @@ func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, sil
 	for again := true; ; again = false {
 		c, warm, err := x.connection(ctx, t, poll)
 		if err != nil {
-			return nil, withNode(t.Name, err)
+			return nil, withNode(t, err)
 		}
 		s, err := c.open(ctx, poll, r, silenceLimit)
 		if again && isSessionRefused(err) {
@@ -184,10 +185,10 @@ func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, sil
 				case <-time.After(sessionPause):
 					continue
 				case <-ctx.Done():
-					return nil, withNode(t.Name, ctx.Err())
+					return nil, withNode(t, ctx.Err())
 				}
 			}
 		}
-		return s, withNode(t.Name, err)
+		return s, withNode(t, err)
 	}
 }

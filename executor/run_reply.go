@@ -106,11 +106,11 @@ func replyError(t Target, s *stream, reply *replyReader, doing string, err error
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		status, lost := s.status()
 		if lost != nil {
-			return withNode(t.Name, lost)
+			return withNode(t, lost)
 		}
 		err = badReply("it ended with status %d and said %s", status, quoted(string(reply.noise)+" "+s.stderr.String()))
 	case !errors.Is(err, errBadReply):
-		return withNode(t.Name, err)
+		return withNode(t, err)
 	}
 	e := &Error{Kind: Node, Node: t.Name, Doing: doing, Err: err, Cause: "the node's answer makes no sense: " + err.Error()}
 	return e.advised("check that the login user's shell is a Bourne shell and runs %s", "/bin/sh")

@@ -19,7 +19,7 @@ type Runner interface {
 }
 
 // Refused returns the error of a call to a node that refuses connections, for a Runner that makes none.
-func Refused(t Target) error { return withNode(t.Name, dialError(t.Addr, "", syscall.ECONNREFUSED)) }
+func Refused(t Target) error { return withNode(t, dialError(t.Addr, "", syscall.ECONNREFUSED)) }
 
 // Broken returns the error of a call whose connection broke after the command was sent.
-func Broken(t Target) error { return withNode(t.Name, interrupted(io.ErrUnexpectedEOF)) }
+func Broken(t Target) error { return withNode(t, interrupted(io.ErrUnexpectedEOF)) }

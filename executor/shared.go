@@ -74,7 +74,7 @@ func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.
 			return 0, a.err
 		}
 		_, err := out.Write(a.output)
-		return a.status, withNode(q.of.Name, err)
+		return a.status, withNode(q.of, err)
 	}
 	a := &answer{upTo: all.came.Load()}
 	a.status, a.err = ask(io.MultiWriter(out, a))

@@ -41,7 +41,7 @@ var errKeySeen = errors.New("the key was shown")
 // KnownHosts need not exist yet.
 func (x *Executor) HostKeys(ctx context.Context, t Target) ([]HostKeyOf, error) {
 	keys, err := x.hostKeys(ctx, t.endpoint())
-	return keys, withNode(t.Name, err)
+	return keys, withNode(t, err)
 }
 
 func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf, err error) {

@@ -74,11 +74,11 @@ func TestAnUnknownHostKeyKeepsItsFix(t *testing.T) {
 	h.Offline(func(store.Tx) error { return os.WriteFile(h.Config.Clusters[0].KnownHosts, nil, 0o600) })
 	for _, command := range []string{"status", "restart dea"} {
 		r := h.Until(h.Run("U0ANN", command), runs.Failed)
-		if strings.Contains(r.Why(), "unreachable") || !strings.Contains(r.Next.Text, "alsbot trust") {
+		if strings.Contains(r.Why(), "unreachable") || !strings.Contains(r.Next.Text, "alsbot trust prod") {
 			t.Errorf("%s: %s; %s", command, r.Why(), r.Next)
 		}
 	}
-	if c := knownOfProd(t, h).Contact; !c.Lost() || !c.Login || !strings.Contains(c.Fix.Text, "alsbot trust") {
+	if c := knownOfProd(t, h).Contact; !c.Lost() || !c.Login || !strings.Contains(c.Fix.Text, "alsbot trust prod") {
 		t.Errorf("%+v", c)
 	}
 }

@@ -118,7 +118,7 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 				found.Silent = append(found.Silent, err.Error())
 				continue
 			}
-			same := t
+			same := t.InCluster("")
 			same.Name = ""
 			if _, ok := all[same]; !ok {
 				all[same] = t

@@ -81,7 +81,7 @@ func targetAt(c config.Cluster, h config.Host) executor.Target {
 	return executor.Target{
 		Addr: h.Address, User: cmp.Or(h.User, c.User), IdentityFile: file, KnownHosts: c.KnownHosts,
 		Via: c.Via, RunAs: c.RunAs, Legacy: c.LegacySSH, RunsDir: c.RunsDir,
-	}.Through(viaFiles...).Offering(identities, viaIdentities...)
+	}.Through(viaFiles...).Offering(identities, viaIdentities...).InCluster(c.Name)
 }
 
 // CoreHost returns the name by which kato may know a cluster's core: that of the node whose

@@ -187,7 +187,8 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 		return driver.ErrCancelled, false
 	case hasOtherHostKey(err):
 		return &model.Refusal{Text: "the node's host key has changed", Next: model.Advise(
-			"find out why, and if the new key is the node's own, run %s on the alsbot host", model.Typed("alsbot trust"))}, false
+			"find out why, and if the new key is the node's own, run %s on the alsbot host",
+			model.Typed("alsbot trust "+b.r.Cluster.Name))}, false
 	case err != nil:
 		return &model.Refusal{Text: "the node didn't come back within " + prose.Duration(s.Step.Patience),
 			Next: model.Advise("look at the console of %s", model.NodeName(s.Step.Node))}, true

@@ -69,7 +69,7 @@ func TestAChangedHostKeyStopsTheRollAtOnce(t *testing.T) {
 		if r := b.Ended(id, runs.Failed); r.Ended.Sub(r.Started) > time.Minute {
 			t.Errorf("the run took %s", r.Ended.Sub(r.Started))
 		}
-		b.See("host key has changed.*web2 and web3 are untouched.*alsbot trust")
+		b.See("host key has changed.*web2 and web3 are untouched.*alsbot trust web")
 	})
 }
 
