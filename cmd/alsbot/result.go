@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 
+	"alsbot/internal/text/dpkglines"
+
 	"alsbot/als"
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
@@ -187,7 +189,7 @@ func printFailure(ctx context.Context, l *local, id string, out io.Writer) error
 // lastLines returns the end of an output. Of a line that overwrites itself, as apt's progress does, it keeps the last state.
 func lastLines(output string, n int) string {
 	var lines []string
-	for l := range strings.Lines(output) {
+	for l := range strings.Lines(dpkglines.WithoutProgress(output)) {
 		if l = strings.TrimRight(l, "\r\n"); l != "" {
 			lines = append(lines, l[strings.LastIndexByte(l, '\r')+1:])
 		}

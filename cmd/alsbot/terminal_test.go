@@ -95,8 +95,8 @@ func TestALargeRollFitsEveryScreen(t *testing.T) {
 
 func TestTheEndOfAFailedStepLacksAptsProgress(t *testing.T) {
 	t.Parallel()
-	if got := lastLines("first\n(Reading database ... 5%\r(Reading database ... 9 files)\r\n\nE: broken\n", 2); got !=
-		"(Reading database ... 9 files)\nE: broken" {
+	const reading = "(Reading database ... 5%\r(Reading database ... 9 files and directories currently installed.)\r\n"
+	if got := lastLines("first\n5%\rDone\r\n"+reading+"\nE: broken\n", 2); got != "Done\nE: broken" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"alsbot/internal/text/dpkglines"
+
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/internal/access"
@@ -153,6 +155,7 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	var says []string
 	if c.By.Source != runs.FromLocal { // On the command line, programs read the output, so it gets no title.
 		says = append(says, r.OutputTitle()+".")
+		out = []byte(dpkglines.WithoutProgress(string(out)))
 	}
 	if !whole {
 		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+
