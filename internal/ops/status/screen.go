@@ -25,7 +25,7 @@ const (
 func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.List, allWell string) []model.Line {
 	var rows, counted []model.Line
 	listsAll := t.listsAll(len(hosts))
-	needy, busy := 0, 0
+	var needy, busy, warned int
 	for _, h := range worstFirst(hosts, items) {
 		row := h.row(c)
 		switch {
@@ -33,6 +33,8 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 			needy++
 		case row.Icon == model.IconBusy:
 			busy++
+		case row.Icon == model.IconWarn:
+			warned++
 		}
 		isOdd := h.rank <= rareItems || h.isUnknown || len(h.remarks) > 0
 		if !listsAll && (!isOdd || len(rows) >= maxOddHosts) {
@@ -54,18 +56,27 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		headline = fmt.Sprintf("%d of %d hosts need you.", needy, len(hosts))
 	case busy > 0:
 		headline = "A run is at work on " + prose.Count(busy, "host") + "."
+	case warned > 0 && len(hosts) == 1:
+		headline = allRun(c) + ", but has a warning."
+	case warned > 0:
+		headline = allRun(c) + ", but there is a warning on " + prose.Count(warned, "host") + "."
 	}
 	first := model.Line{Text: headline}
 	if why := needOf(items).Why; why != "" && needy+busy == 0 { // A broken host comes before any update.
-		first = model.Line{Icon: model.IconWarn, Text: headline + " The updates need you: " + why + "."}
-	}
-	if slices.ContainsFunc(rows, func(row model.Line) bool { return row.Icon == model.IconBad }) {
-		first.Icon = model.IconBad
+		first = model.Line{Icon: model.IconWarn, Text: allRun(c) + ", but the updates need you: " + why + "."}
 	}
 	if rows = append(rows, countRows(counted)...); !listsAll && len(rows) == 1 && rows[0].Icon == model.IconGood {
 		rows = nil // The row would repeat the headline.
 	}
 	return slices.Concat([]model.Line{first}, rows, notesOnHosts(items))
+}
+
+// allRun says that no host is down, without calling the hosts healthy.
+func allRun(c model.Cluster) string {
+	if len(c.Nodes) == 1 {
+		return c.Nodes[0].Name() + " runs"
+	}
+	return prose.Count(len(c.Nodes), "host") + " run"
 }
 
 // countRows returns a row for each of the most urgent kinds of some rows, and one for the rest.
