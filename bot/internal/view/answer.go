@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"alsbot/internal/present/runview"
+
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
@@ -36,7 +38,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		a.Text = prose.Sentence(a.Text)
 	}
 	if len(a.Screen) > 0 {
-		a.Text = a.Screen[0].Text
+		a.Text = strings.TrimSpace(runview.HeadlineIcon(a.Screen) + " " + a.Screen[0].Text)
 	}
 	var lines []span
 	pasted := ""

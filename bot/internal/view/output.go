@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"alsbot/internal/text/dpkglines"
+
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
@@ -15,8 +17,9 @@ import (
 const maxPiece = 3500
 
 // SplitOutput splits cleaned text into pieces that fit into one message each,
-// between lines.
+// between lines. It leaves out dpkg's progress.
 func SplitOutput(text string) []string {
+	text = dpkglines.WithoutProgress(text)
 	var out []string
 	for text != "" {
 		if utf8.RuneCountInString(text) <= maxPiece {

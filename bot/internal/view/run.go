@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/text/dpkglines"
+
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
@@ -106,7 +108,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != "" // The warnings from before the failure would bury its buttons.
 	addFindings(card, r, v.Approval != nil || isRepair)
 	if r.State == runs.Running {
-		card.tail(withoutEmptySteps(r, string(v.Tail)), tailLinesOf(r), maxTail)
+		card.tail(withoutEmptySteps(r, dpkglines.WithoutProgress(string(v.Tail))), tailLinesOf(r), maxTail)
 	}
 	card.context(smallPrint(r)...)
 	if !r.State.Final() && r.Cancel == nil {
@@ -163,7 +165,7 @@ func addRequester(card *card, r runs.Run, a *runs.Approval) {
 
 // isBad reports whether a verdict, or the headline of its screen, has found something that needs attention.
 func isBad(v model.Verdict) bool {
-	return v.Concern || len(v.Screen) > 0 && v.Screen[0].Icon != ""
+	return v.Concern || runview.HeadlineIcon(v.Screen) != ""
 }
 
 // smallPrint returns the last line of a run's message.

@@ -13,7 +13,7 @@ import (
 func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	said := runview.Of(r)
 	first, rest := phrase.FirstSentence(screen[0].Text)
-	card.line(card.text(cmp.Or(screen[0].Icon, said.Icon)+" "), card.boldText(first), card.text(rest))
+	card.line(card.text(cmp.Or(runview.HeadlineIcon(screen), said.Icon)+" "), card.boldText(first), card.text(rest))
 	small := addScreenRows(card, screen[1:])
 	addFindings(card, r, false)
 	addNext(card, said.Next)
