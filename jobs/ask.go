@@ -116,6 +116,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	answer, err = e.accept(ctx, run)
 	note := cmp.Or(lateNote, grammar.ReasonNote(ask.Text, commands))
 	if note != "" && answer.Run != "" && ask.By.Source != runs.FromLocal {
+		answer.Follows = false
 		answer.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return answer, err
@@ -243,7 +244,8 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if name := cmp.Or(r.Request.Cluster, r.Request.Group); name != "" {
 		where = "@" + name
 	}
-	text := run + "requested for " + where + "."
+	plain := run + "requested for " + where + "."
+	text := plain
 	if r.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text = run + r.Text
 	}
@@ -266,7 +268,9 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if !r.At.IsZero() && !r.Request.Dry {
 		text += " Start: " + r.Request.Flag(model.FlagAt) + "."
 	}
-	return reply.Answer{Text: text, Run: r.ID, Forms: forms, Follows: policy.ReadOnly(r) && !r.Private && r.At.IsZero()}
+	// The run's own message says all that the plain answer says. After a direct message, a change is shown in another channel.
+	isShownHere := text == plain && !strings.HasPrefix(r.Origin.Channel, "D")
+	return reply.Answer{Text: text, Run: r.ID, Forms: forms, Follows: (policy.ReadOnly(r) || isShownHere) && !r.Private && r.At.IsZero()}
 }
 
 // Visible returns a run and its approval to a person who may see its cluster. Others are told that there is no such run.

@@ -47,7 +47,7 @@ func cmdSay(ts *testscript.TestScript, _ bool, args []string) {
 	if m := runID.FindStringSubmatch(st.last.Text); m != nil {
 		st.run = m[1]
 	} else if st.last.Text == "" && strings.HasPrefix(args[1], "/") || strings.HasPrefix(st.last.Text, "Checking ") {
-		st.run = st.readSince(ts, typed)
+		st.run = st.runSince(ts, typed)
 	}
 	ts.Setenv("RUN", st.run)
 	ts.Logf("answer: %s", st.last.Text)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -144,12 +145,17 @@ func cmdMetric(ts *testscript.TestScript, _ bool, args []string) {
 	st.await(ts, "the metric "+args[0], func() bool { return want.Match(st.get(ts, "/metrics")) })
 }
 
+// socket returns the socket of the replica that serves.
+func (st *stage) socket(ts *testscript.TestScript) string {
+	return ts.MkAbs(cmp.Or(ts.Getenv("ALSBOT_ADMIN__SOCKET"), filepath.Join(st.dir, "alsbot.sock")))
+}
+
 // get asks the bot's socket.
 func (st *stage) get(ts *testscript.TestScript, path string) []byte {
 	client := &http.Client{Timeout: patience, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(st.dir, "alsbot.sock"))
+			return (&net.Dialer{}).DialContext(ctx, "unix", st.socket(ts))
 		},
 	}}
 	req, err := http.NewRequest(http.MethodGet, "http://alsbot"+path, nil)
@@ -163,9 +169,9 @@ func (st *stage) get(ts *testscript.TestScript, path string) []byte {
 	return text
 }
 
-// readSince returns the ID of the read that the speaker has requested since a time, or "". The acknowledgement of a read has no ID.
-func (st *stage) readSince(ts *testscript.TestScript, since time.Time) string {
-	if _, err := os.Stat(filepath.Join(st.dir, "alsbot.sock")); err != nil { // Replicas have sockets of their own.
+// runSince returns the ID of the run that the speaker has requested since a time, or "". Most commands get no answer with their ID.
+func (st *stage) runSince(ts *testscript.TestScript, since time.Time) string {
+	if _, err := os.Stat(st.socket(ts)); err != nil {
 		return ""
 	}
 	var all []runs.Run

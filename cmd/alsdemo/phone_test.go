@@ -47,10 +47,10 @@ func (p phone) ask(command, state string) (run string, ok bool) {
 	ack, err := p.Workspace.Say(p.ctx, scene.Ann, scene.Prod, "/als "+command)
 	p.must(err)
 	runID := regexp.MustCompile(`[Rr]un \W?(\w{10})\b`)
-	if ack.Text == "" { // A read has no answer but its own message.
+	if ack.Text == "" { // A run has no answer but its own message.
 		m, err := p.Workspace.WaitMessage(p.ctx, scene.Prod, func(m workspace.Message) bool {
 			isEarlier := slices.ContainsFunc(earlier, func(old workspace.Message) bool { return old.TS == m.TS })
-			return !isEarlier && strings.Contains(m.Fallback, command) && runID.MatchString(m.Fallback)
+			return !isEarlier && strings.Contains(m.Fallback, strings.Fields(command)[0]) && runID.MatchString(m.Fallback)
 		})
 		p.must(err)
 		ack.Text = m.Fallback

@@ -30,12 +30,15 @@ func (b *Bubble) Say(person, command string) Answer {
 	if b.Running() {
 		before = b.RunsSince(now)
 	}
+	var isSilent bool
 	answer := b.answer(person, scene.Prod, func() (workspace.Ack, error) {
-		return b.Slack.Say(b.t.Context(), person, scene.Prod, "/als "+command)
+		ack, err := b.Slack.Say(b.t.Context(), person, scene.Prod, "/als "+command)
+		isSilent = ack.Text == ""
+		return ack, err
 	})
 	if m := runID.FindStringSubmatch(answer.Text); m != nil {
 		answer.Run = m[1]
-	} else if answer.Text == "" && b.Running() { // A read in the channel has no answer but its own message.
+	} else if isSilent && b.Running() { // A run in the channel has no answer but its own message.
 		for _, r := range b.RunsSince(now) {
 			if r.By.ID == person && !slices.ContainsFunc(before, func(old runs.Run) bool { return old.ID == r.ID }) {
 				answer.Run = r.ID

@@ -21,6 +21,7 @@ type Ack struct {
 	Payload json.RawMessage // the app's acknowledgement, if it has content
 	Text    string          // the answer as the person reads it, if there is one
 	Took    time.Duration
+	Sent    map[string]any // the fields of a slash command, as the app got them
 }
 
 // Say types text into a channel. Text that starts with "/" is a slash command,
@@ -120,7 +121,7 @@ func (w *Workspace) command(ctx context.Context, user User, ch *channel, text st
 	w.mu.Unlock()
 	started := time.Now()
 	answer, err := w.deliver(ctx, delivery{kind: "slash_commands", payload: payload})
-	ack := Ack{Payload: answer, Took: time.Since(started)}
+	ack := Ack{Payload: answer, Took: time.Since(started), Sent: payload}
 	if err != nil {
 		shown, _ := w.tell(user.ID, ch, fmt.Sprintf("%s failed with the error %q", w.opts.Command, slackWord(err)))
 		ack.TS, ack.Text = shown.TS, shown.Text

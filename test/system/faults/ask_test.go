@@ -4,9 +4,12 @@ package faults
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"time"
+
+	"alsbot/runs"
 )
 
 // ask types `patch update` into the channel of cluster i, as an operator, and
@@ -29,14 +32,22 @@ func (h *testbed) tryAsk(i int) (string, error) {
 			return "", err
 		}
 		if !strings.Contains(ack.Text, "Try again in a minute") {
-			return runIn(ack.Text)
+			return runIn(ack.Text, ack.Sent)
 		}
 		time.Sleep(time.Second)
 	}
 }
 
-// runIn returns the run's ID in an answer.
-func runIn(text string) (string, error) {
+// runIn returns the ID of the run that a slash command has become. An accepted command usually has no answer, and these tests may
+// keep its message from Slack. The ID then follows from the fields that were sent, as in Delivery.Key of the bot.
+func runIn(text string, sent map[string]any) (string, error) {
+	if text == "" {
+		var key []byte
+		for _, field := range []string{"trigger_id", "team_id", "user_id", "channel_id", "command", "text"} {
+			key = fmt.Appendf(key, "%s\x00", sent[field])
+		}
+		return runs.NewID(fmt.Sprintf("%x", sha256.Sum256(append(key, 0, 0)))), nil
+	}
 	_, rest, ok := strings.Cut(text, "Run ")
 	id, _, _ := strings.Cut(strings.TrimLeft(rest, "`"), ":")
 	id = strings.Trim(id, "` ")

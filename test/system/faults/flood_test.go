@@ -127,12 +127,15 @@ func (f *floodgate) send(i int) (g floodResult) {
 	if change {
 		text = fmt.Sprintf("patch update @c%d", i/floodChange%floodSide)
 	}
-	answer, took, err := f.post(fmt.Sprintf("%d.flood", i), user, text)
+	trigger := fmt.Sprintf("%d.flood", i)
+	answer, took, err := f.post(trigger, user, text)
 	g = floodResult{took: took, err: err, busy: strings.Contains(answer, "alsbot is too busy")}
 	if g.err != nil || g.busy {
 		return g
 	}
-	g.run, err = runIn(answer)
+	g.run, err = runIn(answer, map[string]any{
+		"trigger_id": trigger, "team_id": "T0SIM", "user_id": user, "channel_id": channelOf(0), "command": "/als", "text": text,
+	})
 	operator := i/floodChange%5 == 0
 	switch {
 	case change && operator:

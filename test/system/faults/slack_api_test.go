@@ -162,7 +162,7 @@ func (h *testbed) sayIn(i int, text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return runIn(ack.Text)
+	return runIn(ack.Text, ack.Sent)
 }
 
 // truth is verify without the audit log, and returns how many messages show the run.

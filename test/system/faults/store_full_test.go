@@ -86,7 +86,7 @@ func (h *testbed) refused(side int) (ids []string, took time.Duration, err error
 		if err != nil {
 			return ids, 0, err
 		}
-		id, no := runIn(ack.Text)
+		id, no := runIn(ack.Text, ack.Sent)
 		if no == nil {
 			ids = append(ids, id)
 			continue

@@ -123,7 +123,7 @@ func (h *testbed) isRefused() error {
 	if err != nil {
 		return err
 	}
-	if id, no := runIn(ack.Text); no == nil {
+	if id, no := runIn(ack.Text, ack.Sent); no == nil {
 		return fmt.Errorf("run %s was accepted", id)
 	}
 	if !strings.Contains(ack.Text, "store") {
