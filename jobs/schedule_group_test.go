@@ -121,6 +121,7 @@ func TestAScheduleKeepsItsSlotsWhenItsClustersChange(t *testing.T) {
 		b.Reload(noonOn("both", "version", "prod, fresh"))
 		b.Sleep(time.Minute)
 		wantNoonRuns(t, b, "prod succeeded")
+		textHas(t, b.Say(scene.Ann, "schedule list").Text, "last succeeded on 1 cluster; it hasn't run on @fresh yet")
 
 		b.Say(scene.Ann, "schedule pause noon @prod")
 		renamed := noonOn("both", "version", "live, fresh")

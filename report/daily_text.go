@@ -25,7 +25,7 @@ func (d Daily) Text() string {
 				icon = urgentIcon
 			}
 			advice := ""
-			if w.Do != "" {
+			if !strings.HasSuffix(w.Text, string(w.Do)) { // A text that ends with "in run ID" doesn't repeat that command.
 				advice = ": " + string(w.Do)
 			}
 			say("  %s %s%s", icon, w.Text, advice)

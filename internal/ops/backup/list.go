@@ -85,6 +85,7 @@ func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model
 	if last != nil {
 		v.Data.Unseen = last.Unseen()
 	}
+	var lost []backups.Archive
 	for _, a := range backups.OnNodes(all) {
 		if archives.HasLeft(c, a) {
 			continue
@@ -94,9 +95,11 @@ func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model
 			v.Concern = true
 		}
 		if !a.OnNode() {
-			v.Next = model.Advise("Find out what happened to the missing or changed archives. To read one again, type %s.",
-				c.Command("backups verify ID"))
+			lost = append(lost, a)
 		}
+	}
+	if len(lost) > 0 {
+		v.Next = adviseOnLost(c, lost)
 	}
 	return v
 }

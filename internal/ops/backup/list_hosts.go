@@ -63,10 +63,10 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	}
 	v.Report += placeLegend(c, shown, states) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	headline := prose.Count(len(chosen), "backup") + ", the newest first."
-	if len(chosen) == 0 {
-		headline = "No backup of @" + c.Name + " fits."
-	}
 	v.Screen = screenOfFiles(r, c, headline, shown, states, len(chosen)-len(shown)+c.History.Older)
+	if len(chosen) == 0 {
+		v.Screen[0] = model.Line{Icon: model.IconWarn, Text: noneFits(r, c)}
+	}
 	if silent := noteSeries(&v, c); ShowsSeries(r, c) { // The engine adds the rows, because only it knows what is due.
 		v.Screen = silent
 	} else {

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -57,6 +58,21 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 	return append(screen, model.Line{Small: true, Text: fmt.Sprintf("%d older%s", unlisted, more)})
 }
 
+// noneFits says what a request has looked for in vain.
+func noneFits(r model.Request, c model.Cluster) string {
+	text := "There is no backup"
+	if c.History.Older > 0 { // The oldest records weren't searched.
+		text = "There is no recent backup"
+	}
+	if r.Has(archives.FlagOf) {
+		text += fmt.Sprintf(" of %q", r.Flag(archives.FlagOf))
+	}
+	if r.Has(model.FlagNode) {
+		text += " from " + r.Flag(model.FlagNode)
+	}
+	return text + "."
+}
+
 func fileRow(c model.Cluster, a backups.Archive) model.Line {
 	row := model.Line{Icon: model.IconGood, Head: a.Run}
 	facts := []string{prose.Age(c.Asked, a.Taken()) + " old", prose.Size(a.Size)}
@@ -64,6 +80,9 @@ func fileRow(c model.Cluster, a backups.Archive) model.Line {
 		facts = slices.Insert(facts, 0, a.Series())
 	} else if what := cmp.Or(a.File, partOf(a)); what != "" {
 		facts = slices.Insert(facts, 0, what)
+	}
+	if name := path.Base(a.Path); !c.IsHosts() && a.File == "" && !backups.OwnCopy(name) { // A person has chosen the name.
+		facts = slices.Insert(facts, 0, name)
 	}
 	var there, lost []string
 	for _, one := range a.Places() {

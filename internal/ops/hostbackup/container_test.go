@@ -80,12 +80,12 @@ func TestLatestNeverMeansTheStackThatStillWorks(t *testing.T) {
 		model.Cluster
 		of, named, want string
 	}{
-		{twoStacks(), "app", "", "fits 2 series"},
+		{twoStacks(), "app", "", "2 different backups"},
 		{twoStacks(), "shop/app", "", "chose shop"},
 		{twoStacks(), "wiki", "shop", "chose wiki"},
-		{dropped, "shop", "", "fits 2 series"},
+		{dropped, "shop", "", "2 different backups"},
 		{onlyWiki, "app", "shop", "from another server"},
-		{renamed, "app", "", "fits 2 series"},
+		{renamed, "app", "", "2 different backups"},
 		{renamed, "shop", "store", "chose shop"},
 	} {
 		flags := map[string][]string{"of": {c.of}, flagServer: {c.named}}

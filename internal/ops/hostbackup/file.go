@@ -3,6 +3,7 @@ package hostbackup
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -119,14 +120,18 @@ func backupsWithPath(r model.Request, c model.Cluster) (all []backups.Archive, h
 	return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup has %s: the backups have only %s", source.Quoted(file), listPaths(saved))
 }
 
-// chooseHost offers a request for each of a few hosts.
+// chooseHost offers a request for each of a few hosts. It keeps --of, because a host may have backups of several things.
 func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	if len(hosts) > model.MaxOffers {
 		return model.Advise("Choose the host with --node: %s.", prose.List(hosts)).NeedingOtherWords()
 	}
 	var commands []model.Typed
 	for _, host := range hosts {
-		commands = append(commands, commandWith(r, c, model.FlagNode, host))
+		flags := map[string][]string{}
+		maps.Copy(flags, r.Plain().Flags)
+		flags[model.FlagNode] = []string{host}
+		onHost := model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}
+		commands = append(commands, model.Typed(model.Command(onHost)))
 	}
 	next := model.Offer("Choose the host: %s.", commands...)
 	next.Buttons = &model.Buttons{Labels: hosts, Text: "Choose the host."}

@@ -32,6 +32,9 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	case err != nil:
 		return r, err
 	case len(all) == 0:
+		if why := whyEmpty(c, name); why != "" {
+			return r, model.Refuse(archives.SeeBackups(c), "%s", why)
+		}
 		next := archives.SeeBackups(c)
 		if name != "" {
 			next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
@@ -44,13 +47,16 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 		slices.SortFunc(all, func(a, b backups.Archive) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
 		})
+		if hosts := hostsToChoose(c, all); hosts != nil && !r.Has(model.FlagNode) {
+			return r, model.Refuse(chooseHost(r, c, hosts), "%d hosts have a backup of %s", len(hosts), all[0].File)
+		}
 		what := "NAME"
 		if slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Source.Container() != "" }) {
 			what = "CONTAINER/DATABASE"
 		}
 		return r, model.Refuse(model.Advise("Choose with --of %s and --node HOST, or write an ID in the place of latest: %s.", what,
 			archives.Choices(c, all)).NeedingOtherWords(),
-			"`latest` fits %d series, and a restore takes one", len(all))
+			"`latest` could mean %d different backups", len(all))
 	case leavesContainerUnnamed(r, *all[0].Source):
 		part := all[0].Source
 		flag := model.Typed("--of " + model.Quote(part.Container()+"/"+part.Database))
@@ -59,6 +65,32 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
+}
+
+// hostsToChoose returns the hosts of some backups that differ only in their host. It returns nil if --node can't choose each of them.
+func hostsToChoose(c model.Cluster, all []backups.Archive) (hosts []string) {
+	for _, a := range all {
+		if a.File != all[0].File || slices.Contains(hosts, a.Node) || c.RequireNode(a.Node) != nil {
+			return nil
+		}
+		hosts = append(hosts, a.Node)
+	}
+	return hosts
+}
+
+// whyEmpty says that the backups which fit a name have no data. It returns "" if the newest usable one has some, or if there is none.
+func whyEmpty(c model.Cluster, name string) string {
+	for _, a := range archives.Of(archives.NewestUsable(c), name) {
+		if a.Source == nil || a.Source.Accounts || !isEmpty(a) {
+			continue
+		}
+		which := "only"
+		if slices.ContainsFunc(c.History.Archives, func(b backups.Archive) bool { return b.Run != a.Run && b.File == a.File }) {
+			which = "last verified"
+		}
+		return "the " + which + " backup of " + cmp.Or(name, a.File) + " has no " + a.Source.Unit() + "s"
+	}
+	return ""
 }
 
 // leavesContainerUnnamed reports whether a request would move a database out of a container that it doesn't name. Two stacks may

@@ -110,6 +110,9 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		if plan := known.Outlook.Plan(0); plan != "" && one.row.State == report.Good {
 			one.cells[healthCell] += "; " + plan
 		}
+		if h.State() == report.Unknown && h.Contact.At.IsZero() && h.AtWork == "" {
+			one.cells[healthCell] = "not checked yet: type status @" + known.Name
+		}
 		if next != "" {
 			one.todo = append(one.todo, next)
 		}

@@ -63,7 +63,7 @@ func (c call) tally(ctx context.Context, seen access.Clusters, shows func(runs.R
 			t.waiting++
 		case r.State == runs.Unconfirmed:
 			t.unconfirmed++
-		case r.State == runs.Failed && !r.Mistyped():
+		case countsAsFailed(r):
 			t.failed++
 		}
 	}
@@ -76,6 +76,11 @@ func (c call) tally(ctx context.Context, seen access.Clusters, shows func(runs.R
 		return err
 	})
 	return t, errors.Join(unread, err)
+}
+
+// countsAsFailed reports whether a run has failed at real work. A plan that wouldn't start and a mistyped command have tried nothing.
+func countsAsFailed(r runs.Run) bool {
+	return r.State == runs.Failed && !r.Request.Dry && !r.Mistyped()
 }
 
 // String says how many runs go on or wait, and how many have failed since yesterday.

@@ -45,7 +45,7 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (lastResult, error)
 		complaint = fmt.Sprintf("Schedule %s didn't run the last time on %s. To see why, type `schedule list @%s`.", line.Schedule,
 			report.NameClusters(idle), idle[0])
 	}
-	var bad, good []string
+	var bad, good, ran []string
 	for _, result := range results {
 		switch {
 		case len(results) == 1 && result == resultNever:
@@ -54,14 +54,21 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (lastResult, error)
 			good = append(good, fmt.Sprintf("%s on %s", result, prose.Count(len(on[result]), "cluster")))
 		default:
 			bad = append(bad, result+" on "+report.NameClusters(on[result]))
+			if result != resultNever {
+				ran = append(ran, bad[len(bad)-1])
+			}
 		}
+	}
+	words := "last " + strings.Join(append(ran, good...), "; ")
+	if waiting := on[resultNever]; len(waiting) > 0 {
+		words += "; it hasn't run on " + report.NameClusters(waiting) + " yet"
 	}
 	cell := strings.Join(append(bad, good...), "; ")
 	worst := results[max(0, slices.IndexFunc(results, func(result string) bool { return result != resultGood && result != resultNever }))]
 	if worst == resultNever { // Only some clusters have had their first run.
 		worst = resultGood
 	}
-	return lastResult{result: worst, cell: cell, words: "last " + cell, complaint: complaint}, nil
+	return lastResult{result: worst, cell: cell, words: words, complaint: complaint}, nil
 }
 
 // groupToRun returns the group on which `schedule run` requests the command of several members. A request takes one group, so the

@@ -121,7 +121,7 @@ func TestLatestNeverTakesAnotherHostsDataForALostOne(t *testing.T) {
 		m.Sleep(day)
 		m.Reload(site(2, "sources: [{paths: [/srv/shop], on: web1}, {paths: [/srv], on: web2}]", nightly))
 		m.Sleep(day)
-		m.matches(m.do("restore latest --of shop", runs.Failed).Why(), "fits 2 series")
+		m.matches(m.do("restore latest --of shop", runs.Failed).Why(), "2 hosts have a backup")
 	})
 }
 

@@ -96,7 +96,7 @@ func TestADroppedTableComesBackAndTheRestoreCanBeUndone(t *testing.T) {
 	n.Run(`systemd-run -u clients sh -c "
 		while sleep 0.1; do runuser -u postgres -- psql -c 'select pg_sleep(999)' shop; done &
 		mariadb -e 'begin; select count(*) from pages; do sleep(999)' wiki; wait"`)
-	s.do("restore latest", runs.Failed, "fits 3 series", id[shop]+" for shop")
+	s.do("restore latest", runs.Failed, "3 different backups", id[shop]+" for shop")
 	first := s.do("restore latest --of shop", runs.Succeeded, "The old data is in shop_before_alsbot_")
 	second := s.do("restore "+id[wiki], runs.Succeeded, "The old data is in wiki_before_alsbot_")
 	s.equal("shop", shopOf(n), shopBefore)
