@@ -92,7 +92,7 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		b.openFormFor(d, ack, a)
 		return
 	}
-	if a.Follows {
+	if a.Follows && !b.Away() { // While Slack accepts no messages, this answer is the only sign that the command has arrived.
 		ack(nil)
 		return
 	}

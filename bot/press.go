@@ -23,7 +23,7 @@ func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	if err != nil {
 		a = b.failure(d, err)
 	}
-	if a.Follows && d.Channel != "" && !d.OnHome { // An answer could arrive below the run's own message.
+	if a.Follows && d.Channel != "" && !d.OnHome && !b.Away() { // An answer could arrive below the run's own message.
 		a = reply.Answer{}
 	}
 	b.answer(ctx, d, ack, a)
