@@ -269,7 +269,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		text += " Start: " + r.Request.Flag(model.FlagAt) + "."
 	}
 	// The run's own message says all that the plain answer says. After a direct message, a change is shown in another channel.
-	isShownHere := text == plain && !strings.HasPrefix(r.Origin.Channel, "D")
+	isShownHere := text == plain && r.Origin.Channel != "" && !strings.HasPrefix(r.Origin.Channel, "D")
 	return reply.Answer{Text: text, Run: r.ID, Forms: forms, Follows: (policy.ReadOnly(r) || isShownHere) && !r.Private && r.At.IsZero()}
 }
 

@@ -73,7 +73,7 @@ func (u *Upkeep) clean(ctx context.Context, r runs.Run, down unreachable) {
 	fanout.Each(slices.Sorted(maps.Keys(byNode)), func(node string) string { return node }, func(_ int, node string) {
 		silent := unreachable{}
 		if t, err := u.prober.Target(r.Cluster, node); err == nil && before[t] {
-			silent[t] = true
+			silent[t.InCluster("")] = true
 		}
 		if !u.cleanNode(ctx, &r, byNode[node], silent) {
 			left.Store(true)
@@ -108,7 +108,7 @@ func (u *Upkeep) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRe
 func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
 	t = jobs.Sent(t, s) // Use the runs directory to which the step was sent, whatever the config says now.
-	if err == nil && down[t] {
+	if err == nil && down[t.InCluster("")] {
 		return false
 	}
 	if err == nil {
@@ -118,7 +118,7 @@ func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, 
 		u.logNode(r, s, err)
 	}
 	if err != nil {
-		down[t] = true
+		down[t.InCluster("")] = true
 	}
 	return err == nil
 }
@@ -126,7 +126,7 @@ func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, 
 // removeTemporary runs a clean-up step that a lost run never reached, and reports whether the node answered.
 func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	if err != nil || down[t] {
+	if err != nil || down[t.InCluster("")] {
 		return false
 	}
 	seen, err := u.prober.Probe(ctx, r.Cluster, []model.Step{s.Step}) // Probe applies the step's time limit.
@@ -134,7 +134,7 @@ func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRe
 		u.logNode(r, s, err)
 	}
 	if err != nil {
-		down[t] = true
+		down[t.InCluster("")] = true
 		return false
 	}
 	if status := seen[0].Exit; status != 0 {

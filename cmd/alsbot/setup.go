@@ -82,6 +82,7 @@ func endOfSetup(out io.Writer, err error, hasBegun bool) error {
 func (c *cli) setupAsRoot() *cobra.Command {
 	return &cobra.Command{
 		Use: service.Subcommand + " STEP", Short: "do one step for setup", Hidden: true, Args: cobra.ExactArgs(1),
+		Example: "  alsbot setup web1    # calls this command by itself",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := service.Root{Show: func(text string) { show(cmd.OutOrStdout(), text) }, NoteTrust: noteTrust}
 			root.Connect = func(cfg *config.Config) service.Bot {

@@ -206,11 +206,11 @@ func (p *parser) fulfil(w wish, s sentence, typed []word, around Surroundings) (
 		return Guess{}, false
 	}
 	unused = slices.Concat(unplaced, unused, s.lost, foreign)
-	isSure := !slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, around) })
+	isSure := !slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, w.names, around) })
 	if err == nil && len(unused) == 0 && isSure && (whole.req.Dry && !w.doesMore && !s.has(negations) || onlyReads(op) && w.advice == "") {
 		return Guess{Command: model.Command(whole.req)}, true
 	}
-	next := w.offer(s, whole.req, onlyReads(op) || whole.req.Dry, len(unused) == 0)
+	next := w.offer(s, whole.req, onlyReads(op) || whole.req.Dry, len(unused) == 0 || w.names == harmless && len(unused) == len(names))
 	switch {
 	case len(unused) == 0 || w.advice != "" && onlyReads(op):
 		return refused(next, "Nothing started")
@@ -384,7 +384,7 @@ func (w wish) offer(s sentence, req model.Request, reads, fits bool) model.Advic
 		next = model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(model.Command(list)))
 	case isLater && w.names != asSchedule:
 		next = next.And(model.Advise("For a later time, add --at and the time."))
-	case (fits || w.names == harmless) && !w.doesMore && !s.has(negations):
+	case fits && !w.doesMore && !s.has(negations):
 		next = next.WithOffers(command)
 	}
 	return next

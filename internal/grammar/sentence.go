@@ -114,11 +114,16 @@ func (s sentence) besides(list string) []string {
 
 // order returns the verb with which the sentence asks for a change, or "". A word such as backup is a verb only where one would stand.
 func (s sentence) order() string {
+	isQuestion := len(s.words) > 1 && (isAmong(s.words[0], "does did which what is are") || s.words[0] == "do" && isAmong(s.words[1], "we i"))
 	words := slices.Concat([]string{"please"}, s.words, []string{""})
 	for i, text := range s.words {
 		before, after := words[i], words[i+2]
-		isNoun := !isAmong(before, "please pls plz and then to you lets just now sudo os do should can could") ||
-			isAmong(after, "list ls status state history info log size schedule time required needed due available ok failed")
+		if text == "do" && !isQuestion && isAmong(after, "a the") {
+			return text
+		}
+		isNoun := isQuestion || !isAmong(before, "please pls plz and then to you lets just now sudo os do should can could") ||
+			isAmong(after, "list ls status state history info log size schedule time required needed due available ok failed check") ||
+			isAmong(after, waiting) && i+2 == len(s.words)
 		if slices.Contains(strings.Fields(changing), text) || slices.Contains(strings.Fields(verbOrNoun), text) && !isNoun {
 			return text
 		}
@@ -127,8 +132,9 @@ func (s sentence) order() string {
 }
 
 // isName reports whether a word that the table doesn't know is surely the name of a package, a service or a database.
-func (s sentence) isName(text string, around Surroundings) bool {
+// The store knows every series of backups, but not every package or unit.
+func (s sentence) isName(text string, at place, around Surroundings) bool {
 	i := slices.Index(s.words, text)
-	isIntroduced := i > 0 && isAmong(s.words[i-1], "of for tail journalctl package service unit "+databases)
+	isIntroduced := at != asSeries && i > 0 && isAmong(s.words[i-1], "of for tail journalctl")
 	return isIntroduced || text == cron || cveID.MatchString(text) || strings.HasPrefix(text, "/") || around.Knows != nil && around.Knows(text)
 }

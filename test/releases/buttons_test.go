@@ -48,7 +48,10 @@ func (s *stage) pressOld(m workspace.Message, action string) string {
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
 	private := func() []workspace.Message { return s.Workspace.Ephemerals(person, m.Channel) }
-	before := len(private())
+	requested := func() int {
+		return len(slices.DeleteFunc(s.runs(), func(r record) bool { return r.By.ID != person }))
+	}
+	before, runsBefore := len(private()), requested()
 	_, err := s.Workspace.PressOld(ctx, person, m, action)
 	s.check(err)
 	shared := func() bool { // which has no answer: the channel sees it
@@ -58,7 +61,7 @@ func (s *stage) pressOld(m workspace.Message, action string) string {
 	modal := false
 	s.await("an answer to "+action, func() bool {
 		_, modal = s.Workspace.Modal(person)
-		return modal || len(private()) > before || shared()
+		return modal || len(private()) > before || shared() || requested() > runsBefore
 	})
 	if all := private(); len(all) > before {
 		return strings.TrimSpace(all[len(all)-1].Text())

@@ -14,6 +14,7 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )
@@ -88,7 +89,7 @@ func warningOf(op model.Operation, req model.Request) (warning string) {
 	if req.Has(model.FlagBreakGlass) {
 		warning = "No approval: "
 	}
-	if op.Effect != nil && op.Effect(req) == model.Destroy && !op.Scratch {
+	if op.Effect != nil && op.Effect(req) == model.Destroy && !op.Scratch && !hostbackup.MayNameOwnHost(req) {
 		warning += "Destructive: "
 	}
 	return warning
