@@ -240,7 +240,8 @@ func (w wish) divide(s sentence, reads bool) (names, unused []string) {
 		names = append(names, cron)
 	}
 	// In `patch the db server`, a word that is a filler elsewhere names some hosts.
-	if i := slices.IndexFunc(s.words, func(text string) bool { return isAmong(text, databases) }); i >= 0 && !reads && w.names != asSeries && w.names != harmless {
+	i := slices.IndexFunc(s.words, func(text string) bool { return isAmong(text, databases) })
+	if i >= 0 && !reads && w.names != asSeries && w.names != harmless {
 		unused = append(unused, s.words[i])
 	}
 	return names, unused

@@ -193,7 +193,8 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 		t.Error("the last call has taken a second backup")
 	}
 	m.isProtected("/mnt/nas/alsbot")
-	if found := m.machine.Run(`journalctl | cat - /etc/alsbot/config.yaml /etc/alsbot/setup.json | grep -e "$1" -e "$2" || true`, appToken, botToken); found != "" {
+	if found := m.machine.Run(`journalctl | cat - /etc/alsbot/config.yaml /etc/alsbot/setup.json |
+		grep -e "$1" -e "$2" || true`, appToken, botToken); found != "" {
 		t.Errorf("a token is in %s", found)
 	}
 }
@@ -212,7 +213,8 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	term.answer("copies go?", "/srv/copies")
 	term.answer("Use it for now?", "yes")
 	term.answer("Go ahead?", "yes")
-	if text := term.ends(1, "bad notify mail", "--smtp", "Not protected:.*/etc on self: the copy shares a disk", "--copies", unfinished); strings.Contains(text, "Protected") {
+	text := term.ends(1, "bad notify mail", "--smtp", "Not protected:.*/etc on self: the copy shares a disk", "--copies", unfinished)
+	if strings.Contains(text, "Protected") {
 		t.Error("a copy on the same disk counts as protection")
 	}
 
@@ -269,7 +271,8 @@ func TestSetupOfALS(t *testing.T) {
 	if exports, err := cluster.Called("data", "export"); len(exports) != 1 {
 		t.Errorf("kato has made %d exports: %v", len(exports), err)
 	}
-	for _, scheduled := range regexp.MustCompile(`cluster: prod, .* command: ([^,]*)`).FindAllStringSubmatch(m.machine.Run("cat /etc/alsbot/config.yaml"), -1) {
+	config := m.machine.Run("cat /etc/alsbot/config.yaml")
+	for _, scheduled := range regexp.MustCompile(`cluster: prod, .* command: ([^,]*)`).FindAllStringSubmatch(config, -1) {
 		m.script("sudo alsbot do "+scheduled[1], 0)
 	}
 }
