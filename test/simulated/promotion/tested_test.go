@@ -109,10 +109,10 @@ func TestTheWeekOfTheManual(t *testing.T) {
 		m.Sleep(3 * day)
 		m.must(m.Web.SetPackages("web1", []node.Package{update("openssl", "2", "2"), update("curl", "1", "2")}))
 
-		id := m.at(saturday.Add(4*day), "weekly", runs.Awaiting)
+		id := m.at(saturday.Add(4*day), "patching", runs.Awaiting)
 		m.See("Install openssl and redis on @production.*redis goes out untested.*untested: curl.*Running on @staging since 2027-01-10")
 		m.Press(scene.Bob, "Approve", "run "+id)
-		m.at(saturday.Add(5*day), "weekly", runs.Succeeded)
+		m.at(saturday.Add(5*day), "patching", runs.Succeeded)
 		packages, err := m.Web.Packages("web3")
 		m.must(err)
 		m.says(fmt.Sprint(packages), "openssl 2.*curl 1.*redis 2")
