@@ -16,8 +16,8 @@ import (
 
 // These texts say where a person gets each token.
 const (
-	getBotToken = "Install the app under OAuth & Permissions at https://api.slack.com/apps, and copy the Bot User OAuth Token there"
-	getAppToken = "Under Basic Information at https://api.slack.com/apps, create an App-Level Token with the scope connections:write"
+	adviceForBot = "Install the app under OAuth & Permissions at https://api.slack.com/apps, and copy the Bot User OAuth Token there"
+	adviceForApp = "Under Basic Information at https://api.slack.com/apps, create an App-Level Token with the scope connections:write"
 )
 
 // NewApp is what CheckNewApp has learned.
@@ -33,7 +33,7 @@ func (c *Client) CheckNewApp(ctx context.Context, cfg config.Slack) (NewApp, err
 		return NewApp{}, err
 	}
 	if err := c.AuthTest(ctx); err != nil {
-		return NewApp{}, c.explainToken(err, "bot token", getBotToken)
+		return NewApp{}, c.explainToken(err, "bot token", adviceForBot)
 	}
 	self := c.self.Load()
 	if orgWide(self) {
@@ -48,7 +48,7 @@ func (c *Client) CheckNewApp(ctx context.Context, cfg config.Slack) (NewApp, err
 	}
 	bot, err := c.retrying.GetBotInfoContext(ctx, slack.GetBotInfoParameters{Bot: self.BotID})
 	if err != nil {
-		return NewApp{}, c.explainToken(err, "bot token", getBotToken)
+		return NewApp{}, c.explainToken(err, "bot token", adviceForBot)
 	}
 	app := NewApp{Workspace: printed.Printable(self.Team, 80), PostsUninvited: strings.Contains(scopes, "chat:write.public")}
 	err = c.checkNewSocket(ctx, bot.AppID)
@@ -65,11 +65,11 @@ func checkTokenKinds(bot, app string) error {
 	case strings.HasPrefix(bot, "xapp-") && strings.HasPrefix(app, "xoxb-"):
 		return errors.New("the two tokens are swapped. The bot token begins with xoxb-, and the app token with xapp-")
 	case strings.HasPrefix(bot, "xoxp-"):
-		return errors.New("alsbot got a user token in the place of the bot token, which begins with xoxb-. " + getBotToken)
+		return errors.New("alsbot got a user token in the place of the bot token, which begins with xoxb-. " + adviceForBot)
 	case !strings.HasPrefix(bot, "xoxb-") || strings.ContainsFunc(bot, isOdd):
-		return errors.New("the bot token must be one word that begins with xoxb-. " + getBotToken)
+		return errors.New("the bot token must be one word that begins with xoxb-. " + adviceForBot)
 	case !strings.HasPrefix(app, "xapp-") || strings.ContainsFunc(app, isOdd):
-		return errors.New("the app token must be one word that begins with xapp-. " + getAppToken)
+		return errors.New("the app token must be one word that begins with xapp-. " + adviceForApp)
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ var errAppInUse = errors.New("another program, such as a running alsbot, is conn
 func (c *Client) checkNewSocket(ctx context.Context, app string) error {
 	address, err := c.requestSocket(ctx)
 	if err != nil {
-		return c.explainToken(err, "app token", getAppToken)
+		return c.explainToken(err, "app token", adviceForApp)
 	}
 	hello, err := c.readGreeting(ctx, address)
 	switch {

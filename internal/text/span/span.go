@@ -27,7 +27,7 @@ const (
 type unit struct {
 	names  string
 	base   string
-	factor time.Duration
+	factor int64
 	field  int // field is the part of a span to which the unit adds.
 }
 
@@ -87,10 +87,10 @@ func (t term) addTo(total time.Duration) (time.Duration, error) {
 		return 0, errVaries
 	}
 	d, err := time.ParseDuration(t.number + t.base)
-	if err != nil || d > (math.MaxInt64-total)/t.factor {
+	if err != nil || d > (math.MaxInt64-total)/time.Duration(t.factor) {
 		return 0, errDuration
 	}
-	return total + d*t.factor, nil
+	return total + d*time.Duration(t.factor), nil
 }
 
 // ParseDuration reads a fixed length, in which a day has 24 hours. The result is never negative.

@@ -68,7 +68,7 @@ func TestTheLineOfCheckLetsOnePersonRepair(t *testing.T) {
 						m.says(m.Do(command).Text, regexp.QuoteMeta(advice[0]), "top level")
 					}
 					m.says(checked, "Nobody is notified if schedule backup or patch fails")
-					target := regexp.MustCompile("notify: \\[.*\\]").FindString(checked)
+					target := regexp.MustCompile(`notify: \[.*\]`).FindString(checked)
 					checked = m.reloadLonely(hasSlack, "", advice[1]+"\n"+target)
 					m.reloadLonely(hasSlack, "", advice[1]) // This test has no mail server.
 				}
