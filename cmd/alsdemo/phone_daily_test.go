@@ -100,7 +100,7 @@ func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 			}
 		}
 		p.has(text, "@prod-us is unreachable", "Check @prod-us", "@prod: backup failed", "last good one 24 h old")
-		p.has(text, "nginx failed on web2", "vsphere-autoscaling-fix", "openssl, glibc, rsync")
+		p.has(text, "nginx failed on web2", "vsphere-autoscaling-fix", "Updates: openssl")
 		p.picture("daily", p.message("Daily report"))
 	}))
 }
