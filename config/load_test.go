@@ -485,7 +485,8 @@ clusters: [{name: prod, core: "a:1", user: u, identity_file: i, known_hosts: k},
 		t.Fatal(err)
 	}
 	all := strings.Join(c.Warnings, "\n")
-	for _, want := range []string{"slack.app_token", "chmod go-w", "chmod o-rwx", "no one can do anything", "clusters[0].channel", "clusters[1].core: is also the core of prod", "admin.listen", "admin.users: is empty"} {
+	for _, want := range []string{"slack.app_token", "chmod go-w", "chmod o-rwx", "no one can do anything",
+		"clusters[0].channel", "clusters[1].core: is also the core of prod", "admin.listen", "admin.users: is empty"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no warning says %s:\n%s", want, all)
 		}

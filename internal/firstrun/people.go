@@ -175,7 +175,8 @@ func mailURL(to, server string) (u url.URL, err error) {
 		u.Scheme = "smtps"
 	}
 	u.RawQuery = strings.ReplaceAll(url.Values{"from": {from}, "to": {to}}.Encode(), "%40", "@")
-	if _, isMail, err := (config.Notify{URL: config.Secret(u.String())}).Mail(); !isMail || err != nil || strings.Contains(u.User.Username(), ":") {
+	if _, isMail, err := (config.Notify{URL: config.Secret(u.String())}).Mail(); !isMail || err != nil ||
+		strings.Contains(u.User.Username(), ":") {
 		return u, errors.New("the mail server has another form. Write HOST:PORT or LOGIN@HOST:PORT, without the password")
 	}
 	return u, nil

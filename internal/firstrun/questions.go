@@ -36,11 +36,13 @@ func isNone(answer string) bool {
 func (s *Setup) checkFlags(context.Context) error {
 	_, badPatch := cronOf(cmp.Or(s.Patch, none))
 	_, badMail := mailURL(cmp.Or(s.Mail, none), cmp.Or(s.SMTP, localMail))
-	err := errors.Join(ofFlag("patch", badPatch), ofFlag("mail or --smtp", badMail), ofFlag("copies", checkLocation(cmp.Or(s.Copies, localCopies))))
+	err := errors.Join(ofFlag("patch", badPatch), ofFlag("mail or --smtp", badMail),
+		ofFlag("copies", checkLocation(cmp.Or(s.Copies, localCopies))))
 	if _, badZone := time.LoadLocation(s.Zone); badZone != nil || s.Zone == "Local" {
 		return ofFlag("zone", fmt.Errorf("%q is no time zone. Write one such as Europe/Berlin", s.Zone))
 	}
-	if api, _ := url.Parse(os.Getenv("ALSBOT_SLACK__API_URL")); api != nil && api.Scheme == "http" && !net.ParseIP(api.Hostname()).IsLoopback() {
+	if api, _ := url.Parse(os.Getenv("ALSBOT_SLACK__API_URL")); api != nil && api.Scheme == "http" &&
+		!net.ParseIP(api.Hostname()).IsLoopback() {
 		return InputError{errors.New("ALSBOT_SLACK__API_URL would send the tokens unencrypted. Use https, or a loopback address")}
 	}
 	if s.Slack && s.NoSlack {
@@ -75,7 +77,8 @@ func (s *Setup) ask(ctx context.Context) error {
 		s.Show("Your earlier answers stay. To change one, use its flag from `alsbot setup --help`.")
 	}
 	s.answers.Zone = cmp.Or(s.Zone, s.answers.Zone, ownZone())
-	for _, question := range []func(context.Context) error{s.askStaging, s.takePaths, s.askIgnore, s.askCopies, s.askPatch, s.askSlack, s.askMail} {
+	for _, question := range []func(context.Context) error{s.askStaging, s.takePaths, s.askIgnore, s.askCopies, s.askPatch,
+		s.askSlack, s.askMail} {
 		if err := question(ctx); err != nil {
 			return err
 		}
@@ -132,7 +135,8 @@ func (s *Setup) takePaths(context.Context) error {
 }
 
 func (s *Setup) askStaging(ctx context.Context) error {
-	plain := firstconfig.Group{Servers: slices.DeleteFunc(slices.Clone(s.answers.Servers), func(h firstconfig.Server) bool { return h.IsCore })}
+	plain := firstconfig.Group{Servers: slices.DeleteFunc(slices.Clone(s.answers.Servers),
+		func(h firstconfig.Server) bool { return h.IsCore })}
 	if len(plain.Servers) < 2 && len(s.Staging) == 0 {
 		return nil
 	}

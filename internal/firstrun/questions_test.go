@@ -9,8 +9,10 @@ import (
 )
 
 func TestTimesToPatch(t *testing.T) {
-	for answer, want := range map[string]string{"Thu 03:00": "0 3 * * Thu", "saturdays at 11:30 pm": "30 23 * * sat", "thursday 4am": "0 4 * * thu",
-		`"0 3 * * *"`: "0 3 * * *", "never": "", "* 3 * * Thu": "refused", "0 3,15 * * Thu": "refused", "Thu 25:00": "refused", "yes": "refused"} {
+	for answer, want := range map[string]string{"Thu 03:00": "0 3 * * Thu", "saturdays at 11:30 pm": "30 23 * * sat",
+		"thursday 4am": "0 4 * * thu",
+		`"0 3 * * *"`:  "0 3 * * *", "never": "", "* 3 * * Thu": "refused", "0 3,15 * * Thu": "refused", "Thu 25:00": "refused",
+		"yes": "refused"} {
 		got, err := cronOf(answer)
 		if err != nil {
 			got = "refused"

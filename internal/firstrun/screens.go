@@ -215,7 +215,8 @@ func (s *Setup) chores() []string {
 		}
 	}
 	add(len(s.besideCopies()) > 0 || s.place.IsBesideStore, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
-	add(s.answers.Slack == nil && s.answers.Mail.To == "", "A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
+	add(s.answers.Slack == nil && s.answers.Mail.To == "", "A failure would reach nobody, so name your mail address:",
+		"alsbot setup --mail ADDRESS")
 	add(s.answers.Patch == "", "No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
 	add(!filepath.IsAbs(s.answers.Copies), "The copies in the bucket aren't encrypted. To change that, see:", "docs/reference/copies.md")
 	unattended := slices.DeleteFunc(slices.Clone(s.answers.Servers), func(h firstconfig.Server) bool { return !h.HasUnattended })
@@ -224,8 +225,9 @@ func (s *Setup) chores() []string {
 		`echo 'APT::Periodic::Unattended-Upgrade "0";' | sudo tee /etc/apt/apt.conf.d/99zz-alsbot`)
 	here, _ := os.Getwd() // Without a working directory, there is no such file.
 	_, noTrial := os.Stat("config.yaml")
-	add(noTrial == nil && here != firstconfig.Directory, "In this directory, alsbot's commands read config.yaml in place of the service's config. "+
-		"If it is from `alsbot init`, move it away:", "mv -i config.yaml config.yaml.old")
+	add(noTrial == nil && here != firstconfig.Directory,
+		"In this directory, alsbot's commands read config.yaml in place of the service's config. "+
+			"If it is from `alsbot init`, move it away:", "mv -i config.yaml config.yaml.old")
 	return lines
 }
 

@@ -54,7 +54,8 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 		}
 	}
 	g, found := p.guess(words, around)
-	if asksHelp(words) && (!isAmong(words[0].text, "df du free") || strings.Contains(text, "--help")) { // In `df -h`, the option asks for no help.
+	if asksHelp(words) && (!isAmong(words[0].text, "df du free") ||
+		strings.Contains(text, "--help")) { // In `df -h`, the option asks for no help.
 		return p.guessTopic(words, around)
 	}
 	return g, found

@@ -84,7 +84,8 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 
 // isAmong reports whether a list has a word, or its singular.
 func isAmong(text, list string) bool {
-	return strings.Contains(" "+list+" ", " "+text+" ") || len(text) > 2 && strings.Contains(" "+list+" ", " "+strings.TrimSuffix(text, "s")+" ")
+	return strings.Contains(" "+list+" ", " "+text+" ") || len(text) > 2 &&
+		strings.Contains(" "+list+" ", " "+strings.TrimSuffix(text, "s")+" ")
 }
 
 // has reports whether the sentence has a word of a list.

@@ -63,7 +63,8 @@ const (
 const (
 	idle = "a an the to of on in for and at it its this that these those me our us we i you your please pls plz can could would will want " +
 		"let lets how many so there be been just hey hi all every right now asap again everything anything everywhere about still currently current sudo"
-	fillers = idle + " from with or my should os apt apt-get systemctl service unit up " + databases + " am im going one each by time line past since"
+	fillers = idle + " from with or my should os apt apt-get systemctl service unit up " + databases +
+		" am im going one each by time line past since"
 )
 
 // A change that is meant for later, or not for everything, gets no button.
@@ -105,7 +106,8 @@ var wishes = []wish{
 	{words: pausing, onHosts: "schedule pause", onALS: "schedule pause", names: asSchedule},
 	{words: timers + " + " + stopping, onHosts: "schedule pause", onALS: "schedule pause", names: asSchedule},
 	{words: "run trigger start + " + schedule, onHosts: "schedule run", onALS: "schedule run", names: asSchedule},
-	{words: timers + " next upcoming planned", answers: "when job run backup patch patches update", onHosts: "schedule list", onALS: "schedule list"},
+	{words: timers + " next upcoming planned", answers: "when job run backup patch patches update", onHosts: "schedule list",
+		onALS: "schedule list"},
 	{words: "schedule scheduled", onHosts: "schedule list", onALS: "schedule list",
 		advice: "Schedules are in alsbot's config, and --at starts one command later. To list the schedules, type %s."},
 
@@ -126,7 +128,8 @@ var wishes = []wish{
 	{words: "os apt apt-get package + remove purge uninstall", onHosts: "os status", onALS: "os status",
 		advice: "No command removes a package that you name. Do that on the host. To see the installed versions, type %s."},
 
-	{words: "log journal journalctl tail syslog", answers: newest + " from service unit line", onHosts: "logs", onALS: "logs", names: asArgument},
+	{words: "log journal journalctl tail syslog", answers: newest + " from service unit line", onHosts: "logs", onALS: "logs",
+		names: asArgument},
 
 	{words: backingUp + " + verify validate integrity", onHosts: "backups verify latest", onALS: "backups verify latest",
 		advice: "To read the latest backup again, type %s."},
@@ -163,10 +166,12 @@ var wishes = []wish{
 	{words: "apt apt-get + update upgradable", onHosts: "os status", onALS: "os status"},
 	{words: updating + " + " + showing + " " + waiting, answers: "os security package new " + machines,
 		onHosts: "os status", onALS: "patch status", names: asArgument},
-	{words: "install apply " + doing + " + " + updating + " " + fixes, answers: waiting, onHosts: "os patch", names: asArgument, advice: toInstall},
+	{words: "install apply " + doing + " + " + updating + " " + fixes, answers: waiting, onHosts: "os patch",
+		names: asArgument, advice: toInstall},
 	{words: "patches updates upgrades", answers: "os security package new", onHosts: "os status", names: asArgument},
 	{words: "patch upgrade update", onHosts: "os patch", names: asArgument, advice: toInstall},
-	{words: fixes, answers: "os affected by open fixes " + waiting + " " + machines, onHosts: "os status", onALS: "os status", names: asArgument},
+	{words: fixes, answers: "os affected by open fixes " + waiting + " " + machines, onHosts: "os status", onALS: "os status",
+		names: asArgument},
 	{words: "version + " + named, answers: "installed", onHosts: "os status", names: asArgument},
 	{words: "os + update", onALS: "os patch", advice: toInstall},
 
@@ -176,7 +181,8 @@ var wishes = []wish{
 	{words: "pending waiting waits", onHosts: "approvals", onALS: "approvals"},
 	{words: "help command usage manual man ?", onHosts: "help", onALS: "help"},
 	{words: "what + can", onHosts: "help", onALS: "help"},
-	{words: trouble + " failed failing error overview dashboard", answers: "my systemctl cluster " + machines, onHosts: "status", onALS: "status"},
+	{words: trouble + " failed failing error overview dashboard", answers: "my systemctl cluster " + machines,
+		onHosts: "status", onALS: "status"},
 	{words: "clusters freezes", onHosts: "clusters", onALS: "clusters"},
 	{words: machines, answers: "my", onHosts: "nodes", onALS: "nodes"},
 	{words: listing, onHosts: "nodes", onALS: "nodes"},

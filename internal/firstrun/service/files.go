@@ -164,7 +164,8 @@ func (a account) key() (string, error) {
 		return "", fmt.Errorf("setup can't use the key %s: %w. Move it away, or go on by hand as docs/ssh.md shows", firstconfig.KeyFile, err)
 	}
 	public := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(signer.PublicKey())))
-	return public, errors.Join(os.Chown(firstconfig.KeyFile, a.uid, -1), account{}.write(firstconfig.KeyFile+".pub", public+" alsbot\n", 0o644))
+	return public, errors.Join(os.Chown(firstconfig.KeyFile, a.uid, -1),
+		account{}.write(firstconfig.KeyFile+".pub", public+" alsbot\n", 0o644))
 }
 
 func newKey() (string, error) {

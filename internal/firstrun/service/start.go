@@ -66,7 +66,8 @@ func (root Root) start(ctx context.Context) error {
 	}
 	for _, verb := range []string{"enable", "reload-or-restart"} {
 		if exec.CommandContext(ctx, "systemctl", verb, Name).Run() != nil {
-			log, _ := exec.CommandContext(ctx, "journalctl", "--unit", Name, "--lines", "8", "--output", "cat").Output() // The advice stands without it.
+			log, _ := exec.CommandContext(ctx, "journalctl", "--unit", Name, "--lines", "8", "--output",
+				"cat").Output() // The advice stands without it.
 			return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s", strings.Join(printed.Lines(log), "\n  "))
 		}
 	}

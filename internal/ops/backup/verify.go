@@ -152,7 +152,8 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	}
 	v.Outcome = model.Succeeded
 	if a.Source != nil {
-		v.Next = model.Advise("That is one file. To test the latest backup of everything, type %s.", c.Command("backups", "rehearse", model.Latest))
+		v.Next = model.Advise("That is one file. To test the latest backup of everything, type %s.",
+			c.Command("backups", "rehearse", model.Latest))
 	}
 	if v.News {
 		v.Summary = "Intact again: " + archives.Unchanged(a, where)

@@ -264,7 +264,8 @@ func TestSetupOfALS(t *testing.T) {
 	m.must(err)
 	m.machine.Run(`cd /home/ann/.ssh; echo "$1" >id_ecdsa; chown ann id_ecdsa; chmod 600 id_ecdsa
 		printf 'Host 10.*\nProxyJump gate\nPort 2222\n' >>config`, string(key))
-	call := "alsbot setup --als helion@" + cluster.Core + " --name prod --no-slack --mail ann@example.com --copies /mnt/nas --patch 'Sat 02:00' --yes"
+	call := "alsbot setup --als helion@" + cluster.Core +
+		" --name prod --no-slack --mail ann@example.com --copies /mnt/nas --patch 'Sat 02:00' --yes"
 	m.script(call+" --accept-host-keys", 0, "Protected", "@prod", "Not protected", "External databases", "patch install @prod")
 	m.script(call, 0, "Protected", "@prod")
 	m.machine.Run("tar -tzf /mnt/nas/alsbot/helion-export-prod-*.tgz")

@@ -35,7 +35,8 @@ func (m *team) open(line string) *terminal {
 	m.t.Helper()
 	line = fmt.Sprintf(`stty cols 80 rows 24; export TERM=xterm LANG=C.UTF-8 ALSBOT_SLACK__API_URL=%s; trap : INT; %s
 		status=$?; stty -a | grep -q ' echo ' || status=99; exit $status`, m.slack.APIURL(), line)
-	cmd := m.machine.Command("sudo", "sh", "-c", `echo "$(id -u ann)" >/proc/self/loginuid; exec env --default-signal runuser -l ann -c "$1"`, "sh",
+	cmd := m.machine.Command("sudo", "sh", "-c",
+		`echo "$(id -u ann)" >/proc/self/loginuid; exec env --default-signal runuser -l ann -c "$1"`, "sh",
 		"script -qefc "+shellescape.Quote(line)+" /dev/null")
 	keys, err := cmd.StdinPipe()
 	m.must(err)
