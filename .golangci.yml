@@ -54,6 +54,9 @@ linters:
     rules:
       - path: _test\.go
         linters: [gosec, noctx, errcheck, bodyclose, errorlint, exhaustive]
+      # Releases accept age's classic keys, which the replacements of these functions refuse.
+      - text: "SA1019: age\\.(ParseRecipients|GenerateX25519Identity) "
+        linters: [staticcheck]
       - path: ^sim/
         linters: [gosec]
 formatters:

@@ -25,6 +25,7 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 	}{
 		{"of the authority's type", "ed25519", authority, "-h -n HOST", "@cert-authority NAME CA", "", executor.Trusted},
 		{"of another type", "ecdsa", authority, "-h -n HOST", "@cert-authority * CA", "", executor.Trusted},
+		{"for any host, which a later x/crypto refuses", "ecdsa", authority, "-h", "@cert-authority NAME CA", "", executor.Trusted},
 		{"of RSA", "rsa", authority, "-h -n HOST", "@cert-authority 127.* CA", "", executor.Trusted},
 		{"an authority without the port", "ecdsa", authority, "-h -n HOST", "@cert-authority HOST CA", "", executor.Trusted},
 		{"a wildcard as principal", "ecdsa", authority, "-h -n 127.*", "@cert-authority NAME CA", "not for 127.", executor.Unknown},

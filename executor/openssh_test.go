@@ -105,6 +105,8 @@ func TestOpenSSHAlgorithms(t *testing.T) {
 		{name: "5.9", config: algorithms59, user: "ecdsa", host: []string{"ecdsa", "rsa"}},
 		{name: "5.9 with an rsa host key", config: rsaHost, user: "ecdsa", host: []string{"rsa"}},
 		{name: "5.9 with an rsa user key", config: oldRSA, user: "rsa", host: []string{"rsa"}},
+		{name: "dsa, which x/crypto 0.59 drops", config: "HostKeyAlgorithms ssh-dss\nPubkeyAcceptedAlgorithms ssh-dss\n",
+			user: "dsa", host: []string{"dsa"}},
 		{name: "legacy", config: "KexAlgorithms diffie-hellman-group1-sha1\nCiphers aes128-cbc\n", user: "ecdsa", host: []string{"ecdsa"}, legacy: true},
 		{name: "legacy not allowed", config: "KexAlgorithms diffie-hellman-group1-sha1\nCiphers aes128-cbc\n", user: "ecdsa", host: []string{"ecdsa"}, kind: executor.Setup,
 			words: []string{`the node offers "diffie-hellman-group1-sha1`, "legacy_ssh: true"}},

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -31,6 +32,11 @@ func writeKey(t testing.TB, path, kind string) ssh.PublicKey {
 	switch kind {
 	case "rsa":
 		key, err = rsa.GenerateKey(rand.Reader, 2048)
+	case "dsa": // Go can read such a key, and can't write one.
+		must(t, exec.Command("ssh-keygen", "-q", "-t", "dsa", "-m", "PEM", "-N", "", "-f", path).Run())
+		signer, err := ssh.ParsePrivateKey([]byte(read(t, path)))
+		must(t, err)
+		return signer.PublicKey()
 	case "ed25519":
 		_, key, err = ed25519.GenerateKey(rand.Reader)
 	default:
