@@ -1,0 +1,58 @@
+# Every suite with all its cases, and the check for known vulnerabilities.
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  suite:
+    name: ${{ matrix.suite }}
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [quick, hosts, slow, conversations, race, simulated, lint, faults, vm]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 330
+    # The suites need Debian's packages, and the right to boot test hosts in namespaces.
+    # Those hosts mount overlays, which can't write into the container's own overlay, so their folders are volumes.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init
+      volumes: [/tmp, /var/cache/tests]
+    env:
+      XDG_CACHE_HOME: /var/cache/tests
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Let root use the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Install micromamba, for the database servers that Debian lacks
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: setsid --wait make nightly SUITES=${{ matrix.suite }} # .ci/run says why the tests need setsid.
+      - if: failure()
+        uses: actions/upload-artifact@v5
+        with:
+          name: logs-${{ matrix.suite }}
+          path: bin/logs
+
+  govulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: make vulncheck
