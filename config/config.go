@@ -270,7 +270,7 @@ type Log struct {
 // The values of Schedule.Report, which say where a successful run is reported.
 const (
 	ReportChannel = "channel" // Each successful run gets a message.
-	ReportDaily   = "daily"   // Successful runs appear only in the daily report.
+	ReportDaily   = "daily"   // Successful runs without a new warning appear only in the daily report.
 	ReportBoth    = "both"
 	ReportChanges = "changes" // A run gets a message if its answer differs from the last one posted.
 )
