@@ -11,12 +11,12 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS 2>/dev/null)
 
 .PHONY: help go build alsdemo install simnode demo demo-replicas quick test race check lint bench faults soak fuzz
-.PHONY: test-all test-vm generate pictures package release-check tools clean
+.PHONY: nightly test-all test-vm suites vulncheck generate pictures package release-check release-status tools clean
 
 help: ## list the targets
-	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build alsdemo simnode tools package test-vm: go
+build alsdemo simnode tools package test-vm suites: go
 go:
 	@have=$$(go env GOVERSION); printf '%s\n' go$(GO_MIN) "$$have" | sort -CV || { \
 		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
@@ -39,9 +39,6 @@ install: build alsdemo ## install programs, manual, completions and unit below P
 package: ## build deb, rpm and tar.gz into dist/; ARCH='amd64 arm64' for other machines, SBOM=yes for a list of parts
 	scripts/package $(ARCH)
 
-release-check: ## check a commit before it is released: changelog, fixture, packages, lintian, rpmlint, test-all, test-vm
-	scripts/release-check
-
 demo: alsdemo ## start a simulated cluster and workspace on http://127.0.0.1:8080
 	@exec bin/alsdemo $(DEMO)
 
@@ -49,44 +46,44 @@ demo-replicas: ## the same with three bots on an etcd; the page can kill, pause 
 	@$(MAKE) -s demo DEMO=--replicas
 
 # Half of the processes that tests start are commands of simulated nodes.
-quick test race check test-all faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
+quick test check nightly release-check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
 	@go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
-# The race detector has nothing to see in PLAIN: no goroutines, or a program that is built without it. For all of LONG it
-# would take an hour, so it gets what -short leaves. Of the random weeks it gets two.
-ALL   = $(eval ALL := $$(shell go list -tags full ./...))$(ALL)
-only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
-OPERATIONS = internal/apt internal/grammar internal/model internal/ops/% internal/planning/probe
-SUITES = test test/bench test/releases test/system/hosts $(addprefix test/simulated/,crowds truth week)
-PLAIN = $(call only,als als/% config deploy report $(SUITES) $(OPERATIONS))
-LONG  = $(call only,cmd/alsbot jobs jobs/%)
-RACED = $(filter-out $(PLAIN) $(LONG) $(addprefix $(MODULE)/test/system/,faults systemd databases guide),$(ALL))
-RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
-
-quick test race check test-all: export GOGC = 400
+quick test check nightly release-check: export GOGC = 400
 test: simnode ## the quick tests of every package; they need only Go, and install nothing
 	go test -count=1 -vet=off -p 4 $(JSON) ./...
 	@[ -n '$(JSON)' ] || echo "Left out: the slow tests, most conversations, and all that needs root or other programs. See 'make help'."
 
-QUICK = $(call only,als als/% backups bot bot/% config config/% internal/% jobs jobs/% report runs)
+QUICK = $(patsubst %,./%/...,als backups bot config internal jobs report runs)
 quick: simnode ## while you work: the quick tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
 	go test -vet=off $(or $(ONLY),$(QUICK))
 
-race: tools simnode ## the race detector on every package with goroutines, without the slowest tests (allow an hour on two cores)
-	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
-	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
-	$(RACE) scripts/test ./test/simulated/week -race -args -weeks 2
-	$(RACE) SWEEP= scripts/test ./test/simulated/crowds -race -args -hosts 40
+suites: simnode
+	@GOBIN='$(GOBIN)' go install gotest.tools/gotestsum@v1.13.0
+	@go build -o bin/suites ./test/suites
 
-check: simnode ## as root, what CI runs: the quick tests, a fixed part of the others, and the linters; installs what they need
-	@scripts/check
+check: suites ## as root, what CI runs: the suites without their nightly tests; SUITES='hosts lint' names some; installs what they need
+	@bin/suites check $(SUITES)
 
-test-all: simnode ## as root: what check runs and what it leaves out, with whole sweeps (allow three hours on two cores)
-	@scripts/check all
+nightly: suites ## as root: the suites with every test and all cases, which takes hours; takes SUITES too
+	@bin/suites nightly $(SUITES)
 
-lint: ## gofmt, go mod tidy, shellcheck, and golangci-lint with vet
+test-all: nightly
+race:
+	@$(MAKE) -s nightly SUITES=race
+
+release-check: suites ## as root: the changelog, the fixture, and what of nightly hasn't passed with this code yet; takes SUITES too
+	@scripts/release-check $(SUITES)
+
+release-status: go ## print the table of release-check, and run no test
+	@go run ./test/suites status
+
+lint: ## gofmt, go mod tidy, shellcheck, actionlint, and golangci-lint with vet
 	@scripts/lint
+
+vulncheck: go ## ask Go's database of vulnerabilities about the code that ships
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
 bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/reference/performance.md; BENCH=-short only prints a few rows
 	$(if $(filter -short,$(BENCH)),,@scripts/setup peers)
@@ -115,7 +112,7 @@ generate: ## write docs/reference/commands.md from the catalogue
 	go run ./cmd/alsdemo commands > docs/reference/commands.md
 
 pictures: tools ## take the pictures in docs anew, from the demo in a browser
-	@go test -tags full ./cmd/alsdemo -run TestTheConversationInPictures -count 1 -update
+	@go test -tags full ./cmd/alsdemo -run TestTheConversationInPictures -count 1 -timeout 30m -update
 
 tools: ## install what make check needs
 	@scripts/setup

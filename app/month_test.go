@@ -14,6 +14,7 @@ import (
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const (
@@ -24,7 +25,8 @@ const (
 // A month of backups, each three days apart, encrypted, on this host and in S3: retention keeps what its rules say. Then the cluster
 // and this host's copies are gone, and the data comes back on another cluster, from S3 alone.
 func TestAMonthOfBackups(t *testing.T) {
-	enginetest.Long(t)
+	sweep.Nightly(t)
+	t.Parallel()
 	s3, copies := s3test.StartForBubble(t).Config, t.TempDir()
 	config := bubble.Config{
 		Backup: fmt.Sprintf(`fetch: [%q, "s3://als/prod"], keep: {daily: 3, weekly: 2, monthly: 1}, age_recipients: [%s], age_identity: %s`,

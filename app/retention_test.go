@@ -37,7 +37,7 @@ func (c talk) corrupt() {
 
 // Retention is shown before it is done, is done by itself after an export, and never removes the last verified archive.
 func TestRetentionOverDays(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	converse(t, keeping(0), func(c talk) {
 		c.shows("backups prune", "retention is off for @prod")
 		one := c.succeeds("export cluster")

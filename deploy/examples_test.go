@@ -20,6 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"alsbot/sim/faraway"
+	"alsbot/sim/sweep"
 )
 
 func read(t *testing.T, path string) string {
@@ -91,6 +92,7 @@ func accepted(t *testing.T, config string) {
 // systemd doesn't restart alsbot after status 2, with which a Go program ends
 // that crashes. In the environment of the unit it dies of a signal.
 func TestTheUnitRestartsAfterACrash(t *testing.T) {
+	sweep.Nightly(t)
 	env := regexp.MustCompile(`(?m)^Environment=(.*)$`).FindStringSubmatch(read(t, "alsbot.service"))
 	if env == nil {
 		t.Fatal("the unit sets no environment")
@@ -118,6 +120,7 @@ func TestTheUnitRestartsAfterACrash(t *testing.T) {
 }
 
 func TestKubernetes(t *testing.T) {
+	sweep.Nightly(t)
 	for file, kind := range map[string]string{"kubernetes.yaml": "StatefulSet", "kubernetes-etcd.yaml": "Deployment"} {
 		t.Run(kind, func(t *testing.T) { kubernetes(t, file, kind) })
 	}
@@ -192,6 +195,7 @@ func TestCompose(t *testing.T) {
 // Every command in the Containerfile is one that alsbot takes, and the image
 // that builds it has the Go version of go.mod.
 func TestContainerfile(t *testing.T) {
+	sweep.Nightly(t)
 	text := read(t, "Containerfile")
 	goVersion := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(read(t, "../go.mod"))[1]
 	for _, want := range []string{"golang:" + goVersion + " AS build\n", "\nFROM scratch\n", "\nUSER 10001:10001\n", "\nHEALTHCHECK "} {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"alsbot/sim/sweep"
 )
 
 // A system is a copy of this machine's, in a mount namespace of its own. What
@@ -127,6 +129,7 @@ const (
 )
 
 func TestThePackageFromInstallToPurge(t *testing.T) {
+	sweep.Nightly(t)
 	s := start(t, filepath.Dir(built(t, "*.deb")))
 	s.run("dpkg --no-triggers --install /packages/*.deb")
 	s.sees("installed", listFiles, allFiles)
@@ -159,6 +162,7 @@ for i in $(seq 1200); do grep -qs Ctrl-C /tmp/demo.log && break; kill -0 $! || b
 cat /tmp/demo.log; kill $!; wait $!`
 
 func TestTheFirstStepsWithThePackage(t *testing.T) {
+	sweep.Nightly(t)
 	s := start(t, filepath.Dir(built(t, "*.deb")))
 	s.run("dpkg --no-triggers --install /packages/*.deb")
 	s.run(`dpkg --compare-versions "$(dpkg-query -W -f '${Version}' alsbot)" gt 0.20261224.235959`)

@@ -40,7 +40,6 @@ var build = sync.OnceValues(func() (string, error) {
 // built returns the one file among the packages whose name matches.
 func built(t *testing.T, pattern string) string {
 	t.Helper()
-	sweep.Slow(t)
 	if said, err := build(); err != nil {
 		t.Fatalf("scripts/package: %v\n%s", err, said)
 	}
@@ -61,9 +60,22 @@ func need(t *testing.T, programs ...string) {
 	}
 }
 
+func TestThePackagesFollowTheRulesOfTheDistributions(t *testing.T) {
+	sweep.Nightly(t)
+	for _, linter := range []*exec.Cmd{
+		exec.Command("lintian", "--fail-on", "error,warning", built(t, "*.deb")),
+		exec.Command("rpmlint", "--config", "package/rpmlint.toml", built(t, "*.rpm")),
+	} {
+		if said, err := linter.CombinedOutput(); err != nil {
+			t.Errorf("%s, which `scripts/setup nightly` installs: %v\n%s", linter.Args[0], err, said)
+		}
+	}
+}
+
 // Packages of one commit are equal only if nothing in them has the time at which
 // they were built.
 func TestPackagesHaveTheTimeOfTheCommit(t *testing.T) {
+	sweep.Nightly(t)
 	need(t, "dpkg-deb")
 	for _, list := range []string{"tar -tvzf " + built(t, "*.tar.gz"), "dpkg-deb --contents " + built(t, "*.deb")} {
 		out, err := exec.Command("sh", "-c", "TZ=UTC "+list).CombinedOutput()

@@ -5,11 +5,14 @@ package deploy_test
 import (
 	"path/filepath"
 	"testing"
+
+	"alsbot/sim/sweep"
 )
 
 // The rpm brings what the deb does, keeps people's config at an upgrade, and leaves their
 // data when it goes.
 func TestTheRpmFromInstallToRemoval(t *testing.T) {
+	sweep.Nightly(t)
 	need(t, "rpm")
 	s := start(t, filepath.Dir(built(t, "*.rpm")))
 	const install = "rpm --nodeps --noplugins --upgrade --force /packages/*.rpm" // Debian's packages have no rpm to depend on

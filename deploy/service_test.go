@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/sim/faraway"
+	"alsbot/sim/sweep"
 )
 
 // withSystemd makes a system look as if systemd ran. systemctl is the real one for what only needs files. It
@@ -33,6 +34,7 @@ touch /tmp/calls`
 const calls = `cat /tmp/calls; : >/tmp/calls; find /etc/systemd/system -name alsbot.service -printf 'enabled\n'`
 
 func TestTheDebKeepsTheServiceAsPeopleLeftIt(t *testing.T) {
+	sweep.Nightly(t)
 	need(t, "systemctl")
 	s := start(t, filepath.Dir(built(t, "*.deb")))
 	const install, remove = "dpkg --no-triggers --install /packages/*.deb", "dpkg --no-triggers --remove alsbot"
@@ -53,6 +55,7 @@ func TestTheDebKeepsTheServiceAsPeopleLeftIt(t *testing.T) {
 }
 
 func TestTheRpmNeedsNoToolOfDebian(t *testing.T) {
+	sweep.Nightly(t)
 	need(t, "rpm", "systemctl")
 	s := start(t, filepath.Dir(built(t, "*.rpm")))
 	s.run(withSystemd + "\nrm /usr/bin/deb-systemd-*")
@@ -65,6 +68,7 @@ func TestTheRpmNeedsNoToolOfDebian(t *testing.T) {
 // The config of docs/cluster.md, pasted over the package's, starts as the unit does: in /, where alsbot can't write.
 // Slack is a closed port of this host.
 func TestTheConfigOfTheFirstCluster(t *testing.T) {
+	sweep.Nightly(t)
 	s := start(t, filepath.Dir(built(t, "*.deb")))
 	config := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "../docs/cluster.md"))[1]
 	config = strings.NewReplacer("-example", "-1", "10.0.0.10:22", "127.0.0.1:1").Replace(faraway.Schedules(config))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // serve starts the bot by the unit's command line, as its user and in its directory.
@@ -29,6 +30,7 @@ const halt = `pid=$(cat /tmp/bot.pid); kill $pid; for i in $(seq 600); do kill -
 // A package is upgraded, and rolled back, while a command runs on a node: the command
 // runs once, and its run ends as if nothing had been.
 func TestARunLivesThroughAnUpgrade(t *testing.T) {
+	sweep.Nightly(t)
 	s := start(t, filepath.Dir(built(t, "*.deb")))
 	sc, err := scene.Start(scene.Options{Dir: t.TempDir(), Patience: time.Minute})
 	if err != nil {

@@ -43,7 +43,8 @@ func TestSamePathReplaces(t *testing.T) {
 // With retention off archives become many in years: they are still listed, and
 // each can be read again.
 func TestManyArchives(t *testing.T) {
-	enginetest.Long(t)
+	sweep.Nightly(t)
+	t.Parallel()
 	h := enginetest.New(t, nil)
 	now := time.Now().UTC()
 	if err := h.Store.Update(t.Context(), func(tx store.Tx) error {
@@ -128,7 +129,7 @@ func TestChecksAreOnRecord(t *testing.T) {
 // What destroys data relies on the last verified backup: an import looks whether that is still
 // somewhere, and its approval is void if it was lost since.
 func TestAnImportLooksForTheLastBackup(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Fetching(v.Dir)

@@ -10,13 +10,15 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // A cluster says more than a record can hold, as a broken or hostile node may.
 // What cannot be put on record ends in words all the same, instead of looking
 // at the cluster over and over.
 func TestMoreThanARecordHoldsEndsInWords(t *testing.T) {
-	enginetest.Long(t)
+	sweep.Nightly(t)
+	t.Parallel()
 	h := enginetest.New(t, nil)
 	approved := h.Run("U0ANN", "restart")
 	h.Until(approved, runs.Awaiting)
@@ -59,7 +61,8 @@ func crowd(t *testing.T, h *enginetest.Rig) {
 
 // A read that prints without end ends in words, and so does a check.
 func TestAReadWithoutEndEnds(t *testing.T) {
-	enginetest.Long(t)
+	sweep.Nightly(t)
+	t.Parallel()
 	h := enginetest.New(t, nil)
 	kato := filepath.Join(h.Cluster.Home(h.Cluster.Core), "bin", "kato")
 	if err := os.Remove(kato); err != nil {

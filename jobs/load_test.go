@@ -71,7 +71,7 @@ func put(v *enginetest.Vault, text string) string {
 // The archive has gone from its node, connections break, and the engine is
 // restarted while it comes back.
 func TestPutOverBreaks(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	v, b, whole := kept(t, 24<<20)
 	if err := os.Remove(b.Path); err != nil {

@@ -154,7 +154,8 @@ func TestFetchIsCancelled(t *testing.T) {
 
 // A node that sends a byte at a time is not asked for the next one without end.
 func TestFetchOfDripsIsInNoHurry(t *testing.T) {
-	enginetest.Long(t)
+	sweep.Nightly(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)
@@ -214,7 +215,7 @@ func stored(t *testing.T, v *enginetest.Vault, also ...string) *s3test.Server {
 // An upload outlives lost connections to the node, and starts again after a
 // restart of alsbot.
 func TestFetchToBucketOverBreaks(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	if err := v.Cluster.Update(func(s *node.State) { s.ExportSize = 40 << 20 }); err != nil {

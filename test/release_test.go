@@ -65,7 +65,7 @@ func TestInstalledDocuments(t *testing.T) {
 
 // The tree builds after the line of ARCHITECTURE.md that gives the module a home.
 func TestTheModuleCanMove(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	built := "./config" // All imports are resolved in any case. Compiling all packages once more takes long.
 	if sweep.Whole() {
 		built = "./..."

@@ -313,10 +313,7 @@ func withoutWhatVaries(text string) string {
 }
 
 func TestGallery(t *testing.T) {
-	sweep.Slow(t)
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
+	sweep.Nightly(t)
 	g, dir := &gallery{messages: map[string]string{}, kept: map[*stage]*node.State{}}, t.TempDir()
 	shown := append(writeHostExhibits(t, dir), notExhibited...)
 	for i, e := range exhibits() {

@@ -6,8 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -175,28 +175,31 @@ func TestScripts(t *testing.T) {
 	t.Cleanup(func() { checkNoProcessLeft(t) })
 	objectStorage = func() *s3test.Server { return s3test.Start(t) }
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
-	params := testscript.Params{Files: scriptsIn(t, "../../test/testdata"), Setup: setUp, Cmds: scriptWords()}
-	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		sweep.LeaveOut(t)
-		params.Files = busiest()
-	} else if sweep.Full(t) {
+	if sweep.Full(t) {
 		t.Run("on_etcd", scriptsOnEtcd)
-	} else if !sweep.Chosen() {
-		params.Files = mainJob()
 	}
-	play(t, params)
+	play(t, testscript.Params{Files: scriptsIn(t, "../../test/testdata"), Setup: setUpAtItsLevel, Cmds: scriptWords()})
 }
 
-// mainJob returns the scripts of the quick tests. They cover the main job from Slack to the node, and need only a base system.
-func mainJob() []string {
-	return scripts("patch_install", "approvals", "backups", "restore", "schedule", "daily", "hosts_roll", "update_breaks_service", "crash")
-}
+var levelLine = regexp.MustCompile(`(?m)^# level: .*`)
 
-// busiest returns the scripts in which most happens at once: for the race
-// detector, under which all of them would take an hour.
-func busiest() []string {
-	return scripts("approvals", "backups", "cancel", "crash", "daily", "forms", "maintenance", "mentions", "offers", "patch_install",
-		"presses", "private", "quorum", "reads", "relocate", "schedule", "sighup", "store_removed_while_running")
+// setUpAtItsLevel skips a script that this run has no time for. A script is a slow test, unless a line of it names another level.
+func setUpAtItsLevel(env *testscript.Env) error {
+	t := env.T().(inOrder).T
+	script, err := os.ReadFile(scripts(filepath.Base(t.Name()))[0])
+	if err != nil {
+		return err
+	}
+	switch line := string(levelLine.Find(script)); line {
+	case "# level: quick":
+	case "":
+		sweep.Slow(t)
+	case "# level: nightly":
+		sweep.Nightly(t)
+	default:
+		t.Fatalf("%q names no level: write quick or nightly, or remove the line", line)
+	}
+	return setUp(env)
 }
 
 func scripts(names ...string) (files []string) {

@@ -55,7 +55,7 @@ func TestTheScreensOfABadDay(t *testing.T) {
 }
 
 func TestLostAndUnprotectedDataFitOnAPhone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.become(scene.Ann, inWeb)

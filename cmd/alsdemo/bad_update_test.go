@@ -13,7 +13,7 @@ import (
 
 // A visitor with a phone sees an update break nginx on one host, and gets the service back with the first button.
 func TestABadUpdateIsUndone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.control("Publish a bad update")
@@ -52,7 +52,7 @@ func TestABadUpdateIsUndoneByItself(t *testing.T) {
 }
 
 func TestALostSiteFitsOnAPhone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.control("Publish a site error")

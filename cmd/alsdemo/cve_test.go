@@ -72,7 +72,7 @@ func TestTheDemoBeginsWithAChoice(t *testing.T) {
 
 // A visitor follows the path of hosts: ask about a CVE, patch staging, promote that, ask again, and find the hosts in the CSV file.
 func TestFromACVEToTheAuditorsFile(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := arrive(t)
 	f.press("Debian or Ubuntu servers")
 	f.become(scene.Ann, inProd)

@@ -42,7 +42,7 @@ func (f film) snap(name string) {
 }
 
 func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	const drained = "web2 is still drained"
 	f := shoot(t)
 	f.control("Break web2")

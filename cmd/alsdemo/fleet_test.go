@@ -13,7 +13,7 @@ import (
 // The roll itself takes minutes of processor time on simulated shells, so it is followed to its end only for -shots.
 // Package crowds tests such rolls.
 func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.control("Add 40 hosts")
 	f.until("document.body.textContent.includes('@fleet is there')")

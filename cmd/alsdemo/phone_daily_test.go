@@ -69,7 +69,7 @@ func (p phone) ageBackups(d *director, cluster string, by time.Duration) {
 
 // On a bad day, the report on the demo's five clusters fits on one screen of a phone. The README shows this report.
 func TestTheConversationInPicturesOfABadDay(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	p := phone{film: film{t: t}}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"os/exec"
@@ -187,7 +188,7 @@ const (
 // A newcomer with a phone installs a patch through the form, takes backups, patches plain hosts and sees a restart fail.
 // The pictures in docs show single messages of this conversation.
 func TestTheConversationInPictures(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.become(scene.Ann, inProd)
 	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.
@@ -237,28 +238,54 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.picture("home", home)
 }
 
-// filmOfHosts opens a site where @web is the only cluster of plain hosts, and has some packages.
-func filmOfHosts(t *testing.T, packages []node.Package) film {
+// The README's picture of ALS shows the request for a patch, and the daily report after its installation.
+func TestTheConversationInPicturesOfALS(t *testing.T) {
+	sweep.Nightly(t)
+	f := filmOf(t, scene.Options{}, func(*scene.Scene) error { return nil })
+	f.become(scene.Ann, inProd)
+	f.say("/als export cluster @prod")
+	f.message("export cluster", "succeeded")
+	f.say("/als patch install @prod")
+	request := f.approve("on @prod?")
+	f.become(scene.Ann, inProd)
+	f.message("Installed", "succeeded")
+	f.say("/als daily")
+	f.picture("als", request, f.message("Daily report", "Backup: verified", "Patches:"))
+}
+
+// filmOf opens a site of its own, which it prepares before alsbot starts.
+func filmOf(t *testing.T, options scene.Options, prepare func(*scene.Scene) error) film {
 	t.Helper()
 	d := &director{dir: t.TempDir()}
 	p := phone{film: film{t: t}}
+	options.Dir = d.dir
+	options.Pace, options.Patience = pace, patience
 	var err error
-	d.scene, err = scene.Start(scene.Options{Dir: d.dir, Web: true, Pace: pace, Patience: patience})
+	d.scene, err = scene.Start(options)
 	p.must(err)
 	t.Cleanup(func() { d.kill(); p.must(d.scene.Close()) })
-	p.must(stock(d.scene.Web, packages))
-	for host := range d.scene.Web.Addresses() {
-		p.must(d.scene.Web.FurnishConfigTests(host))
-	}
+	p.must(prepare(d.scene))
 	p.must(d.start(t.Context()))
-	f := browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))
+	return browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))
+}
+
+// filmOfHosts opens a site where @web is the only cluster of plain hosts, and has some packages.
+func filmOfHosts(t *testing.T, packages []node.Package) film {
+	t.Helper()
+	f := filmOf(t, scene.Options{Web: true}, func(s *scene.Scene) error {
+		err := stock(s.Web, packages)
+		for host := range s.Web.Addresses() {
+			err = errors.Join(err, s.Web.FurnishConfigTests(host))
+		}
+		return err
+	})
 	f.become(scene.Ann, inWeb)
 	return f
 }
 
-// The README's picture shows a failed update, and the result of its first button.
+// The README's picture of hosts shows a failed update, and the result of its first button.
 func TestTheConversationInPicturesOfAnUndo(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	const bad = firstNginx + ".1"
 	f := filmOfHosts(t, []node.Package{{Name: "nginx", Installed: firstNginx, Candidate: bad, Security: true, Bad: bad, Harm: "breaks=nginx"}})
 	f.say("/als os patch @web")
@@ -274,7 +301,7 @@ func TestTheConversationInPicturesOfAnUndo(t *testing.T) {
 
 // The tutorial's picture of hosts shows the demo's packages.
 func TestTheConversationInPicturesOfHosts(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := filmOfHosts(t, hostPackages)
 	f.say("/als os status CVE-2026-1234 @web")
 	f.sees("the fix is waiting")

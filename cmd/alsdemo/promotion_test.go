@@ -22,7 +22,7 @@ const inStaging = `[data-channel="` + scene.Staging + `"]`
 
 // A visitor follows the demo's hints: patch staging, promote that with the button, approve it, and download the auditor's CSV file.
 func TestFromStagingToTheAuditorsFile(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.become(scene.Ann, inProd)
 	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.

@@ -23,13 +23,9 @@ func Main(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Long begins a test that runs beside others and takes seconds of a whole core. The quick tests leave it out, and so
-// does -short, which the race detector gets.
+// Long begins a test that runs beside others and takes seconds of a whole core. The quick tests leave it out.
 func Long(t *testing.T) {
 	t.Helper()
 	sweep.Slow(t)
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
 	t.Parallel()
 }

@@ -1,70 +1,82 @@
-// Package sweep says how much a run of the tests tries.
+// Package sweep says how much a run of the tests tries. Build tags choose one of three levels:
 //
-// A plain `go test` runs the quick tests, which need only Go and a base system. The build tag full adds the slow ones, and those
-// that need other programs or root.
+//	go test                       The quick tests, which need only Go and a base system.
+//	go test -tags full            Also the slow tests, and those that need root or other programs. CI runs this level.
+//	go test -tags full,nightly    Every test, with all its cases.
 //
-// A sweep is a test that tries many cases of one kind, such as seeds, releases or shells. It takes a sample of them, which is larger
-// with the tag. SWEEP=all makes every sweep whole, as in `make test-all`. Any other value is the seed of the samples.
-// The same seed always picks the same cases of a test, so a failure can be repeated.
+// A sweep is a test that tries many cases of one kind, such as seeds, releases or shells.
+// Below the nightly level it takes a sample of them, which is the same each time.
 package sweep
 
 import (
 	"flag"
 	"hash/fnv"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 )
 
-const variable = "SWEEP"
+const (
+	quick = iota
+	full
+	nightly
+)
 
-// Partial is the key of the attribute with which LeaveOut marks a test.
+// Partial is the key of an attribute. It marks a test that a higher level runs, or runs with more cases.
 const Partial = "partial"
 
-// LeaveOut says that a test has more cases than it tries now. `make check` then starts it again, without the subtests that have passed.
-func LeaveOut(t testing.TB) { t.Attr(Partial, "yes") }
-
-// Full reports whether a test may take long, and may use the programs that scripts/setup installs. If not, it calls LeaveOut.
-func Full(t testing.TB) bool {
-	if !hasTag {
-		LeaveOut(t)
+// reaches reports whether this run has at least the wanted level. If not, it marks the test as partial.
+func reaches(t testing.TB, wanted int) bool {
+	if level < wanted {
+		t.Attr(Partial, "yes")
 	}
-	return hasTag
+	return level >= wanted
 }
 
-// Chosen reports whether somebody has chosen tests with -run.
-func Chosen() bool { return flag.Lookup("test.run").Value.String() != "" }
-
-// Slow skips a test that takes more than a second of a core, unless the run is full or has chosen that test.
+// Slow begins a test that takes more than a second of a core. The quick level skips it, unless -run names it.
 func Slow(t testing.TB) {
 	t.Helper()
-	if !hasTag && !Chosen() {
+	if !isChosen() && !reaches(t, full) {
 		t.Skip("a slow test: -tags full runs it")
 	}
 }
 
-// Whole reports whether tests have to try all their cases.
-func Whole() bool { return os.Getenv(variable) == "all" }
+// Nightly begins a test for which CI has no time. Only the nightly level runs it, unless -run names it.
+func Nightly(t testing.TB) {
+	t.Helper()
+	if !isChosen() && !reaches(t, nightly) {
+		t.Skip("a nightly test: -tags full,nightly runs it")
+	}
+}
 
-// Size is how many cases a sample has without the tag full, and with it. The larger sample includes the smaller one.
+func isChosen() bool { return flag.Lookup("test.run").Value.String() != "" }
+
+// Full reports whether a test may take long, and may use the programs that scripts/setup installs.
+func Full(t testing.TB) bool { return reaches(t, full) }
+
+// Whole reports whether tests have to try all their cases, as they do at the nightly level.
+func Whole() bool { return level == nightly }
+
+// Size is how many cases a sample has at the quick level, and at the full one. The larger sample includes the smaller one.
 type Size struct{ Quick, Full int }
 
-// Sample returns some of the cases in their order, or all of them if sweeps are whole. Each test gets a sample of its own.
+// Sample returns some of the cases in their order, or all of them at the nightly level. Each test gets a sample of its own.
 // Try each case in a subtest, so that `make check` tries none twice.
 func Sample[Case any](t testing.TB, size Size, cases []Case) []Case {
-	count := size.Quick
-	if size.Full > size.Quick && Full(t) {
-		count = size.Full
-	}
-	if Whole() || count >= len(cases) {
+	switch {
+	case Whole():
 		return cases
+	case size.Full > size.Quick && Full(t):
+		return pick(t.Name(), size.Full, cases)
 	}
+	return pick(t.Name(), size.Quick, cases)
+}
+
+func pick[Case any](test string, count int, cases []Case) (sample []Case) {
 	seed := fnv.New64a()
-	_, _ = seed.Write([]byte(os.Getenv(variable) + " " + t.Name())) // A hash never fails to write.
-	picked := rand.New(rand.NewPCG(seed.Sum64(), 0)).Perm(len(cases))[:count]
+	_, _ = seed.Write([]byte(" " + test)) // A hash never fails to write.
+	picked := rand.New(rand.NewPCG(seed.Sum64(), 0)).Perm(len(cases))[:min(count, len(cases))]
 	slices.Sort(picked)
-	var sample []Case
 	for _, index := range picked {
 		sample = append(sample, cases[index])
 	}

@@ -5,23 +5,20 @@ import (
 	"testing"
 )
 
-func TestTheSeedDecidesTheSample(t *testing.T) {
+func TestTheNameOfATestDecidesItsSample(t *testing.T) {
 	cases := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}
-	sampleWith := func(seed string) []int {
-		t.Setenv(variable, seed)
-		return Sample(t, Size{Quick: 4, Full: 4}, cases)
-	}
-	usual := sampleWith("")
+	usual := pick("TestA", 4, cases)
 	if len(usual) != 4 || !slices.IsSorted(usual) {
 		t.Errorf("the sample is %v", usual)
 	}
-	if again := sampleWith(""); !slices.Equal(again, usual) {
-		t.Errorf("the same seed picked %v, and then %v", usual, again)
+	larger := pick("TestA", 5, cases)
+	if slices.ContainsFunc(usual, func(c int) bool { return !slices.Contains(larger, c) }) {
+		t.Errorf("the larger sample %v lacks a case of %v", larger, usual)
 	}
-	if other := sampleWith("7"); slices.Equal(other, usual) {
-		t.Errorf("another seed picked %v too", other)
+	if other := pick("TestB", 4, cases); slices.Equal(other, usual) {
+		t.Errorf("another test got %v too", other)
 	}
-	if all := sampleWith("all"); !slices.Equal(all, cases) {
-		t.Errorf("a whole sweep has only %v", all)
+	if all := pick("TestA", 20, cases); !slices.Equal(all, cases) {
+		t.Errorf("a sample with room for all cases has only %v", all)
 	}
 }

@@ -1,7 +1,6 @@
 package crowds
 
 import (
-	"flag"
 	"fmt"
 	"testing"
 	"time"
@@ -11,13 +10,11 @@ import (
 	"alsbot/sim/sweep"
 )
 
-var mostBackups = flag.Bool("most-backups", false, "give TestScheduledBackupsOfManyHosts as many series as the manual allows")
-
 func TestScheduledBackupsOfManyHosts(t *testing.T) {
 	sweep.Slow(t)
 	const seriesOfAHost = 5
 	hosts, kept := 12, 3
-	if *mostBackups {
+	if sweep.Whole() { // These are as many series as the manual allows.
 		hosts, kept = 200, 23
 	}
 	all := hosts * seriesOfAHost

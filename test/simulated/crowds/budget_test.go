@@ -12,7 +12,7 @@ import (
 )
 
 func TestFortyHostsGoTenAtOnceAfterTheFirst(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{budget: "25%"}, func(s site) {
 		id := s.ask("os patch")
 		s.says(s.message(scene.Approve, id), "40 hosts: the first alone, then up to 10 at once.")
@@ -36,7 +36,7 @@ func TestFortyHostsGoTenAtOnceAfterTheFirst(t *testing.T) {
 }
 
 func TestASlowHostKeepsOnlyItsOwnPlace(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{budget: "4"}, func(s site) {
 		s.Change("web2", func(h *crowd.Host) { h.InstallTakes = time.Hour })
 		id := s.start("os patch")
@@ -176,7 +176,7 @@ func TestNoNewTurnBeginsAfterAFreezeOrACancel(t *testing.T) {
 }
 
 func TestNoNewTurnBeginsWhileAStepIsOverItsTimeLimit(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{budget: "2", roll: crowd.Roll + ", pause: 1h"}, func(s site) {
 		s.Change("web2", func(h *crowd.Host) { h.InstallTakes = 16 * time.Hour })
 		id := s.start("os patch")

@@ -216,7 +216,7 @@ func TestAShortAskWaitsHalfItsTimeForADeadHost(t *testing.T) {
 }
 
 func TestARetryAsksWithoutAHostThatDiedWhileTheRequestWasOpen(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, smallTeam("os patch"), func(s site) {
 		id := s.weekly(6*time.Hour, runs.Awaiting)
 		s.Change("web2", isDown)
@@ -270,7 +270,7 @@ func TestAButtonOutlastsItsTime(t *testing.T) {
 }
 
 func TestAskingWithoutADeadHostDoesNotSpreadWhatKilledIt(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, smallTeam("os patch"), func(s site) {
 		s.breakWeb1()
 		s.Change("web1", isDown)

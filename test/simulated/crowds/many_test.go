@@ -27,7 +27,7 @@ func usualHosts() int {
 
 // TestARollOfManyHosts is also what the benchmark measures, so it does nothing besides the roll.
 func TestARollOfManyHosts(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{hosts: crowd.New().Add(*manyHosts, "web"), budget: "25%"}, func(s site) {
 		id := s.start("os patch")
 		s.until("the last reboot", func() bool { return s.Host(fmt.Sprint("web", *manyHosts)).Reboots == 1 })

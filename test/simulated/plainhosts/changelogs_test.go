@@ -121,7 +121,7 @@ func TestWithoutChangelogsNothingIsDownloaded(t *testing.T) {
 }
 
 func TestAFixIsLateUntilItRuns(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	options := onlyHosts(noApproval + "watch: {every: 0}")
 	options.Config.Cluster = "os: {never_restart: [nginx]}"
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {

@@ -50,6 +50,9 @@ procedures: [{name: unseal, clusters: [vault], summary: open it, effect: restart
 		},
 	} {
 		t.Run(situation, func(t *testing.T) {
+			if situation != "drained" {
+				sweep.Nightly(t)
+			}
 			t.Parallel()
 			options := bubble.Options{Nodes: node.Options{Hosts: true}, Config: bubble.Config{Clusters: withVault, More: more}}
 			bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
@@ -80,7 +83,7 @@ func withALSVault(b *bubble.Bubble) string {
 
 // A patch through @vault has left the DEAs with old code.
 func TestNoCommandNamesAHiddenALSClusterInPublic(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	config := bubble.Config{Clusters: withALSVault, More: noApproval + "watch: {every: 0}"}
 	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {

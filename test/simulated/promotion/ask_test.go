@@ -213,7 +213,7 @@ func TestARetriedBackupLetsItsNightGoOn(t *testing.T) {
 }
 
 func TestAChangeOfTheClocksNeitherDropsNorDoublesARequest(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	const nightly = `  - {name: nightly, cluster: prod, cron: "30 2 * * *", timezone: Europe/Berlin, command: patch update, ask: 24h}`
 	for _, friday := range []time.Time{time.Date(2027, 3, 26, 12, 0, 0, 0, time.UTC), time.Date(2027, 10, 29, 12, 0, 0, 0, time.UTC)} {
 		t.Run(friday.Month().String(), func(t *testing.T) {

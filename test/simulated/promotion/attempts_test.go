@@ -77,7 +77,7 @@ func TestTheRecordOfARequestSaysWhereItsPatchesAre(t *testing.T) {
 }
 
 func TestARollThatWasRetriedHasTwoRowsAndProvesWhatBothInstalled(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	withTeam(t, bubble.Options{}, func(m team) {
 		failed := m.failAtLastNode()
 		for _, like := range []string{m.do("retry " + failed), failed} {

@@ -10,6 +10,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // This file has the weeks in which staging has trouble.
@@ -65,6 +66,9 @@ func TestABlipBeforeTheApprovalOfATypedRequest(t *testing.T) {
 func TestAnUndoOnStagingCostsTheOthersOnlyTheOutage(t *testing.T) {
 	for _, onFailure := range []string{"stop", "undo"} {
 		t.Run(onFailure, func(t *testing.T) {
+			if onFailure == "undo" {
+				sweep.Nightly(t)
+			}
 			playWeek(t, twoHoursApart, twiceADay, "os: {on_failure: "+onFailure+"}", func(w week) {
 				nginx := update("nginx", "1", "1")
 				nginx.Bad, nginx.Harm = "2", "breaks=nginx"
@@ -87,6 +91,7 @@ func TestAnUndoOnStagingCostsTheOthersOnlyTheOutage(t *testing.T) {
 }
 
 func TestWhatCameWithAnUndoneUpdateCountsFromTheUndo(t *testing.T) {
+	sweep.Nightly(t)
 	playWeek(t, twoHoursApart, withoutWatch, "os: {on_failure: undo}", func(w week) {
 		w.until("Mon 12:00")
 		nginx := update("nginx", "1", "2")
@@ -100,6 +105,7 @@ func TestWhatCameWithAnUndoneUpdateCountsFromTheUndo(t *testing.T) {
 }
 
 func TestTheChannelLearnsThatStagingHasStayedBroken(t *testing.T) {
+	sweep.Nightly(t)
 	playWeek(t, twoHoursApart, withoutWatch, "", func(w week) {
 		w.publish("curl", "2")
 		w.until("Wed 02:00")
@@ -130,6 +136,7 @@ func TestAnotherRoleOnlySuspendsAPatch(t *testing.T) {
 }
 
 func TestTuesdaysKernelGoesOutOnThursday(t *testing.T) {
+	sweep.Nightly(t)
 	schedules := strings.ReplaceAll(twoHoursApart, "command:", "timezone: Europe/Berlin, command:")
 	for _, saturday := range []time.Time{time.Date(2027, 3, 27, 9, 0, 0, 0, time.UTC), time.Date(2027, 10, 30, 9, 0, 0, 0, time.UTC)} {
 		t.Run(saturday.Month().String(), func(t *testing.T) {

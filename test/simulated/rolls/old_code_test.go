@@ -105,7 +105,7 @@ func TestNeverRestartHoldsUnderEveryNameAndCausesNoReboot(t *testing.T) {
 
 // The health check asks only for nginx, so only the restart itself can notice that cron is down.
 func TestAServiceThatDoesNotComeBackStopsTheRollUntilItIsRepaired(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, nil, func(_ *testing.T, f fleet) {
 		f.updatedByOthers("libc6", "web1", "web2")
 		f.Fault("restart@web1", "cron")

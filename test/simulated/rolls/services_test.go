@@ -76,7 +76,7 @@ func TestNoRetryTakesACrashLoopForNormal(t *testing.T) {
 }
 
 func TestTheSecondNightStopsAtTheFirstNightsVictim(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	nightly := func(c *config.Config) {
 		asInitWrites(c)
 		c.Clusters[0].Roll.MaxUnavailable = "2"
@@ -137,7 +137,7 @@ func TestARefusedRebootLeavesNoServiceStopped(t *testing.T) {
 }
 
 func TestTheVictimIsTheFirstToGetACorrectedVersion(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onlyChecked := func(c *config.Config) {
 		c.Clusters[0].Roll = config.Roll{Healthy: c.Clusters[0].Roll.Healthy, MaxUnavailable: "2"}
 	}
@@ -169,7 +169,7 @@ func TestIgnoredServicesStopNothing(t *testing.T) {
 }
 
 func TestACrashAtEveryCommitKeepsTheBaseline(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
 		f.Fault("update", "breaks=cron")
 		id := f.request("os patch")

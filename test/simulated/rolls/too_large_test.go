@@ -37,7 +37,7 @@ func ended(host, step string) func(runs.StepRecord) bool {
 }
 
 func TestARollWhoseRecordIsFullEndsAndSaysWhatItHasTouched(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for name, c := range map[string]struct {
 		full  func(runs.StepRecord) bool
 		state runs.State

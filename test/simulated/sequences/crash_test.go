@@ -38,7 +38,7 @@ func withPair(t *testing.T, test func(t *testing.T, h *enginetest.Rig, marks fun
 }
 
 func TestACrashAtAnyCommitNeitherDoublesNorLosesAMember(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	withPair(t, func(t *testing.T, h *enginetest.Rig, marks func() int) {
 		for fatal := 1; ; fatal++ {
 			h.Pass(0)

@@ -9,6 +9,7 @@ import (
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // playPatches plays the README's config with only stage1 and db1, and without backups.
@@ -96,6 +97,9 @@ func TestTheFirstButtonBringsAFixThatNoScheduleWill(t *testing.T) {
 		"untried": {"curl", func(l *life) { l.Say(scene.Ann, "schedule pause staging") }, sunday, "schedule staging is paused", thursday},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "skipped" || name == "untried" {
+				sweep.Nightly(t)
+			}
 			playPatches(t, func(l *life) {
 				c.prepare(l)
 				l.publish(c.fix, "")
@@ -141,6 +145,7 @@ func TestAFailingScheduleIsNoPlan(t *testing.T) {
 }
 
 func TestNoButtonLeadsAroundABrokenStagingOrIntoAFreeze(t *testing.T) {
+	sweep.Nightly(t)
 	playPatches(t, func(l *life) {
 		l.edit("schedules:\n", "$0  - {name: web, cluster: production, cron: '0 2 * * *', command: os patch nginx}\n")
 		l.publish("curl", "")
@@ -164,6 +169,7 @@ func TestALastingWarningIsPostedOnceAndThenStandsInTheReport(t *testing.T) {
 }
 
 func TestAPackageThatChangesDailyNeedsSomebodyBeforeItIsLate(t *testing.T) {
+	sweep.Nightly(t)
 	playPatches(t, func(l *life) {
 		l.edit("on_failure: undo", "$0, max_age: 7d")
 		for day := saturday; day < wednesday; day++ {
@@ -188,6 +194,7 @@ func TestALateHeldFixDoesNotHideTheButtonForOthers(t *testing.T) {
 }
 
 func TestTheForecastWaitsForAWindow(t *testing.T) {
+	sweep.Nightly(t)
 	playPatches(t, func(l *life) {
 		l.edit(`\* \* Thu.*`, `* * Mon", command: os patch}`)
 		l.edit("  - name: production\n", "$0    windows: [Mon 22:00-24:00 UTC]\n")

@@ -27,7 +27,7 @@ var channels = flag.String("channels", "", "write the channel of each quarter in
 //  2. The first button of any other report makes progress, or the report says what to do outside alsbot.
 //  3. Each fix runs on each host within 14 days, or a report has needed somebody by then, and has said why.
 //
-// SWEEP=all plays whole quarters, and -v prints their figures.
+// The nightly level plays whole quarters, and -v prints their figures.
 func TestAQuarter(t *testing.T) {
 	if !sweep.Whole() {
 		play(t, func(m team) {

@@ -56,6 +56,9 @@ func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
 	sweep.Slow(t)
 	for name, days := range map[string]int{"days": 5, "weeks": 70} {
 		t.Run(name, func(t *testing.T) {
+			if name == "weeks" {
+				sweep.Nightly(t)
+			}
 			s3 := s3test.StartForBubble(t)
 			play(t, withBucket(s3, inBucket), func(m team) {
 				m.Sleep(4 * day)
@@ -83,7 +86,7 @@ func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
 }
 
 func TestNoBackupLosesItsLastCopyInSilence(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	dir := t.TempDir()
 	play(t, site(1, fmt.Sprintf("%s, fetch: %q, keep: {daily: 30}", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(3 * day)

@@ -14,6 +14,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -65,6 +66,7 @@ func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
 }
 
 func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
+	sweep.Nightly(t)
 	dir := t.TempDir()
 	play(t, site(1, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(2 * day)

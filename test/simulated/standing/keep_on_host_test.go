@@ -74,7 +74,7 @@ func (m team) oldestBackup() string {
 
 func TestUploadsTakeAFifthOfTheDisk(t *testing.T) { playSmallDisk(t, 10, 8) }
 func TestASmallDiskLastsForTenWeeks(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	playSmallDisk(t, 70, 10)
 }
 
@@ -108,7 +108,7 @@ func playSmallDisk(t *testing.T, nights, copies int) {
 }
 
 func TestKeepOnHostFreesADiskThatIsAlreadyFull(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	keys := fmt.Sprintf("%s, fetch: %q", shop, t.TempDir())
 	play(t, site(1, keys, nightly+reported), func(m team) {
 		m.shrinkDisk()

@@ -161,7 +161,7 @@ func TestRoutine(t *testing.T) {
 }
 
 func TestAQuarterNeedsOnePressAWeek(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	const weeks, badWeek = 13, 5
 	play(t, 1, season{live: func(w *week) {

@@ -99,7 +99,7 @@ func TestARestartForAnotherInstallerCostsOneHost(t *testing.T) {
 }
 
 func TestEachKindOfRestartNamesTheOldCode(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for command, harm := range map[string]string{"os patch": "breaks", "os patch --no-reboot": "loops", "os reboot --all": "breaks",
 		"restart nginx": "breaks"} {
 		t.Run(command, func(t *testing.T) {
@@ -138,7 +138,7 @@ func TestEarlierApprovalsLeaveAFailedRestartOut(t *testing.T) {
 
 // nginx also runs old code of zlib, which is innocent and gets no newer version.
 func TestACorrectedRuntimeLeadsToTheRestart(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, pool+quietNights, func(m team) {
 		for _, host := range hosts {
 			all, err := m.Web.Packages(host)
@@ -159,7 +159,7 @@ func TestACorrectedRuntimeLeadsToTheRestart(t *testing.T) {
 }
 
 func TestAFailedRestartEndsWhenItsHostWorks(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, twoClusters+"\n  - {name: shops, hosts: [<shop=web1>]}", func(m team) {
 		m.badRuntime("breaks", "web1", "web2")
 		m.do("os patch @staging", runs.Failed)
@@ -174,7 +174,7 @@ func TestAFailedRestartEndsWhenItsHostWorks(t *testing.T) {
 }
 
 func TestATypedRestartIsWarnedAndObeyed(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, strings.Replace(pool, "<web2>", "<web2>, <web3>", 1), func(m team) {
 		m.badRuntime("breaks", hosts...)
 		m.do("os patch", runs.Failed)
@@ -192,7 +192,7 @@ func TestATypedRestartIsWarnedAndObeyed(t *testing.T) {
 }
 
 func TestOldCodeAndTheServicesOwnUpdateAreBothSuspect(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Run("old code", func(t *testing.T) {
 		play(t, selfHealing+quietNights, func(m team) {
 			m.badRuntime("breaks", "web1", "web2")
@@ -220,7 +220,7 @@ func TestOldCodeAndTheServicesOwnUpdateAreBothSuspect(t *testing.T) {
 }
 
 func TestOldCodeOfAnEarlierRunIsUndone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, strings.Replace(pool, "roll:", "os: {never_restart: [nginx]}, roll:", 1), func(m team) {
 		m.badRuntime("breaks")
 		earlier := m.do("os patch", runs.Succeeded)
@@ -234,7 +234,7 @@ func TestOldCodeOfAnEarlierRunIsUndone(t *testing.T) {
 
 // alsbot itself has found the version bad, and only the other host got it from somebody else.
 func TestNeitherAPatchNorAnUndoRestartsIntoAHeldVersion(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, twoClusters, func(m team) {
 		m.publish("3", "nginx")
 		earlier := m.do("os patch @production", runs.Succeeded)

@@ -83,7 +83,7 @@ func TestPinsFollowTheHeldVersions(t *testing.T) {
 }
 
 func TestTheResultWaitsForThePinsAcrossARestart(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, pool+"\n  - {name: other, hosts: [<web3>]}", func(m team) {
 		m.unattended("web1", "web2")
 		m.publish("2", "nginx")
@@ -114,7 +114,7 @@ func TestTheResultWaitsForThePinsAcrossARestart(t *testing.T) {
 }
 
 func TestAPinThatDoesNotHoldNeedsSomebody(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, twoClusters+nightly+"\nwatch: {every: 30m}", func(m team) {
 		m.unattended("web2")
 		rival := m.Web.Path("web2", "/etc/apt/preferences")
@@ -136,7 +136,7 @@ func TestAPinThatDoesNotHoldNeedsSomebody(t *testing.T) {
 }
 
 func TestTheAlertOffersTheUndoOnAHostThatTheRunNeverReached(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, "\n  - {name: web, hosts: [<web1>, <web2>, <web3>], os: {on_failure: undo}}\nwatch: {every: 5m}", func(m team) {
 		m.publish("2", "curl", "nginx")
 		failed := m.do("os patch", runs.Failed)
@@ -162,7 +162,7 @@ func TestTheAlertOffersTheUndoOnAHostThatTheRunNeverReached(t *testing.T) {
 }
 
 func TestOneUndoRepairsTheVictimAndAHostThatTheRunNeverReached(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for bad, want := range map[string]runs.State{"2": runs.Succeeded, "1 2": runs.Failed} {
 		t.Run("nginx "+bad+" is bad", func(t *testing.T) {
 			play(t, "\n  - {name: web, hosts: [<web1>, <web2>, <web3>], roll: {"+drains+"}}", func(m team) {

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/machine/source"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -61,6 +62,7 @@ func TestNoCutOrEmptyFileCountsAsABackup(t *testing.T) {
 }
 
 func TestOddNamesAndTwoServers(t *testing.T) {
+	sweep.Nightly(t)
 	const odd = "-a 'b' \"c\" `d` host=$(e) \\é"
 	s := newSite(t, 1, fmt.Sprintf(`sources: [{postgresql: all, exclude: "post*"}, {mariadb: [%q]}, `+
 		`{paths: [%q, /var/backups], exclude: ["*.log", /srv/real/cache/]}]`, odd, "/srv/"+odd))
@@ -97,6 +99,7 @@ func TestOddNamesAndTwoServers(t *testing.T) {
 }
 
 func TestNoDiskIsFilled(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "directory: /var/lib/postgresql/backups, sources: [{postgresql: shop}, {paths: /srv/site}]")
 	n := s.web1
 	n.Run(`systemctl stop 'postgresql*'; cd /var/lib; cp -a postgresql moved; mount -t tmpfs -o size=800m disk postgresql

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 func TestOneTableComesBackFromBesideTheLiveDatabase(t *testing.T) {
@@ -100,6 +101,7 @@ func TestOneObjectDoesNotCostTheDatabase(t *testing.T) {
 }
 
 func TestADamagedTableBreaksNoSwitch(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{mariadb: wiki}]")
 	n := s.web1
 	stock(n)
@@ -142,6 +144,7 @@ func TestADamagedTableBreaksNoSwitch(t *testing.T) {
 
 // MariaDB would move such a table to another database, and lose it at its next restart.
 func TestATableWithItsOwnDirectoryIsNotLost(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{mariadb: wiki}]")
 	n := s.web1
 	n.Run("install -d -o mysql /var/lib/outside")

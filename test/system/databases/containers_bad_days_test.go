@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 func TestAContainerThatCantBeUsedIsNamed(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, withDocker(1, "sources: ["+shopSource+", {paths: /etc/ssh}]"), "postgres:15", "mariadb:10.11")
 	n := s.web1
 	fails := func(pattern string) runs.Run {
@@ -61,6 +63,7 @@ func (s site) blocked(command string, waiting func() string) string {
 }
 
 func TestADumpOfPostgreSQLIsInterrupted(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, withDocker(1, "sources: [{postgresql: app, container: shop-db-1}]"), "postgres:15")
 	n := s.web1
 	const arguments = shopStack + "postgres:15 postgres -c max_prepared_transactions=1"
@@ -98,6 +101,7 @@ func TestADumpOfPostgreSQLIsInterrupted(t *testing.T) {
 }
 
 func TestACancelledDumpOfBothDialectsLeavesNoLock(t *testing.T) {
+	sweep.Nightly(t)
 	forEachDialect(t, func(s site, p product, image string) {
 		n := s.web1
 		n.StartDatabase("wiki-db-1", wikiStack+image)
@@ -117,6 +121,7 @@ func TestACancelledDumpOfBothDialectsLeavesNoLock(t *testing.T) {
 }
 
 func TestAnInterruptedLoadLeavesNothingInDocker(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, withDocker(1, "sources: [{postgresql: app, container: shop-db-1}]"), "postgres:15")
 	n := s.web1
 	n.StartDatabase("shop-db-1", shopStack+"postgres:15")
@@ -159,6 +164,7 @@ func TestAnInterruptedLoadLeavesNothingInDocker(t *testing.T) {
 }
 
 func TestRootsPasswordIsRandomOrStale(t *testing.T) {
+	sweep.Nightly(t)
 	forEachDialect(t, func(s site, p product, image string) {
 		n := s.web1
 		n.StartDatabase("wiki-db-1", wikiUser+"-e MYSQL_RANDOM_ROOT_PASSWORD=1 "+image)
@@ -176,7 +182,7 @@ func TestRootsPasswordIsRandomOrStale(t *testing.T) {
 		p.run(n, "app", "create procedure tidy() delete from marks; create database `old-shop`")
 		s.do("backup", runs.Failed, "No backup of old-shop .*the user wiki can't read it", "lacks these routines.*tidy")
 
-		n.Run("cp /etc/secret /tmp/password; cd /tmp; " + examples(s.t, "reference/containers.md", "sh")[0])
+		n.Run("cp /etc/secret /tmp/password; cd /tmp; " + examples(s.t, "../../../docs/reference/containers.md", "sh")[0])
 		s.quietly("backup")
 		s.do("restore latest", runs.Succeeded)
 
@@ -187,6 +193,7 @@ func TestRootsPasswordIsRandomOrStale(t *testing.T) {
 }
 
 func TestTheNamedUserOfPostgreSQLIsNoSuperuser(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, withDocker(1, "sources: [{postgresql: app, container: shop-db-1}]"), "postgres:15")
 	n := s.web1
 	n.StartDatabase("shop-db-1", shopStack+"postgres:15")

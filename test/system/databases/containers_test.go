@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -42,6 +43,7 @@ func TestTwoStacksComeBackAfterTheirHostIsLost(t *testing.T) {
 }
 
 func TestAwkwardDatabasesOfPostgreSQLComeBackInAContainer(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, withDocker(1, "sources: ["+shopSource+"]"), "postgres:15")
 	n := s.web1
 	n.StartDatabase("shop-db-1", shopStack+"postgres:15")
@@ -86,6 +88,7 @@ func forEachDialect(t *testing.T, test func(s site, p product, image string)) {
 }
 
 func TestAwkwardDatabasesOfBothDialectsComeBackInAContainer(t *testing.T) {
+	sweep.Nightly(t)
 	forEachDialect(t, func(s site, p product, image string) {
 		n := s.web1
 		n.StartDatabase("wiki-db-1", wikiStack+image)
@@ -104,6 +107,7 @@ func TestAwkwardDatabasesOfBothDialectsComeBackInAContainer(t *testing.T) {
 }
 
 func TestASeriesOutlastsItsContainerAndItsImage(t *testing.T) {
+	sweep.Nightly(t)
 	s := siteWith(t, withDocker(1, "sources: [{postgresql: app, container: shop-db-1}, {postgresql: all}]"))
 	n := s.web1
 	addImages(n, "postgres:14", "postgres:18")

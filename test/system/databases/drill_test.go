@@ -22,6 +22,7 @@ import (
 
 	"alsbot/copies/s3test"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
@@ -128,6 +129,7 @@ func TestDrillWithASnapshot(t *testing.T) {
 }
 
 func TestDrillWithoutASnapshotAndWithOnlyS3(t *testing.T) {
+	sweep.Nightly(t)
 	d := newDrill(t, false, func(*hostbot.Options) {})
 	d.night()
 	shop, wiki := d.lose(d.options.Program)
@@ -157,6 +159,7 @@ func (d drill) asOf130() {
 }
 
 func TestDrillWithCopiesOf130(t *testing.T) {
+	sweep.Nightly(t)
 	d := newDrill(t, false, func(o *hostbot.Options) { o.Program = cmp.Or(*earlier, o.Program) })
 	d.night()
 	shop, wiki := d.lose(hostbot.Program(t))
@@ -174,6 +177,7 @@ func TestDrillWithCopiesOf130(t *testing.T) {
 
 // Each recovery begins on an empty machine, is killed at one place, and is run again.
 func TestDrillKilledAtEachStep(t *testing.T) {
+	sweep.Nightly(t)
 	for _, engine := range []string{"bolt", "etcd"} {
 		t.Run(engine, func(t *testing.T) {
 			d := newDrill(t, true, func(o *hostbot.Options) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )
 
@@ -64,6 +65,7 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 }
 
 func TestAShareThatIsNotMountedIsMissing(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, `sources: [{paths: [/etc/apt, "/srv/our é share", /srv/spare], exclude: "*.log"}]`)
 	n := s.web1
 	const mount = "mount --bind /data '/srv/our é share'"

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 func TestCheckNamesTheSchedulesThatFail(t *testing.T) {
+	sweep.Nightly(t)
 	const common = "sources: [{paths: [/etc/ssh, /srv/wiki]}]"
 	s := newSite(t, 2, common)
 	configure := func(sources, flags string) {

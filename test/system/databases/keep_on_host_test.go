@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 // A night is one run of a schedule here, and `last` stands in for the days of the default retention.
 func TestTenNightsOnASmallDisk(t *testing.T) {
+	sweep.Nightly(t)
 	keys := "directory: /srv/disk/backups, sources: [{paths: /srv/disk/uploads}], keep: {last: 10}, " + encryptedCopies(t)
 	s := newSite(t, 1, keys)
 	n := s.web1

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -207,6 +208,9 @@ func TestAwkwardDatabasesOfMariaDBComeBack(t *testing.T) {
 func TestAwkwardDatabasesOfMySQLComeBack(t *testing.T) {
 	for _, version := range []string{"8.0", "8.4"} {
 		t.Run(version, func(t *testing.T) {
+			if version != "8.0" {
+				sweep.Nightly(t)
+			}
 			s := newSite(t, 1, "sources: [{mariadb: all}]")
 			n := s.web1
 			useMySQL(n, version)

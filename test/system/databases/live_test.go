@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 func TestARunningDatabaseBelowPathsIsNamed(t *testing.T) {
@@ -31,6 +32,7 @@ func TestARunningDatabaseBelowPathsIsNamed(t *testing.T) {
 }
 
 func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
+	sweep.Nightly(t)
 	o := withDocker(1, "sources: [{paths: [/var/lib/docker/volumes, /srv/mongo]}]")
 	s := siteWith(t, o)
 	n := s.web1

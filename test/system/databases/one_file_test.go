@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )
 
@@ -19,6 +20,7 @@ func (s site) getBack(path string, patterns ...string) {
 }
 
 func TestEachKindOfFileComesBackAlone(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	o := options(1, `band: 0.000001, sources: [{paths: [/srv/app, /srv/current], exclude: "*.tmp"}, {paths: [/etc/hosts.allow, /srv/app/up]},
   {postgresql: all}]`)
@@ -58,6 +60,7 @@ func TestEachKindOfFileComesBackAlone(t *testing.T) {
 }
 
 func TestOneFileFromACopyNeedsOnlyItsRoom(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{paths: /srv/up}], "+encryptedCopies(t))
 	n := s.web1
 	n.Run("mkdir /srv/up; cd /srv/up; head -c 20M /dev/urandom >film; echo photo >photo")
@@ -74,6 +77,7 @@ const slowGzip = `#!/bin/sh
 	echo >>/tmp/reads; perl -e '$| = 1; while (sysread STDIN, $_, 400) { print; select undef, undef, undef, 0.1 }' | /usr/bin/gzip "$@"`
 
 func TestAnInterruptedSearchLeavesNothingBehind(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{paths: /srv/up}]")
 	n := s.web1
 	n.Run("mkdir /srv/up; cd /srv/up; head -c 8M /dev/urandom >film; echo photo >photo")

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
 func TestADatabaseThatIsEmptyAfterAnUpgradeIsSuspect(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{postgresql: all}]")
 	n := s.web1
 	n.Run("pg_dropcluster --stop $(ls /etc/postgresql) main; ls /usr/lib/postgresql >/tmp/version")
@@ -33,6 +35,7 @@ func TestADatabaseThatIsEmptyAfterAnUpgradeIsSuspect(t *testing.T) {
 }
 
 func TestRootOfMySQLHasAPassword(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{mysql: wiki}]")
 	n := s.web1
 	useMySQL(n, "8.0")
@@ -53,6 +56,7 @@ func TestRootOfMySQLHasAPassword(t *testing.T) {
 
 // The hosts can't load a profile of AppArmor, so a program that prints the server's error stands in for the refusal.
 func TestTheHintNamesMariaDBsProfileOfAppArmor(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{mariadb: all}]")
 	s.quietly("backup")
 	s.quietly("backups rehearse latest")
@@ -63,6 +67,7 @@ func TestTheHintNamesMariaDBsProfileOfAppArmor(t *testing.T) {
 
 // Debian has TimescaleDB from release 13 on.
 func TestAHypertableOfTimescaleComesBack(t *testing.T) {
+	sweep.Nightly(t)
 	o := options(1, "sources: [{postgresql: shop}]")
 	o.Databases, o.Systemd = false, "trixie"
 	s := siteWith(t, o)

@@ -3,7 +3,6 @@
 package databases
 
 import (
-	"io/fs"
 	"os"
 	"regexp"
 	"strings"
@@ -16,7 +15,7 @@ import (
 // examples returns the blocks of one language on a page of docs, for the cluster @web.
 func examples(t *testing.T, page, language string) (blocks []string) {
 	t.Helper()
-	text, err := fs.ReadFile(os.DirFS("../../../docs"), page)
+	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}

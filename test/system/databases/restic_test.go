@@ -11,12 +11,14 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
 
 func TestTheGuidesProcedureWithResticBringsAPhotoBack(t *testing.T) {
-	const page, password = "large-trees.md", "a'long'pass$word"
+	sweep.Nightly(t)
+	const page, password = "../../../docs/large-trees.md", "a'long'pass$word"
 	keys := t.TempDir()
 	if err := os.WriteFile(filepath.Join(keys, "restic_password"), []byte(password+"\n"), 0o600); err != nil {
 		t.Fatal(err)

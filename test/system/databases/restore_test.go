@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -18,6 +19,7 @@ const (
 )
 
 func TestALostHostComesBackFromEncryptedCopies(t *testing.T) {
+	sweep.Nightly(t)
 	copies := encryptedCopies(t)
 	s := newSite(t, 2, copies+", sources: [{postgresql: all, on: web2}, {mariadb: all, on: web2}, {paths: /srv/site, on: web2}]")
 	old, fresh := s.Nodes[1], s.web1
@@ -150,6 +152,7 @@ const (
 )
 
 func TestAKilledRestoreLeavesTheOldDataWhole(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, allSources)
 	n := s.web1
 	stock(n)
@@ -195,6 +198,7 @@ func TestAKilledRestoreLeavesTheOldDataWhole(t *testing.T) {
 }
 
 func TestAWholeDumpThatDoesNotLoadIsFound(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{postgresql: shop}, {mariadb: wiki}]")
 	n := s.web1
 	// Here alsbot logs in as root, and the host has no sudo.
@@ -217,6 +221,7 @@ func TestAWholeDumpThatDoesNotLoadIsFound(t *testing.T) {
 }
 
 func TestMariaDBWithoutTablesOrWithALock(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{mariadb: all}]")
 	n := s.web1
 	stock(n)
@@ -241,6 +246,7 @@ func TestMariaDBWithoutTablesOrWithALock(t *testing.T) {
 }
 
 func TestALostHostLeavesOnlyWhatWasCopied(t *testing.T) {
+	sweep.Nightly(t)
 	copies := encryptedCopies(t)
 	const sources = ", sources: [{postgresql: shop, on: web2}]"
 	s := newSite(t, 2, copies+sources)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -60,6 +61,7 @@ func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 }
 
 func TestServersThatCantBeAskedAreNamed(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: ["+onlyConfig+"]")
 	stock(s.web1)
 	mariadb(s.web1, "mysql", "alter user root@localhost identified by 'secret'")
@@ -78,6 +80,7 @@ func TestServersThatCantBeAskedAreNamed(t *testing.T) {
 }
 
 func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	config := func(keys string) hostbot.Options {
 		o := options(1, "sources: ["+onlyConfig+keys)

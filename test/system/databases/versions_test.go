@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 func TestADatabaseMovesToANewerPostgreSQL(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{postgresql: shop}]")
 	n := s.web1
 	addPostgreSQL(n, "14")
@@ -31,6 +33,7 @@ func TestADatabaseMovesToANewerPostgreSQL(t *testing.T) {
 }
 
 func TestOtherServersAreNamedTruly(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 3, "sources: [{mysql: all}]")
 	useMySQL(s.Nodes[1], "5.7")
 	useMySQL(s.Nodes[2], "9")

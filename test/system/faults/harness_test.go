@@ -16,6 +16,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -47,6 +48,8 @@ type fault struct {
 	what   string
 	limit  string // the accepted limit
 	trials [3]int // by profile; 0: the profile doesn't have the row
+	// nightly: CI has no time for the row.
+	nightly bool
 	// alone: no other row runs while this one measures.
 	alone bool
 	// long: the row starts before others, so that none is left over at the end.
@@ -181,6 +184,9 @@ func TestFaults(t *testing.T) {
 				continue
 			}
 			t.Run(r.id, func(t *testing.T) {
+				if r.nightly {
+					sweep.Nightly(t)
+				}
 				if !r.alone {
 					before, begun := last, make(chan struct{})
 					last = begun

@@ -48,7 +48,7 @@ func TestTheGuide(t *testing.T) {
 }
 
 func TestTheStepsByHand(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	newTeam(t).reader().follow("docs/reference/by-hand.md")
 }

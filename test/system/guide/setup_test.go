@@ -130,7 +130,7 @@ func TestSetupAloneOnABadDay(t *testing.T) {
 }
 
 func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	m := installed(t, "web1", "db1")
 	m.script("ssh-keygen -R db1", 0)
 	m.machine.Run(`echo ann:sesame | chpasswd; echo 'ann ALL=(ALL) ALL' >/etc/sudoers.d/ann`)
@@ -201,7 +201,7 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 
 // alsbot runs on the only server at first. Later, the copies move twice, and a host comes after somebody has edited the config.
 func TestSetupOnTheServerItself(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	m := installed(t, "web1")
 	m.machine.Run(`mkdir /mnt/web1; mount -t tmpfs web1:/srv/site /mnt/web1`)
 	m.script("alsbot setup web1 --no-slack --copies /mnt/web1", 2, `exclude: \[/srv/site/alsbot\]`, "is on a disk of web1", "add --yes")
@@ -251,7 +251,6 @@ func TestSetupOnTheServerItself(t *testing.T) {
 
 // The simulated cluster is behind a bastion with a real sshd.
 func TestSetupOfALS(t *testing.T) {
-	sweep.Slow(t)
 	m := installed(t, "gate")
 	cluster, err := node.Start(node.Options{Dir: shortDir(t)})
 	m.must(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -45,6 +46,7 @@ func TestAnInterruptedDpkgIsFoundBeforeAnybodyIsAsked(t *testing.T) {
 }
 
 func TestAFullBootIsFoundBeforeAnybodyIsAsked(t *testing.T) {
+	sweep.Nightly(t)
 	s, web2 := newSiteWithUpdates(t)
 	free := web2.FillBoot()
 	s.refused("os patch", "web2", "/boot", "os.remove_old_kernels")
@@ -94,6 +96,7 @@ func TestAnEndedReleaseIsNeverUpToDate(t *testing.T) {
 }
 
 func TestAVersionThatHasLeftTheArchiveIsNotReplaced(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	s.Install(hostbed.Package{Name: "lib", Version: "1"})
 	s.Publish(hostbed.Security, app("2"), hostbed.Package{Name: "lib", Version: "2"})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -15,6 +16,7 @@ import (
 func (s site) outdateLists() { s.Nodes[0].Run("touch -d yesterday /var/cache/alsbot/apt/refreshed") }
 
 func TestAnApprovalSurvivesAVersionThatIsAlreadyThere(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	s.Publish(hostbed.Security, app("2"))
 	id := s.Ask("os patch")
@@ -27,6 +29,7 @@ func TestAnApprovalSurvivesAVersionThatIsAlreadyThere(t *testing.T) {
 }
 
 func TestAScheduleThatHasWaitedInstallsWhatItPlanned(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSiteWith(t, hostbot.Options{Hosts: 1,
 		Config: `schedules: [{name: often, cluster: web, cron: "*/3 * * * * *", timezone: UTC, command: os patch lib}]`})
 	s.Say("schedule pause often")

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
 func TestAnUpdateThatNamesACVEIsASecurityUpdate(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	s.Install(hostbed.Package{Name: "calm", Version: "1"}, hostbed.Package{Name: "bare", Version: "1"})
 	first := func(name string) string { return hostbed.Entry(name, "1", hostbed.Main, 300, "First release.") }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -76,6 +77,7 @@ func served(t *testing.T, url string) (string, error) {
 }
 
 func TestAClientOfHAProxySeesNoFailedRequestDuringARoll(t *testing.T) {
+	sweep.Nightly(t)
 	if _, err := exec.LookPath("/usr/sbin/haproxy"); err != nil {
 		t.Fatal("HAProxy isn't installed")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/planning/suspect"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -64,6 +65,7 @@ func TestAPurgeMakesRoomInBootAlthoughAlsbotIsKilled(t *testing.T) {
 }
 
 func TestAFailedPurgeBlamesNoUpdateAndIsRetried(t *testing.T) {
+	sweep.Nightly(t)
 	s, web1 := newSiteWithObsoleteKernel(t, "test -e /var/repaired")
 	failed := s.ends(s.Approve(s.Ask("os patch --no-reboot")), runs.Failed, "half removed on web1", "dpkg --remove "+obsoleteImage)
 	s.happened("web1 drain")

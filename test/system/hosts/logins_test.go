@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )
 
@@ -19,6 +20,9 @@ func TestFirstLogins(t *testing.T) {
 	}
 	for _, script := range scripts {
 		t.Run(filepath.Base(script), func(t *testing.T) {
+			if filepath.Base(script) == "ansible_config.sh" {
+				sweep.Nightly(t)
+			}
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child",
 				"sh", "testdata/logins.sh", hostbot.Program(t), script)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
@@ -59,6 +60,7 @@ func TestARunForLaterDropsWhatHasLeftTheArchive(t *testing.T) {
 }
 
 func TestAReplicaThatTakesOverDoesNotAskAgain(t *testing.T) {
+	sweep.Nightly(t)
 	const schedule = `schedules: [{name: nightly, cluster: web, cron: "0 %d * * *", command: os reboot --all, ask: 24h}]`
 	s := newSiteWith(t, hostbot.Options{Hosts: 1, Etcd: etcdtest.Start(t, 1).Endpoints()})
 	// The schedule asks at once, so it must not exist while the host gets its packages.

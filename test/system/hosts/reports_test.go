@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -85,6 +86,7 @@ func TestSuccessIsJudgedByTheInstalledVersions(t *testing.T) {
 
 // ansible/ansible#51663: upgrades failed on dpkg's lock, which a background job held for a while.
 func TestALockThatIsReleasedInTimeDoesNoHarm(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	awaitDpkg, letEnd := s.publishSlowApp()
 	id := s.Approve(s.Ask("os patch"))
@@ -118,6 +120,7 @@ func TestAProbeThatCannotTellCausesNoReboot(t *testing.T) {
 
 // kubereboot/kured#976, its other half.
 func TestAHostThatStillWantsARebootGetsOnlyOne(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1)
 	s.Nodes[0].Run("echo 'touch /run/reboot-required' >>/etc/rc.local; touch /run/reboot-required")
 	s.says(s.result(s.End(s.Approve(s.Ask("os reboot")))), "web1", "still|again")
@@ -151,6 +154,7 @@ func TestANewHostKeyAtBootStopsTheRollAtOnce(t *testing.T) {
 
 // mysticaltech/terraform-hcloud-kube-hetzner#1182: while one node was out, node after node went down.
 func TestAHostThatDoesNotReturnHoldsTheRollAcrossRestarts(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	powerOn := s.Nodes[0].StayDown()
 	id := s.Approve(s.Ask("os reboot --all"))

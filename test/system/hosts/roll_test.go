@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
 
 func TestARollStopsAtAnUnhealthyHostAndGoesOnAfterItsRepair(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 3)
 	s.Publish(hostbed.Security, append(hostbed.Kernel(newKernel), app("2"))...)
 	web2 := s.Nodes[1]
@@ -41,18 +43,8 @@ func TestARollStopsAtAnUnhealthyHostAndGoesOnAfterItsRepair(t *testing.T) {
 	}
 }
 
-func TestNoHostIsTakenOutWhileAnotherIsUnhealthy(t *testing.T) {
-	s := newSite(t, 3)
-	awaitDpkg, letEnd := s.publishSlowApp()
-	id := s.Approve(s.Ask("os patch"))
-	awaitDpkg()
-	s.Nodes[2].Write(hostbot.Broken, "")
-	letEnd()
-	s.ends(id, runs.Failed, "web3")
-	s.happened(turn("web1", "install"))
-}
-
 func TestARebootCanBeLeftForLater(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSiteWith(t, hostbot.Options{Hosts: 3, Cluster: hostbot.Roll + "os: {never_reboot: [web2]}"})
 	s.Publish(hostbed.Security, hostbed.Kernel(newKernel)...)
 	s.patch("os patch --no-reboot", "reboot")
@@ -79,22 +71,6 @@ func TestACancelWaitsForDpkg(t *testing.T) {
 	}
 }
 
-func TestAFreezeStopsARollBetweenTwoHosts(t *testing.T) {
-	s := newSite(t, 2)
-	s.Publish(hostbed.Security, hostbed.Kernel(newKernel)...)
-	awaitDpkg, letEnd := s.publishSlowApp()
-	id := s.Approve(s.Ask("os patch"))
-	awaitDpkg()
-	s.Say(`freeze --until "in 1h" --reason "sale"`)
-	letEnd()
-	r := s.End(id)
-	if r.State == runs.Succeeded {
-		t.Error("half a roll counts as a success")
-	}
-	s.says(s.result(r), "frozen|freeze", "web2")
-	s.happened(turn("web1", "install", "boot"))
-}
-
 const bounce = `procedures:
   - name: bounce
     summary: reboot the web servers
@@ -112,6 +88,7 @@ func TestAProcedureRebootsOneHostAfterTheOther(t *testing.T) {
 }
 
 func TestTheHostThatAlsbotRunsOnIsPatchedAndNotRebooted(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	own, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
 // mondoohq/cnspec#3837: a vendor's new kernel counted as no security update.
 func TestAVendorsUpdateIsNeverCalledHarmless(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1)
 	s.AddVendor()
 	s.Publish(hostbed.Vendors, hostbed.Kernel(newKernel)...)
@@ -36,6 +38,7 @@ func TestAVendorsUpdateIsNeverCalledHarmless(t *testing.T) {
 
 // python-discord/infra#609: a vendor's expired key kept all security updates from a fleet.
 func TestASecurityUpdateIsInstalledDespiteAVendorsExpiredKey(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1)
 	renew := s.AddVendor().ExpireKey()
 	s.Publish(hostbed.Security, app("2"))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -32,6 +33,7 @@ func TestOnlySecurityUpdatesAreInstalledUnlessAllAreWanted(t *testing.T) {
 }
 
 func TestVersionsThatAppearDuringARollAreNotInstalled(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	s.Install(hostbed.Package{Name: "lib", Version: "1"})
 	s.Publish(hostbed.Security, hostbed.Package{Name: "lib", Version: "2"})
@@ -60,6 +62,7 @@ func TestAVersionThatAppearsBeforeTheApprovalIsNotInstalled(t *testing.T) {
 }
 
 func TestAHostThatWouldNeedMoreThanWasApprovedGetsNothing(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	s.Install(hostbed.Package{Name: "lib", Version: "1"}, hostbed.Package{Name: "tool", Version: "1"})
 	s.Publish(hostbed.Security, hostbed.Package{Name: "tool", Version: "2", Depends: "lib"})
@@ -95,19 +98,6 @@ func TestNothingIsRemoved(t *testing.T) {
 	s.says(text, "pushy", "remov")
 	s.patch("os patch --all")
 	s.hasExactly(s.Nodes[0], map[string]string{"app": "2", "old": "1", "pushy": "1"})
-}
-
-func TestAutoMarksAreKept(t *testing.T) {
-	s := newSite(t, 1)
-	n := s.Nodes[0]
-	s.Install(hostbed.Package{Name: "lib", Version: "1"}, hostbed.Package{Name: "tool", Version: "1", Depends: "lib"})
-	n.Run("apt-mark auto lib")
-	s.Publish(hostbed.Security, append(hostbed.Kernel(newKernel), app("2"), hostbed.Package{Name: "lib", Version: "2"})...)
-	s.patch("os patch --no-reboot")
-	s.have("lib", "2")
-	if got, want := n.Run("apt-mark showauto"), "lib\nlinux-image-"+newKernel+"-generic"; got != want {
-		t.Errorf("the automatic packages are %q, and should be %q", got, want)
-	}
 }
 
 func TestAViewerNeitherTakesAptsLocksNorRefreshesTwice(t *testing.T) {

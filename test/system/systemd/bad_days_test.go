@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -62,6 +63,7 @@ func TestAProcessThatNobodyOwnsIsNamedAndNotKilled(t *testing.T) {
 }
 
 func TestAContainerNeedsNoRebootForAKernel(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	running := s.web1.Run("uname -r")
 	s.web1.Write("/boot/vmlinuz-"+running, "")
@@ -75,6 +77,7 @@ func TestAContainerNeedsNoRebootForAKernel(t *testing.T) {
 }
 
 func TestAContainerOnTheHostIsNoReasonForAnything(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.web1.Run(`systemd-run --unit guest unshare --pid --mount-proc --fork env "LD_PRELOAD=$1" sleep infinity`, libraryFile)
 	s.Await("the container", func() bool {
@@ -106,6 +109,7 @@ func TestWithoutSystemdOldCodeIsOnlyReported(t *testing.T) {
 }
 
 func TestHidepidHidesNoOldCode(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.serve("shop")
 	s.web1.Run("mount -o remount,hidepid=2 /proc")

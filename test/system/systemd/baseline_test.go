@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/store/etcdtest"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
 
 func TestAShopThatRequiresPostgreSQLOutlivesItsUpdate(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, asInitWrites)
 	s.serve("shop", "[Unit]", "Requires="+postgres+".service", "After="+postgres+".service")
 	update := s.web1.Repack("postgresql-15", "")
@@ -26,6 +28,7 @@ func TestAShopThatRequiresPostgreSQLOutlivesItsUpdate(t *testing.T) {
 }
 
 func TestASlowStartKeepsTheNextHostWaiting(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, asInitWrites)
 	s.serve("shop", "ExecStartPre=/bin/sh -c '[ ! -e /var/slow ] || { sleep 90; note ready; }'")
 	s.web1.Write("/var/slow", "")
@@ -47,6 +50,7 @@ func TestAVersionThatCrashesReachesOneHost(t *testing.T) {
 }
 
 func TestACrashLoopOnALaterHostFailsTheRoll(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, `roll: {observe: 8s, undrain: [{name: join, run: [sh, -c, "touch /tmp/traffic; sleep 4"]}]}`+"\n")
 	s.serve("shop", "Restart=always", "ExecStart=",
 		"ExecStart=/bin/sh -c '[ -e /etc/shop.bad ] || exec sleep infinity; until [ -e /tmp/traffic ]; do sleep 0.2; done; sleep 3; exit 1'")
@@ -55,6 +59,7 @@ func TestACrashLoopOnALaterHostFailsTheRoll(t *testing.T) {
 }
 
 func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	old := s.web1.Versions()["nginx"]
 	update := s.web1.Repack("nginx", `[ $(hostname) != web1 ] || trap 'systemctl stop nginx; echo "gone on;" >/etc/nginx/conf.d/new.conf' EXIT`)
@@ -83,6 +88,7 @@ func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
 }
 
 func TestTheBaselineSurvivesATakeover(t *testing.T) {
+	sweep.Nightly(t)
 	etcd := etcdtest.Start(t, 1)
 	s := newSiteWith(t, hostbot.Options{Hosts: 1, Cluster: brief, Systemd: suite, Etcd: etcd.Endpoints()})
 	s.publishDoing("2", "systemctl stop nginx; touch /run/held; while [ -e /run/held ]; do sleep 0.1; done")
@@ -96,6 +102,7 @@ func TestTheBaselineSurvivesATakeover(t *testing.T) {
 }
 
 func TestEachKindOfLossStopsTheRollUntilItIsAccepted(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief+"os: {never_restart: [ledger]}\n")
 	s.serve("ledger")
 	s.serve("managed")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/machine/baseline"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -72,6 +73,7 @@ func TestThePackagesOfAServiceThatIsDown(t *testing.T) {
 }
 
 func TestCleanExitsAreNoFaultUnlessAnUpdateBeginsThem(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 1, brief)
 	// A job ends with the status in a file. Without that file, or with the file "idle", there is nothing to do.
 	const job = `until test -s /srv/jobs/$1 -a ! -e /srv/jobs/idle; do sleep 1; done; sleep 1; read status </srv/jobs/$1; exit $status`

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -57,6 +58,7 @@ func (s site) alerts() (texts []string) {
 }
 
 func TestAContainerWithoutAPolicyKeepsItsHostUp(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 2, brief)
 	s.contain("--name shop-db box sleep 1d", "--name by-unit box sleep 1d")
 	for _, host := range s.Nodes {
@@ -88,6 +90,7 @@ func TestAContainerWithoutAPolicyKeepsItsHostUp(t *testing.T) {
 
 // PostgreSQL's container ends with status 0 when Docker stops it. No undo would start it.
 func TestAContainerThatStopsWithDockerIsLostOnOneHost(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 2, brief)
 	s.contain(`--name shop-db box sh -c 'trap "echo shutting down; exit 0" TERM; while sleep 0.2; do :; done'`)
 	s.publishDoing("2", "systemctl restart docker")
@@ -129,6 +132,7 @@ func TestAnUpdateThatBreaksAContainerIsHeldBackAndUndone(t *testing.T) {
 }
 
 func TestEachLossOfAContainerStopsTheRoll(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 1, brief)
 	s.web1.Run("mkdir /srv/flags; touch /srv/flags/well")
 	const lasting = " --restart always -v /srv/flags:/flags "
@@ -155,6 +159,7 @@ func TestEachLossOfAContainerStopsTheRoll(t *testing.T) {
 }
 
 func TestAContainerThatDiesBetweenRollsRaisesAnAlert(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSiteWith(t, hostbot.Options{Hosts: 1, Cluster: brief, Systemd: suite, Config: "watch: {every: 1m}"})
 	s.contain("--name nginx box sh -c 'echo from the container; sleep 1d'", "--name paused --restart always box sleep 1d")
 	s.web1.Run("docker run --name ancient box test -e /nothing || true; sleep 20")
@@ -176,6 +181,7 @@ func TestAContainerThatDiesBetweenRollsRaisesAnAlert(t *testing.T) {
 }
 
 func TestDockerIsAskedWithFewCallsAndMayHang(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 1, brief)
 	s.web1.Run(`for i in $(seq 200); do docker create --restart always --network none --stop-timeout 0 box sleep 1d; done
 		docker ps -aq | xargs -P 2 -n 100 docker start; sleep 3`)
@@ -194,6 +200,7 @@ func TestDockerIsAskedWithFewCallsAndMayHang(t *testing.T) {
 }
 
 func TestAlsbotDoesNotWakeADockerThatIsOff(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 1, brief)
 	s.contain("--name shop --restart always box sleep 1d")
 	s.web1.Run("systemctl stop docker.service; systemctl is-active docker.socket")

@@ -5,6 +5,7 @@ package systemd
 import (
 	"testing"
 
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -17,6 +18,7 @@ func withFix(p hostbed.Package) hostbed.Package {
 }
 
 func TestAFixInAPythonModuleRunsOnlyAfterGunicornsRestart(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 1, brief)
 	module := func(version string) hostbed.Package {
 		return hostbed.Package{Name: "python3-shop", Version: version, Contents: map[string]string{
@@ -48,6 +50,7 @@ func TestAFixInAPythonModuleRunsOnlyAfterGunicornsRestart(t *testing.T) {
 }
 
 func TestWhatAlsbotLeavesAloneKeepsAFixFromRunning(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	guest := s.spawn(`systemd-run --scope --slice=machine --unit='machine-qemu\x2d1\x2dguest' sleep infinity`)
 	login := s.spawn(`systemd-run --scope --slice=user-0 --unit=session-77 sleep infinity`)

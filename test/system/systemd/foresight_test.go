@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -13,6 +14,7 @@ import (
 const loseUpstream = "echo 'upstream app { server gone.invalid; }' >/etc/nginx/conf.d/app.conf"
 
 func TestNginxWithABadConfigGetsNoUpdateRestartOrReboot(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	old := s.web1.Versions()["nginx"]
 	update := s.web1.Repack("nginx", "")
@@ -49,6 +51,7 @@ func TestAHostIsLookedAtAgainInItsTurn(t *testing.T) {
 }
 
 func TestAServiceThatNoBootStartsKeepsItsHostUp(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief)
 	s.onEach("systemctl disable nginx")
 	s.publishRebooting("2")
@@ -69,6 +72,7 @@ func TestAServiceThatNoBootStartsKeepsItsHostUp(t *testing.T) {
 }
 
 func TestAScheduledRebootLeavesOutWhatATypedOneOnlyWarnsOf(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.web1.Run("systemctl disable nginx")
 	s.Reconfigure(hostbot.Options{Hosts: 1, Cluster: brief,
@@ -96,6 +100,7 @@ func TestAScheduledRebootLeavesOutWhatATypedOneOnlyWarnsOf(t *testing.T) {
 }
 
 func TestEachProgramIsTestedWithTheConfigThatItWasStartedWith(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 1, brief)
 	s.web1.Write("/etc/nginx/edge.conf", "events {}\nhttp { server { listen 81; } }\n")
 	s.web1.Write("/etc/systemd/system/edge.service",
@@ -135,6 +140,7 @@ func TestAConfigIsTestedAsTheUserOfItsService(t *testing.T) {
 }
 
 func TestRestartTakesTheHostsThatHaveTheUnit(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, hostbot.Roll+"os: {never_restart: [cron]}\n")
 	s.web1.Run("pg_dropcluster --stop 15 main; systemctl daemon-reload")
 	for command, why := range map[string]string{

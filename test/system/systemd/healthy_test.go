@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )
 
@@ -37,6 +38,7 @@ const everydayLife = `
 
 // Every other roll reboots, and the rest restart nginx, PostgreSQL, Docker and the shop.
 func TestHealthyRollsRaiseNoAlarm(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	for _, release := range []string{suite, debian13}[:min(*healthyRolls, 2)] {
 		t.Run(release, func(t *testing.T) {

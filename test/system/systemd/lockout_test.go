@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -43,6 +44,7 @@ func TestSshdIsTestedWithItsOptionsAsWords(t *testing.T) {
 }
 
 func TestAnUpdateThatBreaksASocketsSshdReachesOneHost(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief)
 	for _, host := range s.Nodes {
 		host.Write("/etc/systemd/system/ssh.socket.d/bed.conf", "[Socket]\nListenStream=\nListenStream="+host.Address+"\n")

@@ -13,6 +13,7 @@ import (
 
 	"alsbot/executor"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -29,6 +30,9 @@ func TestAnInstallationOutlivesALoginThatLogindKills(t *testing.T) {
 	const hasLogin = `systemctl list-units --no-legend 'session-*.scope' | grep -q .`
 	for _, release := range []string{suite, debian13} {
 		t.Run(release, func(t *testing.T) {
+			if release == debian13 {
+				sweep.Nightly(t)
+			}
 			s := newSiteWith(t, hostbot.Options{Hosts: 1, Cluster: hostbot.Roll, Systemd: release})
 			s.web1.Write("/etc/systemd/logind.conf.d/kill.conf", "[Login]\nKillUserProcesses = yes\n")
 			s.web1.Run("systemctl restart systemd-logind")
@@ -92,7 +96,12 @@ func newInhibitedSite(t *testing.T, release string) site {
 func TestARebootWaitsForAnInhibitor(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{suite, debian13} {
-		t.Run(release, func(t *testing.T) { waitsForInhibitor(newInhibitedSite(t, release)) })
+		t.Run(release, func(t *testing.T) {
+			if release == debian13 {
+				sweep.Nightly(t)
+			}
+			waitsForInhibitor(newInhibitedSite(t, release))
+		})
 	}
 }
 
@@ -108,6 +117,7 @@ func waitsForInhibitor(s site) {
 }
 
 func TestAnInhibitorThatStaysIsNamed(t *testing.T) {
+	sweep.Nightly(t)
 	s := newInhibitedSite(t, suite)
 	s.web1.Write("/usr/local/bin/sleep", "#!/bin/sh\n# The pauses of the order take no time.\n[ \"$1\" = 5 ] || exec /usr/bin/sleep \"$@\"\n")
 
@@ -124,6 +134,7 @@ func TestAnInhibitorThatStaysIsNamed(t *testing.T) {
 
 // One refusal costs 5 s by default. Here it costs an hour, so that no penalty expires while a slow test runs.
 func TestARefusedKeyDoesNotLockOtherClustersOutOfABastion(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	bed := hostbed.NewSystemd(t, debian13, "gate")
 	gate := bed.Nodes[0]

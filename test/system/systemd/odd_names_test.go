@@ -6,9 +6,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"alsbot/sim/sweep"
 )
 
 func TestTheOffersForAnOddUnitWork(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	unit := `site@my\x2dshop` + strings.Repeat("p", 52)
 	s.web1.Write("/etc/systemd/system/site@.service",

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -25,6 +26,7 @@ func (s site) runtime(version string) []hostbed.Package {
 }
 
 func TestABrokenRuntimeFromUnattendedUpgradesCostsOneHost(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief+undoing)
 	web2 := s.Nodes[1]
 	s.withUnattendedUpgrades(s.Nodes...)
@@ -58,6 +60,7 @@ func TestABrokenRuntimeFromUnattendedUpgradesCostsOneHost(t *testing.T) {
 
 // The restart comes from shop's own postinst, which fails with it. So dpkg names shop, and its undo fails in the same way.
 func TestAPostinstThatRestartsIntoABrokenRuntime(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief+undoing)
 	strict := func(version string) hostbed.Package {
 		p := shop(version, ". /usr/lib/runtime/start")

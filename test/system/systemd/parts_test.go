@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -37,6 +38,7 @@ func (s site) awaitPort(port string) {
 }
 
 func TestAnAppThatALoginHasStartedKeepsItsHostUp(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	s.asAnn("setsid nohup python3 -m http.server 3000 >/dev/null 2>&1 &")
 	s.asAnn(`mkdir -p .config/systemd/user
@@ -79,6 +81,7 @@ func TestAnAppThatALoginHasStartedKeepsItsHostUp(t *testing.T) {
 }
 
 func TestAFirewallIsNotLostOnASecondHost(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 2, brief)
 	for _, host := range s.Nodes {
 		host.Write("/etc/nftables.conf", firewall)
@@ -102,6 +105,7 @@ func TestAFirewallIsNotLostOnASecondHost(t *testing.T) {
 
 // `ufw disable` leaves jumps into empty chains, which no boot brings back.
 func TestAFirewallThatWasSwitchedOffIsNoLoss(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 1, brief)
 	s.Publish(hostbed.Main, s.web1.DebianUpdates(suite, "ufw")...)
 	s.web1.Run("apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ufw; ufw logging off")
@@ -142,6 +146,7 @@ func module(version, code string) hostbed.Package {
 const cart = "def app(environ, answer):\n    answer('200 OK', [])\n    return [b'cart']\n"
 
 func TestAnAppThatItsSocketStartsIsTried(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	s.installRebooting(module("1", cart))
 	for _, host := range s.Nodes {
@@ -163,6 +168,7 @@ func TestAnAppThatItsSocketStartsIsTried(t *testing.T) {
 }
 
 func TestTheResultNamesAServiceWithOldModules(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	s.Install(module("1", cart))
 	for _, host := range s.Nodes {
@@ -196,6 +202,7 @@ func TestTheResultNamesAServiceWithOldModules(t *testing.T) {
 }
 
 func TestAServiceThatFailsOnAWaitingHostStopsTheRoll(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief)
 	web2 := s.Nodes[1]
 	web2.Write("/etc/systemd/system/app.service",
@@ -221,6 +228,7 @@ func TestAServiceThatFailsOnAWaitingHostStopsTheRoll(t *testing.T) {
 }
 
 func TestAPortThatOpensAfterNinetySecondsIsWaitedFor(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 1, asInitWrites)
 	s.web1.Write("/etc/systemd/system/graylog.service",
 		"[Service]\nExecStart=/bin/sh -c '[ ! -e /var/slow ] || sleep 90; exec python3 -m http.server 9000'"+enabled)
@@ -233,6 +241,7 @@ func TestAPortThatOpensAfterNinetySecondsIsWaitedFor(t *testing.T) {
 
 // The test plays keepalived's part, because the test hosts share no network.
 func TestAFailoverIsOnlyReported(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief)
 	s.onEach("systemctl disable nginx")
 	const hold = "touch /run/held; while [ -e /run/held ]; do sleep 0.1; done"
@@ -255,6 +264,7 @@ func TestAFailoverIsOnlyReported(t *testing.T) {
 }
 
 func TestModemManagerWithoutAModemIsRestarted(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 2, brief)
 	for _, host := range s.Nodes {
 		host.Write("/etc/systemd/system/ModemManager.service.d/bed.conf",

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
@@ -65,6 +66,7 @@ func pythonShop(version, module string) hostbed.Package {
 }
 
 func TestOneBadPackageAmongAllOfDebiansUpdates(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, asInitWrites)
 	updates := s.web1.DebianUpdates(suite)
 	if t.Logf("Debian has %d updates today", len(updates)); len(updates) == 0 {
@@ -98,6 +100,7 @@ func (s site) twoNights(keys string, updates ...hostbed.Package) {
 
 // The first step is in vain, because the library is to blame. alsbot dies in the patch, and in each of the two steps.
 func TestTheStepsOfARepairOutlastKills(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief+undoing)
 	packages := func(version string) []hostbed.Package {
 		all := []hostbed.Package{shop(version, "grep -q 1 /usr/share/libshop && "+serves, "Environment=LD_PRELOAD="+libraryFile), s.library(version)}
@@ -131,6 +134,7 @@ func TestTheStepsOfARepairOutlastKills(t *testing.T) {
 
 // The cases share two hosts, and each has its own packages. After each, dpkg has nothing left to do, and no unit has failed.
 func TestEachKindOfCulpritIsFound(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief+undoing)
 	for _, one := range []struct {
 		name string
@@ -252,6 +256,7 @@ func theUndoCostsAService(s site) {
 }
 
 func TestAModuleOfTheSameRunGoesBackBeforeTheRest(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 1, brief+undoing)
 	s.Install(module("1", cart), tool("innocent", "1"))
 	s.web1.Write("/etc/systemd/system/shop.service", "[Service]\nUser=nobody\nExecStart=gunicorn --bind :8000 cart:app"+enabled)
@@ -266,6 +271,7 @@ func TestAModuleOfTheSameRunGoesBackBeforeTheRest(t *testing.T) {
 }
 
 func TestAnApprovedScheduleThatFailsMentionsItsApprover(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.Install(shop("1", serves))
 	s.Publish(hostbed.Security, shop("2", "exit 1"))
@@ -278,6 +284,7 @@ func TestAnApprovedScheduleThatFailsMentionsItsApprover(t *testing.T) {
 
 // Such a service is up at most readings, which must not pass for a repair.
 func TestASlowCrashLoopIsUndone(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, undoing)
 	s.Install(shop("1", serves, "Restart=always"))
 	s.Publish(hostbed.Security, shop("2", "sleep 20; exit 1", "Restart=always"))
@@ -286,6 +293,7 @@ func TestASlowCrashLoopIsUndone(t *testing.T) {
 }
 
 func TestAHostWithoutSudoGetsNoUndo(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief+undoing)
 	s.Install(tool("hardening", "1"))
 	s.Publish(hostbed.Security, hostbed.Package{Name: "hardening", Version: "2",

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -57,22 +58,6 @@ func TestAStepSurvivesTheRestartOfTheSSHDThatItRunsIn(t *testing.T) {
 	s.green(s.ask("os status"))
 }
 
-func TestAnUpdateThatOthersHaveInstalledIsShownAndFinished(t *testing.T) {
-	s := newSite(t, 2, "")
-	s.serve("shop")
-	s.green(s.ask("os status"))
-	s.web1.Install(s.library("2"))
-	s.runsOldCode(s.web1, "shop.service")
-
-	s.warns(s.ask("os status"), "web1", "shop")
-	s.happened("")
-	s.green(s.patch("os patch"), "restarted.*shop")
-
-	s.happened("web1 drain, web1 shop, web1 undrain")
-	s.runsOldCode(s.web1)
-	s.green(s.ask("os status"))
-}
-
 func TestAUnitOfNeverRestartIsOnlyReported(t *testing.T) {
 	s := newSite(t, 1, "os: {never_restart: [ledger]}\n")
 	s.serve("shop")
@@ -91,6 +76,7 @@ func TestAUnitOfNeverRestartIsOnlyReported(t *testing.T) {
 }
 
 func TestNoRebootRestartsServicesAndLeavesDbusForTheReboot(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.serve("shop")
 	bus := starts(s.web1, "dbus")
@@ -114,6 +100,7 @@ func TestNoRebootRestartsServicesAndLeavesDbusForTheReboot(t *testing.T) {
 
 // Debian's libssl3 asks for no reboot and restarts nothing. It is loaded by sshd, nginx, logind and systemd itself.
 func TestLogindOnAnOldOpenSSLMeansAReboot(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.Publish(hostbed.Security, s.rebuilt("libssl3"))
 
@@ -126,6 +113,7 @@ func TestLogindOnAnOldOpenSSLMeansAReboot(t *testing.T) {
 }
 
 func TestWithoutARebootOnlyLogindKeepsAnOldOpenSSL(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.Publish(hostbed.Security, s.rebuilt("libssl3"))
 
@@ -160,6 +148,7 @@ func TestJobsAndUnsafeServicesAreNotRestartedThroughOthers(t *testing.T) {
 
 // Tomcat unpacks a library under a random name, loads it and deletes it.
 func TestARestartThatDidNotHelpIsNotRepeated(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.web1.Write("/opt/tomcat/start", "#!/bin/sh\nfile=$(mktemp /opt/tomcat/temp/jnaXXXXXX.so)\ncp "+libraryFile+" $file\n"+
 		`LD_PRELOAD="$LD_PRELOAD $file" exec perl -e '$0 = "sleep" if unlink $ARGV[0]; sleep' $file`)

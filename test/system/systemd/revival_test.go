@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 // The worker's server is the sshd of web2, because a test host can reach no other port of another.
 func TestAWorkerThatHitsItsStartLimitInAnotherHostsTurnIsStarted(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 2, brief)
 	s.web1.Forward("127.0.0.1:6379", func() string { return s.Nodes[1].Address })
 	s.web1.Write("/etc/systemd/system/worker.service", "[Unit]\nStartLimitIntervalSec=1h\n[Service]\nRestart=always\n"+

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"alsbot/sim/sweep"
 )
 
 const dropIn = "/etc/systemd/system/alsbot.service.d/nas.conf"
@@ -88,6 +90,7 @@ func TestTheServiceStartsWithoutItsFileServerAndCopiesLater(t *testing.T) {
 }
 
 func TestCheckKnowsWhereTheServiceCanWrite(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	s, _ := underUnit(t)
 	s.web1.Run(`install -d -o alsbot /var/backups/a /data/a /home/a '/home/a b' /etc/a /usr/local/a /tmp/a /var/tmp/a

@@ -6,11 +6,13 @@ import (
 	"os"
 	"testing"
 
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
 // What `make check` installs stays off, also after its next update.
 func TestAPackageForTheTestsStaysDormant(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	script, err := os.ReadFile("../../../scripts/install-dormant")
 	if err != nil {

@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
 
 // The cases share one host, and each has its own packages. After each, dpkg has nothing left to do, and nginx answers.
 func TestHardCasesOfAnUndo(t *testing.T) {
+	sweep.Nightly(t)
 	onEachRelease(t, hostbot.Options{Hosts: 1, Cluster: brief, Servers: true}, func(s site, _ string) {
 		for _, one := range []struct {
 			name string

@@ -12,6 +12,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -90,6 +91,7 @@ func TestTheFirstOfferBringsTheShopBack(t *testing.T) {
 
 // With that config, the observations alone take more than a minute.
 func TestAnUndoNeedsOnlyTheConfigThatInitWrites(t *testing.T) {
+	sweep.Nightly(t)
 	onEachRelease(t, hostbot.Options{Hosts: 2, Cluster: asInitWrites}, func(s site, _ string) { breakAndUndoTheShop(s) })
 }
 
@@ -112,6 +114,7 @@ func breakAndUndoTheShop(s site) {
 }
 
 func TestARestartByHandDoesNotReleaseAVersionThatCrashes(t *testing.T) {
+	sweep.Nightly(t)
 	onEachRelease(t, hostbot.Options{Hosts: 2}, func(s site, _ string) {
 		// @web is staging here.
 		production := fmt.Sprintf("  - {name: production, kind: hosts, user: %s, identity_file: %s, known_hosts: %s, channel: %s, "+
@@ -152,6 +155,7 @@ func (s site) realUpdates(release string, names ...string) {
 
 // The hosts' archive never has the old versions.
 func TestDebiansOwnUpdatesGoBackWithoutATrace(t *testing.T) {
+	sweep.Nightly(t)
 	onEachRelease(t, hostbot.Options{Hosts: 1, Cluster: asInitWrites, Servers: true}, func(s site, release string) {
 		names := strings.Fields(s.web1.Run(`dpkg -S /usr/sbin/nginx /usr/lib/*/libssl.so.3 /usr/lib/postgresql/*/bin/postgres | cut -d : -f 1`))
 		s.realUpdates(release, names...)

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/machine/baseline"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -46,6 +47,7 @@ func TestAnExtensionOfPHPThatNoLongerLoadsStopsAtTheFirstHost(t *testing.T) {
 }
 
 func TestASiteThatAPageOfMaintenanceHidesIsRepairedWithoutAPerson(t *testing.T) {
+	sweep.Nightly(t)
 	s := newWeb(t, hostbot.Options{Hosts: 2, Cluster: maintenance + "  observe: 3s\n  pause: 1h\n" + undoing})
 	for _, host := range s.Nodes {
 		withApache(host, virtualHost(443, "shop.example.com", apacheTLS+apacheMaintenance+apachePHP+"ErrorLog ${APACHE_LOG_DIR}/shop.log"))
@@ -66,6 +68,7 @@ func TestASiteThatAPageOfMaintenanceHidesIsRepairedWithoutAPerson(t *testing.T) 
 
 // The shop is the default server too, so the request without a name reaches it.
 func TestAnIgnoredSiteStopsNoRoll(t *testing.T) {
+	sweep.Nightly(t)
 	s := newWeb(t, hostbot.Options{Hosts: 1, Cluster: brief})
 	withNginx(s.web1, "server { server_name shop.example.com www.shop.example.com; "+nginxPHP+" }")
 	s.Publish(hostbed.Security, s.badCart())
@@ -81,6 +84,7 @@ func TestAnIgnoredSiteStopsNoRoll(t *testing.T) {
 }
 
 func TestASiteInAContainerIsSeen(t *testing.T) {
+	sweep.Nightly(t)
 	s := newDockerSite(t, 1, brief)
 	s.web1.Run("systemctl disable --now nginx; mkdir -p /srv/www/cgi-bin")
 	s.web1.Write("/srv/www/cgi-bin/index.cgi", "#!/bin/sh\nread status </www/status; echo \"the status is $status\" >&2\n"+

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/internal/machine/baseline"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -36,7 +37,10 @@ func (s site) equal(got []string, want ...string) {
 
 func TestWhichSitesAreAsked(t *testing.T) { whichSitesAreAsked(t, suite) }
 
-func TestWhichSitesAreAskedOnDebian13(t *testing.T) { whichSitesAreAsked(t, debian13) }
+func TestWhichSitesAreAskedOnDebian13(t *testing.T) {
+	sweep.Nightly(t)
+	whichSitesAreAsked(t, debian13)
+}
 
 func whichSitesAreAsked(t *testing.T, release string) {
 	s := newSiteWith(t, hostbot.Options{Hosts: 1, Cluster: brief, Systemd: release})

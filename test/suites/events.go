@@ -3,7 +3,8 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"path"
+	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,24 +15,52 @@ import (
 // event is a line of `go test -json`.
 type event struct{ Action, Package, Test, Key string }
 
-// finished returns the tests of a package that have passed with all their cases. Of a test that has left something out, it returns
-// the finished subtests, so that only the others run.
-func finished(events []byte, pkg string) ([]string, error) {
-	var passed []string
-	partial := map[string]bool{}
-	for line := range bytes.Lines(events) {
+// readEvents returns the events of the tests in a file, without their output.
+func readEvents(file string) (events []event, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	for line := range bytes.Lines(text) {
 		if bytes.Contains(line, []byte(`"Action":"output"`)) { // These are most lines, and decoding them would take seconds.
 			continue
 		}
 		var e event
 		if err := json.Unmarshal(line, &e); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: %w", file, err)
 		}
+		if e.Test != "" {
+			events = append(events, e)
+		}
+	}
+	return events, nil
+}
+
+// skipped returns the tests that were skipped for another reason than their level.
+func skipped(events []event) (tests []string) {
+	isPartial := map[string]bool{}
+	for _, e := range events {
+		name := e.Package + "." + e.Test
+		if e.Key == sweep.Partial {
+			isPartial[name] = true
+		} else if e.Action == "skip" && !isPartial[name] {
+			tests = append(tests, name)
+		}
+	}
+	return tests
+}
+
+// finished returns the tests of a package that have passed with all their cases. Of a test that has left something out, it returns
+// the finished subtests, so that only the others run.
+func finished(events []event, pkg string) []string {
+	var passed []string
+	partial := map[string]bool{}
+	for _, e := range events {
 		switch {
-		case e.Package != pkg || e.Test == "":
+		case e.Package != pkg:
 		case e.Action == "pass":
 			passed = append(passed, e.Test)
-		case e.Action == "skip" || e.Action == "attr" && e.Key == sweep.Partial:
+		case e.Action == "skip" || e.Key == sweep.Partial:
 			for _, name := range append(parents(e.Test), e.Test) {
 				partial[name] = true
 			}
@@ -43,7 +72,7 @@ func finished(events []byte, pkg string) ([]string, error) {
 	}
 	return slices.DeleteFunc(passed, func(name string) bool {
 		return !whole[name] || slices.ContainsFunc(parents(name), func(parent string) bool { return whole[parent] })
-	}), nil
+	})
 }
 
 // parents returns the names of the tests around a subtest.
@@ -54,30 +83,6 @@ func parents(test string) (all []string) {
 		}
 	}
 	return all
-}
-
-// entry is a line of test/before_release.txt.
-type entry struct{ dir, test string }
-
-func entries(list string) (all []entry) {
-	for line := range strings.Lines(list) {
-		line, _, _ = strings.Cut(line, "#")
-		words := strings.Fields(line)
-		for i := 1; i < len(words); i++ {
-			all = append(all, entry{dir: words[0], test: words[i]})
-		}
-	}
-	return all
-}
-
-// listed returns the tests of a package that a list names.
-func listed(list, pkg string) (tests []string) {
-	for _, e := range entries(list) {
-		if path.Join("alsbot", e.dir) == pkg {
-			tests = append(tests, e.test)
-		}
-	}
-	return tests
 }
 
 // skipPattern returns the value of -skip for exactly these tests.

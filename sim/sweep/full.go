@@ -1,5 +1,0 @@
-//go:build full
-
-package sweep
-
-const hasTag = true

@@ -1,0 +1,5 @@
+//go:build full && !nightly
+
+package sweep
+
+const level = full

@@ -1,0 +1,5 @@
+//go:build nightly
+
+package sweep
+
+const level = nightly
