@@ -55,6 +55,29 @@ func TestTheWayOfACommandExists(t *testing.T) {
 	}
 }
 
+// docs/README.md lists every page beside it, and has the README's chapters in the same order.
+func TestTheContentsOfTheManual(t *testing.T) {
+	const index = "docs/README.md"
+	contents := read(t, index)
+	for _, page := range documents(t) {
+		if path.Dir(page) == "docs" && page != index && !strings.Contains(contents, "]("+path.Base(page)+")") {
+			t.Errorf("%s doesn't list %s", index, page)
+		}
+	}
+	// The groups of each pattern are a chapter's number, title and file.
+	chapters := func(pattern, text string) (all []string) {
+		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+			all = append(all, strings.Join(m[1:], " "))
+		}
+		return all
+	}
+	got := chapters(`(?m)^(\d+)\. \[(.*?)\]\((.*?)\)`, contents)
+	want := chapters(`(?m)^\| \[(\d+)\. (.*?)\]\(docs/(.*?)\)`, read(t, "README.md"))
+	if len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("%s has the chapters\n%q\nand README.md has\n%q", index, got, want)
+	}
+}
+
 // Every file and every anchor that a document links to exists.
 func TestLinksOfDocuments(t *testing.T) { followLinks(t) }
 
