@@ -37,6 +37,8 @@ func (p phone) daily(command, name string) (px int, text string) {
 	p.must(err)
 	article := fmt.Sprintf(`article[data-ts="%s"][data-edits="%d"]`, m.TS, m.Edits)
 	p.until("Boolean(document.querySelector(" + quote(article+" .thread-link") + "))")
+	// A typed report gets the line "(edited)" only on a slow machine, so its height would depend on the load.
+	p.until(`(document.styleSheets[0].insertRule('.edited { display: none !important }'), true)`)
 	px, text = p.measure(article, "daily "+name)
 	p.t.Logf("%s: %d px\n%s", name, px, text)
 	return px, text
@@ -67,13 +69,15 @@ func (p phone) ageBackups(d *director, cluster string, by time.Duration) {
 	p.must(p.Workspace.Wait(p.ctx, func() bool { return p.Workspace.Sockets() > 0 }))
 }
 
-// On a bad day, the report on the demo's five clusters fits on one screen of a phone. The README shows this report.
+// On a bad day, the report on the demo's five clusters fits on one screen of a phone. The reference shows this report.
 func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 	sweep.Nightly(t)
 	p := phone{film: film{t: t}}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	options := scene.Options{Profile: node.ALS13, Extra: faraway.Schedules(extra), Listen: "127.0.0.1:0"}
+	// An automatic check between the faults and the report would change the report's words.
+	unwatched := strings.Replace(extra, "watch: {every: 10s}", "watch: {every: 0}", 1)
+	options := scene.Options{Profile: node.ALS13, Extra: faraway.Schedules(unwatched), Listen: "127.0.0.1:0"}
 	p.must(withDemo(ctx, options, false, func(d *director) {
 		p.must(d.setPace(0))
 		p.Scene, p.film = d.scene, browse(t, strings.Trim(strings.TrimPrefix(d.scene.Workspace.URL(), "http://"), "/"))

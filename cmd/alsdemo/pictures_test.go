@@ -217,7 +217,7 @@ func TestTheConversationInPictures(t *testing.T) {
 	if *update { // A busy machine may skip this state of the message, so only the picture depends on it.
 		roll = f.message("web1: done", "web2: ")
 	}
-	f.message("@web", "succeeded")
+	f.message("os patch", "@web", "succeeded")
 
 	f.become(scene.Ann, inProd)
 	f.control("dea goes FATAL")
