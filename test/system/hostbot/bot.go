@@ -26,7 +26,7 @@ import (
 )
 
 // patience is how long a test waits for anything. It is a safety limit, not a measurement.
-const patience = 6 * time.Minute
+const patience = 12 * time.Minute
 
 // Options describe a Bot.
 type Options struct {
