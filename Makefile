@@ -94,12 +94,12 @@ bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
 faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (40 to 50 minutes on two cores)
-	ALSBOT_FAULTS=ci go test -tags full -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/system/faults
+	ALSBOT_FAULTS=ci go test -tags full,nightly -v -count 1 -timeout 2h ./test/system/faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
 	go test -tags full -v -count 1 -timeout 6h ./test/simulated/week -weeks 2000
 	go test -tags full -v -count 1 -timeout 6h ./test/simulated/truth -weeks 2000
-	ALSBOT_FAULTS=soak go test -tags full -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/system/faults
+	ALSBOT_FAULTS=soak go test -tags full,nightly -v -count 1 -timeout 48h ./test/system/faults
 
 test-vm: ## as root: alsbot's deb patches and reboots real Debian machines under qemu; DEB=FILE names a package that is already built
 	@test/system/vm/setup

@@ -11,7 +11,6 @@ import (
 	"alsbot/copies/s3test"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
-	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"

@@ -54,11 +54,11 @@ func FuzzQuote(f *testing.F) {
 	for _, seed := range []string{"", "'", "a'b", "\\", "$x", "\xff\x81", "a\n"} {
 		f.Add(seed, "second")
 	}
-	all := shells(f)
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if strings.ContainsRune(a+b, 0) {
 			return
 		}
+		all := shells(t)
 		for _, shell := range all[:min(3, len(all))] {
 			roundTrip(t, shell, []string{a, b})
 		}

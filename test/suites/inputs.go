@@ -22,7 +22,7 @@ var documents = []string{"*.md", "docs"}
 var readers = map[string][]string{
 	"als":                        {"internal/ops"},
 	"app":                        {"docs/metrics.md", "docs/troubleshooting.md"},
-	"cmd/alsbot":                 {"docs/*.md", "docs/reference", "CONTRIBUTING.md", "test/testdata"},
+	"cmd/alsbot":                 {"docs/*.md", "docs/reference", "CONTRIBUTING.md", "test/testdata", "test/releases/1.0.0"},
 	"cmd/alsdemo":                {"docs/tutorial.md", "docs/reference/commands.md"},
 	"deploy":                     documents,
 	"internal/setup/firstconfig": {"README.md"},

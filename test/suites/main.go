@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -47,9 +48,25 @@ func run(ctx context.Context, mode string, names []string) error {
 		all = chosen
 	}
 	if mode == "status" {
-		chosen = nil
+		return r.report(ctx, all)
 	}
-	return errors.Join(r.run(ctx, chosen), r.report(ctx, all))
+	if err := checkFlags(os.Getenv("GOFLAGS")); err != nil {
+		return err
+	}
+	if os.Getuid() != 0 {
+		return errors.New("the suites need root, to install programs and to boot test hosts; `make test` and `make lint` need none")
+	}
+	return r.finish(ctx, chosen, all)
+}
+
+var leavesTestsOut = regexp.MustCompile(`(?:^|\s)--?(?:test\.)?(run|skip|short|list|exec|overlay|n)\b`)
+
+// checkFlags refuses the values of GOFLAGS with which a job could pass without its tests.
+func checkFlags(flags string) error {
+	if found := leavesTestsOut.FindStringSubmatch(flags); found != nil {
+		return fmt.Errorf("remove -%s from GOFLAGS, because a suite has to run all its tests", found[1])
+	}
+	return nil
 }
 
 // choose returns the named suites in their usual order. Without names, it returns all.

@@ -24,7 +24,7 @@ type listed struct {
 
 func listPackages(ctx context.Context) (packages, error) {
 	const fields = "ImportPath,Module,Imports,TestImports,XTestImports,TestGoFiles,XTestGoFiles"
-	printed, err := output(ctx, "go", "list", "-tags=full,vm", "-json="+fields, "./...")
+	printed, err := output(ctx, "go", "list", "-tags=full,nightly,vm", "-json="+fields, "./...")
 	if err != nil {
 		return nil, err
 	}

@@ -67,8 +67,7 @@ func (p project) check(jobs string, want error, says string) {
 		}
 		return nil
 	}
-	must(p.T, r.run(p.Context(), all))
-	err = r.report(p.Context(), all)
+	err = r.finish(p.Context(), all, all)
 	if !slices.Equal(ran, strings.Fields(jobs)) || !errors.Is(err, want) || !strings.Contains(out.String(), says) {
 		p.Fatalf("%q ran and ended with %v; want %q, %v and %q in:\n%s", ran, err, jobs, want, says, &out)
 	}

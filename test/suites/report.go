@@ -21,11 +21,8 @@ func (r *runner) report(ctx context.Context, suites []suite) error {
 		took, outcome := r.summary(s)
 		r.printf(row, s.name, fmt.Sprintf("%d of %d", len(s.jobs)-len(r.lacking(s)), len(s.jobs)), took, outcome)
 	}
-	switch {
-	case !r.havePassed(suites):
+	if !r.havePassed(suites) {
 		return errNotPassed
-	case r.record != nil:
-		return r.record.keepOnly(r.results)
 	}
 	return nil
 }

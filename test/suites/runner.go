@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -20,6 +21,14 @@ type runner struct {
 
 	mu      sync.Mutex
 	results []result
+}
+
+// finish runs the chosen suites, and reports on all. Once all have passed, the record drops the results of other code.
+func (r *runner) finish(ctx context.Context, chosen, all []suite) error {
+	if err := errors.Join(r.run(ctx, chosen), r.report(ctx, all)); err != nil || r.record == nil {
+		return err
+	}
+	return r.record.keepOnly(r.results)
 }
 
 // run runs the jobs that lack a pass. A job that fails is a result, and no error.

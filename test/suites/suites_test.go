@@ -64,6 +64,14 @@ func TestAnUnknownSuiteIsRefused(t *testing.T) {
 	}
 }
 
+func TestGOFLAGSMayLeaveNoTestOut(t *testing.T) {
+	for flags, isRefused := range map[string]bool{"-trimpath -modfile=a-run.mod": false, "-trimpath -run=X": true, "--test.short": true} {
+		if err := checkFlags(flags); (err != nil) != isRefused {
+			t.Errorf("%s: %v", flags, err)
+		}
+	}
+}
+
 // A pass would outlast a change to a file that a test reads, if readers lacked that file.
 func TestEachFileThatATestNamesCounts(t *testing.T) {
 	relative := regexp.MustCompile(`"(\.\./[\w./*-]+)"`)

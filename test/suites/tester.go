@@ -31,9 +31,6 @@ func (t *tester) install(ctx context.Context, l lane) error {
 	if l == first {
 		return nil
 	}
-	if l != background && os.Getuid() != 0 {
-		return errors.New("these suites need root, because they boot test hosts; `make test` needs none")
-	}
 	t.setup.Do(func() {
 		wanted := "packages"
 		if t.isNightly {
@@ -102,6 +99,8 @@ func (t *tester) command(j job) (argv []string, printsEvents bool) {
 // start runs a command to its end.
 func start(ctx context.Context, out io.Writer, argv ...string) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	// With these variables, an inner make would ignore errors, or test another package than this code's.
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=", "DEB=")
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("%s: %w", argv[0], err)
