@@ -70,6 +70,7 @@ func TestOneTableComesBackFromBesideTheLiveDatabase(t *testing.T) {
 }
 
 func TestOneObjectDoesNotCostTheDatabase(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{postgresql: shop}, {mariadb: wiki}]")
 	n := s.web1
 	stock(n)

@@ -217,6 +217,7 @@ func TestDrillKilledAtEachStep(t *testing.T) {
 }
 
 func TestRecoverLeavesALivingAlsbotItsNodes(t *testing.T) {
+	sweep.Nightly(t)
 	d := newDrill(t, false, func(*hostbot.Options) {})
 	d.night()
 	second := d.Command("recover")
@@ -255,6 +256,7 @@ func (b *syncBuffer) String() string {
 }
 
 func TestAnAdoptedFileIsApprovedLikeARestore(t *testing.T) {
+	sweep.Nightly(t)
 	d := newDrill(t, false, func(*hostbot.Options) {})
 	d.night()
 	d.LoseMachine(d.options.Program)

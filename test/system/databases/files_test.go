@@ -19,6 +19,7 @@ const writeSQLite = `#!/bin/sh
 	done | sqlite3.real -cmd '.timeout 60000' "$1"`
 
 func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	o := options(1, `band: 0.000001, sources: [{paths: [/srv/app, /srv/locked], exclude: "*.tmp"}, {paths: [/etc, /data/own]}]`)
 	o.Program = hostbot.Program(t)

@@ -206,6 +206,7 @@ func TestAwkwardDatabasesOfMariaDBComeBack(t *testing.T) {
 }
 
 func TestAwkwardDatabasesOfMySQLComeBack(t *testing.T) {
+	t.Parallel()
 	for _, version := range []string{"8.0", "8.4"} {
 		t.Run(version, func(t *testing.T) {
 			if version != "8.0" {

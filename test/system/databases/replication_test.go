@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 // A host has no network, so the other server of each pair runs on the same host.
 
 func TestAStandbyAndASubscriberOfPostgreSQL(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{postgresql: shop}]")
 	n := s.web1
 	psql(n, "postgres", "create role copier login replication password 'x'; create database shop; alter system set wal_level = logical")
@@ -59,6 +61,7 @@ func TestAStandbyAndASubscriberOfPostgreSQL(t *testing.T) {
 }
 
 func TestAReplicaAndAPrimaryOfMariaDB(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{mariadb: wiki}]")
 	n := s.web1
 	serveLog(n, "mariadb", "")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAUnitThatDoesNotComeBackStopsTheRoll(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2, "")
 	s.serve("shop", "ExecStartPre=/bin/test ! -e /etc/shop.broken")
 	s.web1.Write("/etc/shop.broken", "")

@@ -142,6 +142,7 @@ func TestARemovedOrRenamedServiceIsOnlyReported(t *testing.T) {
 }
 
 func TestWhatCannotBeComparedIsSaid(t *testing.T) {
+	sweep.Nightly(t)
 	t.Run("ss", func(t *testing.T) {
 		s := newPlainSite(t, 1, brief)
 		s.web1.Run("rm /usr/bin/ss")

@@ -17,6 +17,7 @@ const (
 
 // The first options are those of Ubuntu's ec2-instance-connect.
 func TestSshdIsTestedWithItsOptionsAsWords(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.web1.Write(sshdUnit, "[Service]\nExecStart=\nExecStart=/usr/sbin/sshd -D -o \"AuthorizedKeysCommand /usr/bin/true %%u %%f\" "+
 		"-o \"AuthorizedKeysCommandUser nobody\" $SSHD_OPTS\n")

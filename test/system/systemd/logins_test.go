@@ -27,6 +27,7 @@ func succeeds(host *hostbed.Node, script string) bool {
 }
 
 func TestAnInstallationOutlivesALoginThatLogindKills(t *testing.T) {
+	t.Parallel()
 	const hasLogin = `systemctl list-units --no-legend 'session-*.scope' | grep -q .`
 	for _, release := range []string{suite, debian13} {
 		t.Run(release, func(t *testing.T) {

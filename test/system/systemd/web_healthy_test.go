@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbot"
 )
 
@@ -26,6 +27,7 @@ h.ThreadingHTTPServer(("127.0.0.1", 8000), App).serve_forever()
 // Every other roll reboots, and the rest restart the web servers, PHP and the app. web1 has nginx, and web2 has Apache.
 // Each is a proxy for the app of the other. That of web2 needs two minutes, and only the proxy shows when it is ready.
 func TestHealthySitesRaiseNoAlarm(t *testing.T) {
+	sweep.Nightly(t)
 	s := newWeb(t, hostbot.Options{Hosts: 2, Cluster: maintenance + undoing, Config: "watch: {every: 1m}"})
 	s.furnishHealthySites()
 	s.green(s.ask("status"))

@@ -35,7 +35,10 @@ func (s site) equal(got []string, want ...string) {
 	}
 }
 
-func TestWhichSitesAreAsked(t *testing.T) { whichSitesAreAsked(t, suite) }
+func TestWhichSitesAreAsked(t *testing.T) {
+	sweep.Nightly(t)
+	whichSitesAreAsked(t, suite)
+}
 
 func TestWhichSitesAreAskedOnDebian13(t *testing.T) {
 	sweep.Nightly(t)
