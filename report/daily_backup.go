@@ -98,7 +98,7 @@ func (w *sectionWriter) backupLine(d Day, headline Concern) string {
 		good = "no good one"
 	case d.Backup == nil:
 	case d.failedBackup(w.now) != nil, trouble != "" && (d.IsHosts() || st.Series[0].IsOverdue(w.now)):
-		good = "last good one " + prose.Age(w.now, d.Backup.Taken()) + " old"
+		good = "last good one " + roughAge(w.now, d.Backup.Taken()) + " old"
 	default:
 		b := d.Backup
 		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(b.Size, st.Copies(), d.Places, headline)
@@ -156,4 +156,12 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 		parts = append(parts, fmt.Sprintf("%d not set up", without))
 	}
 	return cmp.Or(joinClauses("; ", parts...), "not set up")
+}
+
+// roughAge leaves the minutes out of an age of ten hours or more, so that its line fits on a phone.
+func roughAge(now, taken time.Time) string {
+	if age := now.Sub(taken); age >= 10*time.Hour {
+		taken = now.Add(-age.Round(time.Hour))
+	}
+	return prose.Age(now, taken)
 }

@@ -86,7 +86,7 @@ func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 		for _, cluster := range []string{"@staging", "@prod", "@prod-us"} {
 			p.ask("export cluster "+cluster, "Succeeded")
 		}
-		p.ageBackups(d, "prod", 24*time.Hour)
+		p.ageBackups(d, "prod", 24*time.Hour+5*time.Minute)
 		p.ask("os status @all", "Succeeded")
 		p.ask("status @web", "Succeeded") // alsbot reports a failed service only if it has seen that service running.
 		p.must(p.Cluster.Fault("export", "truncated"))
