@@ -109,6 +109,7 @@ func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
 }
 
 func TestAlertsTellOneHostFromTheWholeCluster(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, bubble.Config{}, func(s screens) {
 		s.must(s.Nodes.Fault("unhealthy@web2", "yes"))
 		s.Sleep(20 * time.Minute)
@@ -126,6 +127,7 @@ func TestAlertsTellOneHostFromTheWholeCluster(t *testing.T) {
 }
 
 func TestAProcedureThatProducesAFileIsTheBackupOfHosts(t *testing.T) {
+	sweep.Slow(t)
 	file := t.TempDir() + "/site-{RUN}.dump"
 	dump := `procedures: [{name: dump site, summary: dump the site, effect: change, steps: [{name: dump, on: web1,
   run: [sh, -c, 'seq 9000 >"$1"', dump, "` + file + `"], produces: "` + file + `"}],
@@ -140,6 +142,7 @@ func TestAProcedureThatProducesAFileIsTheBackupOfHosts(t *testing.T) {
 }
 
 func TestTheDailyReportOfALSPrintsTheOperatingSystemOnceItWasRead(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		s := screens{b, t}

@@ -9,6 +9,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -202,6 +203,7 @@ func TestTheRunHearsOfItsApproval(t *testing.T) {
 
 // Two requests for the same are one wish: what the first has done doesn't happen again by an approval that was asked for before.
 func TestAnApprovalStartsNothingTwice(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	first, second, other := h.Run("U0ANN", "restart controller"), h.Run("U0ANN", "restart controller --node 10.0.0.10 --reason again"), h.Run("U0ANN", "restart dea")

@@ -70,6 +70,7 @@ func TestManyArchives(t *testing.T) {
 
 // What is on record of an archive counts for its import by a path as for that by its ID.
 func TestAnArchiveIsKnownAtAnyPath(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")

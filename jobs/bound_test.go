@@ -9,6 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -95,6 +96,7 @@ func TestTheLargerQuorumCounts(t *testing.T) {
 // A schedule's run that waits in the queue asks for approval if the config no
 // longer has the schedule, or has it with another command.
 func TestAScheduleThatLeftTheConfigApprovesNothing(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for name, change := range map[string]func(c *config.Config){
 		"gone":    func(c *config.Config) { c.Schedules = nil },

@@ -16,6 +16,7 @@ import (
 	"alsbot/sim/enginetest"
 	"alsbot/sim/faraway"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const nightSchedules = `watch: {every: 1h}
@@ -101,6 +102,7 @@ func TestAllScreensShowThePlannedNight(t *testing.T) {
 }
 
 func TestThePlannedNightRunsAsAnnounced(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	evening := bubble.Options{Now: bubble.Monday.Add(14 * time.Hour), Config: bubble.Config{More: nightSchedules}}
 	bubble.Test(t, evening, func(t *testing.T, b *bubble.Bubble) {

@@ -9,6 +9,7 @@ import (
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -21,6 +22,7 @@ func knownOfProd(t *testing.T, h *enginetest.Rig) report.Cluster {
 
 // Whatever fails to reach the core records that, and whatever reaches it again ends the outage.
 func TestEveryAttemptRecordsContact(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	for command, state := range map[string]runs.State{"version": runs.Failed, "restart dea": runs.Failed, "daily": runs.Succeeded} {

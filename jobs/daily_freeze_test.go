@@ -9,6 +9,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // suggestions returns the commands that the daily report offers as buttons or names in its details.
@@ -19,6 +20,7 @@ func suggestions(b *bubble.Bubble, commands ...string) []string {
 }
 
 func TestTheDailyReportSuggestsNothingThatAFreezeForbids(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	config := bubble.Config{Cluster: strings.TrimSpace(scene.WebSources)}
 	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}, Config: config}, func(t *testing.T, b *bubble.Bubble) {

@@ -12,11 +12,13 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // A command of alsbot is not somebody else's because it ended long after alsbot had lost
 // sight of it. One that alsbot never sent explains nothing.
 func TestWhoseCommandsTheDailyReportTells(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string

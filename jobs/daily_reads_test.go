@@ -11,11 +11,13 @@ import (
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
 // A small export that leaves out the databases is a backup, and no one may take it for all.
 func TestWhatABackupLeavesOutIsSaid(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster --exclude-main-db --exclude-mysql")

@@ -17,6 +17,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -134,6 +135,7 @@ func TestScheduledTimesAddUp(t *testing.T) {
 
 // A scheduled run that waits for its turn hasn't run.
 func TestAScheduledRunThatWaitsHasNotRun(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	enginetest.Bubble(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "export cluster", Cron: "0 13,14 * * *", Timezone: "UTC"}}
@@ -150,6 +152,7 @@ func TestAScheduledRunThatWaitsHasNotRun(t *testing.T) {
 
 // A backup that has vanished overnight is told, also if there is an older one.
 func TestAVanishedBackupIsNotFine(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster")
@@ -196,6 +199,7 @@ func TestTheDailyReportWantsNoApprovalTwice(t *testing.T) {
 
 // A cluster that a change may have left half changed isn't fine until the same has succeeded.
 func TestAHalfChangedClusterIsNotFine(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "maintenance on")
@@ -236,6 +240,7 @@ func TestAHalfChangedClusterIsNotFine(t *testing.T) {
 
 // Only the same command, or one for the whole cluster, finishes what another one has left.
 func TestWhatFinishesAChange(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	half := func(tx store.Tx, about string) error {

@@ -97,6 +97,7 @@ func TestPutOverBreaks(t *testing.T) {
 // A copy that has changed is on record as altered, and the next one is taken;
 // without another, nothing is left on the node.
 func TestPutOfChangedCopies(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	second := t.TempDir()
 	v, b, whole := kept(t, 0, second)

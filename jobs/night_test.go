@@ -12,12 +12,14 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
 // An import that its node never began, because the node went away just before, has wiped
 // nothing.
 func TestAnImportThatNeverBeganWipedNothing(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		v := h.Vault(config.Keep{})
@@ -38,6 +40,7 @@ func TestAnImportThatNeverBeganWipedNothing(t *testing.T) {
 
 // An import that has probably worked isn't offered again: it would wipe what came since.
 func TestAnImportThatMayHaveWorkedIsNotOfferedAgain(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")
@@ -54,6 +57,7 @@ func TestAnImportThatMayHaveWorkedIsNotOfferedAgain(t *testing.T) {
 
 // Where only another node's clock is wrong, what alsbot ran there isn't somebody else's either.
 func TestAWrongClockOfANodeMakesNoOthers(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster")
@@ -74,6 +78,7 @@ func TestAWrongClockOfANodeMakesNoOthers(t *testing.T) {
 // A store that was put back to last night doesn't know what ran since: it doesn't catch up on
 // that, and doesn't call a backup failed that is there.
 func TestARestoredStoreCatchesUpOnNothing(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		v := h.Vault(config.Keep{})

@@ -8,10 +8,12 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // What one node prints neither passes for what another said nor pushes it out.
 func TestOutputSaysWhichNodePrintedIt(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Procedures = []config.Procedure{{Name: "disk show", Summary: "x", Effect: "read", Steps: []config.Step{{Name: "show", On: "all", Run: []string{"true"}}}}}

@@ -8,12 +8,14 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
 // An update of alsbot voids no request. If the commands are other ones now, approvers are asked again and
 // told why, once.
 func TestAnUpdateLosesNoRequest(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for name, argv := range map[string]string{"the same": "", "other commands": "--old"} {
 		t.Run(name, func(t *testing.T) {

@@ -8,10 +8,12 @@ import (
 	"alsbot/internal/model"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // An approver is told if a colleague has rejected such a request, until somebody approves one.
 func TestAnApproverHearsOfARejection(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	told := func(id string) bool {
@@ -47,6 +49,7 @@ func TestAnApproverHearsOfARejection(t *testing.T) {
 
 // A rejection invalidates the approval of an open request only if that is identical, and its approver can't know of the rejection.
 func TestARejectionReachesAnOpenTwin(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		open, approver string

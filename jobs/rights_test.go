@@ -9,6 +9,7 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 )
 
 // inLine is an approved run that waits behind one which does not end.
@@ -44,6 +45,7 @@ func TestARunWaitsWhileRightsCannotBeLookedUp(t *testing.T) {
 
 // When it has waited for too long it expires, and the line goes on.
 func TestARunWhoseRightsStayUnknownExpires(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
 		first, second := inLine(h)

@@ -8,6 +8,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // katoTakes is the simulated time of each call of kato. Nothing else takes time, so a wait counts the calls in a row.
@@ -49,6 +50,7 @@ func TestAReadIsOneRound(t *testing.T) {
 }
 
 func TestAChangeHasOneRoundAtEachStage(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	for _, text := range []string{"patch install", "restart router"} {
 		withSlowKato(t, func(t *testing.T, h *enginetest.Rig) {

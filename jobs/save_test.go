@@ -181,6 +181,7 @@ func TestFetchOfDripsIsInNoHurry(t *testing.T) {
 // Every place gets a copy. One that can't take its copy keeps no other from it,
 // and the backup is good while a copy is.
 func TestFetchToSeveralPlaces(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")

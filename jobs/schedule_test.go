@@ -10,6 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -53,6 +54,7 @@ func settled(h *enginetest.Rig, name string, after time.Time) []runs.Slot {
 
 // Four yearly slots passed while alsbot was away.
 func TestSlotsThatPassedWhileAway(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	slot := enginetest.Monday.AddDate(4, 0, 0).Add(-time.Hour) // the last of them
 	for name, test := range map[string]struct {

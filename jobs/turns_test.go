@@ -9,6 +9,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/enginetest"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // closedNow is a window that opens in three days.
@@ -107,6 +108,7 @@ func TestANewPlanKeepsItsPlaceInLine(t *testing.T) {
 
 // A clock that was set back puts what is new before what is lost. It still waits for that.
 func TestWhatWaitsForALostRunSaysSoAfterTheClockWasSetBack(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	dir, lost := t.TempDir(), ""
 	enginetest.BubbleAt(t, enginetest.Monday.Add(time.Hour), dir, nil, func(_ *testing.T, h *enginetest.Rig) { lost = h.Lose() })

@@ -48,6 +48,7 @@ func TestASlowHostKeepsOnlyItsOwnPlace(t *testing.T) {
 }
 
 func TestTheDefaultIsOneHostAtATime(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(12, "web")}, func(s site) {
 		s.ends(s.start("os patch"), runs.Succeeded)
 		s.mostOut(1)

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/crowd"
+	"alsbot/sim/sweep"
 )
 
 // untilTheLastTurn starts a roll of 14 hosts, and returns while only the last one is still at work.
@@ -20,6 +21,7 @@ func (s site) untilTheLastTurn(takes time.Duration) (id string) {
 func fourteenHosts() setup { return setup{hosts: crowd.New().Add(14, "web")} }
 
 func TestFinishedHostsAreReadDuringTheLastTurn(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, fourteenHosts(), func(s site) {
 		id := s.untilTheLastTurn(time.Minute)
 		read := s.Host("web1").Readings
@@ -32,6 +34,7 @@ func TestFinishedHostsAreReadDuringTheLastTurn(t *testing.T) {
 }
 
 func TestAHostThatChangesAfterItsEarlyReadingIsReadAgain(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, fourteenHosts(), func(s site) {
 		id := s.untilTheLastTurn(time.Minute)
 		s.Change("web2", func(h *crowd.Host) { h.Patched = false })
@@ -40,6 +43,7 @@ func TestAHostThatChangesAfterItsEarlyReadingIsReadAgain(t *testing.T) {
 }
 
 func TestAnEarlyReadingHoldsForFiveMinutes(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, fourteenHosts(), func(s site) {
 		id := s.untilTheLastTurn(6 * time.Minute)
 		read := s.Host("web1").Readings

@@ -9,6 +9,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // open returns the open items that `status` has, each as HOST:KIND:NEXT.
@@ -21,6 +22,7 @@ func (s site) open() (items []string) {
 }
 
 func TestAHostThatADeploymentHasLeftOutStaysOpen(t *testing.T) {
+	sweep.Slow(t)
 	for name, end := range map[string]func(s site, run string){
 		"until it catches up":      func(s site, _ string) { s.ends(s.start("deploy --node web3"), runs.Succeeded) },
 		"until the next one":       func(s site, _ string) { s.ends(s.start("deploy"), runs.Succeeded) },

@@ -9,6 +9,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // hourly returns a setup with four hosts in @web and two in @edge. A schedule patches one cluster at each half hour.
@@ -39,6 +40,7 @@ func (s site) holdsBack() {
 }
 
 func TestTheUpdateThatHasKilledAHostStaysOutUntilItIsAcknowledged(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, hourly("web"), func(s site) {
 		first := s.breakWeb1()
 		s.Change("web1", isDown)
@@ -63,6 +65,7 @@ func TestAHostThatFailsAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
 }
 
 func TestASuspicionEndsWithTheVersionOnAHealthyVictim(t *testing.T) {
+	sweep.Slow(t)
 	with := hourly("edge")
 	onSite(t, with, func(s site) {
 		config := s.setup.config()
@@ -81,6 +84,7 @@ func TestASuspicionEndsWithTheVersionOnAHealthyVictim(t *testing.T) {
 }
 
 func TestOnlyARequestThatNamesASuspectInstallsIt(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: hourly("").hosts}, func(s site) {
 		onEdge := func(command string) string {
 			id := s.Say(scene.Ann, command+" @edge").Run
@@ -106,6 +110,7 @@ func TestOnlyARequestThatNamesASuspectInstallsIt(t *testing.T) {
 }
 
 func TestAHiddenVictimHoldsNothingBack(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, hourly("edge"), func(s site) {
 		s.breakWeb1()
 		config := s.setup.config()
@@ -142,6 +147,7 @@ func TestACancelDoesNotHideTheVictim(t *testing.T) {
 
 // The config of `init` has no steps under roll, and a budget of one. alsbot restarts between the nights.
 func TestTheSecondNightWithoutAnyRollSteps(t *testing.T) {
+	sweep.Slow(t)
 	with := hourly("web")
 	with.budget = "1"
 	with.roll = "drain: []"

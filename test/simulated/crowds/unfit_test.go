@@ -8,12 +8,14 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func isUnderRepair(h *crowd.Host) { h.Sick, h.Drained = true, true }
 func isOffline(h *crowd.Host)     { h.Offline = true }
 
 func TestAHostThatBecomesUnfitAfterTheApprovalIsLeftOut(t *testing.T) {
+	sweep.Slow(t)
 	for why, trouble := range map[string]func(*crowd.Host){"unreachable": isDown, "unhealthy": isUnderRepair, "apt fails": isOffline} {
 		t.Run(why, func(t *testing.T) {
 			onSite(t, setup{hosts: crowd.New().Add(4, "web"), budget: "2", roll: crowd.Roll + ", pause: 1s"}, func(s site) {
@@ -28,6 +30,7 @@ func TestAHostThatBecomesUnfitAfterTheApprovalIsLeftOut(t *testing.T) {
 }
 
 func TestNoTurnLeavesARoleWithFewerThanHalfUnlessApproversKnew(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(3, "web").Add(1, "db"), budget: "2"}, func(s site) {
 		id := s.start("os patch --at 10m")
 		s.Change("web3", isDown)
@@ -68,6 +71,7 @@ func TestAFailedDownloadWithoutRoomOffersSkip(t *testing.T) {
 }
 
 func TestAHostThatIsAwayOnlyAtTheApprovalGetsItsTurn(t *testing.T) {
+	sweep.Slow(t)
 	onSite(t, setup{hosts: crowd.New().Add(3, "web"), budget: "2"}, func(s site) {
 		id := s.ask("os patch --at 10m")
 		s.Change("web3", isDown)
@@ -103,6 +107,7 @@ func TestARepairThatBeginsDuringARollIsLeftAlone(t *testing.T) {
 }
 
 func TestARollAndARestartOfItsBalancerWaitForEachOther(t *testing.T) {
+	sweep.Slow(t)
 	for _, order := range [][2]string{{"web", "edge"}, {"edge", "web"}} {
 		with := setup{hosts: crowd.New().Add(2, "web").Add(1, "lb"), roll: strings.ReplaceAll(crowd.Roll, "run:", "on: lb1, run:"),
 			more: "approval: {effects: [destroy]}\n"}

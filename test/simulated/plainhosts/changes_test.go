@@ -9,9 +9,11 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestAProducedFileIsTheBackupOfHosts(t *testing.T) {
+	sweep.Slow(t)
 	dir, copies := t.TempDir(), t.TempDir()
 	options := onlyHosts(fmt.Sprintf(`procedures:
   - {name: dump, summary: s, effect: change, verify: [{name: v, on: web2, run: ["true"]}],
@@ -54,6 +56,7 @@ func TestAChangeTouchesNoHostWhileOneIsDead(t *testing.T) {
 }
 
 func TestClustersShareAQueueAndFreezesOnlyWithAHost(t *testing.T) {
+	sweep.Slow(t)
 	const slow = `procedures: [{name: work, summary: s, effect: change, steps: [{name: a, on: all, run: [touch, slowly]}],
   verify: [{name: v, on: all, run: ["true"]}]}]`
 	bubble.Test(t, onlyHosts(slow), func(t *testing.T, b *bubble.Bubble) {

@@ -9,9 +9,11 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestAFailedCheckOutdatesTheHealthUnderEveryName(t *testing.T) {
+	sweep.Slow(t)
 	twice := func(b *bubble.Bubble) string {
 		web := scene.WebConfig(b.Web.Cluster, scene.Prod)
 		return web + strings.Replace(web, "name: web\n", "name: fleet\n", 1)

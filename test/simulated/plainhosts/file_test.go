@@ -21,6 +21,7 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // uploads is a team whose host web1 has files in /srv/shop.
@@ -74,6 +75,7 @@ func (u uploads) isClean() {
 }
 
 func TestAPhotoThatWasDeletedThreeNightsAgoComesBack(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	s3 := s3test.StartForBubble(t)
 	key, err := age.GenerateX25519Identity()
@@ -115,6 +117,7 @@ func TestAPhotoThatWasDeletedThreeNightsAgoComesBack(t *testing.T) {
 }
 
 func TestAPathThatCannotBeRestoredGetsItsCause(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	bubble.Test(t, withSources("", "", ""), func(t *testing.T, b *bubble.Bubble) {
 		u := uploads{b, t}
@@ -186,6 +189,7 @@ func (l lateAnswer) Exec(ctx context.Context, t executor.Target, argv []string, 
 }
 
 func TestASearchOutlastsARestartAndEndsWithACancel(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	nas := t.TempDir()
 	var isSlow atomic.Bool
@@ -225,6 +229,7 @@ func TestASearchOutlastsARestartAndEndsWithACancel(t *testing.T) {
 }
 
 func TestRetentionKeepsWhatAWaitingSearchNeeds(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	bubble.Test(t, oneHostWithSources("keep: {last: 2, daily: 0, weekly: 0, monthly: 0}", ""), func(t *testing.T, b *bubble.Bubble) {
 		u := uploads{b, t}

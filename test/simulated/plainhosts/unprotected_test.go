@@ -43,6 +43,7 @@ func shown(t *testing.T, b *bubble.Bubble, command string) string {
 }
 
 func TestDataWithoutABackupIsNamedUntilTheConfigCoversIt(t *testing.T) {
+	sweep.Slow(t)
 	const sources = "sources: [{paths: [/srv/shop]}"
 	bubble.Test(t, withBackup(sources+"]"), func(t *testing.T, b *bubble.Bubble) {
 		b.Nodes.ReplayApt()

@@ -113,6 +113,7 @@ func TestWithoutApprovalTheTimeIsMissed(t *testing.T) {
 }
 
 func TestAnApprovedRequestIsWithdrawnWithItsSchedule(t *testing.T) {
+	sweep.Slow(t)
 	edit := func(old, now string) func(team) {
 		return func(m team) { m.Reload(scheduled(strings.Replace(patching, old, now, 1))) }
 	}
@@ -154,6 +155,7 @@ func TestNobodyIsAskedForATimeInAFreeze(t *testing.T) {
 }
 
 func TestAnApprovedRequestFollowsTheBackupOfItsNight(t *testing.T) {
+	sweep.Slow(t)
 	withSchedules(t, "  - {name: backup, cluster: prod, cron: \"0 12 * * *\", command: export cluster}\n"+patching, func(m team) {
 		m.approveRequestOf("patches")
 		m.must(m.Nodes.Fault("exit", "1:data export"))

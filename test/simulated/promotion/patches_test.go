@@ -132,6 +132,7 @@ func (m team) stops(command, pattern string) {
 }
 
 func TestProductionGetsExactlyThePatchesOfStaging(t *testing.T) {
+	sweep.Slow(t)
 	for _, profile := range []string{node.ALS10, node.ALS11, node.ALS13} {
 		for _, flags := range []string{"", "--first"} {
 			t.Run(profile+flags, func(t *testing.T) {

@@ -124,6 +124,7 @@ func TestTheWeekOfTheManual(t *testing.T) {
 }
 
 func TestARunForLaterDropsAPatchThatIsNoLongerTested(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{Config: unwatched}, func(m team) {
 		m.do("patch install @fresh")
 		id, text := m.request("patch install --tested-on fresh --tested-for 1 hour 30m --at 2h @prod")
@@ -138,6 +139,7 @@ func TestARunForLaterDropsAPatchThatIsNoLongerTested(t *testing.T) {
 }
 
 func TestARoleThatWasDownSetsThePatchesTimeBack(t *testing.T) {
+	sweep.Slow(t)
 	withTeam(t, bubble.Options{}, func(m team) {
 		const command = "patch install --tested-on fresh --tested-for 2h @prod"
 		m.do("patch install @fresh")

@@ -9,6 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model/turn"
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 func pausing(d time.Duration) func(*config.Config) {
@@ -43,6 +44,7 @@ func (f fleet) approveAndCrashAtEveryStage(id string) (crashes int) {
 }
 
 func TestACrashAtEveryCommitRebootsEachHostOnce(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, pausing(time.Second), func(t *testing.T, f fleet) {
 		id := f.request("renew")
 		crashes := f.approveAndCrashAtEveryStage(id)

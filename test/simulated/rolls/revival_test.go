@@ -68,6 +68,7 @@ func (f fleet) holdsBack(want bool) {
 }
 
 func TestALostServiceIsStartedAndTheRollGoesOnAfterFiveMinutes(t *testing.T) {
+	sweep.Slow(t)
 	onEachSide(t, asInitWrites, func(f fleet, id, host, _ string) {
 		f.untilCronRuns(id, host)
 		f.Pass(5*time.Minute - 2*time.Second)

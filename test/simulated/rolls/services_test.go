@@ -115,6 +115,7 @@ func TestAServiceThatDiesAfterItsTurnFailsTheRoll(t *testing.T) {
 }
 
 func TestAServiceThatDiesAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
+	sweep.Slow(t)
 	onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
 		id := f.start("os patch --node web1,web2")
 		f.untilTurnOf(id, "web2")

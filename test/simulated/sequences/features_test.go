@@ -10,9 +10,11 @@ import (
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func TestAMemberWaitsForItsWindow(t *testing.T) {
+	sweep.Slow(t)
 	withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 		b.Reload(trio(b, map[string]string{"us": `windows: ["Mon 14:00-16:00"]`}, "eu", "us"))
 		id := b.Say(scene.Ann, "bounce @trio").Run

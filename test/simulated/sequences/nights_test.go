@@ -122,6 +122,7 @@ func TestAnUnconfirmedRunStopsThePlannedRestartBehindIt(t *testing.T) {
 }
 
 func TestARunForLaterOutlivesAFailedAttempt(t *testing.T) {
+	sweep.Slow(t)
 	for fails, want := range map[bool]runs.State{true: runs.Succeeded, false: runs.Void} {
 		withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 			config := trio(b, nil, "eu")

@@ -133,6 +133,7 @@ func TestEachClusterIsApprovedAfterTheOneBefore(t *testing.T) {
 }
 
 func TestRetryGoesOnWhereAFailureHasStopped(t *testing.T) {
+	sweep.Slow(t)
 	withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 		b.Web.SetDown("web2", true)
 		id := b.Say(scene.Ann, "mark @trio").Run

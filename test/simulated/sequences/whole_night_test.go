@@ -81,6 +81,7 @@ func TestAStopNeedsTheApprovalOfItsStart(t *testing.T) {
 }
 
 func TestASequenceThatEndsWithdrawsItsLaterRequests(t *testing.T) {
+	sweep.Slow(t)
 	withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 		id := planNight(b, "bounce @trio")[0]
 		matches(t, b.Say(scene.Ann, "retry "+decide(t, b, id, 1, "Reject")).Text, "wouldn't wait for the earlier clusters")

@@ -107,6 +107,7 @@ func TestNoBackupLosesItsLastCopyInSilence(t *testing.T) {
 }
 
 func TestALockedBucketGetsOneWarningAndItsCopies(t *testing.T) {
+	sweep.Slow(t)
 	s3 := s3test.StartForBubble(t)
 	s3.Protect(s3test.BucketLock)
 	const keep = ", keep: {daily: 1, weekly: 0, monthly: 0}"
@@ -133,6 +134,7 @@ func TestALockedBucketGetsOneWarningAndItsCopies(t *testing.T) {
 }
 
 func TestThePlanSaysThatACopyIsInGlacier(t *testing.T) {
+	sweep.Slow(t)
 	s3 := s3test.StartForBubble(t)
 	play(t, withBucket(s3, `fetch: ["s3://als/cold", "s3://als/warm"]`), func(m team) {
 		m.Sleep(day)

@@ -30,6 +30,7 @@ func (m team) makeUps(most int) {
 }
 
 func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
+	sweep.Slow(t)
 	dir := filepath.Join(t.TempDir(), "copies")
 	play(t, site(2, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly+reported), func(m team) {
 		m.must(os.Mkdir(dir, 0o700))
@@ -86,6 +87,7 @@ func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
 }
 
 func TestNeitherCancelledNorOutdatedCopiesAreMadeUp(t *testing.T) {
+	sweep.Slow(t)
 	dir := filepath.Join(t.TempDir(), "copies")
 	keys := fmt.Sprintf("%s, fetch: %q", shop, dir)
 	play(t, site(1, keys, nightly+reported), func(m team) {

@@ -10,6 +10,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/postgres"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -32,6 +33,7 @@ func (m team) acceptAsAdvised(r runs.Run) string {
 }
 
 func TestAPathThatHasBecomeEmptyIsMissingUntilItIsAccepted(t *testing.T) {
+	sweep.Slow(t)
 	play(t, site(1, withShare, nightly), func(m team) {
 		photo := m.fillShare(1)
 		whole := m.do("backup", runs.Succeeded)
@@ -63,6 +65,7 @@ func TestAPathThatHasBecomeEmptyIsMissingUntilItIsAccepted(t *testing.T) {
 }
 
 func TestALargeShareIsMissedUnderANewListOfPaths(t *testing.T) {
+	sweep.Slow(t)
 	play(t, site(1, "sources: [{paths: [/srv/shop, /srv/shop-nas]}]", ""), func(m team) {
 		photo := m.fillShare(4 << 20)
 		m.do("backup", runs.Succeeded)
@@ -76,6 +79,7 @@ func TestALargeShareIsMissedUnderANewListOfPaths(t *testing.T) {
 }
 
 func TestADatabaseThatIsEmptyOnItsNewHostIsSuspect(t *testing.T) {
+	sweep.Slow(t)
 	play(t, site(2, "sources: [{postgresql: all, on: web1}]", ""), func(m team) {
 		m.must(m.Web.SetDatabase("web1", "blog", postgres.Tables{"posts": {}}))
 		m.must(m.Web.SetDatabase("web2", "blog", nil))

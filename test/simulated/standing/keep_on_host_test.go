@@ -72,7 +72,10 @@ func (m team) oldestBackup() string {
 	return rows[len(rows)-1][0]
 }
 
-func TestUploadsTakeAFifthOfTheDisk(t *testing.T) { playSmallDisk(t, 10, 8) }
+func TestUploadsTakeAFifthOfTheDisk(t *testing.T) {
+	sweep.Slow(t)
+	playSmallDisk(t, 10, 8)
+}
 func TestASmallDiskLastsForTenWeeks(t *testing.T) {
 	sweep.Nightly(t)
 	playSmallDisk(t, 70, 10)
@@ -127,6 +130,7 @@ func TestKeepOnHostFreesADiskThatIsAlreadyFull(t *testing.T) {
 }
 
 func TestAFileStaysOnItsHostUntilEachCopyIsIntact(t *testing.T) {
+	sweep.Slow(t)
 	first, second := t.TempDir(), filepath.Join(t.TempDir(), "nas")
 	in := func(locations string) bubble.Config {
 		return site(1, shop+", keep_on_host: 1, fetch: "+locations, nightly+reported)
@@ -176,6 +180,7 @@ func (s slowRemovals) Run(ctx context.Context, t executor.Target, c executor.Com
 }
 
 func TestAPruneDoesNotRelyOnWhatWasTrueAtItsStart(t *testing.T) {
+	sweep.Slow(t)
 	for name, meanwhile := range map[string]func(m team, dir string){
 		"vanished": func(m team, dir string) { m.must(os.Remove(m.files(1, dir+"/alsbot-*20270110T*")[0])) },
 		"away":     func(m team, dir string) { m.must(os.Rename(dir, dir+".away")) },
@@ -214,6 +219,7 @@ schedules: [{name: export, cluster: prod, cron: "0 3 * * *", command: export clu
 `
 
 func TestAnExportLeavesItsNodeOnlyIfItsKeyAndItsBucketGiveItBack(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	s3 := s3test.StartForBubble(t)
 	key, _ := age.GenerateX25519Identity()
@@ -257,6 +263,7 @@ func TestAnExportLeavesItsNodeOnlyIfItsKeyAndItsBucketGiveItBack(t *testing.T) {
 }
 
 func TestAnExportThatIsItsOwnCopyStays(t *testing.T) {
+	sweep.Slow(t)
 	t.Parallel()
 	bubble.Test(t, bubble.Options{Config: bubble.Config{More: nightlyExport}}, func(t *testing.T, b *bubble.Bubble) {
 		m := team{b, t}

@@ -10,6 +10,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/store"
 )
 
@@ -19,6 +20,7 @@ func withSnapshots(c bubble.Config, keys string) bubble.Config {
 }
 
 func TestSnapshotsAreDailyAndWatched(t *testing.T) {
+	sweep.Slow(t)
 	near, far := t.TempDir(), filepath.Join(t.TempDir(), "nas")
 	if err := os.Mkdir(far, 0o700); err != nil {
 		t.Fatal(err)

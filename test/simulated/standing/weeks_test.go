@@ -10,6 +10,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 func (m team) files(want int, pattern string) []string {
@@ -22,6 +23,7 @@ func (m team) files(want int, pattern string) []string {
 }
 
 func TestAHostThatTheSchedulesSkipBecomesOverdue(t *testing.T) {
+	sweep.Slow(t)
 	const onlyOne = `
   - {name: backup, cluster: web, cron: "0 3 * * *", command: backup --node web1}`
 	play(t, site(2, shop, onlyOne), func(m team) {
@@ -38,6 +40,7 @@ func TestAHostThatTheSchedulesSkipBecomesOverdue(t *testing.T) {
 }
 
 func TestAWeekendWithoutBackupsIsNoProblem(t *testing.T) {
+	sweep.Slow(t)
 	const onWeekdays = `
   - {name: backup, cluster: web, cron: "0 3 * * Mon-Fri", command: backup}`
 	play(t, site(2, shop, onWeekdays), func(m team) {
@@ -90,6 +93,7 @@ func TestARollNamesAnOverdueBackupOfItsHosts(t *testing.T) {
 }
 
 func TestAFullDiskGetsRoomFromALowerKeep(t *testing.T) {
+	sweep.Slow(t)
 	play(t, site(1, shop, nightly), func(m team) {
 		m.Sleep(4 * day)
 		m.must(m.Web.Update(func(s *node.State) { s.Nodes["web1"].DiskFree = 1 << 10 }))
@@ -101,6 +105,7 @@ func TestAFullDiskGetsRoomFromALowerKeep(t *testing.T) {
 }
 
 func TestRecordsComeAndGoWithTheirCopies(t *testing.T) {
+	sweep.Slow(t)
 	dir := t.TempDir()
 	play(t, site(1, fmt.Sprintf("%s, fetch: %q, keep: {daily: 2, weekly: 0, monthly: 0}", shop, dir), nightly), func(m team) {
 		m.Sleep(2 * day)

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/runs"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 // shown types a command, and returns the text of its run's message.
@@ -16,6 +17,7 @@ func (m team) shown(command string, want runs.State) string {
 }
 
 func TestMessagesAboutBackupsSayWhatIsTheCase(t *testing.T) {
+	sweep.Slow(t)
 	keys := fmt.Sprintf("fetch: %q, sources: [{paths: /srv/shop}, {postgresql: all, on: web1}]", t.TempDir())
 	play(t, site(2, keys, ""), func(m team) {
 		m.must(m.Web.SetDatabase("web1", "blog", nil))

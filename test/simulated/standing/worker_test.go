@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"alsbot/sim/bubble"
+	"alsbot/sim/sweep"
 )
 
 // The simulated journal doesn't say how a service has ended.
 func TestBusyPeriodsAreAnnouncedOnceAndAnEndlessLoopAgain(t *testing.T) {
+	sweep.Slow(t)
 	watched := bubble.Config{Clusters: func(b *bubble.Bubble) string {
 		return strings.Replace(site(1, "", "").Clusters(b), "every: 0", "every: 1h", 1)
 	}}

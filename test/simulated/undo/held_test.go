@@ -13,6 +13,7 @@ import (
 )
 
 func TestASuspectVersionStaysOutAndOtherFixesGoOn(t *testing.T) {
+	sweep.Slow(t)
 	play(t, twoClusters+nightly, func(m team) {
 		m.breakStaging()
 		m.publish("2", "curl")
@@ -79,6 +80,7 @@ func TestAVictimIsFollowedUnderANewName(t *testing.T) {
 }
 
 func TestALostServiceHasToRunForFiveMinutes(t *testing.T) {
+	sweep.Slow(t)
 	play(t, twoClusters, func(m team) {
 		m.breakStaging()
 		m.repair("web1")

@@ -64,6 +64,7 @@ func (m team) reads(command string) (text string) {
 }
 
 func TestARestartForAnotherInstallerCostsOneHost(t *testing.T) {
+	sweep.Slow(t)
 	play(t, strings.Replace(selfHealing, "<web2>", "<web2>, <web3>", 1)+quietNights, func(m team) {
 		m.badRuntime("breaks", "web1", "web2")
 		m.publish("2", "curl")

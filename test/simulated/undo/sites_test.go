@@ -77,6 +77,7 @@ const threeSelfHealing = `
 
 // web1 has passed when web2 has its turn, and web3 waits.
 func TestASiteThatIsLostInAnotherHostsTurnGetsTheSlowWait(t *testing.T) {
+	sweep.Slow(t)
 	for _, proxy := range []string{"web1", "web3"} {
 		t.Run(proxy, func(t *testing.T) {
 			play(t, threeSelfHealing+"\nwatch: {every: 2m}", func(m team) {
@@ -147,6 +148,7 @@ func TestACancelEndsTheWaitForASite(t *testing.T) {
 }
 
 func TestASiteThatFailsBetweenRollsIsToldOnceAndBlocksNoRoll(t *testing.T) {
+	sweep.Slow(t)
 	play(t, pool+watching, func(m team) {
 		m.do("status", runs.Succeeded)
 		m.siteAnswers("web2", "500")

@@ -13,6 +13,7 @@ import (
 )
 
 func TestOnePressBringsTheVictimBack(t *testing.T) {
+	sweep.Slow(t)
 	const report = "\nschedules: [{name: report, cron: \"30 9 * * *\", command: daily, channel: " + scene.Prod + "}]"
 	play(t, pool+report, func(m team) {
 		m.publish("2", "nginx", "curl")
@@ -196,6 +197,7 @@ func TestWithoutKeptPackagesTheLogComesFirst(t *testing.T) {
 }
 
 func TestKeptPackagesExpireUnlessTheirUpdateIsSuspect(t *testing.T) {
+	sweep.Slow(t)
 	play(t, twoClusters, func(m team) {
 		m.publish("2", "curl")
 		m.do("os patch @production", runs.Succeeded)

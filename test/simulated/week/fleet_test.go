@@ -14,6 +14,7 @@ import (
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 )
 
 const (
@@ -35,7 +36,10 @@ const (
 var fleetSights = []sight{startedUnasked, startedByTwo, startedByOwn, startedLoosened, startedTightened, startedAsTwin, startedByGlass,
 	wentThrough, stoppedEarly, wentOn, outlivedRestart, readDeadCluster, refusedFrozen, quietNight, toldOfNoStart}
 
-func TestFleetWeeks(t *testing.T) { playWeeks(t, fleetSights, playFleet) }
+func TestFleetWeeks(t *testing.T) {
+	sweep.Slow(t)
+	playWeeks(t, fleetSights, playFleet)
+}
 
 // fleet is one week of a team with several clusters, and what the test knows of it.
 type fleet struct {
