@@ -14,9 +14,11 @@ enter_container() {
 }
 
 # family PID prints the IDs of a process and of its descendants.
+# It reads the processes only once, because its own subshells may be descendants too, and each new reading would find more of them.
 family() {
 	echo "$1"
-	grep -lsx "PPid:.$1" /proc/[0-9]*/status | while IFS=/ read -r _ _ child _; do family "$child"; done
+	parents=${2-$(grep -s '^PPid:' /proc/[0-9]*/status)}
+	echo "$parents" | grep ":PPid:.$1\$" | while IFS=/ read -r _ _ child _; do family "$child" "$parents"; done
 }
 
 # watch_container ends the script if Docker hangs, or the container is paused, at six checks in a row. A call would wait for ever.
