@@ -105,8 +105,6 @@ func TestOpenSSHAlgorithms(t *testing.T) {
 		{name: "5.9", config: algorithms59, user: "ecdsa", host: []string{"ecdsa", "rsa"}},
 		{name: "5.9 with an rsa host key", config: rsaHost, user: "ecdsa", host: []string{"rsa"}},
 		{name: "5.9 with an rsa user key", config: oldRSA, user: "rsa", host: []string{"rsa"}},
-		{name: "dsa, which x/crypto 0.59 drops", config: "HostKeyAlgorithms ssh-dss\nPubkeyAcceptedAlgorithms ssh-dss\n",
-			user: "dsa", host: []string{"dsa"}},
 		{name: "legacy", config: "KexAlgorithms diffie-hellman-group1-sha1\nCiphers aes128-cbc\n", user: "ecdsa", host: []string{"ecdsa"}, legacy: true},
 		{name: "legacy not allowed", config: "KexAlgorithms diffie-hellman-group1-sha1\nCiphers aes128-cbc\n", user: "ecdsa", host: []string{"ecdsa"}, kind: executor.Setup,
 			words: []string{`the node offers "diffie-hellman-group1-sha1`, "legacy_ssh: true"}},
@@ -127,6 +125,13 @@ func TestOpenSSHAlgorithms(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Releases log in with DSA keys, which x/crypto refuses from 0.59 on.
+func TestOpenSSHWithOnlyDSAKeys(t *testing.T) {
+	t.Parallel()
+	s := startSSHD(t, "HostKeyAlgorithms ssh-dss\nPubkeyAcceptedAlgorithms ssh-dss\n", "dsa", "dsa")
+	must(t, logIn(t, s.target()))
 }
 
 func TestOpenSSHHostKeys(t *testing.T) {
