@@ -17,7 +17,7 @@ var ownWords = regexp.MustCompile(`(?i)\b(series|victim|unseen|open item|verdict
 
 // On a day with a broken host and a backup without a copy, each overview fits a phone, and says in plain words what is wrong.
 func TestTheScreensOfABadDay(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.become(scene.Ann, inWeb)

@@ -41,7 +41,7 @@ func TestABadUpdateIsUndone(t *testing.T) {
 
 // On @web-staging, nobody has to press anything.
 func TestABadUpdateIsUndoneByItself(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.control("Publish a bad update")

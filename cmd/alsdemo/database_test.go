@@ -13,7 +13,7 @@ import (
 
 // A visitor with a phone deletes the shop's orders, restores the database, and sees in the Demo panel that the orders are back.
 func TestDeletedOrdersAreRestored(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	panelSays := func(text string) {

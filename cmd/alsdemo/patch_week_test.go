@@ -13,7 +13,7 @@ import (
 
 // A visitor with a phone gives production what staging runs, first by a command, and then by the weekly schedule's request.
 func TestThePatchWeekInstallsWhatIsTested(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	f := shoot(t)
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.become(scene.Ann, inWeb)

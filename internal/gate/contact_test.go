@@ -24,7 +24,7 @@ func outage(b *bubble.Bubble, node string, lasts time.Duration) {
 }
 
 func TestABackupWaitsForContactAsLongAsItsCatchUp(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, node := range []string{core, scene.Filesystem} {
 		for lasts, want := range map[time.Duration]runs.State{8 * time.Second: runs.Succeeded, 5 * time.Hour: runs.Succeeded, 7 * time.Hour: runs.Failed} {
 			bubble.Test(t, bubble.Options{Config: backupAtNight}, func(t *testing.T, b *bubble.Bubble) {

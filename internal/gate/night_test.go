@@ -234,7 +234,7 @@ func TestWorkThatAppearsLaterNeedsItsOwnApproval(t *testing.T) {
 }
 
 func TestAnUpgradeNeedsTheWayBackThatItsApproverSaw(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	const nightly = `schedules: [{name: nightly, cluster: prod, cron: "0 3 * * *", command: export cluster}]`
 	for schedules, want := range map[string]runs.State{"": runs.Void, nightly: runs.Succeeded} {
 		bubble.Test(t, bubble.Options{Config: bubble.Config{More: schedules}}, func(t *testing.T, b *bubble.Bubble) {

@@ -97,9 +97,9 @@ func raceJobs(tested []string, isNightly bool) []job {
 	}
 	if !isNightly {
 		return []job{
-			raced("core", "", only(tested, "executor", "store", "app", "bot/internal/*box", "internal/fanout", "jobs")),
-			raced("stories", "", []string{"bot", "cmd/alsbot", "test/simulated/crowds"},
-				"-run=AtOnce|Twice|AFailureStops|UnknownOutcome|DrainsOne|TestScripts/^(approvals|cancel|crash|presses|schedule)$"),
+			raced("core", "", []string{"executor", "store", "bot/internal/inbox", "bot/internal/outbox", "internal/fanout"}),
+			raced("stories", "", []string{"bot", "jobs", "cmd/alsbot", "test/simulated/crowds"},
+				"-run=(Commands|Reads)AtOnce|Together|NothingTwice|AFailureStops|TestScripts/^(approvals|cancel|crash|presses|schedule)$"),
 		}
 	}
 	// These packages start no goroutines, or test a program that is built without the detector.

@@ -71,7 +71,7 @@ func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 }
 
 func TestOtherArgumentsOrOtherNodesMakeAnotherAct(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	options := bubble.Options{Web: true, Config: bubble.Config{More: scene.WebSources + "approval: {effects: [destroy]}\n" + procedures}}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		fill := prepareCluster(t, b)

@@ -86,7 +86,7 @@ func TestCrashesNeitherExceedTheBudgetNorRepeatAnything(t *testing.T) {
 }
 
 func TestAfterALongAbsenceNoTurnBeginsAndEveryDrainedHostIsShown(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{budget: "3"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web4")

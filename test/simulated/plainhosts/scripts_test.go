@@ -18,7 +18,7 @@ import (
 )
 
 func TestAShortPlanCanBeApprovedAtOnce(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	bubble.Test(t, onlyHosts(""), func(t *testing.T, b *bubble.Bubble) {
 		b.Slack.ForbidUploads("blocked_file_type")
 		for command, shown := range map[string]string{

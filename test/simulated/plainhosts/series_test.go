@@ -169,7 +169,7 @@ func TestAHostWithoutItsNightsBackupIsNotPatched(t *testing.T) {
 }
 
 func TestARetypedBackupProtectsAPatchOnlyWithAllItsHosts(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for again, protects := range map[string]bool{"backup": true, "backup --node web1": false} {
 		t.Run(again, func(t *testing.T) {
 			bubble.Test(t, withSources("", "", ""), func(t *testing.T, b *bubble.Bubble) {

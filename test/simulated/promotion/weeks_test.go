@@ -194,6 +194,7 @@ func TestAnEarlierFailureCountsOnlyAgainstItsOwnPackages(t *testing.T) {
 }
 
 func TestATimeIsAskedOnceEverythingCanBeRead(t *testing.T) {
+	sweep.Nightly(t)
 	for name, set := range map[string]func(w week, isBroken bool){
 		"staging":    func(w week, isBroken bool) { w.Web.SetDown("web1", isBroken) },
 		"production": func(w week, isBroken bool) { w.Web.SetDown("web2", isBroken) },
@@ -270,6 +271,7 @@ func TestReportsOfferTheScheduleThatPatches(t *testing.T) {
 }
 
 func TestAPatchWaitsSixHoursForItsBackup(t *testing.T) {
+	sweep.Nightly(t)
 	const backup = `  - {name: backup, cluster: production, cron: "0 3 * * Thu", command: backup}` + "\n"
 	for takes, version := range map[time.Duration]string{150 * time.Minute: "2", 7 * time.Hour: "1"} {
 		t.Run(takes.String(), func(t *testing.T) {

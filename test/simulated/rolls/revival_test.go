@@ -83,7 +83,7 @@ func TestALostServiceIsStartedAndTheRollGoesOnAfterFiveMinutes(t *testing.T) {
 }
 
 func TestAServiceThatIsLostInTheLastTurnIsStarted(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, nil, func(t *testing.T, f fleet) {
 		id := f.start("os patch")
 		f.losesCron(id, "web1", "web3")
@@ -100,7 +100,7 @@ func TestAServiceThatIsLostInTheLastTurnIsStarted(t *testing.T) {
 }
 
 func TestTheStartWaitsForTheTurnsAtWorkAndNoOtherBegins(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	busy := filepath.Join(t.TempDir(), "busy-")
 	twoAtOnce := func(c *config.Config) {
 		c.Clusters[0].Roll = config.Roll{MaxUnavailable: "2",
@@ -135,7 +135,7 @@ func TestAStartedServiceThatDoesNotLastStopsTheRoll(t *testing.T) {
 }
 
 func TestAStartedServiceThatRestartsBetweenTwoLooksStopsTheRoll(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onEachSide(t, asInitWrites, func(f fleet, id, host, _ string) {
 		f.untilCronRuns(id, host)
 		f.Pass(3 * time.Minute)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestAMemberWaitsForItsWindow(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 		b.Reload(trio(b, map[string]string{"us": `windows: ["Mon 14:00-16:00"]`}, "eu", "us"))
 		id := b.Say(scene.Ann, "bounce @trio").Run

@@ -14,7 +14,7 @@ import (
 // A sequence for the night has stopped at a cluster whose step failed. Its retry starts at once in the morning, and
 // continues the run that failed.
 func TestTheRetryOfANightsSequenceWorksNextMorning(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for stoppedAt, cluster := range []string{"eu", "us"} {
 		withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 			config := trio(b, nil, "eu", "us", "ap")

@@ -192,7 +192,7 @@ func TestCancelStopsASequence(t *testing.T) {
 }
 
 func TestAFreezeIsSaidAtTheStartAndStopsTheSequence(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	withTrio(t, func(t *testing.T, b *bubble.Bubble) {
 		b.Say(scene.Ann, `freeze --until "in 2 days" --reason "sale" @ap`)
 		a := b.Say(scene.Ann, `mark --at "in 2h" @trio`)

@@ -73,7 +73,7 @@ func (m team) oldestBackup() string {
 }
 
 func TestUploadsTakeAFifthOfTheDisk(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	playSmallDisk(t, 10, 8)
 }
 func TestASmallDiskLastsForTenWeeks(t *testing.T) {

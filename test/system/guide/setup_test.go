@@ -251,6 +251,7 @@ func TestSetupOnTheServerItself(t *testing.T) {
 
 // The simulated cluster is behind a bastion with a real sshd.
 func TestSetupOfALS(t *testing.T) {
+	sweep.Nightly(t)
 	m := installed(t, "gate")
 	cluster, err := node.Start(node.Options{Dir: shortDir(t)})
 	m.must(err)

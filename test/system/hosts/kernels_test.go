@@ -39,6 +39,7 @@ func (s site) hasAuditedPurges(want int) {
 }
 
 func TestAPurgeMakesRoomInBootAlthoughAlsbotIsKilled(t *testing.T) {
+	sweep.Nightly(t)
 	s, web1 := newSiteWithObsoleteKernel(t, hostbed.SlowPostinst)
 	id := s.Ask("os patch --no-reboot")
 	s.says(s.Request(id).Text(), "removes the old kernel 6.7.0-1-generic from web1")

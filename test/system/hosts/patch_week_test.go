@@ -36,6 +36,7 @@ func TestAnUpdateThatNeedsAnUntestedPackageStaysOut(t *testing.T) {
 }
 
 func TestARunForLaterDropsWhatHasLeftTheArchive(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1)
 	for _, name := range []string{"lib", "client", "kernel", "tool", "tool-data"} {
 		s.Install(hostbed.Package{Name: name, Version: "1"})

@@ -129,6 +129,7 @@ func TestAHostThatStillWantsARebootGetsOnlyOne(t *testing.T) {
 
 // ansible/ansible#83018: an error text during the shutdown was taken for a new boot ID.
 func TestOnlyANewBootIDProvesAReboot(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 2)
 	web1 := s.Nodes[0]
 	web1.Run("mv /sbin/shutdown /sbin/shutdown.now")

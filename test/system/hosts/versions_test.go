@@ -76,6 +76,7 @@ func TestAHostThatWouldNeedMoreThanWasApprovedGetsNothing(t *testing.T) {
 }
 
 func TestWhatSomebodyInstalledMeanwhileIsNeverDowngraded(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 3)
 	awaitDpkg, letEnd := s.publishSlowApp()
 	id := s.Approve(s.Ask("os patch"))

@@ -40,6 +40,7 @@ func TestAUnitThatDoesNotComeBackStopsTheRoll(t *testing.T) {
 
 // A unit of the type simple counts as started before its program has done anything.
 func TestAUnitThatEndsRightAfterItsRestartStopsTheRoll(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.serve("shop", "Type=simple", "ExecStart=", "ExecStart=/bin/sh -c 'test ! -e /etc/shop.broken && exec sleep infinity'")
 	s.web1.Write("/etc/shop.broken", "")

@@ -13,6 +13,7 @@ import (
 )
 
 func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.web1.Run(`systemd-run --wait --unit job false || true
 		mkdir /srv/small; mount -t tmpfs -o size=1m small /srv/small; head -c 1m /dev/zero >/srv/small/all`)

@@ -40,6 +40,7 @@ func TestNginxWithABadConfigGetsNoUpdateRestartOrReboot(t *testing.T) {
 }
 
 func TestAHostIsLookedAtAgainInItsTurn(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, `roll: {observe: 3s, drain: [{name: somebody edits, run: [sudo, sh, -c, "`+loseUpstream+`"]}]}`+"\n")
 	before := starts(s.web1, "nginx")
 	s.warns(s.patch("os reboot --all"), "config of nginx fails", "reboot was left out")
@@ -132,6 +133,7 @@ func TestEachProgramIsTestedWithTheConfigThatItWasStartedWith(t *testing.T) {
 
 // Any service can call its program nginx.
 func TestAConfigIsTestedAsTheUserOfItsService(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	s.web1.Run("cp /bin/sleep /opt/nginx; systemd-run --unit impostor --service-type exec --uid nobody /opt/nginx infinity; rm /opt/nginx")
 	s.web1.Write("/opt/nginx", "#!/bin/sh\nnote \"$(id -un)\"\n")

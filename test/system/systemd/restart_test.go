@@ -124,6 +124,7 @@ func TestWithoutARebootOnlyLogindKeepsAnOldOpenSSL(t *testing.T) {
 }
 
 func TestJobsAndUnsafeServicesAreNotRestartedThroughOthers(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	for _, name := range []string{"nightly", "xrdp", "bacula-fd", "volumes", "cloud-sql-proxy"} {
 		s.serve(name)
