@@ -98,8 +98,8 @@ func raceJobs(tested []string, isNightly bool) []job {
 	if !isNightly {
 		return []job{
 			raced("core", "", []string{"executor", "store", "bot/internal/inbox", "bot/internal/outbox", "internal/fanout"}),
-			raced("stories", "", []string{"bot", "jobs", "cmd/alsbot", "test/simulated/crowds"},
-				"-run=(Commands|Reads)AtOnce|Together|NothingTwice|AFailureStops|TestScripts/^(approvals|cancel|crash|presses|schedule)$"),
+			raced("stories", "", []string{"bot", "jobs", "cmd/alsbot"},
+				"-run=(Commands|Reads)AtOnce|Together|NothingTwice|TestScripts/^(approvals|cancel|crash|presses|schedule)$"),
 		}
 	}
 	// These packages start no goroutines, or test a program that is built without the detector.
