@@ -69,6 +69,7 @@ check: suites ## as root, what CI runs: the suites without their nightly tests; 
 nightly: suites ## as root: the suites with every test and all cases, which takes hours; takes SUITES too
 	@bin/suites nightly $(SUITES)
 
+# These two are other names for the nightly suites, and for one of them.
 test-all: nightly
 race:
 	@$(MAKE) -s nightly SUITES=race
