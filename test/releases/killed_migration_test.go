@@ -20,6 +20,7 @@ import (
 
 // A bot that is killed in its migration leaves the earlier store or the migrated one, and both give the same health.
 func TestAKilledMigrationLosesNothing(t *testing.T) {
+	sweep.Nightly(t)
 	crashing := filepath.Join(t.TempDir(), "alsbot")
 	build := exec.CommandContext(t.Context(), "go", "build", "-tags", "faults", "-ldflags=-s -w", "-o", crashing, "alsbot/cmd/alsbot")
 	if out, err := build.CombinedOutput(); err != nil {

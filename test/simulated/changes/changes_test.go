@@ -59,7 +59,7 @@ func match(t *testing.T, texts []string, patterns ...string) {
 }
 
 func TestAnAuditorGetsLastQuarterAfterItsRunsAreGone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	config := bubble.Config{Cluster: "zone: Europe/Berlin", Store: "keep_runs: 1h", More: "approval: {quorum: 2, break_glass: [restart]}"}
 	bubble.Test(t, bubble.Options{Config: config, Web: true}, func(t *testing.T, b *bubble.Bubble) {
 		var ids []string

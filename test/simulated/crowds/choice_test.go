@@ -33,7 +33,7 @@ func TestADeadHostIsLeftOutAndStaysVisibleUntilItIsPatched(t *testing.T) {
 }
 
 func TestWithoutRoomADeadHostIsOfferedForSkipping(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, command := range []string{"os patch", "os reboot --all", "deploy"} {
 		onSite(t, setup{hosts: crowd.New().Add(4, "web")}, func(s site) {
 			s.Change("web3", isDown)
@@ -51,7 +51,7 @@ func TestWithoutRoomADeadHostIsOfferedForSkipping(t *testing.T) {
 }
 
 func TestAHostThatDiesBeforeItsTurnIsLeftOut(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	// After the pause, the last checks of all hosts are too old to count.
 	onSite(t, setup{budget: "5", roll: crowd.Roll + ", pause: 6m"}, func(s site) {
 		id := s.start("deploy")

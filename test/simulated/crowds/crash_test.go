@@ -104,7 +104,7 @@ func TestAfterALongAbsenceNoTurnBeginsAndEveryDrainedHostIsShown(t *testing.T) {
 }
 
 func TestAHostThatLosesItsPowerInItsTurnHoldsUpNewTurns(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{budget: "4"}, func(s site) {
 		id := s.start("os patch")
 		s.untilDrained("web5")

@@ -178,7 +178,7 @@ func TestAScheduleAsksWithoutADeadHost(t *testing.T) {
 }
 
 func TestWhatFollowsTheApprovalWithoutADeadHost(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for name, row := range map[string]struct {
 		event            func(site)
 		state            runs.State
@@ -229,7 +229,7 @@ func TestARetryAsksWithoutAHostThatDiedWhileTheRequestWasOpen(t *testing.T) {
 }
 
 func TestAHostThatDiesAfterTheApprovalNeedsRoomOrAPerson(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, budget := range []string{"1", "2"} {
 		with := smallTeam("os patch")
 		with.budget = budget

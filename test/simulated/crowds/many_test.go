@@ -80,7 +80,7 @@ func (s site) largestRecord() (size int, place string) {
 }
 
 func TestEveryMessageAboutManyHostsFitsAPhone(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onSite(t, setup{hosts: crowd.New().Add(*manyHosts, "web"), budget: "25%"}, func(s site) {
 		s.Change("web7", isDown)
 		s.Change("web9", func(h *crowd.Host) { h.Patched = true })

@@ -147,7 +147,7 @@ func TestACancelDoesNotHideTheVictim(t *testing.T) {
 
 // The config of `init` has no steps under roll, and a budget of one. alsbot restarts between the nights.
 func TestTheSecondNightWithoutAnyRollSteps(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	with := hourly("web")
 	with.budget = "1"
 	with.roll = "drain: []"

@@ -15,7 +15,7 @@ func isUnderRepair(h *crowd.Host) { h.Sick, h.Drained = true, true }
 func isOffline(h *crowd.Host)     { h.Offline = true }
 
 func TestAHostThatBecomesUnfitAfterTheApprovalIsLeftOut(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for why, trouble := range map[string]func(*crowd.Host){"unreachable": isDown, "unhealthy": isUnderRepair, "apt fails": isOffline} {
 		t.Run(why, func(t *testing.T) {
 			onSite(t, setup{hosts: crowd.New().Add(4, "web"), budget: "2", roll: crowd.Roll + ", pause: 1s"}, func(s site) {

@@ -62,7 +62,7 @@ func (m *mirror) before(o bubble.Options) bubble.Options {
 }
 
 func TestAChangelogIsReadOnceAndDelaysNoRead(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	slow := &mirror{takes: 5 * time.Minute}
 	bubble.Test(t, slow.before(onlyHosts(noApproval)), func(t *testing.T, b *bubble.Bubble) {
 		offer(t, b, openssl)
@@ -82,7 +82,7 @@ func TestAChangelogIsReadOnceAndDelaysNoRead(t *testing.T) {
 }
 
 func TestAChangelogThatComesAfterTheRequestChangesNoPlan(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	slow := &mirror{takes: 5 * time.Minute}
 	bubble.Test(t, slow.before(onlyHosts("")), func(t *testing.T, b *bubble.Bubble) {
 		offer(t, b, openssl, node.Package{Name: "curl", Installed: "1", Candidate: "2", Security: true})
@@ -244,7 +244,7 @@ func TestAnALSPatchHasWaitedSinceAlsbotFirstSawIt(t *testing.T) {
 }
 
 func TestOSStatusCallsAPackageByItsSource(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	bubble.Test(t, onlyHosts(noApproval), func(t *testing.T, b *bubble.Bubble) {
 		offer(t, b, node.Package{Name: "libc6", Source: "glibc", Installed: "1", Candidate: "2", Security: true, Reboot: true},
 			node.Package{Name: "libssl3", Source: "openssl", Installed: "1", Candidate: "2", Security: true},

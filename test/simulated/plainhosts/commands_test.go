@@ -100,7 +100,7 @@ schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch st
 var wordsOfALS = regexp.MustCompile(`.{0,60}(\bALS\b|(?i:\b(kato|cores?|deas?|stackato|helion|export cluster)\b)).{0,40}`)
 
 func TestATeamWithOnlyHostsReadsNoWordOfALS(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	more := fmt.Sprintf(`procedures:
   - {name: dump, summary: s, effect: change, params: [{name: ROLE, kind: role}],
      steps: [{name: a, on: "role:{ROLE}", run: [cp, /etc/passwd, "%[1]s/{RUN}.dump"], produces: "%[1]s/{RUN}.dump"}]}

@@ -117,7 +117,7 @@ func TestAPhotoThatWasDeletedThreeNightsAgoComesBack(t *testing.T) {
 }
 
 func TestAPathThatCannotBeRestoredGetsItsCause(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	bubble.Test(t, withSources("", "", ""), func(t *testing.T, b *bubble.Bubble) {
 		u := uploads{b, t}
@@ -229,7 +229,7 @@ func TestASearchOutlastsARestartAndEndsWithACancel(t *testing.T) {
 }
 
 func TestRetentionKeepsWhatAWaitingSearchNeeds(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	bubble.Test(t, oneHostWithSources("keep: {last: 2, daily: 0, weekly: 0, monthly: 0}", ""), func(t *testing.T, b *bubble.Bubble) {
 		u := uploads{b, t}

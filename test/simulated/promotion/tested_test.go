@@ -98,7 +98,7 @@ func configOfTheManual(t *testing.T) bubble.Config {
 }
 
 func TestTheWeekOfTheManual(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	t.Parallel()
 	saturday := bubble.Monday.Add(-2 * day)
 	options := bubble.Options{Now: saturday, Nodes: node.Options{Hosts: true}, Config: configOfTheManual(t)}

@@ -223,6 +223,7 @@ func TestATimeIsAskedOnceEverythingCanBeRead(t *testing.T) {
 }
 
 func TestOnlyTimeSeenWorkingCounts(t *testing.T) {
+	sweep.Nightly(t)
 	loop := func(w week, isBroken bool) {
 		if isBroken {
 			w.must(w.Web.Fault("update@web1", "loops=nginx"))

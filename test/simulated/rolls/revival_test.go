@@ -168,7 +168,7 @@ func TestAServiceThatIsLostTwiceIsStartedOnce(t *testing.T) {
 }
 
 func TestAStartInTheHostsOwnTurnCountsAsTheOneStart(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for host, failure := range map[string]string{"web1": lostAfterTurn, "web3": "cron didn't come back on web3"} {
 		t.Run(host, func(t *testing.T) {
 			spared := func(c *config.Config) { c.Clusters[0].OS.NeverReboot = []string{host} }
@@ -184,7 +184,7 @@ func TestAStartInTheHostsOwnTurnCountsAsTheOneStart(t *testing.T) {
 }
 
 func TestALossBeforeAnyOtherTurnGetsNoStart(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, pausing(20*time.Minute), func(_ *testing.T, f fleet) {
 		id := f.start("os patch")
 		f.Pass(10 * time.Minute)
@@ -196,7 +196,7 @@ func TestALossBeforeAnyOtherTurnGetsNoStart(t *testing.T) {
 }
 
 func TestALostServiceInNeverRestartStaysDown(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onEachSide(t, func(c *config.Config) { c.Clusters[0].OS.NeverRestart = []string{"cron"} }, func(f fleet, id, host, failure string) {
 		f.ends(id, runs.Failed, failure)
 		f.lacksCron(host)
@@ -204,7 +204,7 @@ func TestALostServiceInNeverRestartStaysDown(t *testing.T) {
 }
 
 func TestACrashWithinTheFiveMinutesLeadsToNoSecondStart(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onEachSide(t, asInitWrites, func(f fleet, id, host, failure string) {
 		f.untilCronRuns(id, host)
 		f.Stop()
@@ -236,7 +236,7 @@ func TestAStartIsOnRecordBeforeItIsSent(t *testing.T) {
 }
 
 func TestTheFiveMinutesOutlastACrashAndAreNoAbsence(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onEachSide(t, asInitWrites, func(f fleet, id, host, _ string) {
 		f.untilCronRuns(id, host)
 		f.Pass(4 * time.Minute)
@@ -248,7 +248,7 @@ func TestTheFiveMinutesOutlastACrashAndAreNoAbsence(t *testing.T) {
 }
 
 func TestTheFiveMinutesHideNoLongAbsence(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onEachSide(t, asInitWrites, func(f fleet, id, host, _ string) {
 		f.untilCronRuns(id, host)
 		f.Away(time.Hour)
@@ -259,7 +259,7 @@ func TestTheFiveMinutesHideNoLongAbsence(t *testing.T) {
 }
 
 func TestACancelEndsTheFiveMinutesAndClearsNoUpdate(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onEachSide(t, asInitWrites, func(f fleet, id, host, _ string) {
 		f.untilCronRuns(id, host)
 		f.Ask("U0ANN", "cancel "+id)

@@ -41,7 +41,7 @@ func (f fleet) untilTurnOf(id, host string) {
 }
 
 func TestOnlyTheFirstHostOfAVersionIsObserved(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, asInitWrites, func(t *testing.T, f fleet) {
 		observed := func(command string) (hosts []string) {
 			id := f.start(command)
@@ -63,7 +63,7 @@ func TestOnlyTheFirstHostOfAVersionIsObserved(t *testing.T) {
 }
 
 func TestNoRetryTakesACrashLoopForNormal(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, asInitWrites, func(_ *testing.T, f fleet) {
 		f.Fault("update", "loops=cron")
 		id := f.start("os patch")
@@ -154,7 +154,7 @@ func TestTheVictimIsTheFirstToGetACorrectedVersion(t *testing.T) {
 }
 
 func TestIgnoredServicesStopNothing(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, entry := range []string{"cr?n", "*"} {
 		t.Run(entry, func(t *testing.T) {
 			onHosts(t, func(c *config.Config) { c.Clusters[0].Roll.Ignore = []string{entry} }, func(t *testing.T, f fleet) {

@@ -107,7 +107,7 @@ func TestARunningRollOfSchema3GoesOn(t *testing.T) {
 
 // The plans of that release have only the new versions of their packages.
 func TestARenewedPlanIsAsCompleteAsANewOne(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	onHosts(t, pooled, func(t *testing.T, f fleet) {
 		all := f.upgradeFrom("testdata/stopped-1.1.0.db.gz")
 		later := all[slices.IndexFunc(all, func(r runs.Run) bool { return !r.At.IsZero() })]

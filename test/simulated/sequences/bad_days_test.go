@@ -12,7 +12,7 @@ import (
 )
 
 func TestADelayedSequenceThatStopsRaisesOneAlarm(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, c := range []struct{ command, frozen, alarm string }{
 		{`mark --at "in 2h"`, "us", "mark @trio.? stopped at @us: didn't start, because @us is frozen.*retry.*leads"},
 		{`mark --at "in 2h"`, "eu", "mark .*@eu.? didn't start.*leads"},

@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/sweep"
 )
 
 var idleWeeks = flag.Int("idle-weeks", 0, "play this many whole weeks in TestAnIdleDayIsSmall, and print the cost of a day in each")
 
 // A day without any update adds little to the store, of which the file server keeps 14 snapshots.
 func TestAnIdleDayIsSmall(t *testing.T) {
+	sweep.Nightly(t)
 	play(t, func(m team) {
 		if *idleWeeks == 0 {
 			m.growsLittle(monday, wednesday)

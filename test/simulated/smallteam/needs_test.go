@@ -116,6 +116,7 @@ func TestTheFirstButtonBringsAFixThatNoScheduleWill(t *testing.T) {
 }
 
 func TestAHeldFixNeedsSomebodyOnlyWhenItIsLate(t *testing.T) {
+	sweep.Nightly(t)
 	playPatches(t, func(l *life) {
 		l.edit("on_failure: undo", "$0, max_age: 2d")
 		l.publish("nginx", "breaks=nginx")

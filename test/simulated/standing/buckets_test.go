@@ -53,12 +53,9 @@ func (m team) loseOriginal(b runs.Backup) {
 }
 
 func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for name, days := range map[string]int{"days": 5, "weeks": 70} {
 		t.Run(name, func(t *testing.T) {
-			if name == "weeks" {
-				sweep.Nightly(t)
-			}
 			s3 := s3test.StartForBubble(t)
 			play(t, withBucket(s3, inBucket), func(m team) {
 				m.Sleep(4 * day)
@@ -134,7 +131,7 @@ func TestALockedBucketGetsOneWarningAndItsCopies(t *testing.T) {
 }
 
 func TestThePlanSaysThatACopyIsInGlacier(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	s3 := s3test.StartForBubble(t)
 	play(t, withBucket(s3, `fetch: ["s3://als/cold", "s3://als/warm"]`), func(m team) {
 		m.Sleep(day)

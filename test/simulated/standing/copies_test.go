@@ -87,7 +87,7 @@ func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
 }
 
 func TestNeitherCancelledNorOutdatedCopiesAreMadeUp(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	dir := filepath.Join(t.TempDir(), "copies")
 	keys := fmt.Sprintf("%s, fetch: %q", shop, dir)
 	play(t, site(1, keys, nightly+reported), func(m team) {

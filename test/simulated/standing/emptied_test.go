@@ -33,7 +33,7 @@ func (m team) acceptAsAdvised(r runs.Run) string {
 }
 
 func TestAPathThatHasBecomeEmptyIsMissingUntilItIsAccepted(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, site(1, withShare, nightly), func(m team) {
 		photo := m.fillShare(1)
 		whole := m.do("backup", runs.Succeeded)

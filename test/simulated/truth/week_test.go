@@ -22,7 +22,7 @@ const (
 	day        = 24 * time.Hour
 	usualWeeks = 60
 	// With the tag full, the sample has one of every sampleEvery usual weeks.
-	sampleEvery = 10
+	sampleEvery = 20
 )
 
 var (

@@ -33,7 +33,7 @@ func (m team) reloadLonely(hasSlack bool, keys, more string) (checked string) {
 }
 
 func TestTheLineOfCheckLetsOnePersonRepair(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for name, access := range map[string]string{
 		"no Slack":      "",
 		"no approver":   "access: {approver: []}",

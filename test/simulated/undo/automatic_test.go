@@ -128,7 +128,7 @@ func TestAFailureWithoutTheUndoIsToldOnce(t *testing.T) {
 }
 
 func TestTwoBadPackagesTakeTwoNights(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, selfHealing+quietNights, func(m team) {
 		m.onlyBad("nginx", "openssl")
 		m.publish("2", "curl", "nginx", "openssl")
@@ -143,7 +143,7 @@ func TestTwoBadPackagesTakeTwoNights(t *testing.T) {
 }
 
 func TestAlsbotStopsAndCallsAPerson(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for name, one := range map[string]struct {
 		before, between func(team)
 		steps           []string

@@ -57,7 +57,7 @@ func TestAnUndoHasHelpedAlthoughItsUndrainFails(t *testing.T) {
 }
 
 func TestASequenceCallsOnceForALaterCluster(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, onFailure := range []string{"stop", "undo"} {
 		t.Run(onFailure, func(t *testing.T) {
 			play(t, `

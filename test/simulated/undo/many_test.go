@@ -45,6 +45,7 @@ func playMany(t *testing.T, onFailure, bad string, test func(m team, failing []n
 }
 
 func TestManyVictimsGetEachAutomaticStepTogether(t *testing.T) {
+	sweep.Nightly(t)
 	playMany(t, "undo", "openssl", func(m team, failing []node.Spec) {
 		m.night(nil, fmt.Sprintf("openssl 2 broke nginx on %d hosts, and was undone", victims), "web1 had passed.*still has it")
 		m.Sleep(day)
@@ -57,6 +58,7 @@ func TestManyVictimsGetEachAutomaticStepTogether(t *testing.T) {
 }
 
 func TestOnePressBringsManyVictimsBack(t *testing.T) {
+	sweep.Nightly(t)
 	playMany(t, "stop", "nginx", func(m team, failing []node.Spec) {
 		bad := m.do("os patch @web", runs.Failed)
 		if offered := m.first(m.do("status @web", runs.Succeeded)); offered != m.first(bad) {

@@ -64,7 +64,7 @@ func (m team) reads(command string) (text string) {
 }
 
 func TestARestartForAnotherInstallerCostsOneHost(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, strings.Replace(selfHealing, "<web2>", "<web2>, <web3>", 1)+quietNights, func(m team) {
 		m.badRuntime("breaks", "web1", "web2")
 		m.publish("2", "curl")
@@ -248,7 +248,7 @@ func TestNeitherAPatchNorAnUndoRestartsIntoAHeldVersion(t *testing.T) {
 }
 
 func TestASiteIsLostByTheOldCodeOfItsServices(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, selfHealing+quietNights, func(m team) {
 		m.badRuntime("breaks", "web1", "web2")
 		m.edit("openssl", func(p *node.Package) { p.Harm = "500=site" })

@@ -101,7 +101,7 @@ func TestASiteThatIsLostInAnotherHostsTurnGetsTheSlowWait(t *testing.T) {
 }
 
 func TestAProxyWhoseUpstreamStaysAwayLeadsToTheUndoThere(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, proxy := range []string{"web1", "web3"} {
 		t.Run(proxy, func(t *testing.T) {
 			play(t, threeSelfHealing, func(m team) {

@@ -68,7 +68,7 @@ func TestNoOtherHostGetsAnUnprovenVersionFirst(t *testing.T) {
 }
 
 func TestVersionsThatWentBackTogetherAreTriedOneByOne(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, pool, func(m team) {
 		m.edit("nginx", func(p *node.Package) { p.Bad = "" }, "web1")
 		m.publish("2", "curl", "nginx", "openssl")

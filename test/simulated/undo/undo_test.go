@@ -63,7 +63,7 @@ func TestAnUndoThatDoesNotHelpOffersTheRest(t *testing.T) {
 
 // The first undo is for openssl, which nginx loads. With curl, a second one follows for all packages.
 func TestAnUndoThatDoesNotHelpNamesTheKernel(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	for _, innocent := range [][]string{{"openssl"}, {"openssl", "curl"}} {
 		t.Run(strings.Join(innocent, ","), func(t *testing.T) {
 			play(t, pool, func(m team) {
@@ -232,7 +232,7 @@ func TestAnUndoBelievesOnlyDpkg(t *testing.T) {
 }
 
 func TestTheSecondUndoTakesWhatABrokenHostHasGotSince(t *testing.T) {
-	sweep.Slow(t)
+	sweep.Nightly(t)
 	play(t, twoClusters, func(m team) {
 		m.edit("curl", func(p *node.Package) { p.Bad, p.Harm = "2", "breaks=nginx" })
 		bad := m.breakStaging()

@@ -206,12 +206,10 @@ func TestAwkwardDatabasesOfMariaDBComeBack(t *testing.T) {
 }
 
 func TestAwkwardDatabasesOfMySQLComeBack(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	for _, version := range []string{"8.0", "8.4"} {
 		t.Run(version, func(t *testing.T) {
-			if version != "8.0" {
-				sweep.Nightly(t)
-			}
 			s := newSite(t, 1, "sources: [{mariadb: all}]")
 			n := s.web1
 			useMySQL(n, version)

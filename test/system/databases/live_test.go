@@ -10,6 +10,7 @@ import (
 )
 
 func TestARunningDatabaseBelowPathsIsNamed(t *testing.T) {
+	sweep.Nightly(t)
 	// The archive has no lock file of PostgreSQL, and only one database of MariaDB.
 	const files = `{paths: [/var/lib/postgresql, /var/lib/mysql/wiki], exclude: ["*.pid", pg_wal, "base/[14]"]}`
 	s := newSite(t, 1, "sources: ["+files+"]")

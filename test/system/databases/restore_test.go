@@ -79,6 +79,7 @@ func TestALostHostComesBackFromEncryptedCopies(t *testing.T) {
 }
 
 func TestADroppedTableComesBackAndTheRestoreCanBeUndone(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, allSources)
 	n := s.web1
 	stock(n)

@@ -84,6 +84,7 @@ const unchanged, unfinished = "Nothing was changed", "run the same command again
 
 // One admin has no terminal, Slack, file server or staging, and follows the advice for each obstacle.
 func TestSetupAloneOnABadDay(t *testing.T) {
+	sweep.Nightly(t)
 	m := installed(t, "web1", "db1")
 	const call = "alsbot setup web1 db1 --no-slack --copies /srv/copies --yes"
 	web, db := m.server("web1"), m.server("db1")

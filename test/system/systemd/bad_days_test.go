@@ -52,6 +52,7 @@ func TestAUnitThatEndsRightAfterItsRestartStopsTheRoll(t *testing.T) {
 }
 
 func TestAProcessThatNobodyOwnsIsNamedAndNotKilled(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	pid := s.spawn("sleep infinity")
 	s.Publish(hostbed.Security, s.library("2"))

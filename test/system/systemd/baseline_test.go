@@ -129,6 +129,7 @@ func TestEachKindOfLossStopsTheRollUntilItIsAccepted(t *testing.T) {
 }
 
 func TestARemovedOrRenamedServiceIsOnlyReported(t *testing.T) {
+	sweep.Nightly(t)
 	s := newPlainSite(t, 1, brief)
 	const dir = "/usr/lib/systemd/system/"
 	const unit = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"

@@ -67,6 +67,7 @@ func TestAnInstallationOutlivesALoginThatLogindKills(t *testing.T) {
 }
 
 func TestACommandRunsWithinItsLoginIfItMayNotLeaveIt(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "")
 	s.web1.Write("/etc/systemd/logind.conf.d/kill.conf", "[Login]\nKillUserProcesses = yes\n")
 	s.web1.Write("/etc/sudoers.d/bed", hostbed.User+" ALL=(ALL) NOPASSWD: ALL, !/usr/bin/busctl\n")
@@ -95,12 +96,10 @@ func newInhibitedSite(t *testing.T, release string) site {
 }
 
 func TestARebootWaitsForAnInhibitor(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	for _, release := range []string{suite, debian13} {
 		t.Run(release, func(t *testing.T) {
-			if release == debian13 {
-				sweep.Nightly(t)
-			}
 			waitsForInhibitor(newInhibitedSite(t, release))
 		})
 	}

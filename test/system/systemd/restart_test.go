@@ -59,6 +59,7 @@ func TestAStepSurvivesTheRestartOfTheSSHDThatItRunsIn(t *testing.T) {
 }
 
 func TestAUnitOfNeverRestartIsOnlyReported(t *testing.T) {
+	sweep.Nightly(t)
 	s := newSite(t, 1, "os: {never_restart: [ledger]}\n")
 	s.serve("shop")
 	s.serve("ledger")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
 )
@@ -45,6 +46,7 @@ clusters:
 
 // The host is a container, in which the unit's sandbox shows alsbot another boot ID than its logins see.
 func TestUnderItsUnitAlsbotKnowsItsHost(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	s, bed := underUnit(t)
 	bed.Install(hostbed.Package{Name: "app", Version: "1"})
