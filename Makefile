@@ -46,7 +46,7 @@ demo-replicas: ## the same with three bots on an etcd; the page can kill, pause 
 	@$(MAKE) -s demo DEMO=--replicas
 
 # Half of the processes that tests start are commands of simulated nodes.
-quick test check nightly release-check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
+quick test check nightly release-check bench faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
 	@go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
@@ -86,7 +86,7 @@ lint: ## gofmt, go mod tidy, shellcheck, actionlint, and golangci-lint with vet
 vulncheck: go ## ask Go's database of vulnerabilities about the code that ships
 	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
-bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/reference/performance.md; BENCH=-short only prints a few rows
+bench: tools build simnode bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/reference/performance.md; BENCH=-short only prints a few rows
 	$(if $(filter -short,$(BENCH)),,@scripts/setup peers)
 	go test -tags full ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 
