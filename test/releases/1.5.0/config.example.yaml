@@ -1,0 +1,567 @@
+# Every setting of alsbot, with its default value or an example. Copy the keys that you need into
+# your own file. Then check the file and start alsbot:
+#
+#     alsbot check --config config.yaml
+#     alsbot serve --config config.yaml
+#
+# `alsbot check` reports all mistakes at once. A mistake in a schedule stops only that schedule.
+# docs/reference/concepts.md explains the terms. The "alsbot host" is the machine on which alsbot runs.
+#
+# Values
+#   Durations need a unit: 90s, 15m, 26h, 30d, 2w, 1d 12h, 7 days. The unit m means minutes,
+#   except in keep.within. Sizes need a unit too: 500GiB, 1.5TiB.
+#   In a path on the alsbot host, ~/ is the home directory of alsbot's user.
+#
+# Environment variables
+#   A variable can set or override any key. Its name is ALSBOT_ and the key's path in capitals,
+#   with two underscores between the parts: ALSBOT_SLACK__BOT_TOKEN, ALSBOT_CLUSTERS__0__CORE.
+#   Write a list as ONE,TWO and a map as KEY=VALUE,KEY=VALUE.
+#   alsbot ignores an empty variable, so the key keeps the file's value or its default. The only
+#   exception is monitoring.newrelic.source, where an empty variable replaces the default.
+#
+# Secrets
+#   If this file contains tokens, make sure that only its owner and alsbot can read it.
+#   A secret can also be in a separate file: write file:/path/to/secret as the value. For a
+#   credential of systemd (LoadCredential=), write file:NAME. When such a file changes, alsbot
+#   uses the new secret within seconds.
+
+# The connection to Slack. See docs/slack.md. If neither this file nor the environment has a Slack
+# setting, alsbot runs without Slack. Channels and the IDs of people count as Slack settings.
+slack:
+  # socket: alsbot connects to Slack, and needs no public address.
+  # http: Slack sends its requests to alsbot, at the address http.listen.
+  # Default: socket.
+  mode: socket
+  # The app-level token, with the scope connections:write. Required in socket mode. To keep it out
+  # of this file, set ALSBOT_SLACK__APP_TOKEN.
+  app_token: xapp-example
+  # The bot token. Required. To keep it out of this file, set ALSBOT_SLACK__BOT_TOKEN.
+  bot_token: xoxb-example
+  # The app's signing secret. Required in http mode. To keep it out of this file, set
+  # ALSBOT_SLACK__SIGNING_SECRET.
+  signing_secret: ""
+  # The URL of Slack's Web API. It must end in /. A URL with http:// is allowed only for a server on
+  # the alsbot host. Default: https://slack.com/api/.
+  api_url: https://slack.com/api/
+  # The slash command that people type. It must match the Slack app's manifest. Default: /als.
+  command: /als
+
+# Used only with `slack.mode: http`. See docs/reference/slack.md.
+http:
+  # The address at which alsbot serves /slack/commands, /slack/interactions and /slack/events. Put a
+  # TLS proxy in front of this address. Default: 127.0.0.1:8080.
+  listen: 127.0.0.1:8080
+
+# Access for monitoring and for the command line. See docs/operating.md and docs/command-line.md.
+admin:
+  # The address at which alsbot serves /healthz, /readyz and /metrics. Default: 127.0.0.1:9464.
+  listen: 127.0.0.1:9464
+  # The Unix socket through which the `alsbot` command reaches the running bot. Everyone who can
+  # open the socket has operator access. Default: alsbot.sock.
+  socket: alsbot.sock
+  # Maps login names on the alsbot host to Slack user IDs, such as {ann: U0ANN}. A user who isn't
+  # listed can't request commands that need approval. Under sudo and su, the person who logged in
+  # counts, or else the process's user. Default: empty.
+  # Warning: if the map is empty, everybody on the command line can request such commands, and an
+  # approver can approve their own request in Slack. The request shows a warning about this.
+  users: {}
+
+# The store is alsbot's database of runs, backups and audit entries.
+# See docs/reference/operating.md.
+store:
+  # bolt: one alsbot keeps the store in one file.
+  # etcd: several replicas of alsbot share the store. One replica is active, and the others stand
+  # by. See docs/replicas.md.
+  # Default: bolt.
+  engine: bolt
+  # The store's file. The output of commands goes to the directory PATH.output beside it. With etcd,
+  # the file is a local copy for reading, which alsbot rebuilds at each start. Default: alsbot.db.
+  path: alsbot.db
+  # Used only with `engine: etcd`. Keys that are empty here have no default.
+  etcd:
+    endpoints: []           # etcd's URLs, e.g. [https://10.0.0.2:2379]; required
+    prefix: /alsbot/        # the prefix of all keys, one for each installation; default: /alsbot/
+    cert_file: ""           # the client certificate; set it together with key_file
+    key_file: ""            # the private key of the client certificate
+    ca_file: ""             # the certificate of the authority that signed etcd's certificate
+    user: ""                # the user in etcd; set it together with password
+    password: ""            # to keep it out of this file, set ALSBOT_STORE__ETCD__PASSWORD
+    # If the active replica doesn't contact etcd for this long, another replica takes over.
+    # Default: 10s.
+    lease: 10s
+  # Used only with `engine: etcd`: where alsbot keeps the output of commands.
+  output:
+    # A directory that all replicas share, such as /mnt/nas/alsbot, or s3://bucket/alsbot. Both keep
+    # the whole output. Default: "", which keeps up to 64 MiB for each step in etcd.
+    url: ""
+  # How long alsbot keeps runs and their output. The audit log is kept forever. Default: 2160h,
+  # which is 90 days.
+  keep_runs: 2160h
+  # A daily snapshot of the store, from which `alsbot recover` brings alsbot back on a new machine.
+  # It has the records of all clusters. See docs/reference/recovery.md.
+  snapshots:
+    # Directories or s3://bucket/prefix that outlast this machine. Default: [], which writes none.
+    to: []
+    # The age public keys to which snapshots are encrypted. Default: [], which doesn't encrypt them.
+    age_recipients: []
+    # The secret key with which alsbot reads them, e.g. file:/etc/alsbot/age.key. Default: "".
+    age_identity: ""
+    # How many snapshots stay in each location. Default: 14.
+    keep: 14
+
+# The object storage for all s3:// locations in this file. See docs/reference/copies.md.
+s3:
+  # The https://host:port of an S3-compatible storage. Default: "", which is Amazon S3.
+  endpoint: ""
+  # The bucket's region. Default: "", which makes alsbot ask the endpoint.
+  region: ""
+  # The credentials. Set both keys or neither. To keep them out of this file, set
+  # ALSBOT_S3__ACCESS_KEY and ALSBOT_S3__SECRET_KEY. By default, alsbot uses AWS_ACCESS_KEY_ID and
+  # AWS_SECRET_ACCESS_KEY, or else the host's instance role.
+  access_key: ""
+  secret_key: ""
+  # true puts the bucket's name into the path of each URL, instead of the host name. Many
+  # self-hosted servers need this. Default: false.
+  path_style: false
+
+# Who can do what. Each list takes Slack user IDs (U…, W…), user group IDs (S…), or "*" for every
+# full member of your workspace. Guests, bots and people from other organizations never get access.
+# Default: nobody has access. See docs/reference/slack.md.
+access:
+  viewer: ["*"]             # can run commands that only read
+  operator: [S0OPS, U123]   # can read, and request changes
+  approver: [S0LEADS]       # can read, and approve or reject requests
+
+# The rules of approval for all clusters. A cluster can override each key.
+# See docs/reference/requests.md.
+approval:
+  # Every command has an effect: read, change, restart or destroy. Commands with an effect in this
+  # list need approval. The list takes change, restart and destroy. Default: [restart, destroy].
+  effects: [restart, destroy]
+  # A request expires if it is not approved within this time. Default: 1h.
+  expires_after: 1h
+  # How many people must approve a request. Default: 1.
+  quorum: 1
+  # true lets an approver approve their own request. Default: false.
+  self: false
+  # With true, a request for approval must have a reason: --reason "…". Default: false.
+  reason: false
+  # For emergencies. An operator may start commands with these effects without approval, by adding
+  # --break-glass and a reason. Example: [restart]. Default: none. See docs/reference/planning.md.
+  break_glass: []
+
+# Settings that every cluster inherits. Any key of a cluster is allowed, except name, formerly,
+# core, hosts, addresses, nodes and os.never_reboot. Plain hosts don't inherit kato, generation and
+# scratch. Default: none. See docs/reference/several-clusters.md.
+defaults: {}
+
+# Groups of clusters. People type a group like a cluster: @production. A change on a group goes
+# through its clusters in the listed order. The group @all always exists. As a variable, write
+# ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us. Default: none. See docs/reference/several-clusters.md.
+groups: {}                  # e.g. {production: [prod-eu, prod-us]}
+
+# The clusters that alsbot operates. See docs/cluster.md for ALS, and docs/reference/hosts.md for plain hosts.
+clusters:
+  # The cluster's name, which people type as @prod. Use lower-case letters, digits, dots, - and _.
+  # Required.
+  - name: prod
+    # The cluster's previous name, after a rename. Default: none. See docs/reference/operating.md.
+    formerly: ""            # e.g. production
+    # als: an ALS or Stackato cluster. hosts: plain Debian or Ubuntu machines. Default: als.
+    kind: als
+    # The machines of a cluster with `kind: hosts`. Such a cluster has no keys core, kato,
+    # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order.
+    # docs/reference/hosts.md has all forms. Example:
+    #   hosts:
+    #     - web[01:20]
+    #     - deploy@db1.example.com:2222
+    #     - {name: lb1, address: 10.0.1.11, roles: [lb], user: root, identity_file: /etc/alsbot/id_lb}
+    hosts: []
+    # The SSH address of the core, as host or host:port. The core is the node that controls an ALS
+    # cluster. Required for ALS.
+    core: 10.0.0.10:22
+    # The user that alsbot logs in as. Required, unless every host has its own.
+    user: helion
+    # The user's private SSH key. Default: none, which uses the SSH agent. docs/ssh.md explains
+    # passphrases, agents and certificates.
+    identity_file: /etc/alsbot/id_ecdsa
+    # Several keys, which alsbot tries in the same order as ssh. Default: none. See docs/ssh.md.
+    # Example: {files: [/etc/alsbot/id_new, /etc/alsbot/id_old], only: true, agent: none}
+    identities:
+    # The file with the nodes' host keys. alsbot refuses a node whose key isn't in this file.
+    # `alsbot trust prod` shows the keys, and adds them if you give --yes. Required.
+    known_hosts: /etc/alsbot/known_hosts
+    # Runs commands as this user, with `su -`. Default: the login user. See docs/reference/als.md.
+    run_as: ""
+    # How to call kato, the administration tool of ALS, on the nodes. Write a command that the login
+    # shell finds, or an absolute path. Default: kato.
+    kato: kato
+    # The version of ALS: als10, als11 or als13. Default: auto, which detects the version.
+    generation: auto
+    # A bastion (SSH jump host) to connect through, as user@host:port, or a list that begins with the
+    # one nearest to alsbot. Default: none. See docs/ssh.md.
+    via: ""
+    # true also allows old SSH algorithms that are no longer safe. OpenSSH 5.9 works without them.
+    # Default: false.
+    legacy_ssh: false
+    # Maps the IP that kato reports for a node to a host:port. If `core` isn't written with the IP
+    # that kato reports, add the core too. Default: that IP, and the core's port.
+    addresses: {}           # e.g. {10.0.0.11: "203.0.113.7:2211"}
+    # The nodes that alsbot may connect to, as IP addresses, networks or host names. If the core
+    # reports any other node, alsbot refuses that node. Default: any node that doesn't appear in
+    # another cluster's core, nodes or addresses.
+    nodes: []               # e.g. [10.0.0.10, 10.0.0.11, 10.0.1.0/28]
+    # The directory on each node where alsbot keeps the state and output of its commands. A relative
+    # path starts in the login user's home directory. Default: .alsbot/runs.
+    runs_dir: .alsbot/runs
+    # Who can do what on this cluster. Each list here replaces the same list in the top-level
+    # `access`. Default: the top-level lists.
+    access: {}              # e.g. {operator: [U123]}
+    # The rules of approval on this cluster. A key without a value comes from the top-level
+    # `approval`. If two clusters share a core or a host, the stricter rules apply to both.
+    # See docs/reference/several-clusters.md.
+    approval:
+      effects:              # e.g. [] for no approvals
+      expires_after:
+      quorum:               # e.g. 2
+      self:
+      reason:               # e.g. true
+      break_glass:
+    # The ID of the cluster's Slack channel, not its name. alsbot posts the cluster's reports there.
+    # Commands that people type there apply to this cluster. Default: none.
+    channel: C0PROD
+    # The ID of the channel for approval requests. Default: the cluster's channel.
+    approvals: C0APPROVE
+    # Maintenance windows: the times at which approved restarts may start. Default: any time.
+    # See docs/reference/planning.md.
+    windows: []             # e.g. ["Sat 02:00-05:00 Europe/Berlin", "Mon-Fri 22:00-02:00"]
+    # The time zone of the times that people read and type. Windows and schedules without their own
+    # time zone use it too. Default: UTC.
+    zone: Europe/Berlin
+    # Who sees the answer to a command that only reads, such as `status`. private: only the person
+    # who asked. channel: everyone in the channel. Default: private.
+    reads: private
+    # true marks a cluster for test restores. `backups rehearse` may then WIPE this cluster without
+    # approval, even on a schedule. List the `nodes` of such a cluster. Default: false.
+    # See docs/reference/als-backups.md.
+    scratch: false
+    # `os patch`, `os reboot`, `restart` on plain hosts and procedures with `roll: true` are rolls:
+    # they work on one node, or on a few hosts, at a time. Write the steps below like those of a
+    # procedure. docs/reference/rolls.md explains their `on`, `for`, {NODE} and {ADDRESS}.
+    # Default: no steps.
+    roll:
+      # How many plain hosts may be out of service at once, as a number or a percentage such as 25%.
+      # Hosts that are at work, drained, unhealthy or unreachable all count. ALS nodes always go one
+      # at a time. Default: 1.
+      max_unavailable: ""
+      # Steps that take the node out of service before the work. Example:
+      #   [{name: leave the pool, on: lb1, run: [lbctl, disable, "{NODE}"]}]
+      drain: []
+      # Read-only checks that show whether a node is healthy. On plain hosts, `status` runs them
+      # too. Example:
+      #   [{name: it answers, run: [curl, -fs, "http://localhost/health"], patience: 5m}]
+      healthy: []
+      # Steps that put the node back into service when it is healthy again. Example:
+      #   [{name: join the pool, on: lb1, run: [lbctl, enable, "{NODE}"]}]
+      undrain: []
+      # How long alsbot waits before it starts on the next node. Default: 0s.
+      pause: 0s
+      # After `os patch`, `os reboot` and `restart`, a plain host's services, containers, ports, sockets,
+      # sites, firewall tables and mounts must be back. This key lists the exceptions, as names or patterns
+      # with * and ?. ["*"] turns the comparison off. Default: none. See docs/reference/services.md.
+      ignore: []            # e.g. ["worker*", old.example.com, 8080, /mnt/usb]
+      # How long restarted services must keep running on the first host, from 1s to 1h. What is
+      # missing on any host gets twice this time to return. Default: 30s.
+      observe: 30s
+    # Updates of the operating system. See docs/reference/updates.md.
+    os:
+      # Packages that `os patch` doesn't update: names, or patterns with * and ?. Default: none.
+      exclude: []           # e.g. ["postgresql*"]
+      # Nodes that alsbot patches but never reboots. Write the names of plain hosts, or the IP
+      # addresses of ALS nodes. Default: none.
+      never_reboot: []
+      # Services that `os patch` doesn't restart when they run old code. alsbot reports them instead.
+      # Write the names of systemd services, or patterns with * and ?. Default: none.
+      never_restart: []     # e.g. [postgresql, "redis*"]
+      # Whether `os patch` first purges the kernels that apt no longer needs, on each node that gets
+      # updates. The running and the newest kernel always stay. Default: false.
+      remove_old_kernels: false
+      # Whether a node downloads each new update once, to read the CVE IDs in its changelog. An update
+      # that names a CVE is a security update. Default: true.
+      changelogs: true
+      # How long a security fix, or an urgent ALS patch, may wait before it is reported as late.
+      # Default: 14d.
+      max_age: 14d
+      # How long plain hosts keep the packages that `os patch` has replaced, for `os undo`. They
+      # stay longer while their update is suspect. 0 keeps none. Default: 7d.
+      undo_within: 7d
+      # What follows if `os patch` breaks a plain host. With stop, alsbot offers the undo and waits
+      # for a person. With undo, it takes the update back by itself, and the approval of the patch
+      # covers that. ALS ignores this key. Default: stop. See docs/reference/undo.md.
+      on_failure: stop
+    # Where backups go, and how long they stay. See docs/reference/copies.md.
+    backup:
+      # What `backup` saves on a cluster with `kind: hosts`. Default: none. docs/reference/host-backups.md
+      # explains the keys. Example:
+      #   sources:
+      #     - {postgresql: all, on: db1}
+      #     - {mariadb: [wiki], on: "role:db"}  # The key mysql means the same.
+      #     - {postgresql: all, container: shop-db-1, on: web1}  # See docs/reference/containers.md.
+      #     - {paths: [/etc, /var/www], exclude: ["*.log"]}
+      sources: []
+      # Data that needs no backup, so that alsbot doesn't warn of it: paths, and the names of databases,
+      # servers, containers and volumes. HOST: before an entry limits it to that host. This key takes
+      # nothing out of a backup. Default: none. See docs/reference/unprotected.md.
+      ignore: []              # e.g. [/srv/cache, redis, "db2:postgresql"]
+      # The directory on the node for backups. Default: /var/backups/alsbot if there are sources,
+      # and otherwise the login user's home directory.
+      directory: /mnt/nas
+      # Where alsbot copies every verified backup: a directory on the alsbot host,
+      # s3://bucket/prefix, or a list of these. A directory must exist and belong to alsbot's user.
+      # Default: no copies.
+      fetch: ""
+      # Public keys for the encryption tool age; `age-keygen` makes a key pair. alsbot encrypts each
+      # copy with these keys. Reading a copy then takes one of the private keys. Default: copies
+      # aren't encrypted.
+      age_recipients: []      # e.g. [age1…]
+      # The private key that lets alsbot read encrypted copies. Writing copies doesn't need it. To
+      # keep it out of this file, set ALSBOT_CLUSTERS__0__BACKUP__AGE_IDENTITY. Default: none.
+      age_identity: ""
+      # Retention: which backups stay on the nodes and in the locations of `fetch`. alsbot removes
+      # the others after every verified backup. A backup stays if at least one key keeps it. Days
+      # begin at midnight UTC. Periods without a backup don't count toward the numbers.
+      # To keep everything, set all numbers to 0 and within to "". The values below are the
+      # defaults.
+      keep:
+        last: 0             # keeps this many of the newest backups
+        hourly: 0           # keeps the newest backup of each hour, for this many hours
+        daily: 7            # keeps the newest backup of each day, for this many days
+        weekly: 4           # keeps the newest backup of each week, for this many weeks
+        monthly: 12         # keeps the newest backup of each month, for this many months
+        yearly: 0           # keeps the newest backup of each year, for this many years
+        # Keeps every backup in this period, counted back from the newest verified backup. The units
+        # are y, m (months), w, d and h, as in 1y6m, 2w, 72h or 6 months.
+        within: ""
+      # How many backups of each series stay on a node, such as 2. alsbot removes an older file after
+      # it has read its copy in every location of `fetch`, and `keep` then governs the copies.
+      # Encrypted copies need age_identity for that. Default: none, so `keep` governs the nodes too.
+      keep_on_host:
+      # alsbot alerts when the last verified backup is older than this. Default: 26h.
+      max_age: 26h
+      # alsbot doesn't keep or copy an archive that is larger than this. The limit protects your
+      # disks from a node that reports a wrong size. Default: 1TiB.
+      max_size: 1TiB
+      # How much a backup may differ from the usual one, which is the median of the last seven. With
+      # 0.5, an archive under half the usual size is suspect. alsbot also alerts when the size or
+      # the duration is under half or over double the usual value. Default: 0.5.
+      band: 0.5
+
+# When alsbot mentions the person who requested a run. Slack notifies nobody of an edited message.
+# Default: the entry below. See docs/reference/reports.md.
+notices:
+  # A channel's ID, or "*" for every channel that has no entry of its own.
+  - channel: "*"
+    # Mention the requester when the run ends in one of these states. The choices are succeeded,
+    # unconfirmed, failed, cancelled, lost, rejected, expired and void. docs/reference/concepts.md explains
+    # them.
+    mention: [rejected, expired, void, failed, lost, unconfirmed]
+    # Also mention the requester when the run ends more than this long after the request. 0s turns
+    # this off.
+    after: 1m
+    # Clusters or groups whose outages alsbot announces in this channel, for their apps' owners. An
+    # entry with only `channel` and `owners_of` doesn't change who is mentioned.
+    owners_of: []
+
+# A freeze is a period in which no change starts. Its days follow each cluster's time zone.
+# Default: none. See docs/reference/planning.md.
+freezes:
+  # `from` is the first day, and `to` is the last day. Write a date that has only one meaning, such
+  # as 2026-12-20, 20 Dec 2026 or 20.12.2026. alsbot refuses 03/01/2027, which could be in March or
+  # January. Without a year (20 Dec, or 12-20 with the month first), the freeze repeats every year.
+  - from: 2025-12-24
+    to: 2026-01-01
+    # Why changes are frozen. Required.
+    reason: holidays
+    # The frozen clusters or groups. Default: all.
+    clusters: [prod]
+    # true lets backups run during the freeze. Default: false.
+    allow_backups: false
+
+# alsbot runs `status` on each cluster at an interval, and alerts the cluster's channel if something
+# is down. See docs/reference/reports.md.
+watch:
+  # The time between two checks. 0 turns the checks off. Default: 5m.
+  every: 5m
+
+# Notifications outside Slack, by webhook or mail. Default: none. See docs/notices.md.
+notify:
+  # A name of your choice for this target.
+  - name: oncall
+    # A webhook (https://…), which receives {"text": "…"}, or a mail server as in this example. For
+    # a mail server with its own certificate, add &ca=/path/to/ca.pem or &verify=no. To keep the URL
+    # out of this file, set ALSBOT_NOTIFY__0__URL or write file:PATH.
+    url: smtps://alsbot:PASSWORD@mail.example.com/?from=alsbot@example.com&to=oncall@example.com
+    # The events that this target receives. With [], it receives nothing.
+    #   failed, lost, unconfirmed   a run ended in this state
+    #   missed                      a schedule missed its time
+    #   overdue                     the last backup is older than backup.max_age
+    #   slack_away                  alsbot has had no contact with Slack for 5 minutes
+    #   unreachable, roles_down     an automatic check (`watch`) raised this alert
+    #   daily                       a schedule with `command: daily` made the daily report
+    # Default: [failed, lost, unconfirmed, missed, overdue, slack_away].
+    on: []
+    # The clusters or groups whose events this target receives. Default: all.
+    clusters: []            # e.g. [prod]
+
+# alsbot's own log. It goes to stderr, with one line for each entry.
+log:
+  # text or json. Default: text.
+  format: text
+  # debug, info, warn or error. Default: info.
+  level: info
+
+# Monitoring agents that alsbot can install on the nodes. See docs/reference/commands.md.
+monitoring:
+  # Settings for `monitor newrelic install`, which installs New Relic's agent on every node. The
+  # values below are the defaults, and follow the ALS handbook. New Relic has retired this agent, so
+  # you may need to use your own mirror or another agent.
+  newrelic:
+    # The license key: 40 letters and digits. To keep it out of this file, set
+    # ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY.
+    license_key: ""
+    # The name of the agent's package.
+    package: newrelic-sysmond
+    # The line that alsbot writes to /etc/apt/sources.list.d/newrelic.list. With "", alsbot doesn't
+    # touch that file.
+    source: deb http://apt.newrelic.com/debian/ newrelic non-free
+    # The commands that install the agent. alsbot runs them in order, as root and without a shell.
+    # Separate the words with single spaces. {package} stands for the package's name.
+    install:
+      - wget --quiet --output-document=/etc/apt/newrelic.gpg https://download.newrelic.com/548C16BF.gpg
+      - apt-key add /etc/apt/newrelic.gpg
+      - apt-get update
+      - env DEBIAN_FRONTEND=noninteractive apt-get install --yes {package}
+    # The agent's config file, into which alsbot writes the line license_key=…. The file gets mode
+    # 0640 with its own group, or else 0600.
+    config_file: /etc/newrelic/nrsysmond.cfg
+    # The command that starts the agent. alsbot runs it as root after writing the license key.
+    start: /etc/init.d/newrelic-sysmond restart
+    # The agent's process name, up to 15 characters.
+    process: nrsysmond
+
+# A directory with more procedures. Each *.yaml file there has one procedure or a list of
+# procedures. Default: none.
+procedures_dir: ""
+# Procedures are your own commands. Default: none. docs/reference/procedures.md explains every key.
+procedures:
+  - name: db dump
+    summary: dump the external customers database
+    effect: change
+    parallel: false
+    roll: false
+    clusters: []
+    who: []
+    params:
+      - {name: NAME, kind: one_of, values: [customers, orders], pattern: "", files: "", help: the database}
+    # Read-only commands that run before alsbot asks for approval.
+    checks:
+      - name: is the database up
+        on: core
+        run: [pg_isready, -h, db1]
+        expect: {exit: 0, match: accepting}
+        limit: 1m
+        level: stop
+        why: the database must accept connections
+        mend: start it on db1
+    # The commands that do the work, in order. No shell interprets them.
+    steps:
+      - name: write the dump
+        on: role:filesystem
+        run: [sh, -c, 'umask 077; exec pg_dump "$@"', pg_dump, -w, -h, db1, -Fc, -f, "/mnt/nas/{NAME}-{RUN}.dump", "{NAME}"]
+        limit: 1h
+        always: false
+        tolerate: false
+        secret: ""
+        produces: "/mnt/nas/{NAME}-{RUN}.dump"
+        expect: {exit: 0, match: ""}
+        patience: 0s
+        reboots: false
+    # Read-only commands that prove that the steps have worked.
+    verify:
+      - name: read the whole dump
+        on: role:filesystem
+        run: [pg_restore, -f, /dev/null, "/mnt/nas/{NAME}-{RUN}.dump"]
+        expect: {exit: 0, match: ""}
+        limit: 1h
+        patience: 0s
+
+# Hooks are your own steps before and after another command. The example below is active, so remove
+# it if you don't need it. Default: none. docs/reference/procedures.md explains every key.
+hooks:
+  - around: export cluster
+    clusters: []
+    before:
+      - name: dump the customers
+        on: role:filesystem
+        run: [sh, -c, 'umask 077; pg_dump -w -h db1 -Fc -f "$1" customers && pg_restore -f /dev/null "$1"', dump-customers, "/mnt/nas/customers-{RUN}.dump"]
+        limit: 1h
+        always: false
+        tolerate: false
+        secret: ""
+        produces: "/mnt/nas/customers-{RUN}.dump"
+    after:
+      - {name: say so, on: core, run: [logger, "alsbot exported {CLUSTER}"], limit: 1m, always: false, tolerate: false, secret: "", produces: ""}
+    on_failure: stop
+
+# A schedule runs a command at set times. Default: none. See docs/reference/planning.md.
+schedules:
+  # This schedule posts the daily report. Without `cluster`, the report covers all clusters.
+  - name: morning
+    cron: "0 8 * * *"
+    # The time zone of `cron`. Default: the cluster's zone, or UTC if there is no cluster.
+    timezone: Europe/Berlin
+    command: daily
+    # The ID of the channel for this schedule's reports. Default: the cluster's channel. Required if
+    # the schedule has no cluster.
+    channel: C0OPS
+    catch_up: 12h
+  # The name that people use in commands such as `schedule pause NAME`. Required.
+  - name: nightly-backup
+    # A cluster, a group, or all. Each cluster of a group gets its own run. Required, except for the
+    # daily report.
+    cluster: prod
+    # When the command runs: five fields as in crontab(5), or six fields with seconds first.
+    cron: "0 3 * * *"
+    # The command as you would type it in Slack, without /als. alsbot refuses commands that can
+    # destroy data, except `backups rehearse`.
+    command: export cluster
+    # If alsbot misses a scheduled time, it still runs the command once, up to this much later. A
+    # backup also waits this long for an unreachable cluster, and at least 10 minutes. Default: 0s,
+    # which doesn't make up for missed times.
+    catch_up: 6h
+    # For a group: true takes the clusters in the group's order, and stops at the first one that
+    # doesn't succeed. Default: false, which starts all clusters at once.
+    one_at_a_time: false
+    # Where successful runs are reported. Failures and missed times are always posted at once.
+    # channel: a message for each run.
+    # daily: only in the daily report, unless the run has a new warning that needs you.
+    # both: a message, and the daily report.
+    # changes: a message only if the result differs from the last one that was posted.
+    # Default: channel.
+    report: channel
+    # The https URL of a check at healthchecks.io or a similar monitor, which alerts you when no run
+    # succeeds in time. Default: none. See docs/notices.md.
+    ping: ""                # e.g. https://hc-ping.com/UUID
+    # true allows a monitor in your own network, or behind a proxy in your own network.
+    # Default: false.
+    ping_private: false
+    # How long before each time the schedule asks the approvers, such as 24h. Without approval,
+    # nothing runs. It needs Slack and a command that changes something.
+    # See docs/reference/patch-week.md.
+    # Default: 0s, which runs without approval.
+    ask: 0s
+  - name: patch-check
+    cluster: prod
+    cron: "0 9 * * *"
+    command: patch status
+    catch_up: 0s
