@@ -1,8 +1,10 @@
 package releases
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -159,7 +161,11 @@ func (s *stage) compareRuns(old map[string][]byte) {
 		}
 		status, answer, err := s.request("GET", "/runs/"+id, "")
 		s.check(err)
-		if err := json.Unmarshal(answer, &is); status != 200 || err != nil || !reflect.DeepEqual(was, is) {
+		err = json.Unmarshal(answer, &is)
+		for i := range min(len(was.Steps), len(is.Steps)) {
+			resolveScripts(was.Steps[i].Step.Argv, is.Steps[i].Step.Argv)
+		}
+		if status != 200 || err != nil || !reflect.DeepEqual(was, is) {
 			s.t.Errorf("run %s was\n%+v, and is now (%d, %v)\n%+v", id, was, status, err, is)
 		}
 		_, output, err := s.request("GET", "/runs/"+id+"/output", "")
@@ -197,6 +203,18 @@ func (s *stage) unpacked(run []byte, argv []string) (words []string) {
 		words = append(words, shared.Words[i])
 	}
 	return words
+}
+
+// resolveScripts replaces each reference in a stored command by the served text that has its hash. Schema 6 stores long scripts that way.
+func resolveScripts(stored, served []string) {
+	for i := range min(len(stored), len(served)) {
+		if hash, isReference := strings.CutPrefix(stored[i], "\x00sha256:"); isReference {
+			stored[i] = "the script " + hash // This also differs from a reference that the bot has left unresolved.
+			if hash == fmt.Sprintf("%x", sha256.Sum256([]byte(served[i]))) {
+				stored[i] = served[i]
+			}
+		}
+	}
 }
 
 // printedStep is a step as `output --json` prints it.
