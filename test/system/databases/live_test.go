@@ -51,7 +51,7 @@ func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
 		"remove /srv/mongo from `paths`")
 
 	o.Cluster = options(1, "sources: [{paths: /var/lib/docker/volumes}, "+s.advised(r, `\{postgresql.*?\}`)+"]").Cluster
-	o.Config = configOn(t, s.advised(r, `reference/\S+\.md`), "hooks")
+	o.Config = configOn(t, "../../../"+s.advised(r, `docs/reference/\S+\.md`), "hooks")
 	s.Reconfigure(o)
 	s.quietly("backup")
 	s.quietly("backups")
