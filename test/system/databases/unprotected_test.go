@@ -37,6 +37,9 @@ func (s site) finds(want ...string) (offered string) {
 	return offered
 }
 
+// mainServer returns the title of Debian's PostgreSQL, whose version depends on -suite.
+func (s site) mainServer() string { return "PostgreSQL " + s.web1.Run("ls /etc/postgresql") + "/main" }
+
 func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 	s := newSite(t, 1, "sources: ["+onlyConfig+"]")
 	s.Install(hostbed.Package{Name: "gallery", Version: "1", Contents: map[string]string{"/var/www/gallery/index.php": "<?php\n"}})
@@ -49,7 +52,7 @@ func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 	psql(s.web1, "postgres", "create database scratch; create database unused")
 	const ignore = "], ignore: [scratch, /srv/site/logs]"
 	s.Reconfigure(options(1, "sources: ["+onlyConfig+ignore))
-	offered := s.finds("shop, unused (PostgreSQL 15/main)", "wiki (MariaDB)", "/srv/site", `"/srv/a  b: #1+%20"`, "/var/www/gallery",
+	offered := s.finds("shop, unused ("+s.mainServer()+")", "wiki (MariaDB)", "/srv/site", `"/srv/a  b: #1+%20"`, "/var/www/gallery",
 		"/var/www/html/blog")
 	s.equal("the files that were read", s.web1.Run("find /var/www /srv /home/blog -name file -newerat 2021-01-01"), "")
 
@@ -65,15 +68,17 @@ func TestServersThatCantBeAskedAreNamed(t *testing.T) {
 	s := newSite(t, 1, "sources: ["+onlyConfig+"]")
 	stock(s.web1)
 	mariadb(s.web1, "mysql", "alter user root@localhost identified by 'secret'")
-	s.web1.Run(`pg_ctlcluster 15/main stop; rm -r /srv/site; mkdir /srv/forge; install -d -o postgres /srv/forge/db; cd /
-		runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync /srv/forge/db
-		systemd-run --uid postgres -p Type=notify /usr/lib/postgresql/15/bin/postgres -D /srv/forge/db -p 5544`)
-	s.finds("MariaDB", "PostgreSQL 15/main", "PostgreSQL in /srv/forge/db")
+	s.web1.Run(`pg_ctlcluster $(ls /etc/postgresql) main stop
+		rm -r /srv/site; mkdir /srv/forge; install -d -o postgres /srv/forge/db; cd /
+		runuser -u postgres -- /usr/lib/postgresql/*/bin/initdb --no-sync /srv/forge/db
+		systemd-run --uid postgres -p Type=notify /usr/lib/postgresql/*/bin/postgres -D /srv/forge/db -p 5544`)
+	s.finds("MariaDB", s.mainServer(), "PostgreSQL in /srv/forge/db")
 	s.says(`(?s)put it into /root/.my.cnf.*It is stopped`, "check", "--connect")
 
-	s.web1.Run(`printf '[client]\npassword=secret\n' >/root/.my.cnf; echo code >/srv/forge/repository; pg_ctlcluster 15/main start
-		kill -STOP "$(head -n 1 /var/lib/postgresql/15/main/postmaster.pid)"`)
-	offered := s.finds("wiki (MariaDB)", "PostgreSQL 15/main", "PostgreSQL in /srv/forge/db", "/srv/forge")
+	s.web1.Run(`printf '[client]\npassword=secret\n' >/root/.my.cnf; echo code >/srv/forge/repository
+		pg_ctlcluster $(ls /etc/postgresql) main start
+		kill -STOP "$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)"`)
+	offered := s.finds("wiki (MariaDB)", s.mainServer(), "PostgreSQL in /srv/forge/db", "/srv/forge")
 	if !strings.Contains(offered, "{paths: [/srv/forge], exclude: [/srv/forge/db], on: web1}") {
 		t.Errorf("the live database would be archived: %s", offered)
 	}
@@ -98,10 +103,10 @@ func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 		tar -c . | docker import - box; docker tag box registry.example/mongo:7
 		run() { docker run -d --network none --stop-timeout 0 -v /usr:/usr:ro -v /etc/passwd:/etc/passwd:ro "$@"; }
 		install -d -o postgres /srv/stack/db; echo services >/srv/stack/compose.yml; echo film >/opt/media/film
-		cd /; runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync --locale C /srv/stack/db
+		cd /; runuser -u postgres -- /usr/lib/postgresql/*/bin/initdb --no-sync --locale C /srv/stack/db
 		docker volume create -o type=none -o o=bind -o device=/srv/stack/db store
 		run --name client -v /data/db registry.example/mongo:7 /opt/busybox sleep 1d
-		run --name shop-db-1 --user "$(id -u postgres)" -v store:/store box /usr/lib/postgresql/15/bin/postgres -D /store -k /tmp
+		run --name shop-db-1 --user "$(id -u postgres)" -v store:/store box /usr/lib/postgresql/*/bin/postgres -D /store -k /tmp
 		run --name queue -v jobs:/work -w /work box /opt/redis-server 1d
 		run --name chat -v rooms:/data/db registry.example/mongo:7 /bin/true
 		run --name app -v uploads:/up -v unused:/unused -v /anonymous -v /opt/media:/media:ro -v /:/host:ro -v /var/log:/log \
