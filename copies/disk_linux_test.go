@@ -27,6 +27,7 @@ func isSilent(err error) bool { return err != nil && strings.Contains(err.Error(
 // hungMount mounts a filesystem whose server never answers.
 func hungMount(t *testing.T) directory {
 	dir := t.TempDir()
+	t.Cleanup(func() { awaitAbandonedCalls(dir) })
 	fuse, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
 	if err == nil {
 		t.Cleanup(func() { _ = errors.Join(fuse.Close(), syscall.Unmount(dir, syscall.MNT_DETACH)) })
@@ -36,6 +37,15 @@ func hungMount(t *testing.T) directory {
 		t.Skip("only root can mount something, and only where there is FUSE: ", err)
 	}
 	return directory(dir)
+}
+
+// awaitAbandonedCalls returns when no call hangs in a folder. Such a call goes on once its mount is gone, and may still write there.
+func awaitAbandonedCalls(dir string) {
+	for key := range hung.Range {
+		for hangs := key.(*hang).dir == dir; hangs; _, hangs = hung.Load(key) {
+			time.Sleep(time.Millisecond)
+		}
+	}
 }
 
 func TestEveryAccessToAHungMountEnds(t *testing.T) {
