@@ -17,12 +17,12 @@ const ComingWithin = 24 * time.Hour
 
 const maxReasons = 2 // A message has at most this many lines of skipped events.
 
-// nextLines names the first two events that will start.
-func (d Daily) nextLines() (lines []model.Line) {
+// nextLines names the first events that will start, up to a limit.
+func (d Daily) nextLines(limit int) (lines []model.Line) {
 	starting := slices.DeleteFunc(Fold(Starting(d.comingOnce())), func(e Folded) bool {
 		return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin
 	})
-	for i, e := range starting[:min(len(starting), 2)] {
+	for i, e := range starting[:min(len(starting), limit)] {
 		text := "Next: "
 		if i > 0 {
 			text = "Then: "

@@ -29,20 +29,22 @@ type layout struct {
 	problems int // problems limits a cluster's lines of further problems.
 	buttons  int // buttons limits the clusters that get a button.
 	names    int // names limits the patches that a line names.
+	events   int // events limits the coming starts that the message names.
 	// urgency adds how long a fix has waited, and how many patches are urgent.
 	urgency bool
-	// extras adds the size and the copies of a good backup, the hosts that lack updates, and a second coming event.
+	// extras adds the size and the copies of a good backup, and the hosts that lack updates.
 	extras bool
 }
 
 // layouts go from the longest to the shortest, and a message takes the first that fits on a phone. The details leave nothing out.
 var layouts = []layout{
-	{problems: 4, buttons: model.MaxOffers, names: maxNames, urgency: true, extras: true},
-	{problems: 1, buttons: model.MaxOffers, names: maxNames, urgency: true, extras: true},
-	{problems: 1, buttons: model.MaxOffers, names: maxNames, urgency: true},
-	{problems: 1, buttons: 1, names: maxNames, urgency: true},
-	{buttons: 1, names: maxNames, urgency: true},
-	{buttons: 1, names: maxNames},
+	{problems: 4, buttons: model.MaxOffers, names: maxNames, events: 2, urgency: true, extras: true},
+	{problems: 1, buttons: model.MaxOffers, names: maxNames, events: 2, urgency: true, extras: true},
+	{problems: 1, buttons: model.MaxOffers, names: maxNames, events: 1, urgency: true},
+	{problems: 1, buttons: 1, names: maxNames, events: 1, urgency: true},
+	{buttons: 1, names: maxNames, events: 1, urgency: true},
+	{buttons: 1, names: maxNames, events: 1},
+	{buttons: 1, names: 1, events: 1},
 	{buttons: 1, names: 1},
 }
 
@@ -160,11 +162,7 @@ func (d Daily) closingLines(w sectionWriter, areFine bool) (lines []model.Line) 
 	if n := len(d.Waiting); n > 0 {
 		say("%s for approval: type `approvals`.", prose.Count(n, "open request"))
 	}
-	next := d.nextLines()
-	if !w.extras {
-		next = next[:min(len(next), 1)]
-	}
-	lines = slices.Concat(lines, next, d.skippedLines())
+	lines = slices.Concat(lines, d.nextLines(w.events), d.skippedLines())
 	if len(lines) > 0 {
 		lines[0].Opens = true
 	}

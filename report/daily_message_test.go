@@ -100,7 +100,8 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 // If the problems don't fit, the message counts some. It never drops a cluster's backup or patches, or the first button.
 func TestAVeryBadDayKeepsBackupsPatchesAndTheFirstButton(t *testing.T) {
 	t.Parallel()
-	d := report.Daily{To: eight}
+	d := report.Daily{To: eight,
+		Coming: []report.Event{{At: eight.Add(19 * time.Hour), What: "nightly: export cluster", Schedule: "nightly", Command: "export cluster"}}}
 	for i := range 5 {
 		c := goodDay(fmt.Sprint("prod-", i), "dea-memory-usage-reporting", "vsphere-autoscaling-fix")
 		c.Roles.Down, c.Roles.Text, c.Roles.Brief = 1, "dea on 10.0.0.12 is FATAL.", "dea is down"
@@ -111,10 +112,13 @@ func TestAVeryBadDayKeepsBackupsPatchesAndTheFirstButton(t *testing.T) {
 	}
 	text := message(d)
 	for part, want := range map[string]int{"dea is down (+2 problems)": 5, "Backup: failed at": 5, "Patches: as above": 4, "[status @prod-0]": 1,
-		"Patches: dea-memory": 1, "10.0.0": 0} {
+		"Patches: dea-memory": 1, "10.0.0": 0, "Next: ": 0} {
 		if n := strings.Count(text, part); n != want {
 			t.Errorf("%q stands %d times, not %d:\n%s", part, n, want, text)
 		}
+	}
+	if !strings.Contains(d.Text(), "nightly: export cluster") {
+		t.Errorf("the details lack the next start:\n%s", d.Text())
 	}
 }
 

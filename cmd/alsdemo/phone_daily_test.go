@@ -24,9 +24,6 @@ import (
 // daily types a command for the report, and returns the report's height on a phone and its text.
 func (p phone) daily(command, name string) (px int, text string) {
 	p.t.Helper()
-	// After a person's message, the report has its sender above it, as it has in the morning.
-	_, err := p.Workspace.Say(p.ctx, scene.Ann, scene.Prod, "Good morning")
-	p.must(err)
 	run, ok := p.ask(command, "Succeeded")
 	if !ok {
 		p.t.FailNow()
@@ -37,9 +34,10 @@ func (p phone) daily(command, name string) (px int, text string) {
 	p.must(err)
 	article := fmt.Sprintf(`article[data-ts="%s"][data-edits="%d"]`, m.TS, m.Edits)
 	p.until("Boolean(document.querySelector(" + quote(article+" .thread-link") + "))")
-	// A typed report gets the line "(edited)" only on a slow machine, so its height would depend on the load.
-	p.until(`(document.styleSheets[0].insertRule('.edited { display: none !important }'), true)`)
-	px, text = p.measure(article, "daily "+name)
+	// A copy of the report looks as it does in the morning: it has its sender, and no line "(edited)".
+	// On the page, both depend on the timing.
+	p.until("(document.querySelector('#list').insertAdjacentHTML('afterend', " + quote(p.message("Daily report", run)) + "), true)")
+	px, text = p.measure("#list + article", "daily "+name)
 	p.t.Logf("%s: %d px\n%s", name, px, text)
 	return px, text
 }
