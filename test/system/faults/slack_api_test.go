@@ -226,14 +226,22 @@ func (h *testbed) inOrder(channel string, ids []string) error {
 }
 
 // patient returns an error if the bot called again sooner than Slack allowed.
+// The bot serves channels side by side, so one call for each channel may be on its way when Slack refuses.
 func patient(calls []workspace.Call, seconds int) error {
-	until := map[string]time.Time{}
-	for _, c := range calls {
-		if left := until[c.Method].Sub(c.At); left > 0 {
-			return fmt.Errorf("%s was called %v before Slack wanted it to", c.Method, left)
+	for i, refused := range calls {
+		if refused.Error != "ratelimited" {
+			continue
 		}
-		if c.Error == "ratelimited" {
-			until[c.Method] = c.At.Add(time.Duration(seconds) * time.Second)
+		hasCalled := map[string]bool{}
+		for _, c := range calls[i+1:] {
+			channel, after := c.Params["channel"], c.At.Sub(refused.At)
+			if c.Method != refused.Method || after >= time.Duration(seconds)*time.Second {
+				continue
+			}
+			if hasCalled[channel] || after > time.Second {
+				return fmt.Errorf("%s was called for %s only %v after Slack had asked to wait", c.Method, channel, after)
+			}
+			hasCalled[channel] = true
 		}
 	}
 	return nil
