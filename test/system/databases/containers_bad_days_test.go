@@ -217,3 +217,23 @@ func TestTheNamedUserOfPostgreSQLIsNoSuperuser(t *testing.T) {
 	paste(n, s.do("restore latest --beside", runs.Succeeded).Next.Commands[1])
 	s.isClean(n)
 }
+
+// Docker 26 sometimes loses the end of an empty input, so that the call never ends. A wrapper records the input of each call.
+func TestNoCallInAContainerHasAnEmptyInput(t *testing.T) {
+	sweep.Nightly(t)
+	s := newDockerSite(t, withDocker(1, "sources: [{postgresql: app, container: shop-db-1}]"), "postgres:15")
+	n := s.web1
+	n.StartDatabase("shop-db-1", shopStack+"postgres:15")
+	inShop.run(n, "app", someRows)
+	n.Write("/usr/local/bin/docker", `#!/bin/sh
+case "$*" in *"exec -i "*)
+	input=$(mktemp) && cat >"$input" && exec <"$input"
+	if [ -s "$input" ]; then echo filled; else echo empty; fi >>/tmp/inputs
+esac
+exec /usr/bin/docker "$@"
+`)
+	n.Run("chmod 755 /usr/local/bin/docker")
+	s.quietly("backup")
+	s.do("restore latest", runs.Succeeded)
+	s.equal("the kinds of input", n.Run("sort -u /tmp/inputs"), "filled")
+}

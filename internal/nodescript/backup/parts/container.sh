@@ -27,9 +27,11 @@ state_of() {
 
 # inside [NAME=VALUE...] COMMAND... runs a program in the live container, or in the throw-away one. It takes all of its input.
 # The password never leaves the container: sudo would write an argument into the journal.
+# A blank line goes before the input. Docker 26 sometimes loses the end of an empty input, and the program then waits for ever.
 inside() (
 	[ -z "${scratch-}" ] || container_id=$throwaway login_account=- login_variable=-
-	run_docker exec -i -e "ALSBOT_MARK=$mark" "--user=${login_account#-}" "$container_id" sh -c '
+	{ echo && cat; } 2>/dev/null | run_docker exec -i -e "ALSBOT_MARK=$mark" "--user=${login_account#-}" "$container_id" sh -c '
+		read -r _
 		unset PGHOST PGHOSTADDR PGPORT PGSERVICE PGCLUSTER PGCLIENTENCODING PGTZ PGDATESTYLE secret
 		[ "$0" = none ] || eval "secret=\$$0"
 		case $0 in *_FILE) [ -r "$secret" ] || { echo "$0 names no readable file" >&2; exit 1; }; IFS= read -r secret <"$secret" ;; esac
