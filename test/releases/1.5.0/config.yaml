@@ -1,6 +1,6 @@
 slack:
   bot_token: xoxb-scene
-  api_url: http://127.0.0.1:44131/api/
+  api_url: http://127.0.0.1:46529/api/
   mode: socket
   app_token: xapp-scene
 admin: {listen: "127.0.0.1:0", socket: /var/tmp/als/alsbot.sock}
@@ -9,29 +9,29 @@ access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}
 clusters:
   - name: prod
     windows: ["Sun 04:00-04:01"]
-    core: 127.11.124.197:38347
+    core: 127.232.81.55:45275
     user: helion
     identity_file: /var/tmp/als/nodes/identity
     known_hosts: /var/tmp/als/nodes/known_hosts
     channel: C0PROD
     approvals: C0APPROVE
     addresses:
-      10.0.0.12: 127.11.124.197:43009
-      10.0.0.13: 127.11.124.197:39027
-      10.0.0.10: 127.11.124.197:38347
-      10.0.0.11: 127.11.124.197:43285
+      10.0.0.10: 127.232.81.55:45275
+      10.0.0.11: 127.232.81.55:46611
+      10.0.0.12: 127.232.81.55:45167
+      10.0.0.13: 127.232.81.55:34115
     backup: {directory: /var/tmp/als/nodes/10.0.0.11/mnt/nas, fetch: /var/tmp/als/copies, keep: {daily: 1, weekly: 0, monthly: 0}}
   - name: fresh
-    core: 127.136.178.92:43107
+    core: 127.99.235.63:38407
     user: helion
     identity_file: /var/tmp/als/fresh/identity
     known_hosts: /var/tmp/als/fresh/known_hosts
     channel: C0FRESH
     approvals: C0APPROVE
     addresses:
-      10.0.1.10: 127.136.178.92:43107
-      10.0.1.11: 127.136.178.92:44377
-      10.0.1.12: 127.136.178.92:41265
+      10.0.1.12: 127.99.235.63:45143
+      10.0.1.10: 127.99.235.63:38407
+      10.0.1.11: 127.99.235.63:36441
   - name: web
     kind: hosts
     user: deploy
@@ -39,9 +39,9 @@ clusters:
     identity_file: "/var/tmp/als/web/identity"
     known_hosts: "/var/tmp/als/web/known_hosts"
     hosts:
-      - {name: web1, address: "127.9.232.222:43805", roles: [web]}
-      - {name: web2, address: "127.9.232.222:45413", roles: [web]}
-      - {name: web3, address: "127.9.232.222:35105", roles: [web]}
+      - {name: web1, address: "127.163.145.76:45879", roles: [web]}
+      - {name: web2, address: "127.163.145.76:44789", roles: [web]}
+      - {name: web3, address: "127.163.145.76:43729", roles: [web]}
     roll:
       drain: [{name: leave the pool, run: [touch, draining]}]
       healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5s}]
@@ -55,5 +55,5 @@ groups: {als: [prod, fresh]}
 monitoring: {newrelic: {license_key: 0123456789abcdef0123456789abcdef01234567}}
 schedules:
   - {name: pulse, cluster: prod, cron: "*/10 * * * * *", timezone: Europe/Berlin, command: version}
-  - {name: nightly, cluster: prod, cron: "0 20 * * *", timezone: UTC, command: export cluster, catch_up: 6h}
+  - {name: nightly, cluster: prod, cron: "0 23 * * *", timezone: UTC, command: export cluster, catch_up: 6h}
   - {name: paused, cluster: prod, cron: "*/10 * * * * *", timezone: UTC, command: patch status}
