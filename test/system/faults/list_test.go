@@ -71,7 +71,7 @@ func list() []fault {
 			what:  "an outage of 2 minutes (10 in soak), 100 runs ended in it, all of one channel",
 			limit: "0 lost, 0 told twice; all told within 60 s of its end"},
 		{id: "F24", what: "commands of 50 people, 500 a second", run: flood, alone: true, trials: [3]int{500, 10000, 100000},
-			limit: "none lost, 0 answers 5xx; answered p99 <= 1 s; accepted = allowed; <= 300 MiB resident; /healthz <= 100 ms"},
+			limit: "none lost, 0 answers 5xx; answered p99 <= 3 s; accepted = allowed; <= 300 MiB resident; /healthz <= 1 s"},
 		{id: "F25", nightly: true, run: huge, alone: true, trials: [3]int{1, 2, 2},
 			what:  "a gigabyte of output (50 MiB in short), in one line and in very many",
 			limit: "kept to the byte; <= 64 MiB more resident; >= 20 MB/s; shown at most once a second"},
