@@ -234,6 +234,19 @@ func (b *Bubble) Reload(c Config) {
 	b.Start()
 }
 
+// AsAnotherInstallation calls do while an alsbot with the same config and an empty store takes the place of the running one.
+func (b *Bubble) AsAnotherInstallation(do func()) {
+	b.t.Helper()
+	own := b.dir
+	b.Stop()
+	b.dir = fastDir(b.t)
+	b.Start()
+	do()
+	b.Stop()
+	b.dir = own
+	b.Start()
+}
+
 // TryReload is Reload for a config that alsbot may refuse. alsbot then starts again with the config that it had.
 func (b *Bubble) TryReload(c Config) error {
 	b.t.Helper()

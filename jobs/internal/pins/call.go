@@ -44,11 +44,18 @@ func (k *Keeper) followOn(ctx context.Context, cluster string, p pass) error {
 	if err != nil {
 		return err
 	}
+	c := model.Cluster{Name: cluster, Kind: model.HostsCluster}
+	var nodes []string
+	for _, h := range due {
+		nodes = append(nodes, h.names[0].Node)
+	}
+	foreign := k.prober.Foreign(ctx, c, nodes)
+	due = slices.DeleteFunc(due, func(h host) bool { return slices.Contains(foreign, h.names[0].Node) })
 	steps, err := k.stepsFor(ctx, due)
 	if err != nil {
 		return err
 	}
-	results, err := k.prober.Probe(ctx, model.Cluster{Name: cluster, Kind: model.HostsCluster}, steps)
+	results, err := k.prober.Probe(ctx, c, steps)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // The answers that came in time still count.
 		ctx = context.WithoutCancel(ctx)
 	}

@@ -127,7 +127,9 @@ func (h *host) addHolds(all cases, covering map[string][]string, pinned []string
 func (p pass) decide(tx store.Tx, h *host, s machine.State) (isDue bool, err error) {
 	last := s.Pinning
 	// A host whose answer was lost may have written its pins.
-	mayHavePins := len(s.Pins)+len(last.Versions) > 0 || last.Leak.Lasts() || last.Silent
+	mayHavePins := len(last.Versions) > 0 || last.Leak.Lasts() || last.Silent
+	// Pins that a reading has only seen are another installation's, unless this one has held a version there or has patched the host.
+	mayHavePins = mayHavePins || len(s.Pins) > 0 && (len(last.Holds) > 0 || !s.Worked.IsZero() || len(s.Kept) > 0)
 	if len(h.keys) == 0 && !mayHavePins || h.isAmong(p.silent) {
 		return false, nil
 	}

@@ -3,6 +3,8 @@
 // A pass compares the list with each machine's record, and calls only the hosts where the two differ. So a pass may be repeated or
 // interrupted at any time. There is one just before a run's end changes the list, one after each check of a cluster, and one in the
 // background whenever the list has changed.
+//
+// Only a host's owner writes its pins. A host whose runs_dir belongs to another installation is never called.
 package pins
 
 import (

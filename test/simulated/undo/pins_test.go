@@ -82,6 +82,22 @@ func TestPinsFollowTheHeldVersions(t *testing.T) {
 	})
 }
 
+func TestReadsOfAnotherInstallationLeaveThePins(t *testing.T) {
+	sweep.Slow(t)
+	play(t, twoClusters, func(m team) {
+		m.unattended("web2")
+		m.breakStaging()
+		m.pinned(",nginx,")
+		m.AsAnotherInstallation(func() {
+			for _, read := range []string{"os status @production", "status @production", "os status @production", "daily"} {
+				m.Say(scene.Ann, read)
+				m.Sleep(2 * time.Hour)
+				m.pinned(",nginx,")
+			}
+		})
+	})
+}
+
 func TestTheResultWaitsForThePinsAcrossARestart(t *testing.T) {
 	sweep.Nightly(t)
 	play(t, pool+"\n  - {name: other, hosts: [<web3>]}", func(m team) {
