@@ -287,3 +287,21 @@ func TestPoint(t *testing.T) {
 		}
 	}
 }
+
+// A file server whose clock is behind makes a new file look old.
+func TestTidySparesAFileThatIsBeingWritten(t *testing.T) {
+	cfg, dir := &config.Config{}, t.TempDir()
+	w, err := copies.Create(t.Context(), cfg, model.Save{Dir: dir, Name: name, Size: int64(len(archive)), SHA256: sum(archive)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	place, err := copies.At(cfg, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, unwritten := w.Write(archive)
+	untidy := place.Tidy(t.Context(), time.Now().Add(time.Hour))
+	if _, _, err := w.Keep(); errors.Join(err, unwritten, untidy) != nil {
+		t.Error(err, unwritten, untidy)
+	}
+}

@@ -209,9 +209,21 @@ func removeParts(root *os.Root, before time.Time) error {
 		if info, bad := root.Lstat(name); bad != nil || !info.Mode().IsRegular() || !info.ModTime().Before(before) {
 			continue
 		}
-		err = errors.Join(err, root.Remove(name))
+		if !isHeld(root, name) { // The clock of a file server may be wrong by days.
+			err = errors.Join(err, root.Remove(name))
+		}
 	}
 	return err
+}
+
+// isHeld reports whether a run is writing a partial file.
+func isHeld(root *os.Root, name string) bool {
+	f, err := root.OpenFile(name, os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer f.Close() //nolint:errcheck // Nothing was written.
+	return hold(root, f, name) != nil
 }
 
 // withRemedy adds what to do to an error that says that alsbot may not change a directory.
