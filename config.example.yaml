@@ -392,6 +392,9 @@ freezes:
 watch:
   # The time between two checks. 0 turns the checks off. Default: 5m.
   every: 5m
+  # Whom an urgent alert mentions: IDs of people or user groups, or [] for nobody.
+  # Default: the cluster's approvers.
+  mention: [S0ONCALL]
 
 # Notifications outside Slack, by webhook or mail. Default: none. See docs/notices.md.
 notify:
@@ -407,6 +410,7 @@ notify:
     #   overdue                     the last backup is older than backup.max_age
     #   slack_away                  alsbot has had no contact with Slack for 5 minutes
     #   unreachable, roles_down     an automatic check (`watch`) raised this alert
+    #   problem                     anything else needs a person; a mail target with daily gets it too
     #   daily                       a schedule with `command: daily` made the daily report
     # Default: [failed, lost, unconfirmed, missed, overdue, slack_away].
     on: []

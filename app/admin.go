@@ -202,6 +202,7 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /snapshot", ad.snapshot)
 	mux.HandleFunc("POST /snapshots", ad.takeSnapshots)
 	mux.HandleFunc("GET /watch", ad.watch)
+	mux.HandleFunc("GET /problems", ad.problems)
 	mux.HandleFunc("GET /doctor", ad.doctor)
 	mux.HandleFunc("GET /reconcile", func(w http.ResponseWriter, r *http.Request) {
 		found, err := ad.app.upkeep.Reconcile(r.Context())

@@ -137,7 +137,7 @@ func TestAProcedureThatProducesAFileIsTheBackupOfHosts(t *testing.T) {
 		s.Ended(s.Say(scene.Ann, "dump site").Run, runs.Succeeded)
 		s.show(`Backup: verified at \d\d:\d\d, .*HOME.*Last backup`)
 		s.Sleep(30 * time.Hour)
-		s.See(`its last backup is .* old.*dump site @web`)
+		s.See(`its last backup is .* old.*Run dump site`)
 	})
 }
 

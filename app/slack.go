@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"alsbot/internal/present/alert"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -87,6 +88,9 @@ func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 
 // logAlert logs an alert as a warning, and its end as information.
 func (n *noSlack) logAlert(ctx context.Context, row runs.Outgoing) {
+	if m, err := alert.MessageIn(row); row.Kind == alert.Tell && err == nil {
+		row.Kind, row.Text = runs.TellChannel, m.Icon+" "+m.String()
+	}
 	isAlert := row.Kind == runs.TellChannel || row.Kind == runs.TellAlarm || row.Kind == runs.TellFollowUp
 	if !isAlert || n.logged[row.Seq] {
 		return

@@ -21,6 +21,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/records/changelogstore"
+	"alsbot/internal/records/problemstore"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -69,10 +70,12 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 	schedules := hs.st.Watch(ctx, runs.Schedules.Name)
 	contacts := hs.st.Watch(ctx, report.ContactsBucket)
 	readings := hs.st.Watch(ctx, report.ReadingsBucket)
+	mutes := hs.st.Watch(ctx, problemstore.MutesBucket.Name)
 	changelogs := hs.st.Watch(ctx, changelogstore.Bucket)
 	for {
 		select {
 		case <-changed:
+		case <-mutes:
 		case <-changelogs:
 		case <-schedules:
 		case <-contacts:

@@ -48,6 +48,8 @@ func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, er
 		return b.ask(ctx, d, d.Action+" "+run), nil
 	case strings.HasPrefix(d.Action, action.OfferPrefix):
 		return b.acceptOffer(ctx, d, run, rest)
+	case strings.HasPrefix(d.Action, action.StepPrefix):
+		return b.ask(ctx, d, rest), nil
 	case strings.HasPrefix(d.Action, action.ChoicePrefix):
 		return b.acceptChoice(ctx, d, rest)
 	case action.IsHomeButton(d.Action):

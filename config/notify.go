@@ -33,8 +33,11 @@ var (
 	defaultEvents = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
 	// watchEvents go only to targets that list them: most clusters have another monitor that already pages for these.
 	watchEvents = []string{OnUnreachable, OnRolesDown}
-	events      = slices.Concat(defaultEvents, watchEvents, []string{OnDaily})
+	events      = slices.Concat(defaultEvents, watchEvents, []string{OnDaily, onProblem})
 )
+
+// onProblem is the event of the problems that have none of their own.
+const onProblem = "problem"
 
 // Notified returns the names of the targets that receive an event on a cluster. An empty cluster matches all clusters, and an empty
 // event matches any event.

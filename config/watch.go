@@ -5,6 +5,8 @@ import "time"
 // Watch sets how alsbot checks the clusters' contact and roles by itself.
 type Watch struct {
 	Every time.Duration `koanf:"every"` // 0 turns the checks off
+	// Mention has the people and groups whom an urgent alert mentions. If it is nil, it mentions the cluster's approvers.
+	Mention []string `koanf:"mention"`
 }
 
 const (
@@ -16,6 +18,7 @@ const (
 )
 
 func (w Watch) check(r *report) {
+	r.ids("watch.mention", w.Mention)
 	if w.Every > 0 && w.Every < leastWatchEvery {
 		r.add("watch.every", "%s is less than a second: write 5m for five minutes, or 0 to turn the checks off", w.Every)
 	}

@@ -52,16 +52,19 @@ notify:
   - {name: morning, cron: "30 9 * * *", command: daily%s}`
 	options := bubble.Options{Web: true, Config: bubble.Config{WithoutSlack: true, More: targets + fmt.Sprintf(schedules, "")}}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
+		reportsTo := func(address string) []string { // Whoever gets the report also gets the problems that have no event.
+			return slices.DeleteFunc(server.mailsTo(t, address), func(mail string) bool { return !strings.Contains(mail, "Daily report") })
+		}
 		b.Ended(b.Do("daily").Run, runs.Succeeded)
 		b.Sleep(35 * time.Minute)
 		b.Reload(bubble.Config{More: targets + fmt.Sprintf(schedules, ", channel: C0PROD")})
 		b.Sleep(10 * time.Minute)
-		if mails := server.mailsTo(t, "all@"); len(mails) != 1 {
+		if mails := reportsTo("all@"); len(mails) != 1 {
 			t.Fatalf("a typed report, a scheduled one and a restart have sent %q", mails)
 		}
 		b.Sleep(24 * time.Hour)
 
-		all, some := server.mailsTo(t, "all@"), server.mailsTo(t, "some@")
+		all, some := reportsTo("all@"), reportsTo("some@")
 		usual := strings.Join(server.mailsTo(t, "usual@"), "\n")
 		if len(all) != 2 || len(some) != 2 || strings.Contains(usual, "Daily report") {
 			t.Fatalf("after a day without Slack and a day with it, the mails are %q, %q and %q", all, some, usual)
@@ -80,7 +83,7 @@ notify:
 
 		b.Ended(b.Do("schedule run morning").Run, runs.Succeeded)
 		b.Sleep(time.Minute)
-		if mails := server.mailsTo(t, "all@"); len(mails) != 3 {
+		if mails := reportsTo("all@"); len(mails) != 3 {
 			t.Errorf("after `schedule run`, there are %d mails", len(mails))
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/gate/calls"
 	"alsbot/internal/gate/pings"
 	"alsbot/internal/model"
+	"alsbot/internal/present/alert"
 	"alsbot/internal/present/mask"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
@@ -23,7 +24,11 @@ import (
 func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		call, bad := calls.After(tx, r)
-		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) {
+		hush, isHushed, unread := alert.HushOf(tx, *r)
+		isMadeUp, unknown := alert.IsMadeUp(tx, cfg, *r)
+		bad = errors.Join(bad, unread, unknown)
+		failsAgain := isMadeUp && r.State == runs.Failed // Monitors have heard of this time's failure.
+		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) && !failsAgain {
 			bad = errors.Join(bad, pings.End(tx, cfg, r, notificationOf(cfg, r)))
 		}
 		// A run that has missed its time has an alarm of its own.
@@ -34,8 +39,14 @@ func Ended(cfg *config.Config) runs.EndHook {
 		if r.State == runs.Lost { // A step of a repair may be lost, and then blocks the queue.
 			targets = prose.Unique(slices.Concat(targets, cfg.Notified(string(runs.Lost), r.Request.Cluster)))
 		}
+		targets = slices.DeleteFunc(targets, func(target string) bool {
+			if !alert.IsMail(cfg, target) {
+				return failsAgain
+			}
+			return isHushed && (hush.Thread == "" || slices.Contains(hush.Mailed, target))
+		})
 		r = call.About
-		if !cfg.HasSlack() {
+		if !cfg.HasSlack() && (!isHushed || hush.Thread != "") {
 			bad = errors.Join(bad, tellLog(tx, r))
 		}
 		if r.By.Source == runs.FromSchedule {
@@ -78,7 +89,7 @@ var failures = store.Bucket[time.Time]{Name: "notify.failures"} // The key is sc
 const almostDay = 23 * time.Hour
 
 // notifyOfSchedule notifies each target of a schedule's first failure, of each that calls people, of the number of further failures
-// once a day, and of the recovery.
+// once a day, and of the recovery. The daily report takes the place of that number for those who get it by mail.
 func notifyOfSchedule(tx store.Tx, cfg *config.Config, call calls.Call, targets []string) (err error) {
 	r := call.About
 	n := notificationOf(cfg, r)
@@ -107,7 +118,8 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, call calls.Call, targets 
 		last, notified, readErr := failures.Get(tx, key)
 		err = errors.Join(err, readErr)
 		failedBefore := r.Series != ""
-		if notified && failedBefore && !call.Due && r.Slot.Sub(last).Abs() < almostDay {
+		getsReport := alert.IsMail(cfg, to) && slices.Contains(cfg.Notified(config.OnDaily, r.Request.Cluster), to)
+		if notified && failedBefore && !call.Due && (getsReport || r.Slot.Sub(last).Abs() < almostDay) {
 			continue
 		}
 		err = errors.Join(err, runs.Notify(tx, n, to), failures.Put(tx, key, r.Slot))

@@ -3,22 +3,19 @@ package notify
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"alsbot/config"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// outage records the time from the first message that a target missed to the next message that it gets. The channel is told of the
-// beginning and the end, and once a day in between.
-type outage struct {
-	Since time.Time `json:"since"`
-	Told  time.Time `json:"told"`
-	More  int       `json:"more,omitempty"` // More counts the messages missed since the last report.
-}
-
-var outages = store.Bucket[outage]{Name: "notify.outages"} // The key is the target's name.
+// This file tells the channel when a target begins to miss messages, and when it gets them again. Without a daily report, which lists
+// a recipient who has missed a day of mail, it adds a count once a day.
 
 const (
 	tellAgain = 24 * time.Hour
@@ -29,13 +26,15 @@ const (
 // tellMissed tells the channel that a target didn't get a notification.
 func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) error {
 	now := time.Now()
-	was, known, err := outages.Get(tx, n.To)
+	was, known, err := problemstore.Outages.Get(tx, n.To)
 	if err != nil {
 		return err
 	}
-	if known && now.Sub(was.Told).Abs() < tellAgain {
+	target, _, _ := strings.Cut(n.To, ":")
+	isInReport := alert.IsMail(nf.Config, target) && slices.ContainsFunc(nf.Config.Schedules, config.Schedule.Daily)
+	if known && (isInReport || now.Sub(was.Told).Abs() < tellAgain) {
 		was.More++
-		return outages.Put(tx, n.To, was)
+		return problemstore.Outages.Put(tx, n.To, was)
 	}
 	if !known {
 		was.Since = now
@@ -54,19 +53,19 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}
-	return errors.Join(nf.tell(tx, n, runs.Outgoing{Text: text}), outages.Put(tx, n.To, outage{Since: was.Since, Told: now}))
+	return errors.Join(nf.tell(tx, n, runs.Outgoing{Text: text}), problemstore.Outages.Put(tx, n.To, problemstore.Outage{Since: was.Since, Told: now, Why: why}))
 }
 
 // tellReached tells the channel that a target gets messages again.
 func (nf *Notifier) tellReached(tx store.Tx, n runs.Notification) error {
-	was, known, err := outages.Get(tx, n.To)
+	was, known, err := problemstore.Outages.Get(tx, n.To)
 	if err != nil || !known {
 		return err
 	}
 	if was.More > 0 || time.Since(was.Since) > briefly {
 		err = nf.tell(tx, n, runs.Outgoing{Text: "✅ " + nf.nameOf(n.To) + " gets messages again.", Solved: true})
 	}
-	return errors.Join(err, outages.Delete(tx, n.To))
+	return errors.Join(err, problemstore.Outages.Delete(tx, n.To))
 }
 
 // tell says something in the channel that a notification is about: that of its cluster or

@@ -1,5 +1,5 @@
-// Package report judges the health of a cluster. The daily report, the Home tab, `clusters`, Nagios, the metrics and the alerts in
-// the cluster's channel all print the same Health.
+// Package report reads what is known of a cluster, and derives its Health from the list that package problem makes of that.
+// The daily report, the Home tab, `clusters`, Nagios and the metrics all print that Health.
 //
 // Health reads no history. A run that reads, fails to read or changes a subject updates that subject's one reading. Health reads only
 // those readings, the runs that are open or lost, and the runs that an item names. While updates wait, it also reads the last run of
@@ -19,6 +19,7 @@ import (
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/present/outlook"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
@@ -92,6 +93,8 @@ type Cluster struct {
 	// Coverage has the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
+	people   *forPeople
+	releases map[string]problem.Release // releases has the release of each host that has been read.
 	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
 	sources           []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.
@@ -135,7 +138,7 @@ const unheardFor = 15 * time.Minute
 // Read returns what the store knows about a cluster, except for the readings that ReadLooks adds.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	unheard, err := unheardRuns(tx, now)
-	c, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
+	c, _, bad := readRecords(tx, cfg, in, unheard[in.Name], now)
 	return c, errors.Join(err, bad)
 }
 
@@ -158,12 +161,12 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 	routines := routineReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*outlook.Staging{}}
 	all := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
-		c, err := readRecords(tx, cfg, in, unheard[in.Name], now)
+		c, archives, err := readRecords(tx, cfg, in, unheard[in.Name], now)
 		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
 			return nil, err
 		}
 		c.Coverage, err = surveystore.Read(tx, cfg, in)
-		routines.note(err)
+		routines.note(errors.Join(err, c.readForPeople(tx, in, archives, now)))
 		routines.addOutlook(in, &c)
 		all = append(all, c)
 	}
@@ -182,7 +185,8 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 }
 
 // readRecords returns what the store keeps under a cluster's name. unheard is the cluster's entry in the result of unheardRuns.
-func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, error) {
+// It also returns the current records of the cluster's backups.
+func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, []runs.Backup, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
 		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch}
 	var err error
@@ -228,7 +232,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard str
 		}
 		return true
 	})
-	return c, errors.Join(append(errs, err)...)
+	return c, all, errors.Join(append(errs, err)...)
 }
 
 // HalfChanged returns the concern about runs that may have left a partial change on a cluster. Without such runs, it has no text.
@@ -244,7 +248,8 @@ func HalfChangedBesides(tx store.Tx, cluster, id string, now time.Time) (Concern
 	if len(c.Unfinished) == 0 {
 		return Concern{}, err
 	}
-	return c.unfinishedConcerns()[0], err
+	list := problem.Find(problem.Facts{Cluster: cluster, Now: now, Items: c.items()})
+	return concernsOf(list)[0], err
 }
 
 func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {

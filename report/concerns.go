@@ -1,17 +1,17 @@
 package report
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/records/clusterkeys"
 	"alsbot/store"
 )
 
-// Concern is a problem of a cluster.
+// Concern is a line of a cluster's list of problems, as released programs get it.
 type Concern struct {
 	Kind     string      `json:"kind"`
 	Text     string      `json:"text"` // Text is a clause, such as "its last backup is 50 h old".
@@ -33,15 +33,14 @@ type Concern struct {
 	byHand string
 	// isBusy is true if something is unknown only because a run is at work.
 	isBusy bool
-	// isLoss is true if data has no backup or no copy that alsbot could restore.
-	isLoss bool
-	// isHazard is true if a service wouldn't survive its next restart. That may also be why fixes are late.
-	isHazard bool
+	// rank is zero in a concern that hasn't come from the list of problems. isUrgent is the level that the list has given it.
+	rank     problem.Rank
+	isUrgent bool
 	// isAlwaysShown is true if the concern names an update that has cost a host its service, or data without a backup.
 	isAlwaysShown bool
 }
 
-// These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.
+// The hourly watch follows these kinds of concerns. They are also labels of metrics.
 const (
 	Backup      = "backup"
 	Change      = "change"
@@ -83,15 +82,22 @@ var Watches = store.Bucket[Concern]{Name: clusterkeys.Watches}
 // firstDay is how long a new cluster may be without a backup before that is reported.
 const firstDay = 24 * time.Hour
 
-// concerns collects concerns, the worst first.
-type concerns []Concern
-
-func (l *concerns) add(kind, do, format string, args ...any) *Concern {
-	*l = append(*l, Concern{Kind: kind, Do: model.Typed(do), Text: fmt.Sprintf(format, args...)})
-	return &(*l)[len(*l)-1]
+// concernsOf returns a concern for each line of a list.
+func concernsOf(list problem.List) (all []Concern) {
+	for _, line := range list.Lines() {
+		about := Concern{Kind: cmp.Or(line.Kind.Monitored(), string(line.Kind)), Text: line.Text, Do: line.Next, Since: line.Since,
+			Critical: line.Critical, Late: line.Late, Series: line.Series, Reported: line.Reported, brief: line.Brief, byHand: line.ByHand,
+			isAlwaysShown: line.IsAlwaysShown, rank: line.Rank, isUrgent: line.Level == problem.Urgent,
+			doubt: line.Level == problem.Unknown || line.Kind == problem.Unsearched, isBusy: line.Kind == problem.Doubt && line.Level == problem.Chosen}
+		if line.IsAboutUpdates {
+			about.topic = topicPatches
+		}
+		all = append(all, about)
+	}
+	return all
 }
 
-// watched returns the concerns that are posted in the cluster's channel. Those that need a reading of the cluster come from the
+// watched returns the concerns that the hourly watch follows. Those that need a reading of the cluster come from the
 // last hourly watch.
 func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error) {
 	stored := map[string]Concern{}
@@ -117,25 +123,11 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 	return list, err
 }
 
-// recorded returns the concerns that follow from the store alone.
+// recorded returns the concerns that follow from the store alone, in the order of their kinds.
 func (c Cluster) recorded(now time.Time) []Concern {
-	list := slices.Concat(c.drainedConcerns(), c.unfinishedConcerns())
-	list = append(list, c.backupConcerns(now)...)
-	if len(c.Archives) > 0 {
-		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives)).isLoss = true
-	}
-	list = append(list, c.oldCodeConcerns()...)
-	if c.Unheard != "" {
-		list.add(Node, "run "+c.Unheard, "the node of run %s doesn't answer", c.Unheard)
-	}
-	return list
-}
-
-// some joins the first three clauses, and counts the others.
-func some(clauses []string) string {
-	const most = 3
-	if more := len(clauses) - most; more > 0 {
-		clauses = append(slices.Clone(clauses[:most]), fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(clauses, "; ")
+	all := slices.DeleteFunc(concernsOf(problem.Find(c.recordedFacts(now))), func(about Concern) bool {
+		return !slices.Contains(Recorded, about.Kind)
+	})
+	slices.SortStableFunc(all, func(a, b Concern) int { return slices.Index(Recorded, a.Kind) - slices.Index(Recorded, b.Kind) })
+	return all
 }

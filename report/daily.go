@@ -33,6 +33,9 @@ type Daily struct {
 	Lasting []Run `json:"-"`
 	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
 	Zone *time.Location `json:"-"`
+
+	// The list is that of alsbot itself.
+	holder //nolint:unused // Package problem calls its methods.
 }
 
 // now returns the end of the report's day in the zone of its texts.

@@ -20,7 +20,7 @@ type backupTrouble struct{ headline, line string }
 func (d Day) backupTrouble(now time.Time) backupTrouble {
 	st := d.Standing(now)
 	fault, all := st.Worst()
-	switch alone := len(all) > 0 && standsAlone(st, all[0]); {
+	switch alone := len(all) > 0 && st.StandsAlone(all[0]); {
 	case fault == series.Failed && alone:
 		became := "failed " + atTime(all[0].LastAt, now)
 		return backupTrouble{"backup " + became, became}
@@ -47,7 +47,7 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 // failedBackup returns the series that stands for the whole cluster, if its newest backup has failed or is suspect.
 func (d Day) failedBackup(now time.Time) *series.State {
 	st := d.Standing(now)
-	if failed := st.With(series.Failed, series.Suspect); len(failed) > 0 && standsAlone(st, failed[0]) {
+	if failed := st.With(series.Failed, series.Suspect); len(failed) > 0 && st.StandsAlone(failed[0]) {
 		return &failed[0]
 	}
 	return nil

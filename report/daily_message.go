@@ -9,6 +9,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 )
 
@@ -53,7 +54,7 @@ func (d Daily) Verdict() model.Verdict {
 	clusters := d.judged()
 	title := d.title(clusters)
 	v := model.Verdict{Outcome: model.Succeeded, Summary: title + ".", Table: d.table()}
-	v.Concern = len(fineOf(clusters)) < len(clusters) || len(d.setbacks().open) > 0
+	v.Concern = len(fineOf(clusters)) < len(clusters) || len(d.setbacks(clusters).open) > 0
 	v.Report = prose.Table(v.Table)
 
 	room := screenPixels
@@ -94,9 +95,9 @@ func (d Daily) title(clusters []judgedDay) string {
 	switch {
 	case needy == 0 && d.Own != "":
 		result = "alsbot itself needs you"
-	case needy == 0 && len(d.setbacks().open) > 0:
+	case needy == 0 && len(d.setbacks(clusters).open) > 0:
 		result = "not everything ran as planned"
-	case needy == 0 && len(fineOf(clusters)) < len(clusters):
+	case needy == 0 && (len(fineOf(clusters)) < len(clusters) || slices.ContainsFunc(clusters, judgedDay.isMuted) || len(problem.Of(d).All) > 0):
 		result = "nothing needs you"
 	case needy == 0:
 		result = "all is well"
@@ -112,12 +113,13 @@ func (d Daily) title(clusters []judgedDay) string {
 func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []model.Line {
 	lines := []model.Line{{Text: title, Head: title, Opens: true}}
 	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
-	closing := d.closingLines(w, len(fineOf(clusters)) == len(clusters))
+	closing := d.closingLines(w, clusters)
 
 	var fine, rest []judgedDay
 	if len(clusters) > fewClusters {
-		fine = slices.DeleteFunc(slices.Clone(clusters), w.hasProblem)
-		clusters = slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return !w.hasProblem(c) })
+		hasNews := func(c judgedDay) bool { return w.hasProblem(c) || len(c.list.Plain()) > 0 }
+		fine = slices.DeleteFunc(slices.Clone(clusters), hasNews)
+		clusters = slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return !hasNews(c) })
 	}
 	const sharedPixels = 2 * (paragraphPixels + 6*rowPixels) // This is room for the two sections that clusters may share.
 	for i, c := range clusters {
@@ -132,11 +134,12 @@ func (d Daily) lines(title string, clusters []judgedDay, l layout, room int) []m
 }
 
 // closingLines says what else has happened, and what comes next. They get a button only if all clusters are fine.
-func (d Daily) closingLines(w sectionWriter, areFine bool) (lines []model.Line) {
+func (d Daily) closingLines(w sectionWriter, clusters []judgedDay) (lines []model.Line) {
+	areFine := len(fineOf(clusters)) == len(clusters)
 	say := func(format string, args ...any) {
 		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
 	}
-	s := d.setbacks()
+	s := d.setbacks(clusters)
 	if len(s.open) > 0 {
 		lines = append(lines, model.Line{Icon: concernIcon, Text: strings.Join(s.open, ". "), Wrong: true})
 		if areFine {
@@ -145,6 +148,9 @@ func (d Daily) closingLines(w sectionWriter, areFine bool) (lines []model.Line) 
 	}
 	if len(s.settled) > 0 && areFine {
 		say("%s. That needs nothing more.", strings.Join(s.settled, ". "))
+	}
+	for _, line := range problem.Of(d).Plain() {
+		say("%s.", line)
 	}
 	if d.Late > time.Minute {
 		say("This report is %s late.", prose.Duration(d.Late))

@@ -36,11 +36,13 @@ func (d Day) waiting() (names []string, count int) {
 }
 
 // patchesLine says what waits on a cluster, without what the headline says. It returns "" if nothing is left to say.
-func (w *sectionWriter) patchesLine(d Day, headline Concern) string {
+func (w *sectionWriter) patchesLine(c judgedDay, headline Concern) string {
+	d := c.Day
+	d.Cluster = d.answering()
 	names, count := d.waiting()
 	above := w.patchesAbove
 	w.patchesAbove = names
-	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && d.Health(w.now).Patches.State != Unknown {
+	if plan := d.Outlook.Plan(w.names); plan != "" && d.Outlook.IsOnPlan() && !c.updatesInDoubt {
 		w.patchesAbove = nil
 		return printed.Printable(plan, 2*maxHeadline)
 	}
@@ -111,7 +113,7 @@ func (w *sectionWriter) sharedPatches(clusters []judgedDay) string {
 		names, count := c.waiting()
 		all = append(all, names...)
 		most = max(most, count)
-		if c.Health(w.now).Patches.State == Unknown {
+		if c.updatesInDoubt {
 			unknown++
 		}
 	}

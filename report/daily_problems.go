@@ -9,32 +9,28 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 )
 
-// concerns returns the problems of the cluster's health, and then what only the daily report finds out. Without contact,
-// the reads that failed aren't listed.
-func (d Day) concerns(now time.Time) []Concern {
+// judge returns the cluster with its problems, and then with what only the daily report finds out. Without contact, the reads that
+// failed aren't listed.
+func (d Day) judge(now time.Time) judgedDay {
 	h := d.Health(now)
-	list := concerns(slices.Clone(h.Problems))
+	all := problem.Of(h)
+	list := slices.Clone(h.Problems)
 	for _, closed := range d.Closed { // Each clause is about a channel that refuses messages.
-		list.add(other, "", "%s", closed)
+		list = append(list, Concern{Kind: other, Text: closed})
 	}
-	switch doubts := h.Doubts(); {
+	switch {
 	case h.Unreachable():
 	case len(d.Unread) > 0:
-		list.add(other, "status @"+d.Name, "%s", some(d.Unread))
-	case len(doubts) > 0 && !needSomebody(list): // A cluster with an unknown part must not count as fine.
-		unknown := list.add(other, string(CheckAgain(d.Name)), "%s", some(doubts))
-		unknown.doubt = true
-		unknown.isBusy = len(doubts) == 1 && h.AtWork != ""
-		if d.IsHosts() && h.Patches.State == Unknown {
-			unknown.Do = h.Patches.Check
-			unknown.topic = topicPatches
-		}
+		list = append(list, Concern{Kind: other, Text: problem.Some(d.Unread), Do: CheckAgain(d.Name)})
+	case !needSomebody(list): // A cluster with an unknown part must not count as fine.
+		list = append(list, concernsOf(all.Where(func(p problem.Problem) bool { return p.Kind == problem.Doubt }))...)
 	}
 	for i, about := range list {
 		if slices.Contains(d.Forbidden, about.Do) {
@@ -42,7 +38,7 @@ func (d Day) concerns(now time.Time) []Concern {
 			list[i].byHand = cmp.Or(about.byHand, "Lift the freeze, or wait for its end.")
 		}
 	}
-	return list
+	return judgedDay{Day: d, problems: list, list: all, updatesInDoubt: h.Patches.isInDoubt()}
 }
 
 // needSomebody reports whether there is a problem that nobody has chosen.
@@ -54,13 +50,19 @@ func needSomebody(problems []Concern) bool {
 type judgedDay struct {
 	Day
 	problems []Concern
+	// list also has what needs nobody.
+	list           problem.List
+	updatesInDoubt bool
 }
+
+// isMuted reports whether somebody has muted one of the cluster's problems.
+func (c judgedDay) isMuted() bool { return len(c.list.At(problem.Known).All) > 0 }
 
 // judged returns the clusters in the order of their worst problems. Those without one come last.
 func (d Daily) judged() []judgedDay {
 	var clusters []judgedDay
 	for _, c := range d.Clusters {
-		clusters = append(clusters, judgedDay{c, c.concerns(d.now())})
+		clusters = append(clusters, c.judge(d.now()))
 	}
 	rank := func(c judgedDay) int {
 		switch {
@@ -97,13 +99,13 @@ type setbacks struct {
 	do            model.Typed
 }
 
-func (d Daily) setbacks() (s setbacks) {
+func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 	var failed, unconfirmed int
 	var settled []string
 	for _, r := range d.Runs {
 		mayHaveWorked := r.State == string(runs.Lost) || r.State == string(runs.Unconfirmed)
 		switch {
-		case r.State != string(runs.Failed) && !mayHaveWorked, slices.ContainsFunc(d.Clusters, func(c Day) bool { return c.explains(r, d.To) }):
+		case r.State != string(runs.Failed) && !mayHaveWorked, slices.ContainsFunc(clusters, func(c judgedDay) bool { return c.explains(r, d.To) }):
 			continue
 		case slices.Contains(d.Settled, r.ID):
 			settled = append(settled, printed.Printable(r.Text, maxProblem))
@@ -143,15 +145,17 @@ func (d Daily) setbacks() (s setbacks) {
 }
 
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
-func (d Day) explains(r Run, now time.Time) bool {
-	switch failed := d.Standing(now).With(series.Failed, series.Suspect); {
+func (c judgedDay) explains(r Run, now time.Time) bool {
+	switch failed := c.Standing(now).With(series.Failed, series.Suspect); {
 	case slices.ContainsFunc(failed, func(s series.State) bool { return s.Run == r.ID }):
 		return true
+	case slices.ContainsFunc(c.list.All, func(p problem.Problem) bool { return p.Kind == problem.RehearsalFailed && p.Run == r.ID }):
+		return true
 	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
-	case d.Contact.Lost():
-		return r.Cluster == d.Name && r.Effect == model.Read
-	case d.IsHosts() && d.Roles != nil && d.Roles.Down > 0 && r.Cluster == d.Name && r.Effect == model.Read:
+	case c.Contact.Lost():
+		return r.Cluster == c.Name && r.Effect == model.Read
+	case c.IsHosts() && c.Roles != nil && c.Roles.Down > 0 && r.Cluster == c.Name && r.Effect == model.Read:
 		return true
 	}
-	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished)
+	return slices.Contains(c.Lost, r.ID) || c.hasItemOf(r.ID, machine.Unfinished)
 }

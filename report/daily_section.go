@@ -2,12 +2,14 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -49,6 +51,9 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 	head := model.Line{Icon: goodIcon, Head: "@" + c.Name, Text: "@" + c.Name, Opens: true}
 	problems := w.problemsOf(c)
 	if len(problems) == 0 {
+		if c.isMuted() {
+			head.Icon = problem.IconKnown
+		}
 		return append([]model.Line{head}, w.topicLines(c, Concern{})...)
 	}
 	worst := problems[0]
@@ -97,13 +102,20 @@ func (w *sectionWriter) section(c judgedDay) []model.Line {
 
 // topicLines returns the lines about a cluster's backup and patches, without what its headline says.
 func (w *sectionWriter) topicLines(c judgedDay, headline Concern) (lines []model.Line) {
+	plain := c.list.Plain()
+	for _, text := range plain[:min(len(plain), max(w.problems, 1))] {
+		lines = append(lines, model.Line{Text: text})
+	}
+	if more := len(plain) - len(lines); more > 0 {
+		lines[len(lines)-1].Text += fmt.Sprintf(" (+%d more)", more)
+	}
 	if text := w.backupLine(c.Day, headline); text != "" {
 		lines = append(lines, model.Line{Text: "Backup: " + text})
 	}
 	if text := c.coverageLine(w.now); text != "" {
 		lines = append(lines, model.Line{Text: text})
 	}
-	if text := w.patchesLine(c.Day, headline); text != "" {
+	if text := w.patchesLine(c, headline); text != "" {
 		lines = append(lines, model.Line{Text: c.patchesLabel() + text})
 	}
 	return lines

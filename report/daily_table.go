@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"alsbot/internal/machine"
-	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
@@ -18,11 +17,11 @@ import (
 // table has a row for each cluster, those with the most concerns first. Programs read it as `verdict.table`, so its columns
 // keep their names and their order.
 func (d Daily) table() [][]string {
-	clusters := slices.Clone(d.Clusters)
-	for i := range clusters {
-		clusters[i].Outlook, clusters[i].Coverage = nil, coverage.Cluster{} // For programs, work that is on plan counts too.
+	var clusters []judgedDay
+	for _, c := range d.Clusters {
+		clusters = append(clusters, c.judge(d.To))
 	}
-	slices.SortStableFunc(clusters, func(a, b Day) int { return cmp.Compare(len(b.concerns(d.To)), len(a.concerns(d.To))) })
+	slices.SortStableFunc(clusters, func(a, b judgedDay) int { return cmp.Compare(len(b.problems), len(a.problems)) })
 	rows := [][]string{{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"}}
 	for _, c := range clusters {
 		backup, copies, size := c.backupCells(d.To)

@@ -20,18 +20,17 @@ func (d Daily) Text() string {
 	for _, c := range d.judged() {
 		say("%s", c.details(d.now()))
 		for _, w := range c.problems {
-			icon := concernIcon
-			if w.Urgent() {
-				icon = urgentIcon
-			}
 			advice := ""
 			if !strings.HasSuffix(w.Text, string(w.Do)) { // A text that ends with "in run ID" doesn't repeat that command.
 				advice = ": " + string(w.Do)
 			}
-			say("  %s %s%s", icon, w.Text, advice)
+			say("  %s %s%s", iconOf(w), w.Text, advice)
 			if w.byHand != "" {
 				say("    %s", w.byHand)
 			}
+		}
+		for _, line := range c.list.Plain() {
+			say("  %s", line)
 		}
 		for _, sentence := range c.Coverage.Sentences() {
 			say("  %s", sentence)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 )
 
@@ -39,6 +39,8 @@ type Part struct {
 	word   string // word is what texts call the part, if that isn't Name.
 	busy   bool   // busy is true if the run in Health.AtWork is the reason why the state is Unknown.
 	absent bool   // absent is true if the cluster has no such part.
+	// excused is true if the state is Unknown only because of a problem that somebody has muted.
+	excused bool
 }
 
 // Health is the condition of a cluster. Every screen, check, metric and alert prints this value, so they can't disagree.
@@ -50,7 +52,14 @@ type Health struct {
 	Problems []Concern
 	// AtWork says, as a clause, on which machines a run is at work; "" if on none. That is no problem, and raises no alert.
 	AtWork string
+
+	holder //nolint:unused // Package problem calls its methods.
 }
+
+// holder carries the list from which Problems is derived. problem.Of returns it.
+type holder = problem.Holder //nolint:unused // Health and Daily embed it.
+
+func (p Part) isInDoubt() bool { return p.State == Unknown && !p.excused }
 
 // The buckets in which a cluster's health can change without a run or a message. A screen that stays open watches them.
 const (
@@ -86,7 +95,7 @@ func (h Health) State() State {
 	switch {
 	case len(h.Problems) > 0:
 		return Bad
-	case h.AtWork != "", slices.ContainsFunc(h.Parts(), func(p Part) bool { return p.State == Unknown }):
+	case h.AtWork != "", slices.ContainsFunc(h.Parts(), Part.isInDoubt):
 		return Unknown
 	}
 	return Good
@@ -104,7 +113,7 @@ func (h Health) Doubts() (clauses []string) {
 	var reasons []string
 	names := map[string][]string{}
 	for _, p := range h.Parts() {
-		if p.State != Unknown || p.busy {
+		if !p.isInDoubt() || p.busy {
 			continue
 		}
 		why := "unknown: " + p.Why
@@ -137,58 +146,40 @@ func (h Health) Rank() int {
 	}
 }
 
-// These ranks order problems everywhere. The last two are for clusters without a problem.
+// These ranks follow those of problems. They are for clusters without a problem.
 const (
-	rankUnreachable = iota
-	rankLost
-	rankRoles
-	rankDrained
-	rankBackup
-	rankLoss
-	rankLate
-	rankChange
-	rankPatches
-	rankRest
-	rankUnknown
+	rankUnknown = int(problem.RankRest) + iota
 	rankGood
 )
+
+// number returns a rank as programs get it, which begins with 0.
+func number(r problem.Rank) int { return int(r - problem.RankUnreachable) }
 
 // Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a drained machine or a failed service;
 // a backup that failed, is late or is missing; a lost archive or copy; a fix that is late;
 // a change that broke off; urgent patches; the rest.
 func (c Concern) Rank() int {
 	switch {
-	case c.Kind == Unreachable:
-		return rankUnreachable
-	case c.Kind == Lost, c.Kind == Node:
-		return rankLost
-	case c.Kind == Roles:
-		return rankRoles
-	case c.Kind == Drained, c.Kind == service:
-		return rankDrained
-	case c.Kind == Backup, c.Kind == export:
-		return rankBackup
-	case c.isLoss, c.isHazard:
-		return rankLoss
+	case c.rank != 0:
+		return number(c.rank)
 	case c.Late:
-		return rankLate
-	case c.Kind == Change:
-		return rankChange
-	case c.Kind == Patches && c.Critical:
-		return rankPatches
+		return number(problem.RankLate)
+	case c.Kind == Patches && !c.Critical:
+		return number(problem.RankRest)
 	}
-	return rankRest
+	return number(problem.KindMonitoredAs(c.Kind).Rank())
 }
 
-// Urgent reports whether a problem needs somebody now: lost contact, a run with an unknown outcome, or roles that are down.
-func (c Concern) Urgent() bool { return c.Rank() <= rankRoles }
+// Urgent reports whether a problem needs somebody now: lost contact, a run with an unknown outcome, or something that is down.
+func (c Concern) Urgent() bool { return c.isUrgent || c.Rank() <= number(problem.RankDown) }
 
 // Concerns lists what is wrong with a cluster, the worst first. It returns the Problems of its Health.
 func (c Cluster) Concerns(now time.Time) []Concern { return c.Health(now).Problems }
 
 // Health judges what is known of a cluster. Times in its texts are in the zone of now.
 func (c Cluster) Health(now time.Time) Health {
-	all := worstFirst(c.allConcerns(now))
+	facts := c.monitoredFacts(now)
+	all := concernsOf(problem.Find(facts))
 	part := func(name string, at time.Time, why string, kinds ...string) Part {
 		p := Part{Name: name, State: Good, At: at, Why: why}
 		p.Concerns = slices.DeleteFunc(slices.Clone(all), func(w Concern) bool { return !slices.Contains(kinds, w.Kind) })
@@ -211,7 +202,6 @@ func (c Cluster) Health(now time.Time) Health {
 		Queue:       part("queue", now, "", Lost, Node, other),
 		Freeze:      part("freeze", now, "", Frozen),
 		Maintenance: part("maintenance", c.Mode.at(), c.doubt(c.Mode, "maintenance status", hourlyFresh, now), Maintenance),
-		Problems:    c.needsYou(all, now),
 		AtWork:      c.atWork(),
 	}
 	h.Contact.busy = c.isRebooting()
@@ -225,10 +215,26 @@ func (c Cluster) Health(now time.Time) Health {
 		h.Patches.busy = c.outdatedByWork(c.OS)
 		h.forHosts(c)
 	}
-	if h.Unreachable() {
-		h.Problems = h.Contact.Concerns
-	}
+	c.excuse(&h, now)
+	list := problem.Find(c.withPeoplesFacts(facts, h))
+	problem.Attach(&h, list)
+	h.Problems = concernsOf(list.WithoutConsequences().Where(func(p problem.Problem) bool {
+		return p.Level.NeedsPerson() || p.Level == problem.Chosen && p.Kind != problem.Doubt
+	}))
 	return h
+}
+
+// excuse marks the parts that are unknown only because a muted host or cluster doesn't answer.
+func (c Cluster) excuse(h *Health, now time.Time) {
+	switch {
+	case c.people == nil:
+	case c.Contact.Lost(): // The lost contact is a problem itself, unless it is muted.
+		h.Roles.excused = true
+		h.Patches.excused = true
+		h.Maintenance.excused = true
+	case len(c.people.away) > 0:
+		h.Patches.excused = c.answering().osDoubt(now) == ""
+	}
 }
 
 // Alert returns a concern as the hourly alerts report it, and whether they report it now. While a cluster is unreachable,
@@ -288,78 +294,4 @@ func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time
 // olderThan says that a check is outdated, in words that stay true on a page that is open for hours.
 func olderThan(fresh time.Duration) string {
 	return "the last check is more than " + prose.Duration(fresh) + " old"
-}
-
-// allConcerns lists what is wrong with every part, in no particular order.
-func (c Cluster) allConcerns(now time.Time) []Concern {
-	var list concerns
-	if c.Contact.Lost() {
-		w := list.add(Unreachable, string(CheckAgain(c.Name)), "unreachable since %s: %s", clock(c.Contact.Since, now), c.Contact.Cause)
-		w.Since = c.Contact.Since
-		w.Critical = true
-		w.byHand = "Check the machines, the network and the login."
-	}
-	for _, id := range c.Lost {
-		list.add(Lost, "run "+id, "nobody knows how run %s ended, so changes wait", id)
-	}
-	if n := c.Roles.roles(); n != nil && n.Down > 0 && n.Doubt == "" {
-		down := list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, "."))
-		down.Critical = true
-		down.brief = n.Brief
-		down.byHand = "Find out what has stopped the roles, and start them."
-		if c.IsHosts() {
-			down.byHand = "Start or repair the host. If it is gone, remove it from the config."
-		}
-	}
-	list = append(list, asOne(itemConcerns(c.items(), machine.FailedService, service))...)
-	review := "An approver should read it"
-	if c.SelfReview {
-		review = "Read it"
-	}
-	for _, r := range c.Unreviewed {
-		list.add(other, "run "+r.ID, "%s started `%s` alone. %s, then type `acknowledge %s`", r.By, r.Text, review, r.ID)
-	}
-	if len(c.Freezes) > 0 {
-		list.add(Frozen, "", "%s", c.Freezes[0])
-	}
-	list = c.withRepair(c.withMaintenance(append(list, c.lasting(now)...)))
-	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
-		missing := list.add(Patches, "patch status @"+c.Name, "%s missing", prose.Count(n.Urgent, "urgent patch"))
-		missing.Critical = true
-		missing.brief = prose.Count(n.Urgent, "urgent patch")
-		missing.topic = topicPatches
-	} else if n != nil && n.Doubt != "" { // kato's own count differs from its list.
-		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
-	}
-	if c.IsHosts() {
-		list = append(list, c.Updates().concerns()...)
-	}
-	return c.withLateFix(append(list, c.coverageConcerns(now)...), now)
-}
-
-// lasting returns the concerns that the hourly watch follows, each with the time at which it began.
-func (c Cluster) lasting(now time.Time) []Concern {
-	list := c.recorded(now)
-	for _, w := range c.Watches {
-		if i := slices.IndexFunc(list, func(is Concern) bool { return is.Kind == w.Kind }); i >= 0 {
-			list[i].Since = w.Since
-		} else {
-			list = append(list, w)
-		}
-	}
-	return list
-}
-
-// withMaintenance corrects the hourly watch's concern about maintenance mode by the newest reading.
-func (c Cluster) withMaintenance(list concerns) concerns {
-	i := slices.IndexFunc(list, func(w Concern) bool { return w.Kind == Maintenance })
-	switch {
-	case c.Mode == nil:
-	case i >= 0 && c.Mode.Data.Maintenance == "off" && c.Mode.At.After(list[i].Since):
-		return slices.Delete(list, i, i+1)
-	// A reading's Since names a run that may have switched the mode after the reading.
-	case i < 0 && c.Mode.Data.Maintenance == "on" && c.Mode.Since == "":
-		list.add(Maintenance, "maintenance status @"+c.Name, "maintenance mode is on")
-	}
-	return list
 }

@@ -12,17 +12,17 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
-	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/repair"
 	"alsbot/internal/present/audience"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// This file reads the records of a cluster's machines, and turns their open items into concerns.
+// This file reads the records of a cluster's machines, with their open items.
 
 // OpenItems returns the open items of a cluster's machines, the most urgent first.
 func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Shown, error) {
@@ -165,92 +165,9 @@ func (c Cluster) RolesSummary() string {
 	return c.Roles.Summary
 }
 
-// itemConcerns returns a concern for each statement about a kind of item. It leaves out work in progress.
-func itemConcerns(items openitem.List, kind machine.Kind, as string) (list concerns) {
-	for _, s := range items.Statements() {
-		// The operating system of ALS nodes is no problem of the cluster. Only Updates reports it.
-		if s.Kind == kind && !s.AtWork && (s.Problem || as == Patches) {
-			about := Concern{Kind: as, Text: s.Text, Do: s.Do, brief: s.Brief, byHand: s.ByHand}
-			if s.Installable {
-				about.topic = topicPatches
-			}
-			list = append(list, about)
-		}
-	}
-	return list
-}
-
-// asOne joins concerns of one kind, because the hourly watch follows one concern of each kind. It keeps the first next step.
-func asOne(list concerns) concerns {
-	if len(list) == 0 {
-		return nil
-	}
-	var clauses, briefs []string
-	for _, about := range list {
-		clauses = append(clauses, about.Text)
-		briefs = append(briefs, about.briefly())
-	}
-	return concerns{{Kind: list[0].Kind, Text: some(clauses), Do: list[0].Do, brief: some(briefs), byHand: list[0].byHand}}
-}
-
 // hasItemOf reports whether a run has left an item of a kind.
 func (c Cluster) hasItemOf(run string, kind machine.Kind) bool {
 	return slices.ContainsFunc(c.items().Items, func(item machine.Shown) bool { return item.Run == run && item.Kind == kind })
-}
-
-// drainedConcerns returns one concern about the machines that are still drained, or none.
-func (c Cluster) drainedConcerns() concerns {
-	list := asOne(itemConcerns(c.items(), machine.Drained, Drained))
-	for i := range list {
-		list[i].Reported = !slices.ContainsFunc(c.Items, func(item machine.Shown) bool {
-			isOfRepair := item.Way != nil && item.Way.Cluster == c.Name || item.OfUndo && !item.Foreign
-			return item.Kind == machine.Drained && !isOfRepair
-		})
-	}
-	return list
-}
-
-// unfinishedConcerns returns the changes that haven't finished, have left a host out, or have made an update suspect.
-func (c Cluster) unfinishedConcerns() concerns {
-	var list concerns
-	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.LeakingPin, machine.Suspect} {
-		list = append(list, itemConcerns(c.items(), kind, Change)...)
-	}
-	list = asOne(list)
-	if _, found := c.items().Way(); found && len(list) > 0 {
-		list[0].isAlwaysShown = true
-	}
-	return list
-}
-
-// withRepair gives the concerns about a cluster's hosts the first step of its repair, if an update has broken a host.
-func (c Cluster) withRepair(list concerns) concerns {
-	w, found := c.items().Way()
-	for i, about := range list {
-		if found && slices.Contains([]string{Roles, service, Drained, Change}, about.Kind) {
-			list[i].Do = repair.Next(w).Command()
-			if !w.Silent {
-				list[i].byHand = repair.ToDo(w)
-			}
-		}
-	}
-	return list
-}
-
-// oldCodeConcerns returns the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.
-func (c Cluster) oldCodeConcerns() concerns {
-	hazards := itemConcerns(c.items().Hazardous(), machine.OldCode, oldCode)
-	rest := c.items().Where(func(item machine.Shown) bool { return item.Hazard == nil })
-	list := slices.Concat(hazards, itemConcerns(rest, machine.OldCode, oldCode))
-	others := slices.DeleteFunc(slices.Clone(c.OldCode), func(old model.OldCode) bool { return c.hasItemOf(old.Run, machine.OldCode) })
-	if text, run := oldcode.Summary(others); text != "" {
-		list.add(oldCode, "run "+run, "%s", text)
-	}
-	list = asOne(list)
-	if len(hazards) > 0 {
-		list[0].isHazard = true
-	}
-	return list
 }
 
 // atWork returns a clause about the runs that are at work on the cluster's machines; "" if there is none.
@@ -261,7 +178,7 @@ func (c Cluster) atWork() string {
 			clauses = append(clauses, s.Text)
 		}
 	}
-	return some(clauses)
+	return problem.Some(clauses)
 }
 
 // isRebooting reports whether a run is rebooting the core, or the only plain host. It is no outage that the cluster doesn't answer then.
@@ -273,4 +190,15 @@ func (c Cluster) isRebooting() bool {
 // outdatedByWork reports whether a run that atWork names is the reason why a reading is out of date.
 func (c Cluster) outdatedByWork(l *Reading) bool {
 	return l != nil && slices.ContainsFunc(c.Items, func(item machine.Shown) bool { return item.AtWork && item.Run == l.Since })
+}
+
+// withoutOutlook returns the items as monitoring has them, for which nothing is on plan.
+func withoutOutlook(l openitem.List) openitem.List {
+	if slices.ContainsFunc(l.Items, func(item machine.Shown) bool { return item.Outlook != machine.Outlook{} }) {
+		l.Items = slices.Clone(l.Items)
+		for i := range l.Items {
+			l.Items[i].Outlook = machine.Outlook{}
+		}
+	}
+	return l
 }

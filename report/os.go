@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -158,33 +159,14 @@ func (u *Updates) add(n model.OSNode) {
 	u.Names = append(u.Names, n.Names...)
 }
 
-// concerns returns what is wrong with the operating system of a cluster, the worst first.
-func (u Updates) concerns() (list concerns) {
-	on := func(nodes []string) string { return named(nodes, len(nodes), maxNames, ", ") }
-	status := readOS + " @" + u.items.Cluster
-	list = itemConcerns(u.items, machine.Updates, Patches)
-	for i := range list {
-		list[i].Critical = true
-	}
-	if len(u.Unsupported) > 0 {
-		ended := list.add(Patches, status, "the release on %s is no longer supported", on(u.Unsupported))
-		ended.Critical, ended.byHand = true, "Upgrade to a supported release."
-	}
-	if len(u.Held) > 0 {
-		list.add(Patches, status, "security updates are held back on %s", on(u.Held)).byHand = "Lift the hold, or install the updates by hand."
-	}
-	if len(u.unsorted) > 0 {
-		list.add(Patches, status, "updates from %s are waiting, and may be security updates", prose.UpToThree(u.unsorted))
-	}
-	return append(list, itemConcerns(u.items, machine.NeedsReboot, Patches)...)
+func (u Updates) facts() problem.OS {
+	return problem.OS{Items: u.items, Unsupported: u.Unsupported, Held: u.Held, Unsorted: u.unsorted}
 }
 
 // String says all that the reading has found, as a clause without its age.
 func (u Updates) String() string {
-	var clauses []string
-	for _, w := range u.concerns() {
-		clauses = append(clauses, w.Text)
-	}
+	u.items = withoutOutlook(u.items)
+	clauses := u.facts().Clauses()
 	if len(u.Unknown) > 0 {
 		clauses = append(clauses, "updates unknown ("+named(u.Unknown, len(u.Unknown), 1, "")+")")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
@@ -21,9 +22,12 @@ type Row struct {
 	// Unreachable is when the contact was lost, and is zero for a cluster that can be reached. Text then has only the cause.
 	Unreachable time.Time
 	// Intended is true if the cluster has problems, and people have chosen all of them: a freeze, or maintenance mode.
+	// With the state Good, it says that they have muted them.
 	Intended bool
 	// Frozen and InMaintenance are true in those states, whatever else is wrong with the cluster.
 	Frozen, InMaintenance bool
+
+	isUrgent bool
 }
 
 // maxHeadline is how many characters of a cluster's worst problem a list shows.
@@ -57,7 +61,12 @@ func (c Cluster) Row(h Health) Row {
 	row.Intended = row.State == Bad && !slices.ContainsFunc(h.Problems, func(about Concern) bool { return !about.Intended() })
 	row.Frozen = len(h.Freeze.Concerns) > 0
 	row.InMaintenance = len(h.Maintenance.Concerns) > 0
+	row.isUrgent = slices.ContainsFunc(h.Problems, Concern.Urgent)
+	known := problem.Of(h).WithoutConsequences().At(problem.Known)
 	switch patches := c.Patches.patches(); {
+	case row.State == Good && len(known.All) > 0:
+		row.Intended = true
+		row.Text = printed.Printable(prose.Uncapitalized(known.Lines()[0].Plainly(known)), maxHeadline)
 	case h.Unreachable():
 		row.Unreachable = c.Contact.Since
 		row.Text = printed.Printable(c.Contact.Cause, maxHeadline)
@@ -76,8 +85,8 @@ func (r Row) Compare(other Row) int {
 	return cmp.Or(cmp.Compare(r.Rank, other.Rank), cmp.Compare(r.class(), other.class()))
 }
 
-// Urgent reports whether the cluster is unreachable, has a run with an unknown outcome, or has roles down.
-func (r Row) Urgent() bool { return r.Rank <= rankRoles }
+// Urgent reports whether the cluster is unreachable, has a run with an unknown outcome, or has something down.
+func (r Row) Urgent() bool { return r.isUrgent || r.Rank <= number(problem.RankDown) }
 
 // NeedsAttention reports whether the cluster has a problem that nobody has chosen.
 func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
@@ -85,7 +94,7 @@ func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
 // class orders the rows of one rank, the worst first.
 func (r Row) class() int {
 	switch {
-	case r.Rank == rankUnreachable:
+	case r.Rank == number(problem.RankUnreachable):
 		return 0
 	case r.NeedsAttention():
 		return 1
@@ -100,7 +109,7 @@ func (r Row) class() int {
 // Tally counts clusters by their health, in one sentence. A cluster that is frozen or in maintenance mode counts as such even if
 // it has a problem too.
 func Tally(rows []Row) string {
-	if len(rows) != 1 && !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good }) {
+	if len(rows) != 1 && !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good || r.Intended }) {
 		return fmt.Sprintf("All %d clusters are healthy.", len(rows))
 	}
 	var parts []string
@@ -115,11 +124,12 @@ func Tally(rows []Row) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, words))
 		}
 	}
-	count("unreachable", func(r Row) bool { return r.Rank == rankUnreachable })
-	count("with a problem", func(r Row) bool { return r.Rank != rankUnreachable && r.NeedsAttention() })
+	count("unreachable", func(r Row) bool { return r.Rank == number(problem.RankUnreachable) })
+	count("with a problem", func(r Row) bool { return r.Rank != number(problem.RankUnreachable) && r.NeedsAttention() })
 	count("frozen", func(r Row) bool { return r.Frozen })
 	count("in maintenance mode", func(r Row) bool { return r.InMaintenance })
 	count("unknown", func(r Row) bool { return r.State == Unknown })
-	count("healthy", func(r Row) bool { return r.State == Good })
+	count("with a muted problem", func(r Row) bool { return r.State == Good && r.Intended })
+	count("healthy", func(r Row) bool { return r.State == Good && !r.Intended })
 	return prose.Count(len(rows), "cluster") + ": " + strings.Join(parts, ", ") + "."
 }

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/readings"
 	"alsbot/runs"
@@ -109,6 +110,10 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 	c.Patches = shownReading(stored(model.SubjectPatches), now)
 	c.Mode = shownReading(stored(readings.Mode), now)
 	c.OS = osReading(machines, c.Hosts, stored(readings.OS).Failed(now), now)
+	c.releases = map[string]problem.Release{}
+	for _, host := range c.Hosts {
+		c.releases[host] = problem.Release{Name: machines[host].Updates.Release, End: machines[host].Updates.SupportEnd}
+	}
 	c.sources = waitingSources(machines, c.Hosts)
 	if count := c.Roles.roles(); count != nil && count.Down == 0 {
 		hasFailedSince := func(host string) bool { return machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) }

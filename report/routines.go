@@ -32,6 +32,7 @@ type routineReader struct {
 	now      time.Time
 	open     map[string][]runs.Run // open has the heads of the open runs, by cluster.
 	stagings map[string]*outlook.Staging
+	suspects map[string]bool // suspects has the versions that are suspect in any cluster, once they have been read.
 	err      error
 }
 

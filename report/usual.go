@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -20,15 +21,15 @@ const (
 	halfBand = 0.5
 )
 
-// judgeFigures adds the concerns about an unusual size or duration.
-func (c Cluster) judgeFigures(list *concerns) {
+// unusualFigures returns a clause about an unusual size, and one about an unusual duration. Each may be "".
+func (c Cluster) unusualFigures() (size, duration string) {
 	if last, usual, ok := c.usual(func(a runs.Backup) int64 { return a.Size }); ok && c.outside(last, usual) {
-		list.add(sizes, "backups @"+c.Name, "its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
+		size = fmt.Sprintf("its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
 	}
 	if last, usual, ok := c.usual(took); ok && time.Duration(max(last, usual)) > shortExport && c.outside(last, usual) {
-		list.add(duration, "backups @"+c.Name, "its last export took %s, and %s are usual", prose.Duration(time.Duration(last)),
-			prose.Duration(time.Duration(usual)))
+		duration = fmt.Sprintf("its last export took %s, and %s are usual", prose.Duration(time.Duration(last)), prose.Duration(time.Duration(usual)))
 	}
+	return size, duration
 }
 
 // took returns how long an export took, or 0 if that is unknown.

@@ -6,6 +6,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 	"alsbot/store"
 )
@@ -123,26 +124,23 @@ func waitingSources(machines machine.Cluster, hosts []string) (sources []string)
 	return prose.Unique(sources)
 }
 
-// withLateFix puts a fix that has waited beyond os.max_age in the place of the concern that has the same next step.
-func (c Cluster) withLateFix(list concerns, now time.Time) concerns {
+// lateFix words the fix that has waited beyond os.max_age. It returns nil if there is none.
+func (c Cluster) lateFix(now time.Time) *problem.Words {
 	w := c.OldestFix()
 	if c.MaxFixAge == 0 || w.mild || w.Age(now) <= c.MaxFixAge {
-		return list
+		return nil
 	}
-	list = slices.DeleteFunc(list, func(other Concern) bool { return other.Kind == Patches && other.Critical && other.Do == w.do })
 	text := w.Words(now)
 	if text == "" { // The limit is shorter than a day.
 		text = w.Name + " has waited " + prose.Duration(w.Age(now).Truncate(time.Hour))
 	}
-	late := list.add(Patches, string(w.do), "%s, the limit is %s", text, prose.Age(now, now.Add(-c.MaxFixAge)))
-	late.Critical = true
-	late.Late = true
-	late.brief = w.Words(now)
-	if w.state == "" && late.brief != "" { // The line of the patches names the fix.
-		late.brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: w.Since}.Days(now))
-		late.topic = topicPatches
+	late := &problem.Words{Text: text + ", the limit is " + prose.Age(now, now.Add(-c.MaxFixAge)), Brief: w.Words(now), Next: w.do,
+		Critical: true, Late: true}
+	if w.state == "" && late.Brief != "" { // The line of the patches names the fix.
+		late.Brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: w.Since}.Days(now))
+		late.IsAboutUpdates = true
 	}
-	return list
+	return late
 }
 
 // patchesSince returns since when alsbot has seen each of kato's patches missing on a cluster, or on some of its nodes.

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/records/problemstore"
 	"alsbot/internal/records/readings"
 	"alsbot/store"
 )
@@ -110,6 +111,11 @@ func RecordMachines(tx store.Tx, c model.Cluster, d model.Data) error {
 	if d.Roles.Services != nil {
 		err = errors.Join(err, machinestore.SeeServices(tx, c.Name, *d.Roles.Services, d.Roles.At))
 	}
+	if sights, has := model.SightsOf(d.Roles); has {
+		check := problemstore.Check{Cluster: c.Name, At: cmp.Or(d.Roles.At, c.PlannedAt()), Sights: sights}
+		check.IsBackingUp = func() bool { return isChanging(tx, c.Name) }
+		err = errors.Join(err, problemstore.See(tx, check))
+	}
 	last, unread := LastChange(tx, c.Name)
 	if unread != nil || last != c.Changed {
 		return errors.Join(err, unread)
@@ -203,4 +209,16 @@ func recordSpells(tx store.Tx, c model.Cluster, seen *model.RoleCount) error {
 		return machinestore.SeeHealth(tx, c.Name, []string{model.Core}, func(string) bool { return seen.Down == 0 }, at, down...)
 	}
 	return nil
+}
+
+// isChanging reports whether a change is at work on a cluster, or alsbot is about to copy or prune a backup there.
+func isChanging(tx store.Tx, cluster string) bool {
+	ids, _ := Active(tx) // If the runs can't be read, a full disk is rather reported.
+	return slices.ContainsFunc(ids, func(id string) bool {
+		r, _, _ := Head(tx, id)
+		if r.Request.Cluster == cluster {
+			r, _, _ = Get(tx, id)
+		}
+		return r.Request.Cluster == cluster && r.Effect != model.Read && (r.State == Running || r.After != "")
+	})
 }

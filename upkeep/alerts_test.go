@@ -89,7 +89,7 @@ func TestEachRoleThatFallsIsToldOnce(t *testing.T) {
 	c.says("", "dea on 10.0.0.12 is STOPPED", "")
 	c.role("10.0.0.11", "mysql", "RUNNING")
 	c.Restart()
-	c.says("")
+	c.says("Solved on @prod: mysql on 10.0.0.11 came back", "")
 	c.role("10.0.0.12", "dea", "RUNNING")
 	c.says("@prod has recovered", "")
 }
@@ -102,7 +102,7 @@ func TestUnreadableRolesAreNoRecovery(t *testing.T) {
 	c.Fault("missing", "yes")
 	c.says("", "its roles can't be read", "")
 	c.Fault("missing", "")
-	c.says("", "")
+	c.says("Solved on @prod: its status can be read again.", "")
 	c.role("10.0.0.11", "mysql", "RUNNING")
 	c.says("has recovered")
 }
@@ -114,7 +114,7 @@ func TestARoleThatARunHasStoppedIsNoAlert(t *testing.T) {
 	c.role("10.0.0.12", "dea", "FATAL")
 	c.says("", "dea on 10.0.0.12 is FATAL")
 	c.role("10.0.0.12", "dea", "RUNNING")
-	c.says("has recovered")
+	c.says("dea on 10.0.0.12 came back")
 	c.role("10.0.0.11", "mysql", "RUNNING") // somebody starts it by hand, which ends the run's claim
 	c.says("")
 	c.role("10.0.0.11", "mysql", "STOPPED")

@@ -52,6 +52,7 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 		return bad
 	}
 	for _, c := range u.cfg.Clusters {
+		bad = errors.Join(bad, u.noteExposed(ctx, c))
 		for _, place := range c.Backup.Fetch {
 			if err := u.pruneCopiesIn(ctx, c, place, now, by); err != nil {
 				bad = errors.Join(bad, fmt.Errorf("%s: %w", place, err))
@@ -211,13 +212,11 @@ func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []
 		if err := runs.RecordBackupReadings(tx, c.Name, news, now); err != nil || said == "" {
 			return err
 		}
-		text := fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)
 		if away != "" {
-			if isNew, err := openCopyAlert(tx, c.Name, away); !isNew || err != nil {
-				return err
-			}
-			text = "⚠️ " + text + " " + triesAgain
+			const isReported = false
+			return raiseCopyAlert(tx, u.cfg, c, said, isReported)
 		}
+		text := fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)
 		return tellChannel(tx, u.cfg, c, runs.Outgoing{Text: text})
 	})
 }

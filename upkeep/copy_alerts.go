@@ -1,61 +1,45 @@
 package upkeep
 
 import (
+	"context"
 	"errors"
-	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"alsbot/config"
 	"alsbot/copies"
-	"alsbot/internal/gate/calls"
 	"alsbot/internal/gate/followup"
-	"alsbot/internal/records/clusterkeys"
-	"alsbot/report"
+	"alsbot/internal/machine/ownhost"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/configured"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/present/problem"
+	"alsbot/internal/records/machinestore"
+	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// A failed run, the hourly check of a location and a cluster's health can each show that copies are missing. This file makes one alert of
-// them, with one end.
+// A failed run and the hourly check of a location can show that copies are missing before the list of problems does. All three share
+// one alert, with one end.
 
-// copyAlerts has a row while a cluster's alert is open, with the locations that people have heard about.
-var copyAlerts = store.Bucket[[]string]{Name: clusterkeys.CopyAlerts} // The key is the cluster's name.
+var subjectOfCopies = problem.SubjectOf(problem.CopyMissing, "", "")
 
-const (
-	copiesConcern = "copies"
-	triesAgain    = "Check that location. When it is back, alsbot tries missing copies again by itself."
-)
+const triesAgain = "Check that location. When it is back, alsbot tries missing copies again by itself."
 
-func openCopyAlert(tx store.Tx, cluster, where string) (isNew bool, err error) {
-	told, _, err := copyAlerts.Get(tx, cluster)
-	if err != nil || slices.Contains(told, where) {
-		return false, err
-	}
-	return true, copyAlerts.Put(tx, cluster, append(told, where))
-}
-
-// noteFailedCopy is the EndHook that opens the alert when people are called to an automatic copy that has failed.
-func noteFailedCopy(cfg *config.Config) runs.EndHook {
-	return func(tx store.Tx, r *runs.Run) error {
-		if !followup.IsCopy(*r) || r.State != runs.Failed {
-			return nil
-		}
-		if call, err := calls.After(tx, r); err != nil || !call.Due {
-			return err
-		}
-		c, _ := cfg.Cluster(r.Request.Cluster)
-		behind, err := locationsBehind(tx, c)
-		for _, where := range behind {
-			_, unwritten := openCopyAlert(tx, c.Name, where)
-			err = errors.Join(err, unwritten)
-		}
+// raiseCopyAlert opens that alert, unless it is open or muted. why is a clause.
+func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why string, isReported bool) error {
+	told, err := problem.ReadTold(tx, c.Name, time.Now())
+	if err != nil {
 		return err
 	}
+	words := problem.Words{Text: why, Next: model.Cluster{Name: c.Name}.Command("backups"), ByHand: triesAgain}
+	return alert.Raise(tx, cfg, problem.Alone(problem.Facts{Cluster: c.Name, Now: c.Now(), People: told}, problem.CopyMissing, words), isReported)
 }
 
-// locationsBehind returns a cluster's locations that are unreachable, or lack a copy that alsbot is going to make.
-func locationsBehind(tx store.Tx, c config.Cluster) (behind []string, err error) {
+// isAnyLocationBehind reports whether one of a cluster's locations is unreachable, or lacks a copy that alsbot is going to make.
+func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 	all, err := runs.Backups(tx, c.Name)
 	for _, where := range c.Backup.Fetch {
 		gaps, unread := followup.Gaps(tx, c, all, where, time.Now())
@@ -65,31 +49,48 @@ func locationsBehind(tx store.Tx, c config.Cluster) (behind []string, err error)
 		})
 		isAway := len(own) > 0 && !slices.ContainsFunc(own, func(b runs.Backup) bool { return b.Reachable() > 0 })
 		if isAway || len(gaps) > 0 {
-			behind = append(behind, where)
+			return true, err
 		}
 	}
-	return behind, err
+	return false, err
 }
 
-// followCopyAlert announces missing copies that nothing else has announced, and ends the alert when no copy is missing.
-func (u *Upkeep) followCopyAlert(tx store.Tx, c config.Cluster) error {
-	_, isOpen, err := copyAlerts.Get(tx, c.Name)
-	_, isWatched, unread := report.Watches.Get(tx, c.Name+"/"+copiesConcern)
-	if err = errors.Join(err, unread); err != nil || !isOpen && !isWatched {
+// databasesDir stands for the data of a host's database servers.
+const databasesDir = "/var/lib"
+
+// noteExposed records whether alsbot's own host is among a cluster's, and has all its copies on a disk with their data.
+func (u *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
+	sources := configured.Sources(c)
+	var own config.Host
+	var stored problemstore.Backups
+	err := u.st.View(ctx, func(tx store.Tx) error {
+		machines, err := machinestore.States(tx, c.Name)
+		for _, h := range c.Hosts {
+			if s := machines[h.Name]; ownhost.Has(s.Services.Boots.ID) || ownhost.Has(s.Reboot.BootID) {
+				own = h
+			}
+		}
+		var unread error
+		stored, unread = problemstore.BackupsOf(tx, c.Name)
+		return errors.Join(err, unread)
+	})
+	exposed := ""
+	for _, s := range sources {
+		data := s.Names
+		if s.Kind.HasServers() {
+			data = []string{databasesDir}
+		}
+		isElsewhere := func(place string) bool {
+			return !filepath.IsAbs(place) || !slices.ContainsFunc(data, func(path string) bool { return ownhost.SameDisk(place, path) })
+		}
+		if own.Name != "" && s.IsOn(own.Name, own.Roles) && len(c.Backup.Fetch) > 0 && !slices.ContainsFunc(c.Backup.Fetch, isElsewhere) {
+			exposed = own.Name
+		}
+	}
+	if err != nil || exposed == stored.Exposed {
 		return err
 	}
-	known, err := report.Read(tx, u.cfg, c, time.Now())
-	behind, unread := locationsBehind(tx, c)
-	if err = errors.Join(err, unread); err != nil {
-		return err
-	}
-	switch i := slices.IndexFunc(known.Watches, func(w report.Concern) bool { return w.Kind == copiesConcern }); {
-	case i >= 0 && !isOpen && !known.Contact.Lost():
-		text := fmt.Sprintf("⚠️ @%s: %s. Next, type %s.", c.Name, known.Watches[i].Text, known.Watches[i].Do)
-		return errors.Join(copyAlerts.Put(tx, c.Name, behind), tellChannel(tx, u.cfg, c, runs.Outgoing{Text: text}))
-	case i < 0 && isOpen && len(behind) == 0:
-		text := fmt.Sprintf("%s Solved on @%s: %s.", solvedIcon, c.Name, solvedWords[copiesConcern])
-		return errors.Join(copyAlerts.Delete(tx, c.Name), tellChannel(tx, u.cfg, c, runs.Outgoing{Text: text, Solved: true}))
-	}
-	return nil
+	return u.st.Update(ctx, func(tx store.Tx) error {
+		return problemstore.UpdateBackups(tx, c.Name, func(b *problemstore.Backups) { b.Exposed = exposed })
+	})
 }

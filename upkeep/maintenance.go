@@ -54,7 +54,10 @@ func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 				if err := report.RecordMode(tx, noRun, c.Name, mode, began.UTC().Round(0)); err != nil || mode == "on" && needed {
 					return err
 				}
-				return u.noteMaintenance(tx, c, mode == "on", began)
+				if err := u.noteMaintenance(tx, c, mode == "on", began); err != nil {
+					return err
+				}
+				return u.follow(tx, c, nil)
 			})
 			return nil
 		})

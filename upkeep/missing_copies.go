@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/offsite"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/present/alert"
 	"alsbot/internal/records/backupstore"
 	"alsbot/runs"
 	"alsbot/store"
@@ -86,7 +87,10 @@ func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[
 		if id != "" || err != nil {
 			return err
 		}
-		return u.followCopyAlert(tx, c)
+		if open, err := alert.OpenAbout(tx, c.Name, subjectOfCopies); open == nil || err != nil {
+			return err
+		}
+		return u.follow(tx, c, nil)
 	})
 	if id != "" && bad == nil {
 		u.engine.Kick(id)

@@ -2,11 +2,9 @@ package upkeep
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"alsbot/config"
 	"alsbot/internal/gate/followup"
@@ -14,7 +12,8 @@ import (
 	"alsbot/internal/ops/katopatch"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/omit"
-	"alsbot/report"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/present/problem"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -24,7 +23,8 @@ import (
 // announced has the warnings of each schedule's last successful run. The key is that of the schedule.
 var announced = store.Bucket[[]string]{Name: "schedules.announced"}
 
-// judgeNews is the EndHook that says how much a result needs people: that of a schedule, or of a tested patch that was requested in Slack.
+// judgeNews is the EndHook that says how much a result needs people: that of a schedule, of a read of the updates,
+// or of a tested patch that was requested in Slack.
 // It needs the records that the run's end has written.
 func judgeNews(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, ended *runs.Run) (err error) {
@@ -34,21 +34,30 @@ func judgeNews(cfg *config.Config) runs.EndHook {
 		if followup.IsPrune(r) && r.State == runs.Succeeded && r.Verdict != nil {
 			return judgePrune(tx, r)
 		}
-		isJudged := isScheduled || r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
-		if !isJudged || r.State != runs.Succeeded || r.Verdict == nil || r.Verdict.Lines != nil || !isConfigured {
+		if r.State != runs.Succeeded || r.Verdict == nil || r.Verdict.Lines != nil || !isConfigured || r.Request.Dry {
 			return nil
 		}
-		warnings := warningsOf(r)
-		if isAboutWaitingUpdates(r, in) {
-			// If the health can't be read, the run keeps its own warning.
-			if known, unread := report.ReadWhole(tx, cfg, in, time.Now()); unread == nil {
-				warnings = followHealth(&r, known)
+		isTested := r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
+		warnings, isNews := warningsOf(r), r.Verdict.News
+		if isAboutWaitingUpdates(r, in) && (isScheduled || isTested || r.Effect == model.Read) {
+			// If the list can't be read, the run keeps its own warning.
+			if _, list, unread := listOf(tx, cfg, in); unread == nil {
+				showUpdates(&r, list, isScheduled || isTested)
+				var carries bool
+				carries, err = alert.Carry(tx, cfg, list.On(problem.OnUpdates), isScheduled)
+				warnings, isNews = nil, isNews || carries
+				if list.Facts.DoubtsUpdates {
+					warnings = withoutFigures(list.Facts.Doubts, r.ID)
+				}
 			}
 		}
+		if isScheduled && isAboutGoneDatabases(tx, cfg, in, r) {
+			warnings = nil
+		}
 		if isScheduled {
-			var isNews bool
-			isNews, err = noteWarnings(tx, cfg.ScheduleKey(r.By.ID, in.Name), warnings)
-			r.Attention.Announced = r.Verdict.Concern && !isNews && !r.Verdict.News
+			warnsAnew, unwritten := noteWarnings(tx, cfg.ScheduleKey(r.By.ID, in.Name), warnings)
+			err = errors.Join(err, unwritten)
+			r.Attention.Announced = r.Verdict.Concern && !isNews && !warnsAnew
 		}
 		if r.Attention == (runs.Attention{}) {
 			return err
@@ -80,7 +89,7 @@ func noteWarnings(tx store.Tx, schedule string, warnings []string) (isNews bool,
 var figure = regexp.MustCompile(`(^|[ (])\d+(\.\d+)? \pL+|\d{4}-?\d\d-?\d\d[\dTZ: -]*`)
 
 // warningsOf returns what tells the warnings of a run from those of another.
-func warningsOf(r runs.Run) (all []string) {
+func warningsOf(r runs.Run) []string {
 	texts := r.Verdict.Warnings
 	switch {
 	case !r.Verdict.Concern:
@@ -90,13 +99,17 @@ func warningsOf(r runs.Run) (all []string) {
 	case len(texts) == 0 || !ospatch.IsPatch(r.Request): // Other operations also warn in their own words, so each sentence counts.
 		texts = strings.SplitAfter(r.Verdict.Summary+" ", ". ")
 	}
+	return withoutFigures(texts, r.ID)
+}
+
+func withoutFigures(texts []string, run string) (all []string) {
 	for _, text := range texts {
-		all = append(all, figure.ReplaceAllString(strings.ReplaceAll(text, r.ID, ""), ""))
+		all = append(all, figure.ReplaceAllString(strings.ReplaceAll(text, run, ""), ""))
 	}
 	return all
 }
 
-// isAboutWaitingUpdates reports whether a run warns of nothing but the updates or patches that its cluster's health judges.
+// isAboutWaitingUpdates reports whether a run warns of nothing but the updates or patches that the list of problems has.
 func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
 	if !r.Verdict.Concern || len(r.Verdict.Warnings) > 0 || r.Request.Definition != "" || r.Plan == nil {
 		return false
@@ -112,33 +125,40 @@ func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
 	return omit.Waits(*r.Plan) && r.Started.IsZero()
 }
 
-// followHealth gives such a run the decision of the health, and returns what needs a person and has had no message of its own.
-func followHealth(r *runs.Run, c report.Cluster) (warnings []string) {
-	problems := slices.DeleteFunc(c.Concerns(time.Now()), func(about report.Concern) bool {
-		return !slices.Contains([]string{report.Patches, "old-code", report.Change}, about.Kind)
+// showUpdates gives such a run what the list says of the updates. If replacesNext, the list's step takes the place of the run's own.
+func showUpdates(r *runs.Run, list problem.List, replacesNext bool) {
+	list = list.Where(func(p problem.Problem) bool {
+		return p.Kind.Screen() == problem.OnUpdates || p.Kind == problem.Unfinished
 	})
-	for _, about := range problems {
-		if command, _, _ := strings.Cut(string(about.Do), " --"); !about.Reported && about.Kind != report.Change {
-			warnings = append(warnings, fmt.Sprint(about.Kind, about.Critical, about.Late, command))
-		}
-	}
+	needy, plan := list.Needy().Lines(), list.Facts.Outlook.Plan(0)
+	next := r.Next
 	switch {
-	case len(c.Updates().Unknown) > 0 && c.IsHosts():
-		return append(warnings, c.Updates().Unknown...)
-	case c.Outlook == nil:
-	case len(problems) == 0 && c.Outlook.Plan(0) != "":
-		r.Attention = runs.Attention{OnPlan: true, Text: "All is on plan: " + c.Outlook.Plan(0) + "."}
-		if len(r.Next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
-			r.Next = model.Advice{}
+	case list.Facts.DoubtsUpdates:
+	case len(needy) == 0 && len(list.At(problem.Known).All) > 0:
+		known := list.At(problem.Known)
+		r.Attention = runs.Attention{OnPlan: true, Text: known.Lines()[0].Plainly(known) + "."}
+	case len(needy) == 0 && plan != "":
+		r.Attention = runs.Attention{OnPlan: true, Text: "All is on plan: " + plan + "."}
+		if len(next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
+			next = model.Advice{}
 		}
-	case len(problems) > 0 && problems[0].Kind == report.Patches:
-		if need, found := c.Outlook.Need(); found {
-			r.Attention.Text = "This needs you: " + need.Why + "."
-			r.Next = model.Advice{Text: need.ByHand}
-			if need.Do != "" && len(c.Freezes) == 0 {
-				r.Next = model.Offer("Type %s.", need.Do).And(r.Next)
-			}
+	case len(needy) > 0 && needy[0].Why != "":
+		r.Attention.Text = "This needs you: " + needy[0].Why + "."
+		next = model.Advice{Text: needy[0].ByHand}
+		if needy[0].Next != "" && list.Facts.Freeze == "" {
+			next = model.Offer("Type %s.", needy[0].Next).And(next)
 		}
 	}
-	return warnings
+	if replacesNext {
+		r.Next = next
+	}
+}
+
+// isAboutGoneDatabases reports whether a backup warns of nothing but databases that have vanished. Those get an alert with buttons.
+func isAboutGoneDatabases(tx store.Tx, cfg *config.Config, in config.Cluster, r runs.Run) bool {
+	if v := r.Verdict; !alert.IsBackup(r.Request) || !v.Concern || len(v.Warnings) > 0 || v.Lasting != "" {
+		return false
+	}
+	_, list, err := listOf(tx, cfg, in)
+	return err == nil && slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.DatabaseGone })
 }

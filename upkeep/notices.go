@@ -14,6 +14,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/planning/omit"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/records/problemstore"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -22,11 +24,15 @@ import (
 func mentionPeople(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		call, err := calls.After(tx, r)
+		_, isHushed, unread := problemstore.Hushes.Get(tx, r.ID)
+		err = errors.Join(err, unread)
 		switch alarm := alarmAbout(*r); {
 		case err != nil || call.Waits:
 			return err
 		case call.About.Repair.Over:
 			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFailure, Run: call.About.ID})
+		case isHushed && alarm == "": // The run's own message is in the thread of its cause.
+			return nil
 		case r.After != "":
 			return reportFailedFollower(tx, r, call.Due && cfg.HasSlack())
 		case alarm != "":
@@ -150,13 +156,26 @@ func countFailures(cfg *config.Config) runs.EndHook {
 			s.Failures = 0
 			s.Good = r.Ended.UTC().Round(0)
 		} else {
-			s.Failures++
-			if s.Failing == "" {
-				s.Failing = r.ID
-			}
+			err = countFailure(tx, cfg, *r, &s)
 		}
 		return errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 	}
+}
+
+// countFailure counts a failure, unless it is a further try of the same time. A failure that people hear of begins a new thread, if they
+// haven't heard of those before it.
+func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, s *runs.Schedule) error {
+	isMadeUp, err := alert.IsMadeUp(tx, cfg, r)
+	if !isMadeUp {
+		s.Failures++
+	}
+	_, isHushed, unread := problemstore.Hushes.Get(tx, r.ID)
+	if s.Failing == "" {
+		s.Failing = r.ID
+	} else if first, wasHushed, unknown := problemstore.Hushes.Get(tx, s.Failing); unknown == nil && wasHushed && (!isHushed || first.Thread == "") {
+		s.Failing = r.ID
+	}
+	return errors.Join(err, unread)
 }
 
 // reminded holds when the approvers of a request were reminded.

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/present/announce"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
+	"alsbot/internal/records/problemstore"
 	"alsbot/internal/snapshots"
-	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -29,44 +30,38 @@ func (u *Upkeep) takeSnapshots(ctx context.Context) error {
 	for _, warning := range taken.Warnings {
 		u.log.Warn("removing old snapshots", "reason", warning)
 	}
-	return errors.Join(err, u.watchSnapshots(ctx))
+	return errors.Join(err, u.followOwn(ctx))
 }
 
-// snapshotsTold holds one row while the snapshots are in trouble: when the channels were last told.
+// snapshotsTold holds one row while the snapshots are in trouble: when the webhooks were last told.
 var snapshotsTold = store.Bucket[time.Time]{Name: "snapshots.told"}
 
-// watchSnapshots posts that the snapshots are in trouble, and that the trouble has ended. Without a daily report, it posts once a day.
-func (u *Upkeep) watchSnapshots(ctx context.Context) error {
-	return u.st.Update(ctx, func(tx store.Tx) error {
-		now := time.Now().UTC().Round(0)
-		standing, err := series.ReadSnapshots(tx, u.cfg, now)
-		told, isKnown, unread := snapshotsTold.Get(tx, "at")
-		isReported := isKnown && slices.ContainsFunc(u.cfg.Clusters, func(c config.Cluster) bool {
-			reported, unknown := u.inDaily(tx, c.Name)
-			return reported && unknown == nil
-		})
-		switch trouble := standing.Trouble(); {
-		case err != nil || unread != nil:
-			return errors.Join(err, unread)
-		case trouble != "" && !isReported && !lately(told, now):
-			text := "alsbot itself: " + trouble + ". When that is fixed, run `alsbot snapshot` on the alsbot host."
-			return errors.Join(snapshotsTold.Put(tx, "at", now), u.tellOfSnapshots(tx, "⚠️ ", text, false))
-		case trouble == "" && isKnown && standing.Newest() != nil:
-			text := "Solved: alsbot's store has a snapshot again, " + standing.Words() + "."
-			return errors.Join(snapshotsTold.Delete(tx, "at"), u.tellOfSnapshots(tx, "✅ ", text, true))
-		case trouble == "" && isKnown: // The config wants no snapshots any more.
-			return snapshotsTold.Delete(tx, "at")
-		}
-		return nil
-	})
-}
-
-// tellOfSnapshots posts a text in all channels, and sends it to the notify targets that hear of overdue backups.
-func (u *Upkeep) tellOfSnapshots(tx store.Tx, icon, text string, solved bool) error {
-	var targets []string
-	for _, c := range u.cfg.Clusters {
-		targets = append(targets, u.cfg.Notified(config.OnOverdue, c.Name)...)
+// watchSnapshots sends the webhooks that hear of overdue backups the beginning and the end of trouble with the snapshots. Without a
+// daily report, it repeats that once a day. own has the problems of alsbot itself.
+func (u *Upkeep) watchSnapshots(tx store.Tx, own problem.List) error {
+	now := time.Now().UTC().Round(0)
+	standing, err := series.ReadSnapshots(tx, u.cfg, now)
+	told, isKnown, unread := snapshotsTold.Get(tx, "at")
+	if err = errors.Join(err, unread); err == nil {
+		err = adoptSnapshotsOnce(tx, u.cfg, own.Facts, told)
 	}
-	return errors.Join(announce.Everywhere(tx, u.cfg, runs.Outgoing{Text: icon + text, Solved: solved}),
-		runs.Notify(tx, runs.Notification{Text: text}, prose.Unique(targets)...))
+	isReported := isKnown && slices.ContainsFunc(u.cfg.Clusters, func(c config.Cluster) bool {
+		reported, unknown := u.inDaily(tx, c.Name)
+		return reported && unknown == nil
+	})
+	send := func(text string) error {
+		return runs.Notify(tx, runs.Notification{Text: text}, alert.Webhooks(u.cfg, config.OnOverdue, problemstore.Itself)...)
+	}
+	switch trouble := standing.Trouble(); {
+	case err != nil:
+		return err
+	case trouble != "" && !isReported && !lately(told, now):
+		return errors.Join(snapshotsTold.Put(tx, "at", now),
+			send("alsbot itself: "+trouble+". When that is fixed, run `alsbot snapshot` on the alsbot host."))
+	case trouble == "" && isKnown && standing.Newest() != nil:
+		return errors.Join(snapshotsTold.Delete(tx, "at"), send("Solved: alsbot's store has a snapshot again, "+standing.Words()+"."))
+	case trouble == "" && isKnown: // The config wants no snapshots any more.
+		return snapshotsTold.Delete(tx, "at")
+	}
+	return nil
 }

@@ -1,6 +1,6 @@
 // Package upkeep does what needs no request: it removes old records and
-// copies, cleans up what runs leave on nodes, checks contact and roles, warns of
-// old backups and of maintenance mode that was left on, starts what follows an
+// copies, cleans up what runs leave on nodes, checks contact and roles, follows
+// the list of problems, starts what follows an
 // export, makes up missing copies, and compares the nodes with the store.
 // It changes a cluster only by runs.
 package upkeep
@@ -65,7 +65,7 @@ func New(o Options) *Upkeep {
 
 // Hooks returns the hooks that the ledger calls in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
-	return []runs.EndHook{followUp(cfg), noteFailedCopy(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
+	return []runs.EndHook{followUp(cfg), noteRehearsal(cfg), relateFailure(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
 		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
 		report.RecordInstalled, judgeNews(cfg), jobs.TellOwners(cfg)}
 }
@@ -164,7 +164,7 @@ func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
 	if passed == 0 {
 		u.logUnlessDone(ctx, "indexing the records of backups", u.indexBackups(ctx))
 	} else { // After a start, the snapshot that is due gets its chance first.
-		u.logUnlessDone(ctx, "looking at the snapshots of the store", u.watchSnapshots(ctx))
+		u.logUnlessDone(ctx, "following the problems of alsbot itself", u.followOwn(ctx))
 	}
 	by, err := u.retentionTime(ctx, time.Now(), passed)
 	if err == nil {

@@ -10,19 +10,26 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/text/prose"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// sayAgain is how long alsbot waits before it repeats a concern in a channel.
+// This file keeps the watches, from which the released checks and metrics know since when a concern has lasted.
+
+// sayAgain is how long alsbot waits before it repeats an event to a webhook.
 const sayAgain = 24 * time.Hour
 
-// watch reports the concerns that follow from the store, such as old backups and nodes that don't answer.
+// watch records the concerns that follow from the store, such as old backups and nodes that don't answer. It then follows the problems.
 func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 	var bad error
 	for _, c := range u.cfg.Clusters {
 		bad = errors.Join(bad, u.st.Update(ctx, func(tx store.Tx) error {
+			if err := adoptOnce(tx, u.cfg, c); err != nil { // The watches are still those of the earlier release.
+				return err
+			}
 			known, err := report.Read(tx, u.cfg, c, now)
 			if known.Unheard == "" { // No running run has a silent node, but a run that somebody gave up on may have one.
 				node, bad := unknownStill(tx, c.Name)
@@ -38,7 +45,7 @@ func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 					err = errors.Join(err, u.observe(tx, c, about, now))
 				}
 			}
-			return err
+			return errors.Join(err, u.follow(tx, c, nil))
 		}))
 	}
 	return bad
@@ -64,31 +71,24 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 	return about, errors.Join(err, bad)
 }
 
-// solvedWords says what is true once a kind of concern has ended. The concern's own text would say the opposite.
-var solvedWords = map[string]string{
-	report.Backup: "no backup is overdue any more", report.Change: "no change is unfinished any more",
-	report.Drained: "nothing is drained any more", report.Node: "no run waits for a silent node any more",
-	report.Maintenance: "maintenance is off", "export": "the last backups are good", "archives": "no backup's file is missing any more",
-	"copies": "the backups have their copies", "size": "the size of the backups is normal", "duration": "backups take their usual time",
-	"rehearsal": "no rehearsal has failed or is overdue any more", "old-code": "no role runs old code any more",
-}
-
-// observe records a concern, and posts its beginning and its end in the cluster's channel. A concern without a text has ended. In
-// between, the daily report lists it. Without a daily report, the channel gets a reminder once a day.
+// observe records a concern. One without a text has ended. Webhooks hear of an overdue backup, of each further one, and of the end.
+// Without a daily report, they get a reminder once a day.
 func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, now time.Time) error {
 	key := c.Name + "/" + about.Kind
 	was, known, err := report.Watches.Get(tx, key)
 	if err != nil || about.Text == "" && !known {
 		return err
 	}
-	if about.Text == "" {
-		if !was.Quiet() { // A quiet concern was reported by a run's own message, and its end isn't posted.
-			err = u.tellOf(tx, c, about, "✅ ", fmt.Sprintf("Solved on @%s: %s.", c.Name, solvedWords[about.Kind]))
+	send := func(text string) error {
+		if about.Kind != report.Backup {
+			return nil
 		}
-		return errors.Join(err, report.Watches.Delete(tx, key))
+		return runs.Notify(tx, runs.Notification{Cluster: c.Name, Text: text}, alert.Webhooks(u.cfg, config.OnOverdue, c.Name)...)
 	}
-	about.Since = was.Since
-	about.Told = was.Told
+	if about.Text == "" {
+		return errors.Join(send("Solved on @"+c.Name+": no backup is overdue any more."), report.Watches.Delete(tx, key))
+	}
+	about.Since, about.Told = was.Since, was.Told
 	// A concern starts now if it is new, or if a wrong clock has dated it in the future.
 	if !known || was.Since.After(now) {
 		about.Since = now
@@ -98,30 +98,18 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 	if about.Series != "" && slices.ContainsFunc(strings.Split(about.Series, "\n"), func(s string) bool { return !slices.Contains(told, s) }) {
 		known = false // A further series is overdue.
 	}
-	known = known && (about.Reported || !was.Reported) // Otherwise something has been added that no run has reported.
 	if !known || !reported && !lately(was.Told, now) {
 		about.Told = now
 		since := ""
 		if known {
-			since = ", since " + about.Since.UTC().Format("2006-01-02 15:04 MST")
+			since = ", since " + prose.Written(about.Since)
 		}
-		if known || !about.Quiet() {
-			err = errors.Join(err, u.tellOf(tx, c, about, "⚠️ ", fmt.Sprintf("@%s: %s%s. Next, type %s.", c.Name, about.Text, since, about.Do)))
-		}
+		err = errors.Join(err, send(fmt.Sprintf("@%s: %s%s. Next, type %s.", c.Name, about.Text, since, about.Do)))
 	}
 	if about == was {
 		return err
 	}
 	return errors.Join(err, report.Watches.Put(tx, key, about))
-}
-
-// tellOf posts a concern or its end in the cluster's channel. An overdue backup is also sent to the notify targets.
-func (u *Upkeep) tellOf(tx store.Tx, c config.Cluster, about report.Concern, icon, text string) error {
-	err := tellChannel(tx, u.cfg, c, runs.Outgoing{Text: icon + text, Solved: about.Text == ""})
-	if about.Kind == report.Backup {
-		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: c.Name, Text: text}, u.cfg.Notified(config.OnOverdue, c.Name)...))
-	}
-	return err
 }
 
 // tellChannel posts a message in a cluster's channel, if the cluster has one. Without Slack, the message goes into the log.

@@ -132,7 +132,7 @@ func (c *cli) root() *cobra.Command {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
 	root.AddCommand(c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
-		c.daily(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(),
+		c.daily(), c.problems(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(),
 		c.setup(), c.setupAsRoot(), c.replicas(), c.store(), demo(), version())
 	family(root)
 	answerUsage(root)

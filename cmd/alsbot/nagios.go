@@ -31,6 +31,9 @@ const (
 	nagiosUnknown
 )
 
+// nagiosChecks has the checks that the generated configuration calls, and the one that follows the list of problems.
+var nagiosChecks = append(slices.Clone(monitor.NagiosChecks), checkHealth)
+
 // nagiosPatience limits a check. Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why.
 const nagiosPatience = 8 * time.Second
 
@@ -40,13 +43,14 @@ func (c *cli) nagios() *cobra.Command {
 	var cluster, socket string
 	cmd := &cobra.Command{
 		Use:   "nagios CHECK",
-		Short: "run a check as a Nagios plugin: " + strings.Join(monitor.NagiosChecks, ", "),
-		Long: "Run a check as a Nagios plugin. CHECK is one of " + strings.Join(monitor.NagiosChecks, ", ") + ".\n" +
+		Short: "run a check as a Nagios plugin: " + strings.Join(nagiosChecks, ", "),
+		Long: "Run a check as a Nagios plugin. CHECK is one of " + strings.Join(nagiosChecks, ", ") + ".\n" +
 			"The plugin reports what the bot last saw, and contacts no node. Schedule `patch status` at least daily.\n" +
+			"The check health is CRITICAL for an urgent problem, and WARNING for one that needs you. Without --cluster, it covers all clusters.\n" +
 			"If you have set watch.every to 0, also schedule `status` at least hourly.\n" +
 			"Run the plugin as the bot's user, so that it can open the bot's socket.",
 		Example:   "  alsbot nagios backup --cluster prod",
-		ValidArgs: monitor.NagiosChecks,
+		ValidArgs: nagiosChecks,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), nagiosPatience)
 			defer cancel()
@@ -84,10 +88,13 @@ func (f finding) tell(out io.Writer, check string) error {
 }
 
 func (c *cli) plugin(ctx context.Context, out io.Writer, args []string, cluster, socket string) error {
-	if len(args) != 1 || !slices.Contains(monitor.NagiosChecks, args[0]) {
-		return finding{state: nagiosUnknown, text: "name one check: " + strings.Join(monitor.NagiosChecks, ", ")}.tell(out, "")
+	if len(args) != 1 || !slices.Contains(nagiosChecks, args[0]) {
+		return finding{state: nagiosUnknown, text: "name one check: " + strings.Join(nagiosChecks, ", ")}.tell(out, "")
 	}
 	check := args[0]
+	if check == checkHealth {
+		return c.health(ctx, cluster, socket).tell(out, check)
+	}
 	w, err := c.watched(ctx, cluster, socket)
 	switch {
 	case errors.Is(err, errNotRunning) && check == "alsbot":

@@ -48,6 +48,9 @@ func (p Problem) MayPass() bool {
 	return slices.Contains([]string{unanswered, "refresh", "refreshing", "lock"}, p.Kind)
 }
 
+// IsOfTheMirror reports whether the package lists couldn't be refreshed.
+func (p Problem) IsOfTheMirror() bool { return p.Kind == "refresh" }
+
 // debDirectory matches the directory of a deb, which would push the cause out of a quotation.
 var debDirectory = regexp.MustCompile(` /\S*/`)
 

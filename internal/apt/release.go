@@ -25,22 +25,25 @@ func releaseOf(words string) Release {
 func (r Release) String() string { return strings.TrimSpace(prose.Capitalized(r.ID) + " " + r.Version) }
 
 // Ended reports whether the release gets no more security updates at a time. It is false for other systems than Debian and Ubuntu.
-func (r Release) Ended(now time.Time) bool {
+func (r Release) Ended(now time.Time) bool { return !r.End().IsZero() && !now.Before(r.End()) }
+
+// End returns the first day on which the release has no support. It is zero for other systems than Debian and Ubuntu.
+func (r Release) End() time.Time {
 	var major, minor int
 	_, _ = fmt.Sscanf(r.Version, "%d.%d", &major, &minor) // Debian has no minor number.
 	switch {
 	case major == 0:
-		return false
+		return time.Time{}
 	case r.ID == "ubuntu":
-		return !now.Before(r.ubuntuEnd(major, minor))
+		return r.ubuntuEnd(major, minor)
 	case r.ID != "debian":
-		return false
+		return time.Time{}
 	// The long-term support of Debian 11 ends in August 2026, two months later than the rule below says.
 	case major == 11:
-		return !now.Before(firstOf(2026, 9))
+		return firstOf(2026, 9)
 	}
 	// A release comes every second year, and its long-term support ends in June five years later: for Debian 12, in 2028.
-	return !now.Before(firstOf(2004+2*major, 7))
+	return firstOf(2004+2*major, 7)
 }
 
 // ubuntuLastDays has the day of the month on which support ends, by the release's version, as distro-info-data gives it. For a

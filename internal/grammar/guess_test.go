@@ -83,7 +83,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"deploy web1":               "offers help",
 		"remove host web2":          "offers nodes",
 		"how do I remove a host":    "offers nodes",
-		"mute web2 2h":              "offers status",
+		"silence web2 2h":           "offers problems",
 		"disk space":                "offers status",
 		"history web1":              "offers runs",
 		"install pending updates":   "offers os patch",

@@ -35,6 +35,8 @@ type ServiceReading struct {
 	Faults map[string]Fault `json:"faults,omitempty"`
 	// Sites has the requests that alsbot has seen working, each with its last answer.
 	Sites baseline.Sites `json:"sites,omitempty"`
+	// Boots is about the services that a reboot may lose.
+	Boots Boots `json:"boots,omitzero"`
 }
 
 // loopingRestarts is how many restarts make a loop, if no reading in between has seen the service run steadily.
@@ -53,6 +55,7 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	next := ServiceReading{Lasting: r.Lasting, CountsServices: true, Faults: r.Faults, Sites: sites}.withRunning(seen.Running)
 	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool { return baseline.IsSite(name) && len(sites.Named(name)) == 0 })
 	next.Restless = r.restlessAfter(seen, at)
+	next.Boots = r.Boots.after(seen)
 	if seen.HasContainers {
 		next.seeContainers(seen)
 	}
@@ -165,6 +168,7 @@ func (r *ServiceReading) seeContainers(seen baseline.Services) {
 func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading {
 	next := r.withRunning(running)
 	next.Sites = r.sitesAfterTurn(running)
+	next.Boots = Boots{Missing: without(r.Boots.Missing, running)}
 	next.Lasting = slices.DeleteFunc(next.Lasting, func(name string) bool {
 		return baseline.IsContainer(name) && !slices.Contains(running, name) && !slices.Contains(next.Failed, name)
 	})

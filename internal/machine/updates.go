@@ -25,6 +25,7 @@ type UpdateReading struct {
 
 	Release     string        `json:"release,omitempty"`
 	Unsupported bool          `json:"unsupported,omitempty"`
+	SupportEnd  time.Time     `json:"support_end,omitzero"`
 	ListsAge    time.Duration `json:"lists_age,omitempty"`
 	UpdateList
 }

@@ -49,6 +49,8 @@ type RoleCount struct {
 	Running *RolePairs `json:"-"`
 	// NotRunning has the roles that are down on some node. It isn't stored either.
 	NotRunning *[]string `json:"-"`
+
+	sights *Sights
 }
 
 // PatchCount is how many patches are not installed.

@@ -82,6 +82,9 @@ type OSNode struct {
 	PinStamp string `json:"-"`
 	// Blame is set if the node has failed after it got packages.
 	Blame *machine.Blame `json:"-"`
+
+	supportEnd time.Time
+	lacksLists bool
 }
 
 // WithSuspectsHeld returns a node as screens for people count it: its suspect security updates are among those that are held back.

@@ -65,6 +65,7 @@ const (
 	KindTime    Kind = "time"    // as package when reads it
 	KindWords   Kind = "words"   // the rest of the line: a command
 
+	KindSubject      Kind = "subject"        // the subject of a problem, or a part of it
 	KindCluster      Kind = "cluster"        // the name of a cluster, with or without its @
 	KindDuration     Kind = "duration"       // such as 2d or 36h
 	KindPackageOrCVE Kind = "package or CVE" // as KindPackage, or an ID such as CVE-2026-1234

@@ -36,7 +36,7 @@ func maxLength(k Kind) int {
 	switch k {
 	case KindPath, KindArchive, KindSource, KindFile:
 		return 255
-	case KindUnit:
+	case KindUnit, KindSubject:
 		return MaxUnit
 	case KindWords, KindHosts, KindListed:
 		return MaxText
@@ -60,6 +60,8 @@ func DescribeKind(k Kind) Advice {
 		return Advise("a role that alsbot's config gives to hosts, such as web")
 	case KindUnit:
 		return Advise("a unit of systemd, such as nginx")
+	case KindSubject:
+		return Advise("a host, or a subject as %s lists it", Typed("problems"))
 	case KindListed:
 		return Advise("a name as %s lists it, in quotes if it has blanks", Typed("backups"))
 	case KindPath:
@@ -126,6 +128,8 @@ func CheckForm(name string, k Kind, v string) error {
 		return Refuse(next, "%s can't contain %q: %q", name, v[i:i+n], v)
 	}
 	switch k {
+	case KindSubject: // It is only compared with those of the list.
+		return nil
 	case KindHosts:
 		return checkHosts(name, v)
 	case KindUnit:
@@ -275,7 +279,7 @@ func (p Param) Example() string {
 
 var exampleOf = map[Kind]string{
 	KindIP: "10.0.0.12", KindRole: "dea", KindPath: "/mnt/nas/data", KindArchive: "/mnt/nas/data.tgz", KindVersion: "1.3", KindSeconds: "600",
-	KindHost: "web1", KindHostRole: "web",
+	KindHost: "web1", KindSubject: "web1", KindHostRole: "web",
 }
 
 // TakesBackup reports whether a parameter is the ID of a backup that alsbot provides as a file.

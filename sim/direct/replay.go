@@ -95,6 +95,11 @@ func (c *Cluster) inputs(cmd node.Command) (key string, files [][]byte, err erro
 	if cmd.Argv[3] == "apt-changelog" { // A changelog's dates count back from the present.
 		faults["now"] = time.Now().Format(time.DateTime)
 	}
+	if cmd.Argv[3] == glance {
+		if faults["boot ID"], err = c.BootID(cmd.Node); err != nil {
+			return "", nil, err
+		}
+	}
 	machine := state.Nodes[cmd.Node]
 	text := fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, faults, machine.Sudo, machine.DiskFree)
 	for _, content := range files {

@@ -18,6 +18,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/present/alert"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/direct"
@@ -325,6 +326,8 @@ func (h *Rig) Posted() (texts []string) {
 	for _, row := range rows {
 		if row.Kind == runs.TellChannel {
 			texts = append(texts, row.Text)
+		} else if m, err := alert.MessageIn(row); row.Kind == alert.Tell && err == nil {
+			texts = append(texts, m.Icon+" "+m.String())
 		}
 	}
 	return texts

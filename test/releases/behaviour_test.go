@@ -76,6 +76,9 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	s.slackRoutes(f)
 	s.routes(f, admin, export)
 	s.reports(f, export)
+	if strings.Contains(example, "\n  mention:") {
+		s.problemsWithEveryField(f)
+	}
 	s.end()
 	if hasGroups {
 		s.changesAfterARename(f)
@@ -109,6 +112,19 @@ func (s *stage) runsOfEveryEnd(f facts) (export string) {
 		return !slices.ContainsFunc(s.runs(), func(r record) bool { return r.State == "planned" })
 	})
 	return export
+}
+
+// problemsWithEveryField lists a role that is down behind a lost contact, which is muted.
+func (s *stage) problemsWithEveryField(f facts) {
+	s.check(s.Cluster.SetRole("10.0.0.12", "dea", "FATAL"))
+	s.cli("do", "status @prod")
+	s.observe(f, "problems")
+	s.check(s.Cluster.Fault("down@10.0.0.10", "yes"))
+	s.cli("do", "status @prod")
+	s.observe(f, "do", "mute cluster:contact --for 1d @prod")
+	s.observe(f, "problems")
+	s.check(s.Cluster.Fault("down@10.0.0.10", ""))
+	s.check(s.Cluster.SetRole("10.0.0.12", "dea", "RUNNING"))
 }
 
 // runsOnSeveralClusters makes a read and a change on a group, and shows that each cluster has its own rules of approval.

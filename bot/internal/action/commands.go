@@ -34,7 +34,8 @@ func IsRunButton(id string) bool {
 
 // StartsRun reports whether a press of a button starts a new run.
 func StartsRun(action string) bool {
-	return action == Retry || action == Backup || action == RunNow || strings.HasPrefix(action, OfferPrefix)
+	return action == Retry || action == Backup || action == RunNow || strings.HasPrefix(action, OfferPrefix) ||
+		strings.HasPrefix(action, StepPrefix)
 }
 
 var (

@@ -106,6 +106,9 @@ func (s *Sender) Sweep(ctx context.Context) error {
 			return true
 		})
 	})
+	if err == nil {
+		err = s.st.Update(ctx, sweepAlerts)
+	}
 	for page := range slices.Chunk(keys, sweepPage) {
 		if err := s.st.Update(ctx, func(tx store.Tx) error { return deleteLocations(tx, page) }); err != nil {
 			return err

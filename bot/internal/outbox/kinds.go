@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"alsbot/internal/present/alert"
 	"alsbot/runs"
 )
 
@@ -44,6 +45,7 @@ var messageKinds = map[runs.Kind]messageKind{
 	runs.TellReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
 	runs.TellAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
 	runs.TellChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},
+	alert.Tell:        {send: (*attempt).sendAlert, route: toAlertChannel},
 	runs.TellChanges:  {send: (*attempt).sendChanges, route: toChangesQueue},
 	kindProgress:      {send: (*attempt).showProgress},
 	kindDigest:        {send: (*attempt).sendDigest},

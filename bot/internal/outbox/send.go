@@ -10,6 +10,7 @@ import (
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/internal/model"
+	"alsbot/internal/present/alert"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -79,7 +80,7 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 	if err := s.waitFor(ctx, slackapi.MethodPost); err != nil {
 		return slackapi.MessageRef{}, err
 	}
-	if s.msg.kind != runs.TellChannel {
+	if s.msg.kind != runs.TellChannel && s.msg.kind != alert.Tell {
 		m.Run, m.Kind = s.msg.run, s.msg.kind
 	}
 	return s.client.Post(s.graceCtx, to, m)
@@ -137,6 +138,12 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		at = slackapi.MessageRef{}
 	}
 	s.renewFailure(ctx, r, a)
+	if hush, isHushed := s.index.hushOf(ctx, r); isHushed && hush.Thread == "" { // People haven't heard of the failures.
+		if at.TS == "" && r.State.Final() && r.State != runs.Succeeded {
+			return nil
+		}
+		r.Series = ""
+	}
 	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)) {
 		return nil
 	}

@@ -21,7 +21,8 @@ func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approva
 	}
 	m := s.render.EndNotice(r, runs.AsOf(s.msg.rows[0].At))
 	followsFailures := r.Series != ""
-	m.Broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || followsFailures)
+	_, isHushed := s.index.hushOf(ctx, r)
+	m.Broadcast = r.Origin.Thread == "" && !isHushed && (r.State != runs.Succeeded || followsFailures)
 	_, err = s.post(ctx, at, m)
 	return err
 }

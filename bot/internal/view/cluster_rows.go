@@ -8,6 +8,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/present/problem"
 	"alsbot/report"
 )
 
@@ -80,6 +81,8 @@ func clusterRow(card *card, r report.Row) []span {
 
 func rowIcon(r report.Row) string {
 	switch {
+	case r.State == report.Good && r.Intended:
+		return problem.IconKnown
 	case r.State == report.Good:
 		return "✅"
 	case r.State == report.Unknown:

@@ -12,6 +12,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/label"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -97,7 +98,7 @@ func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
 // addDetails adds all that is known of a cluster's health, and all its buttons.
 func (c clusterHealth) addDetails(card *card) {
 	lines := c.lines
-	if c.health.Unreachable() {
+	if c.health.Unreachable() && !c.row.Unreachable.IsZero() {
 		lines = c.unreachableLines
 	}
 	card.lines(append(lines(card), c.backupLine(card)...)...)
@@ -206,9 +207,12 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	}
 	showRoles := c.health.Roles.State != report.Unknown && c.RolesSummary() != ""
 	showPatches := c.health.Patches.State != report.Unknown
-	for _, problem := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
+	showRoles = showRoles && !slices.ContainsFunc(problem.Of(c.health).On(problem.OnStatus).All, func(p problem.Problem) bool {
+		return p.Level == problem.Known || p.Kind == problem.ServiceMissing
+	})
+	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
 		var seen []span
-		switch problem.Kind {
+		switch about.Kind {
 		case report.Roles:
 			seen = seenAt(card, c.health.Roles)
 			showRoles = false
@@ -216,7 +220,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 			seen = seenAt(card, c.health.Patches)
 			showPatches = false
 		}
-		add(problemIcon(problem), problem.Text, seen...)
+		add(problemIcon(about), about.Text, seen...)
 	}
 	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
 		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
@@ -229,7 +233,11 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		}
 	}
 	if c.health.State() == report.Good {
-		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
+		lines = [][]span{{card.text(rowIcon(c.row) + " "), card.bold("@" + c.Name)}}
+	}
+	plain := problem.Of(c.health).Plain()
+	for _, text := range plain[:min(len(plain), maxHomeProblems)] {
+		lines = append(lines, []span{card.text(text + ".")})
 	}
 	if showRoles {
 		lines = append(lines, append([]span{card.text(prose.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
-	"golang.org/x/sys/unix"
 
 	"alsbot/config"
+	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/offsite"
 	"alsbot/internal/setup/firstconfig"
@@ -91,10 +91,7 @@ func (w Wish) place() (p Place, err error) {
 	if err := p.findFileServer(filepath.Join(resolved, strings.TrimPrefix(p.Directory, existing))); err != nil {
 		return p, err
 	}
-	own := disksOf(resolved)
-	isBeside := func(path string) bool {
-		return slices.ContainsFunc(disksOf(path), func(disk string) bool { return slices.Contains(own, disk) })
-	}
+	isBeside := func(path string) bool { return ownhost.SameDisk(resolved, path) }
 	p.IsBesideData = slices.ContainsFunc(w.Data, isBeside)
 	p.IsBesideStore = isBeside(filepath.Dir(firstconfig.StoreFile))
 	return p, nil
@@ -122,30 +119,4 @@ func (p *Place) findFileServer(dir string) error {
 		}
 	}
 	return nil
-}
-
-// disksOf returns the whole disks below a path. A file system without a block device counts as its own disk.
-func disksOf(path string) []string {
-	var st unix.Stat_t
-	if unix.Stat(path, &st) != nil {
-		return nil
-	}
-	device := uint64(st.Dev) //nolint:unconvert // The type differs between architectures.
-	return wholeDisks(fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(device), unix.Minor(device)))
-}
-
-// wholeDisks follows a device of sysfs through logical volumes, RAID and partitions.
-func wholeDisks(device string) (disks []string) {
-	dir, err := filepath.EvalSymlinks(device)
-	if err != nil {
-		return []string{device}
-	}
-	if _, err := os.Stat(dir + "/partition"); err == nil {
-		return wholeDisks(filepath.Dir(dir))
-	}
-	lower, _ := os.ReadDir(dir + "/slaves") // A plain disk has none.
-	for _, one := range lower {
-		disks = append(disks, wholeDisks(filepath.Join(dir, "slaves", one.Name()))...)
-	}
-	return append(disks, dir)
 }

@@ -18,6 +18,7 @@ import (
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/text/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -172,4 +173,12 @@ func reasonsOf(r runs.Run) (all []reason) {
 		return []reason{{key: string(r.State), cause: r.Cause.Code}}
 	}
 	return all
+}
+
+// FailedNodes returns the nodes on which a run has failed. "" stands for a reason without a node.
+func FailedNodes(r runs.Run) (nodes []string) {
+	for _, why := range reasonsOf(r) {
+		nodes = append(nodes, why.node)
+	}
+	return prose.Unique(nodes)
 }

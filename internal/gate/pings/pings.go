@@ -65,6 +65,8 @@ func lastResult(tx store.Tx, st runs.Schedule) (runs.State, error) {
 	}
 	r, kept, err := runs.Head(tx, slot.Run)
 	switch {
+	case kept && r.State == runs.Failed && st.Failing == "" && st.Run != "" && st.Run != r.ID: // alsbot has made the run up.
+		return runs.Succeeded, err
 	case kept:
 		return r.State, err
 	case st.Failing == "": // Retention has removed the run, but the schedule records no failure since its last success.

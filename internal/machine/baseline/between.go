@@ -1,12 +1,9 @@
 package baseline
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"alsbot/internal/text/printed"
 )
 
 // This file has what a look says about a host between rolls.
@@ -30,6 +27,10 @@ type Services struct {
 	HasSites bool
 	Sites    Sites
 	WebPorts []int
+
+	// Boot is the host's boot ID, and Listening has those of Running that have a port. Only a glance has the ID.
+	Boot      string
+	Listening []string
 }
 
 // Excusing returns the services with the failures of some sites made unknown, because alsbot's own work may explain them.
@@ -46,7 +47,9 @@ func (s Services) Excusing(isExcused func(Site) bool) Services {
 // Services returns the states of the host's services.
 func (l Look) Services() Services {
 	s := Services{HasContainers: l.hasDocker, DockerIsBusy: !l.hasDocker && (l.docker().IsActive() || l.docker().isStarting())}
-	s.HasSites, s.Sites = l.hasSites, l.sites
+	s.HasSites = l.hasSites
+	s.Sites = l.sites
+	s.Boot = l.boot
 	s.WebPorts = slices.DeleteFunc([]int{80, 443}, func(port int) bool {
 		return !slices.ContainsFunc(l.listeners, func(on listener) bool { return on.Number == port })
 	})
@@ -56,6 +59,9 @@ func (l Look) Services() Services {
 		switch {
 		case l.isLasting(*u) && (!isYoung || u.exits == Clean):
 			s.Running = append(s.Running, name)
+			if l.partOf(*u) == PartServices && slices.ContainsFunc(l.listeners, func(on listener) bool { return on.unit == name }) {
+				s.Listening = append(s.Listening, name)
+			}
 		case u.hasFailed():
 			s.Failed = append(s.Failed, name)
 		case isYoung, u.isStarting(), u.awaitsRestart():
@@ -71,32 +77,6 @@ func (l Look) Services() Services {
 		}
 	}
 	return s
-}
-
-// Disk is a filesystem, with how much of it is used.
-type Disk struct {
-	Point   string
-	Percent int
-}
-
-// nearlyFull is the percentage from which a filesystem is named.
-const nearlyFull = 95
-
-// diskLine matches a line of `df -P`. Its groups are the percentage and the mount point.
-var diskLine = regexp.MustCompile(` (\d{1,3})% +(/.*)$`)
-
-// fullDisks reads the output of df. The mounts of containers and snaps only repeat another filesystem, or are always full.
-func fullDisks(lines []string) (full []Disk) {
-	for _, line := range lines {
-		m := diskLine.FindStringSubmatch(line)
-		if m == nil || (m[2] != "/tmp" && passingMounts.hasPath(m[2])) {
-			continue
-		}
-		if percent, _ := strconv.Atoi(m[1]); percent >= nearlyFull { // The pattern has matched a few digits.
-			full = append(full, Disk{Point: printed.Printable(m[2], 80), Percent: percent})
-		}
-	}
-	return full
 }
 
 // Starts returns a text that changes with each new start of some services. allRun is false if one of them is down, or if

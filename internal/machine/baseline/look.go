@@ -19,9 +19,10 @@ type Look struct {
 	Gaps []Gap
 	// Untested has the running services whose config couldn't be tested. Only ForeseeCommand tests any.
 	Untested []string
-	// FullDisks has the filesystems that are nearly full. Only GlanceCommand reads them.
-	FullDisks []Disk
+	// Disks has the local filesystems that can be written. Only GlanceCommand reads them.
+	Disks []Disk
 
+	boot       string
 	units      []*Unit           // units has those of systemd, sorted by name, and then the containers.
 	byName     map[string]*Unit  // byName has each unit under its aliases too.
 	owners     map[string]string // owners has the packages of the files that were asked for.
@@ -72,7 +73,7 @@ func Read(output []byte) Look {
 		all[section] = append(all[section], line)
 	}
 	if all["no-systemd"] != nil {
-		return Look{Gaps: []Gap{NoSystemd}, FullDisks: fullDisks(all["disks"])}
+		return Look{Gaps: []Gap{NoSystemd}, Disks: readDisks(all)}
 	}
 	l := Look{byName: map[string]*Unit{}, owners: map[string]string{}}
 	seconds, err := strconv.ParseInt(strings.Join(all["clock"], ""), 10, 64)
@@ -80,7 +81,7 @@ func Read(output []byte) Look {
 	if err != nil || all["end"] == nil || len(l.units) == 0 {
 		return Look{Unread: "the answer is incomplete"}
 	}
-	l.FullDisks = fullDisks(all["disks"])
+	l.Disks, l.boot = readDisks(all), printed.Printable(strings.Join(all["boot"], ""), 40)
 	l.readExits(all["exits"])
 	l.markBootSet()
 	l.replaced = readReplacements(all["replaced"])

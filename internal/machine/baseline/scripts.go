@@ -43,7 +43,7 @@ func ForeseeCommand(subjects ...string) []string {
 	return foreseeScript.Command(arguments(subjects, true)...)
 }
 
-// GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Look.Services and Look.FullDisks.
+// GlanceCommand returns a command that is cheap enough for every few minutes. Its output serves only Look.Services and Look.Disks.
 // The subjects are those of sites, whose comparison it serves too.
 func GlanceCommand(sites ...string) []string { return glanceScript.Command(sites...) }
 

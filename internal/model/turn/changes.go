@@ -8,6 +8,8 @@ type HostChanges struct {
 	Added   []string `json:"added,omitempty"`
 	// Replaced has the hosts with another address or host key. Each may be another machine than the one that was approved.
 	Replaced []string `json:"replaced,omitempty"`
+	// Muted has the muted hosts that don't answer. A scheduled run skips them, as it would with --skip. They aren't among All.
+	Muted []string `json:"muted,omitempty"`
 }
 
 // All returns all hosts that have changed.

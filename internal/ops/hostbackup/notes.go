@@ -82,7 +82,7 @@ func (w *noteWriter) write(v *model.Verdict, lead string, notes source.Notes) {
 			w.details.WriteString("\n" + prose.Capitalized(lead+n.Listing()))
 		}
 		if n.Weight() >= source.Concern {
-			v.Concern = true
+			v.Concern, v.Warnings = true, append(v.Warnings, lead+n.String())
 			v.Next = v.Next.Or(cures[n.Kind])
 		}
 	}

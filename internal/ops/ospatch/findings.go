@@ -32,17 +32,41 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 
 // keyOfProblem returns the key of the finding about a node's problem. Without a key, a finding is known by its text.
 func keyOfProblem(problem apt.Problem) string {
-	if problem.MayPass() {
+	switch {
+	case problem.IsOfTheMirror():
+		return keyNoLists
+	case problem.MayPass():
 		return keyUnanswered
 	}
 	return ""
 }
 
-const keyUnanswered = keptPrefix + "unanswered"
+const keyUnanswered, keyNoLists = keptPrefix + "unanswered", keptPrefix + "no-lists"
+
+// LacksLists reports whether a run has failed only because hosts couldn't refresh their package lists. It takes the run's plan, and
+// the verdict as it was made. Each may be nil.
+func LacksLists(p *model.Plan, v *model.Verdict) bool {
+	var isOfLists []bool
+	if p != nil {
+		for _, f := range p.Findings {
+			if f.Level == model.Stop {
+				isOfLists = append(isOfLists, f.Key == keyNoLists)
+			}
+		}
+	}
+	if v != nil && v.Data.OS != nil {
+		for _, n := range v.Data.OS.Nodes {
+			if n.Unknown != "" {
+				isOfLists = append(isOfLists, model.LacksLists(n))
+			}
+		}
+	}
+	return len(isOfLists) > 0 && !slices.Contains(isOfLists, false)
+}
 
 // Unanswered says, as a clause, on which node a plan couldn't read the updates for a reason that may pass; "" if on none.
 func Unanswered(p model.Plan) string {
-	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyUnanswered }); i >= 0 {
+	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyUnanswered || f.Key == keyNoLists }); i >= 0 {
 		return p.Findings[i].Text
 	}
 	return ""

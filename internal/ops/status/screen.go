@@ -36,7 +36,7 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		case row.Icon == model.IconWarn:
 			warned++
 		}
-		isOdd := h.rank <= rareItems || h.isUnknown || len(h.remarks) > 0
+		isOdd := h.rank <= rareItems || h.isUnknown || len(h.remarks)+len(h.missing) > 0
 		if !listsAll && (!isOdd || len(rows) >= maxOddHosts) {
 			counted = append(counted, row)
 			continue
@@ -48,12 +48,8 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 	}
 	headline := allWell
 	switch {
-	case needy > 0 && len(hosts) == 1:
-		headline = "The host needs you."
-	case needy == 1:
-		headline = fmt.Sprintf("1 of %d hosts needs you.", len(hosts))
-	case needy > 1:
-		headline = fmt.Sprintf("%d of %d hosts need you.", needy, len(hosts))
+	case needy > 0:
+		headline = NeedYou(needy, len(hosts))
 	case busy > 0:
 		headline = "A run is at work on " + prose.Count(busy, "host") + "."
 	case warned > 0 && len(hosts) == 1:
@@ -69,6 +65,17 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		rows = nil // The row would repeat the headline.
 	}
 	return slices.Concat([]model.Line{first}, rows, notesOnHosts(items))
+}
+
+// NeedYou says in a sentence how many of a cluster's hosts need a person.
+func NeedYou(needy, hosts int) string {
+	switch {
+	case hosts == 1:
+		return "The host needs you."
+	case needy == 1:
+		return fmt.Sprintf("1 of %d hosts needs you.", hosts)
+	}
+	return fmt.Sprintf("%d of %d hosts need you.", needy, hosts)
 }
 
 // allRun says that no host is down, without calling the hosts healthy.
@@ -123,8 +130,8 @@ func (h listedHost) row(c model.Cluster) model.Line {
 	} else if isDrained {
 		row.Text += "; still drained"
 	}
-	remarks := h.remarks[:min(len(h.remarks), maxSmallNeed)]
-	if row.Text != "" { // A remark, such as a full disk, may be the cause.
+	remarks := h.unread // The list of problems adds the disks and the failed units.
+	if row.Text != "" {
 		row.Text = strings.Join(append([]string{row.Text}, remarks...), "; ")
 		return row
 	}

@@ -22,8 +22,15 @@ type glance struct {
 	isUnknown, lacksDocker, lacksSites bool
 	// failures is the host's open item after this reading, if it has any Subjects.
 	failures machine.Item
-	// remarks has clauses about what is only named, each without the host.
-	remarks []string
+	// remarks has clauses about what is only named, each without the host. unread has those about what couldn't be read.
+	remarks, unread []string
+	disks           []baseline.Disk
+	// missing has the services that a reboot has lost, and failedUnits the failed units that alsbot has never seen running.
+	missing, failedUnits []string
+}
+
+func (g *glance) noteUnread(clause string) {
+	g.remarks, g.unread = append(g.remarks, clause), append(g.unread, clause)
 }
 
 func readGlance(c model.Cluster, answer model.Result) (g glance) {
@@ -32,8 +39,11 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	}
 	look := roll.LookIn(answer)
 	ignore := roll.RulesOf(c).Ignore
-	for _, disk := range look.FullDisks {
-		g.remarks = append(g.remarks, fmt.Sprintf("%s is %d %% full", disk.Point, disk.Percent))
+	g.disks = look.Disks
+	for _, disk := range look.Disks {
+		if disk.Percent >= baseline.NearlyFull {
+			g.remarks = append(g.remarks, fmt.Sprintf("%s is %d %% full", disk.Point, disk.Percent))
+		}
 	}
 	if !look.HasUnits() {
 		switch {
@@ -41,7 +51,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		case len(c.History.Services[answer.Node].Lasting) > 0:
 			g.isUnknown = true
 		default:
-			g.remarks = append(g.remarks, "the services couldn't be read")
+			g.noteUnread("the services couldn't be read")
 		}
 		return g
 	}
@@ -54,7 +64,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	case slices.Contains(gaps, baseline.DockerHangs), slices.Contains(gaps, baseline.DockerFails) && hadContainers:
 		g.lacksDocker = true
 	case slices.Contains(gaps, baseline.DockerFails):
-		g.remarks = append(g.remarks, "the containers couldn't be read")
+		g.noteUnread("the containers couldn't be read")
 	}
 	if slices.Contains(look.GapsFor(ignore), baseline.NoSites) {
 		g.lacksSites = len(now.Sites) > 0
@@ -62,7 +72,13 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	for _, unit := range seen.Failed {
 		// Hosts keep many containers that have ended long ago.
 		if !slices.Contains(now.Failed, unit) && !ignore.HasUnit(unit) && !baseline.IsContainer(unit) {
-			g.remarks = append(g.remarks, printed.Printable(baseline.Short(unit), 60)+" is a failed unit")
+			name := printed.Printable(baseline.Short(unit), 60)
+			g.failedUnits, g.remarks = append(g.failedUnits, name), append(g.remarks, name+" is a failed unit")
+		}
+	}
+	for _, unit := range now.Boots.Missing {
+		if !ignore.HasUnit(unit) {
+			g.missing = append(g.missing, baseline.Short(unit))
 		}
 	}
 	return g

@@ -61,6 +61,7 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		return probe.PartialVerdict(err, runningCount(status, "role"), v)
 	}
 	v.Data.Roles = judge.CountRoles(status)
+	model.SetSights(v.Data.Roles, sightsOfRoles(status))
 	v.Summary = v.Data.Roles.Text
 	v.Concern = v.Data.Roles.Down > 0
 	if v.Concern && onlyReboots(c, status) {

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
@@ -64,6 +65,8 @@ type hostState struct {
 	failed string     // the first check of roll.healthy that has failed, or ""
 	cause  string
 	fix    model.Advice
+	// failedChecks has all checks that have failed.
+	failedChecks []machine.Sighting
 	// failsOtherwise is true if a failed check is about something other than the host's failed services.
 	failsOtherwise bool
 	// rebooting is true while a run waits for the host to return from a reboot. It is no outage that such a host fails.
@@ -92,6 +95,8 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 		state := model.CheckPassed
 		if f, bad := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &t.Expect})); bad {
 			state = "failed"
+			h.failedChecks = append(h.failedChecks,
+				machine.Sighting{What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause)})
 			h.failed = cmp.Or(h.failed, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
 			h.failsOtherwise = h.failsOtherwise || !asksForService(check, host, h.failures.Subjects)
@@ -154,6 +159,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 			*count.Healthy = append(*count.Healthy, h.name)
 		}
 	}
+	model.SetSights(count, sightsOfHosts(hosts))
 	doubt, check := doubtAbout(hosts)
 	if doubt != "" && len(bad) == 0 {
 		count.Doubt = doubt

@@ -73,3 +73,14 @@ func MissingBackupSchedule(cfg *config.Config, c config.Cluster) model.Advice {
 	line := fmt.Sprintf(`{name: backup-%s, cluster: %q, cron: "0 3 * * *", command: %s}`, c.Name, c.Name, archives.TakeSources)
 	return model.Advise("No schedule backs up @%s. Add `%s` to schedules.", c.Name, line)
 }
+
+// IsStaging reports whether a cluster has no backups, and a schedule names it in --tested-on.
+func IsStaging(cfg *config.Config, c config.Cluster) bool {
+	isBackedUp := HaveSources(c) || len(Schedules(cfg, c, "export cluster")) > 0
+	return !isBackedUp && slices.ContainsFunc(cfg.Clusters, func(other config.Cluster) bool {
+		return slices.ContainsFunc(Schedules(cfg, other, "os patch", "patch install"), func(s Schedule) bool {
+			tester, _ := cfg.Cluster(s.Request.Flag(model.FlagTestedOn))
+			return tester.Name == c.Name
+		})
+	})
+}

@@ -58,7 +58,10 @@ type Statement struct {
 }
 
 // Statements returns a statement for each set of nodes that have the same item. The most urgent is first, and work in progress is last.
-func (l List) Statements() []Statement {
+func (l List) Statements() []Statement { return l.Say(l.Sorted()...) }
+
+// Say is Statements for some of the list's items, in their given order.
+func (l List) Say(items ...machine.Shown) []Statement {
 	type sameness struct {
 		kind                   machine.Kind
 		run, services          string
@@ -69,7 +72,7 @@ func (l List) Statements() []Statement {
 	}
 	var order []sameness
 	groups := map[sameness][]machine.Shown{}
-	for _, item := range l.sorted() {
+	for _, item := range items {
 		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, unread: item.Unread, remedy: item.Remedy,
 			services: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
 		switch {
@@ -101,8 +104,8 @@ func (l List) HasProblem() bool {
 	return slices.ContainsFunc(l.Statements(), func(s Statement) bool { return s.Problem })
 }
 
-// sorted returns the items in the order of their statements.
-func (l List) sorted() []machine.Shown {
+// Sorted returns the items in the order of their statements.
+func (l List) Sorted() []machine.Shown {
 	urgency := func(item machine.Shown) int {
 		rank := slices.Index(machine.Kinds, item.Kind)
 		if item.AtWork {
@@ -188,7 +191,7 @@ func (l List) Of(node string) List {
 
 // Nodes returns the nodes that have items, each once.
 func (l List) Nodes() (nodes []string) {
-	for _, item := range l.sorted() {
+	for _, item := range l.Sorted() {
 		if item.Node != "" {
 			nodes = append(nodes, item.Node)
 		}
@@ -198,7 +201,7 @@ func (l List) Nodes() (nodes []string) {
 
 // WithNext returns the items, the most urgent first, each with its next step.
 func (l List) WithNext() []machine.Shown {
-	items := l.sorted()
+	items := l.Sorted()
 	for i := range items {
 		items[i].Next = string(l.word(items[i : i+1]).Do)
 	}

@@ -57,6 +57,9 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 	if len(choice.Nodes) == 0 && len(choice.skipped) > 0 {
 		return Choice{}, model.Refuse(model.Advise("Skip fewer hosts.").NeedingOtherWords(), "--skip leaves no host of this request")
 	}
+	if fewer := choice.skip(c, c.HostChanges.Muted, turn.Down); len(fewer.Nodes) > 0 {
+		choice = fewer
+	}
 	return choice, nil
 }
 

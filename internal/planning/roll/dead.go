@@ -25,12 +25,14 @@ func (choice Choice) skipDead(c model.Cluster, rs model.Results) Choice {
 		fewer = choice
 	case c.AskedAhead && c.Planned == nil:
 		fewer = choice.skip(c, dead, turn.Down)
+	case len(c.HostChanges.Muted) > 0:
+		dead, fewer = c.HostChanges.Muted, choice
 	default:
 		return choice
 	}
 	last := only(without(fewer.Nodes, choice.named), lastOfRoles(c, rs, dead))
 	fewer = fewer.skip(c, last, turn.LastOfRole)
-	if len(without(fewer.Nodes, dead)) == 0 {
+	if len(without(fewer.Nodes, dead)) == 0 && len(c.HostChanges.Muted) == 0 {
 		return choice
 	}
 	return fewer

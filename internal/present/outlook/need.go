@@ -26,7 +26,10 @@ type Need struct {
 }
 
 // IsReported reports whether the channel has had a message about the need's cause.
-func (n Need) IsReported() bool { return n.Cause > OnPlan && n.Cause <= LeftOut }
+func (n Need) IsReported() bool { return n.Cause.IsReported() }
+
+// IsReported is true for what a schedule or its run says in a message of its own.
+func (c Cause) IsReported() bool { return c > OnPlan && c <= LeftOut }
 
 // Need returns the first need. found is false if there is none, or if the lack of a schedule is all that there is to say.
 func (o *Outlook) Need() (n Need, found bool) { return o.need, o.need.Cause != OnPlan }

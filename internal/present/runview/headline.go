@@ -14,5 +14,8 @@ func HeadlineIcon(screen []model.Line) string {
 			return icon
 		}
 	}
-	return ""
+	if len(screen) == 0 {
+		return ""
+	}
+	return screen[0].Icon
 }

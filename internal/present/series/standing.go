@@ -140,3 +140,6 @@ func (st Standing) Lateness(s State) string {
 	}
 	return fmt.Sprintf("the last backup of %s is %s old, the limit is %s", s, prose.Age(st.Now, s.Good.At), prose.Duration(st.Limit))
 }
+
+// StandsAlone reports whether a series is "the backup" of its cluster, so that texts needn't name it.
+func (st Standing) StandsAlone(s State) bool { return s.IsWhole() || len(st.Series) == 1 }

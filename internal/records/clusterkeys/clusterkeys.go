@@ -7,6 +7,7 @@ import "slices"
 // The names of the buckets. They are stored, and never change.
 var (
 	Alerts         = declare("alerts")
+	BackupFacts    = declare("backups.facts")
 	Backups        = declare("backups")
 	BackupsCurrent = declare("backups.current")
 	Changed        = declare("runs.changed")
@@ -23,12 +24,15 @@ var (
 	MachineNames   = declare("machines.names")
 	MachineStays   = declare("machines.stays")
 	MaintenanceOff = declare("maintenance.off")
+	Mutes          = declare("mutes")
 	Nights         = declare("runs.nights")
 	OwnersWaiting  = declare("owners.waiting")
+	Problems       = declare("problems")
 	Queues         = declare("line")
 	Readings       = declare("readings")
 	Running        = declare("running")
 	RunsByCluster  = declare("runs.cluster")
+	Sightings      = declare("sightings")
 	Surveys        = declare("surveys")
 	Unreviewed     = declare("unreviewed")
 	Watches        = declare("watches")

@@ -28,6 +28,9 @@ func NoteFailedChecks(tx store.Tx, cluster string, hosts []string, at time.Time)
 func SeeServices(tx store.Tx, cluster string, seen map[string]baseline.Services, at time.Time) error {
 	for host, services := range seen {
 		err := Update(tx, machine.Name{Cluster: cluster, Node: host}, func(s *machine.State) {
+			if s.Left.IsOut() { // The turn compares the services across its own reboot.
+				s.Services.Boots.ID, services.Boot = "", ""
+			}
 			if now := time.Now(); !machine.IsNewer(s.Worked, at, now) && !machine.IsNewer(s.Services.Since, at, now) {
 				s.Services = s.Services.After(services, at)
 			}

@@ -55,6 +55,14 @@ func Printable(s string, n int) string {
 	return s
 }
 
+// Within limits alsbot's own words to one line of n characters. They keep their code spans unless they have to be cut.
+func Within(s string, n int) string {
+	if utf8.RuneCountInString(s) <= n && !strings.ContainsFunc(s, unicode.IsControl) {
+		return s
+	}
+	return Printable(s, n)
+}
+
 // Quotation is Printable for the output of a node. It adds quotation marks that the text can't close, so that the text never reads
 // as alsbot's own words. An empty text stays empty.
 func Quotation(s string, n int) string {

@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,8 +10,8 @@ import (
 	"time"
 
 	"alsbot/config"
-	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -52,7 +53,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	head, where := whereColumn(seen)
-	list, err := c.listings.get(strings.Join(seen.Names(), " "), func() (list []listedCluster, err error) {
+	list, err := c.listings.get(fmt.Sprint(c.By.Source, seen.Names()), func() (list []listedCluster, err error) {
 		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
 			list, err = c.readClusters(tx, seen, where)
 			return err
@@ -107,7 +108,9 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		h := known.Health(seen[i].Now())
 		one := listedCluster{row: known.Row(h),
 			cells: []string{"@" + known.Name, where(seen[i]), queueText, lastBackupWords(known), h.Headline()}}
-		if plan := known.Outlook.Plan(0); plan != "" && one.row.State == report.Good {
+		if one.row.State == report.Good && one.row.Intended {
+			one.cells[healthCell] = one.row.Text
+		} else if plan := known.Outlook.Plan(0); plan != "" && one.row.State == report.Good {
 			one.cells[healthCell] += "; " + plan
 		}
 		if h.State() == report.Unknown && h.Contact.At.IsZero() && h.AtWork == "" {
@@ -119,13 +122,23 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
 			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, id)+".")
 		}
-		known.Outlook, known.Coverage = nil, coverage.Cluster{}
-		h = known.Health(seen[i].Now())
-		one.forPrograms = &listedCluster{row: known.Row(h), cells: append(slices.Clone(one.cells[:healthCell]), h.Headline()), todo: one.todo}
+		if c.By.Source != runs.FromSlack {
+			if one.forPrograms, err = c.asMonitored(tx, seen[i], one); err != nil {
+				return nil, err
+			}
+		}
 		list = append(list, one)
 	}
 	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
 	return list, nil
+}
+
+// asMonitored returns a listed cluster with the health that monitoring reads.
+func (c call) asMonitored(tx store.Tx, in config.Cluster, one listedCluster) (*listedCluster, error) {
+	known, err := report.Read(tx, c.Config, in, time.Now())
+	err = errors.Join(err, known.ReadLooks(tx))
+	h := known.Health(in.Now())
+	return &listedCluster{row: known.Row(h), cells: append(slices.Clone(one.cells[:healthCell]), h.Headline()), todo: one.todo}, err
 }
 
 // These are the positions of some cells in a cluster's row.
@@ -154,10 +167,14 @@ func screenOfClusters(list []listedCluster) (screen []model.Line) {
 	for _, one := range list {
 		line := model.Line{Icon: model.IconWarn, Head: "@" + one.row.Name,
 			Text: one.cells[healthCell] + ". Backup: " + one.cells[backupCell] + ". Queue: " + one.cells[queueCell]}
-		if one.row.State == report.Good {
+		if one.row.State == report.Good && one.row.Intended {
+			line.Icon = problem.IconKnown
+		} else if one.row.State == report.Good {
 			line.Icon = model.IconGood
 		} else if one.row.Urgent() {
 			line.Icon = model.IconBad
+		} else if one.row.State == report.Unknown {
+			line.Icon = problem.Unknown.Icon()
 		}
 		rows, screen = append(rows, one.row), append(screen, line)
 		for _, todo := range one.todo {

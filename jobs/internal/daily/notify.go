@@ -8,6 +8,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/alert"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/internal/access"
 	"alsbot/report"
@@ -42,8 +43,21 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access
 			return nil, err
 		}
 		message := part.Verdict().Lines
-		all = append(all, runs.Notification{To: target.Name, Run: r.ID, Cluster: r.Request.Cluster,
-			Text: message[0].Text, Report: rp.bodyOf(message, part.Text())})
+		n := runs.Notification{To: target.Name, Run: r.ID, Cluster: r.Request.Cluster, Text: message[0].Text}
+		var work []string
+		if alert.IsMail(rp.Config, target.Name) {
+			n.Text = subjectOf(n.Text, part)
+		}
+		if !rp.Config.HasSlack() { // No message of a run has said what it did.
+			if err := rp.Store.View(ctx, func(tx store.Tx) (err error) {
+				work, err = workOf(tx, part)
+				return err
+			}); err != nil {
+				return nil, err
+			}
+		}
+		n.Report = rp.bodyOf(message, work, part.Text())
+		all = append(all, n)
 	}
 	return all, nil
 }
@@ -58,8 +72,9 @@ func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Cluste
 	return part, err
 }
 
-// bodyOf returns the report's message as plain text, with a command in the place of each button, and then its details.
-func (rp *Reporter) bodyOf(message []model.Line, details string) string {
+// bodyOf returns the report's message as plain text, with a command in the place of each button, then the work of the day, and
+// then its details.
+func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) string {
 	var b strings.Builder
 	for _, paragraph := range runview.Paragraphs(message) {
 		for _, l := range paragraph {
@@ -69,6 +84,9 @@ func (rp *Reporter) bodyOf(message []model.Line, details string) string {
 			b.WriteString(model.Advise("Type %s.", command).Text + "\n")
 		}
 		b.WriteString("\n")
+	}
+	if len(work) > 0 {
+		b.WriteString(strings.Join(work, "\n") + "\n\n")
 	}
 	text := b.String() + strings.Join(append([]string{"Details"}, runview.SmallPrint(message)...), " · ") + "\n\n" + details
 	if len(text) > maxNotifiedBytes {

@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/access"
@@ -59,7 +60,12 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		snapshots, unread := series.ReadSnapshots(tx, rp.Config, time.Now())
 		err = errors.Join(err, unread)
 		d.Snapshot = snapshots.Words()
-		d.Own = strings.Trim(d.Own+"; "+snapshots.Trouble(), "; ")
+		own, unread := problem.ReadOwn(tx, rp.Config, time.Now().In(to.Location()))
+		err = errors.Join(err, unread)
+		problem.Attach(&d, own)
+		for _, p := range own.Needy().All {
+			d.Own = strings.TrimPrefix(d.Own+"; "+p.Text, "; ")
+		}
 		head, bad := runs.LastEntry(tx)
 		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
 		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),
@@ -138,6 +144,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 			d.Waiting = append(d.Waiting, told)
 		case r.Request.Dry:
 		case rp.isUserMistake(r):
+		case r.State == runs.Failed && isUnheard(tx, r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
 		case r.Effect == model.Read && told.Good:
 			d.Looks++

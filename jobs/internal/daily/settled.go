@@ -12,6 +12,8 @@ import (
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/present/madeup"
+	"alsbot/internal/records/machinestore"
+	"alsbot/internal/records/problemstore"
 	"alsbot/jobs/internal/policy"
 	"alsbot/report"
 	"alsbot/runs"
@@ -31,8 +33,9 @@ func isSettled(tx store.Tx, r runs.Run) (bool, error) {
 	case r.Settled != nil, r.Repair.Over, r.Repair.Host != "", r.Request.Definition == "" && slices.Contains(inHealth, r.Request.Operation):
 		return true, nil
 	}
+	isHeldBack, unread := machinestore.HasSuspects(tx, r.ID) // The health shows a bad update and its victim, whoever undoes it.
 	_, found, err := madeup.By(tx, r.Request, r.Ended)
-	return found, err
+	return found || isHeldBack && r.State == runs.Failed, errors.Join(err, unread)
 }
 
 // isMadeUp reports whether a schedule's command has succeeded since its last missed time, or somebody has rejected that time.
@@ -74,4 +77,11 @@ func (rp *Reporter) noteLasting(d *report.Daily, r runs.Run, newest map[string]t
 		told.Why = r.Verdict.Summary
 		d.Lasting = append(d.Lasting, told)
 	}
+}
+
+// isUnheard reports whether a failed run got no message, because alsbot has tried it again, or because its cause is muted.
+// The list of problems has what is left of it.
+func isUnheard(tx store.Tx, r runs.Run) bool {
+	hush, isHushed, _ := problemstore.Hushes.Get(tx, r.ID) // Without an answer, the run counts.
+	return isHushed && hush.Thread == ""
 }

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/text/prose"
+	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -49,7 +50,7 @@ func (k *Keeper) followOn(ctx context.Context, cluster string, p pass) error {
 	for _, h := range due {
 		nodes = append(nodes, h.names[0].Node)
 	}
-	foreign := k.prober.Foreign(ctx, c, nodes)
+	foreign := reach.Foreign(ctx, k.prober, c, nodes)
 	due = slices.DeleteFunc(due, func(h host) bool { return slices.Contains(foreign, h.names[0].Node) })
 	steps, err := k.stepsFor(ctx, due)
 	if err != nil {

@@ -200,6 +200,9 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	if err := p.bindHosts(r, &cluster); err != nil {
 		return cluster, model.Plan{}, err
 	}
+	if cluster.HostChanges.Muted, err = p.mutedAway(ctx, op, cluster); err != nil {
+		return cluster, model.Plan{}, err
+	}
 	if ospatch.IsUndo(r.Request) {
 		if cluster.Undoable, err = p.undoable(ctx, r, cluster); err != nil {
 			return cluster, model.Plan{}, err

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/records/problemstore"
+	"alsbot/internal/text/printed"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"
@@ -49,7 +52,14 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 	}
 	const noRun = ""
 	if v.Data.Roles == nil {
-		return v, p.Store.Update(ctx, func(tx store.Tx) error { return report.RecordFailure(tx, noRun, cluster, op.Name, began) })
+		return v, p.Store.Update(ctx, func(tx store.Tx) error {
+			contact, err := report.ReadContact(tx, cluster)
+			if !contact.Lost() {
+				why := strings.TrimSuffix(printed.Printable(v.Summary, 300), ".")
+				err = errors.Join(err, problemstore.SeeUnreadable(tx, cluster, why, began))
+			}
+			return errors.Join(err, report.RecordFailure(tx, noRun, cluster, op.Name, began))
+		})
 	}
 	v.Data.Roles.At = began
 	p.Checked(ctx, cluster, v.Data, seen.Unreached())

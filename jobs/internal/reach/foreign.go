@@ -11,7 +11,7 @@ import (
 
 // Foreign returns the nodes whose runs_dir belongs to another installation. The executor checks that only for durable commands, so
 // a probe that writes has to ask first.
-func (p *Prober) Foreign(ctx context.Context, c model.Cluster, nodes []string) (foreign []string) {
+func Foreign(ctx context.Context, p *Prober, c model.Cluster, nodes []string) (foreign []string) {
 	isForeign := make([]bool, len(nodes))
 	fanout.Each(nodes, func(node string) string { return node }, func(i int, node string) {
 		t, err := p.Target(c, node)

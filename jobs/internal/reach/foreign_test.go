@@ -26,7 +26,7 @@ func TestOnlyTheMarkOfAnotherInstallationMakesANodeForeign(t *testing.T) {
 	p := NewProberOn(cfg, refusing{errs: map[string]error{
 		"b:22": &executor.Error{Kind: executor.Foreign}, "c:22": &executor.Error{Kind: executor.Unreachable},
 	}})
-	got := p.Foreign(t.Context(), model.Cluster{Name: "web", Kind: model.HostsCluster}, []string{"own", "theirs", "dead"})
+	got := Foreign(t.Context(), p, model.Cluster{Name: "web", Kind: model.HostsCluster}, []string{"own", "theirs", "dead"})
 	if !slices.Equal(got, []string{"theirs"}) {
 		t.Errorf("the foreign nodes are %q", got)
 	}

@@ -11,9 +11,9 @@ import (
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/configured"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
 	"alsbot/internal/records/backupstore"
-	"alsbot/internal/records/surveystore"
 	"alsbot/jobs/internal/planner"
 	"alsbot/report"
 	"alsbot/runs"
@@ -33,12 +33,10 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 	if err := w.Store.View(ctx, func(tx store.Tx) (err error) {
 		all, unread := backupstore.Current(tx, in.Name, now)
 		seen, _ := archives.WithStates(model.Cluster{Asked: now, History: model.History{Archives: all}}, states)
-		if known, err = report.Read(tx, w.Config, in, now); err == nil {
+		if known, err = report.ReadWhole(tx, w.Config, in, now); err == nil {
 			known.Series, err = series.Read(tx, w.Config, in, seen.History.Archives, now)
 		}
-		found, unlisted := surveystore.Read(tx, w.Config, in)
-		known.Coverage = found
-		return errors.Join(err, unread, unlisted)
+		return errors.Join(err, unread)
 	}); err != nil {
 		return err
 	}
@@ -54,6 +52,7 @@ func (w *Worker) addSeries(ctx context.Context, r runs.Run, results model.Result
 		v.Screen = nil
 	}
 	adviseOnFinds(v, known.Coverage)
+	problem.Of(known.Health(in.Now())).MarkBackups(v)
 	return nil
 }
 

@@ -3,6 +3,7 @@ package worker
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -41,7 +42,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 		err = w.survey(ctx, probing, r, results)
 	}
 	if err == nil && ctx.Err() == nil {
-		err = w.addSeries(ctx, r, results, &verdict)
+		err = errors.Join(w.markProblems(ctx, r, &verdict), w.addSeries(ctx, r, results, &verdict))
 	}
 	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
 		err = w.Recheck.Planner.ReviewSuspects(ctx, r)

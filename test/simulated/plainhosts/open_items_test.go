@@ -87,7 +87,7 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 			t.Errorf("the verdict has the concern %t and the items %+v", v.Concern, v.Data.OpenItems)
 		}
 		b.Sleep(61 * time.Minute)
-		b.See("⚠️ @web: web2 is still drained. Next, type .*undrain web2 @web")
+		b.See("⚠️ @web: web2 is still drained\\.\\s+\\[Undrain web2")
 
 		ends(t, b, "undrain web2", runs.Succeeded, `^\s*web2 is back in service`)
 		if _, err := os.Stat(b.Web.Home("web2") + "/draining"); err == nil {
@@ -109,7 +109,7 @@ func TestUndrainDoesNotFinishTheChange(t *testing.T) {
 		}
 		fault(t, b, "unhealthy@web2", "")
 		b.Sleep(6 * time.Minute)
-		b.See(`⚠️ @web passes its checks again, but web2 is still drained`)
+		b.See(`⚠️ @web: web2 is still drained`)
 		ends(t, b, "undrain web2", runs.Succeeded, "web2 is back in service.*"+roll.ID+".* failed on web2")
 		if v := ends(t, b, "status", runs.Succeeded, "failed on web2").Verdict; !v.Concern {
 			t.Error("status is green")

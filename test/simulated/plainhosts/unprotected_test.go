@@ -54,22 +54,20 @@ func TestDataWithoutABackupIsNamedUntilTheConfigCoversIt(t *testing.T) {
 		putData(t, b, "web2", "/var/www/uploads/4.jpg")
 		matches(t, shown(t, b, "daily"), `needs you.*@web: no backup of /var/www/uploads on web1 and web2`)
 
-		// Files need somebody for one day, also across a restart.
+		// Files go on needing somebody, also across a restart, until they are muted.
 		b.Stop()
 		b.Start()
 		b.Sleep(24 * time.Hour)
-		report := shown(t, b, "daily")
-		matches(t, report, `\nNot backed up: /var/www/uploads on web1 and web2\n`)
-		if strings.Contains(report, "no backup of") {
-			t.Error("the files still need somebody")
-		}
+		matches(t, shown(t, b, "daily"), `needs you.*@web: no backup of /var/www/uploads`)
+		b.Say(scene.Ann, "mute /var/www/uploads --for 30d")
+		matches(t, shown(t, b, "daily"), `Known until 11 Feb: no backup of /var/www/uploads on web1 and web2`)
 
 		// The nightly backup finds a new database, which goes on needing somebody.
 		if err := b.Nodes.SetDatabase("web3", "shop", postgres.Tables{"orders": {"1"}}); err != nil {
 			t.Fatal(err)
 		}
 		b.Sleep(49 * time.Hour)
-		const database = `no backup of shop \(PostgreSQL 15/main\) on web3, and 1 more`
+		const database = `no backup of shop \(PostgreSQL 15/main\) on web3`
 		matches(t, b.Home(scene.Ann), "(?i)"+database)
 		matches(t, shown(t, b, "daily"), database)
 

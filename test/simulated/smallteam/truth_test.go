@@ -140,6 +140,11 @@ func (l *life) todo(evening map[string][]string) (reasons []string) {
 			add("%s lacks a backup or a copy", host)
 		}
 	}
+	databases, err := l.Web.Databases("db1")
+	l.must(err)
+	if databases["legacy"] == nil {
+		add("the database legacy is gone")
+	}
 	if _, err := os.Stat(l.nas); err != nil {
 		add("the file server is away")
 	}

@@ -17,7 +17,7 @@ func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
 	s := newPlainSite(t, 1, brief)
 	s.web1.Run(`systemd-run --wait --unit job false || true
 		mkdir /srv/small; mount -t tmpfs -o size=1m small /srv/small; head -c 1m /dev/zero >/srv/small/all`)
-	s.warns(s.ask("status"), "web1 runs", "job is a failed unit", "/srv/small is 100 % full")
+	s.warns(s.ask("status"), "The host needs you", "job is a failed unit", "/srv/small is 100 % full")
 	s.web1.Run("systemctl reset-failed job; rm /srv/small/all")
 	const crash = "systemctl kill --signal KILL nginx; until systemctl -q is-failed nginx; do sleep 0.1; done"
 

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/present/problem"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -29,13 +30,36 @@ const stopsBack = 30 * 24 * time.Hour
 // roleStates has the state of each role that doesn't run, by its name and node: "dea on 10.0.0.12".
 type roleStates map[string]kato.Condition
 
-// notRunning returns the roles that don't run from the table of a `status`, whose columns are node, role and state.
-func notRunning(table [][]string) roleStates {
-	down := roleStates{}
-	for _, row := range table[min(1, len(table)):] {
-		// For plain hosts, the table has checks in place of roles.
-		if state := kato.Condition(row[2]); !state.Healthy() && state != model.CheckPassed {
-			down[row[1]+" on "+row[0]] = state
+// These are parts of the names in roleStates. The names are stored.
+const (
+	servicePrefix  = "service "
+	checkOfContact = "contact"
+)
+
+// nameOf returns the name in roleStates of a problem that a periodic check finds.
+func nameOf(p problem.Problem) string {
+	switch p.Kind {
+	case problem.Unreadable:
+		return unreadable
+	case problem.HostDown:
+		return checkOfContact + " on " + p.Host
+	case problem.ServiceDown:
+		return servicePrefix + p.Name + " on " + p.Host
+	default:
+		return p.Name + " on " + p.Host
+	}
+}
+
+// downIn returns what a `status` has found down. For plain hosts, checks and services take the place of roles.
+func downIn(d model.Data) roleStates {
+	down := failedServices(d.OpenItems)
+	sights, _ := model.SightsOf(d.Roles)
+	for _, s := range sights.Found {
+		switch {
+		case s.What == machine.RoleDown:
+			down[s.Name+" on "+s.Host] = kato.Condition(s.Cause)
+		case s.IsOutage(), s.What == machine.Rebooting:
+			down[s.Name+" on "+s.Host] = kato.Condition(s.What)
 		}
 	}
 	return down
@@ -56,7 +80,7 @@ func failedServices(items []machine.Shown) roleStates {
 			if baseline.IsSite(name) {
 				state = siteDown
 			}
-			down["service "+name+" on "+item.Node] = state
+			down[servicePrefix+name+" on "+item.Node] = state
 		}
 	}
 	return down

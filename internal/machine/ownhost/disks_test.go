@@ -1,4 +1,4 @@
-package service
+package ownhost
 
 import (
 	"os/exec"

@@ -1,0 +1,41 @@
+package app
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/present/problem"
+	"alsbot/report"
+	"alsbot/store"
+)
+
+// problems answers with the problems of one cluster, or with those of all clusters and of alsbot itself.
+func (ad *admin) problems(w http.ResponseWriter, r *http.Request) {
+	cfg := ad.app.cfg
+	clusters, name := cfg.Clusters, r.URL.Query().Get("cluster")
+	if name != "" {
+		one, err := ClusterNamed(cfg, name)
+		if err != nil {
+			replyTo(r, w, nil, err)
+			return
+		}
+		clusters = []config.Cluster{one}
+	}
+	var lists []problem.List
+	err := ad.app.store.View(r.Context(), func(tx store.Tx) error {
+		all, err := report.ReadAll(tx, cfg, clusters, time.Now())
+		lists = nil
+		for i, known := range all {
+			lists = append(lists, problem.Of(known.Health(clusters[i].Now())))
+		}
+		if name != "" {
+			return err
+		}
+		own, unread := problem.ReadOwn(tx, cfg, time.Now())
+		lists = append(lists, own)
+		return errors.Join(err, unread)
+	})
+	replyTo(r, w, problem.Entries(lists...), err)
+}

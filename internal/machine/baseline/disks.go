@@ -1,0 +1,43 @@
+package baseline
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/internal/text/printed"
+)
+
+// Disk is a filesystem, with how much of it is used.
+type Disk struct {
+	Point   string
+	Percent int
+	// Size and Free are in bytes.
+	Size, Free int64
+}
+
+// NearlyFull is the percentage from which a filesystem counts as full.
+const NearlyFull = 95
+
+// RoomForBackups returns how many bytes backups may take on the disk. Their scripts leave a tenth of it free, up to 5 GiB.
+func (d Disk) RoomForBackups() int64 { return d.Free - min(d.Size/10, 5<<30) }
+
+// diskLine matches a line of `df -Pk`. Its groups are the size, the free room, the percentage and the mount point.
+var diskLine = regexp.MustCompile(` (\d{1,15}) +\d+ +(-?\d{1,15}) +(\d{1,3})% +(/.*)$`)
+
+// readDisks reads the output of df. The mounts of containers and snaps only repeat another filesystem, or are always full.
+func readDisks(all sections) (disks []Disk) {
+	for _, line := range all["disks"] {
+		m := diskLine.FindStringSubmatch(line)
+		if m == nil || m[4] != "/tmp" && passingMounts.hasPath(m[4]) || slices.Contains(all["read-only"], strings.ReplaceAll(m[4], " ", `\040`)) {
+			continue
+		}
+		// The pattern has matched only digits.
+		size, _ := strconv.ParseInt(m[1], 10, 64)
+		free, _ := strconv.ParseInt(m[2], 10, 64)
+		percent, _ := strconv.Atoi(m[3])
+		disks = append(disks, Disk{Point: printed.Printable(m[4], 80), Percent: percent, Size: size << 10, Free: free << 10})
+	}
+	return disks
+}

@@ -1,0 +1,197 @@
+package problem
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/model"
+	"alsbot/internal/present/series"
+	"alsbot/internal/text/prose"
+)
+
+// This file words the faults of a cluster's series as problems.
+
+func findBackups(s *search) {
+	b := s.Backups
+	// An overdue series is a problem of its own, and so is a cluster without any backup.
+	failed := slices.DeleteFunc(b.With(series.Failed, series.Suspect), func(one series.State) bool {
+		return (one.IsWhole() && one.Good == nil) || (!one.IsWhole() && one.IsOverdue(s.Now))
+	})
+	if len(failed) > 0 && failed[0].IsWhole() {
+		s.addSeries(BackupFailed, failed[0], failedWords(failed[:1], nil))
+		failed = failed[1:]
+	}
+	s.findOverdue()
+	for _, one := range failed {
+		s.addSeries(BackupFailed, one, failedWords([]series.State{one}, nil))
+	}
+	for _, one := range b.With(series.Incomplete) {
+		s.addSeries(BackupFailed, one, failedWords(nil, []series.State{one}))
+	}
+	s.findMissingCopies()
+	s.addClause(BackupSize, b.Size)
+	s.addClause(BackupDuration, b.Duration)
+	s.findUnrestorable()
+	s.addClause(BackupDamaged, Some(b.Damage))
+}
+
+func (s *search) addClause(kind Kind, text string) {
+	if text != "" {
+		s.add(kind, "", "", Words{Text: text, Next: s.command("backups")})
+	}
+}
+
+func (s *search) addSeries(kind Kind, one series.State, w Words) *Problem {
+	name := one.Name
+	if one.IsWhole() {
+		name = ""
+	}
+	p := s.add(kind, one.Host, name, w)
+	p.series, p.row = &one, one.String()
+	if one.HasFailed() {
+		p.Run = one.Run
+	}
+	return p
+}
+
+func became(s series.State) string {
+	if s.Last == backups.Failed {
+		return "failed"
+	}
+	return "is " + s.Last
+}
+
+// andMore returns the end of a clause about the first of some series.
+func andMore(all []series.State) string {
+	switch len(all) {
+	case 1:
+		return ""
+	case 2:
+		return " (also " + all[1].String() + ")"
+	}
+	return fmt.Sprintf(" (also %d more series)", len(all)-1)
+}
+
+func failedWords(failed, incomplete []series.State) Words {
+	var clauses []string
+	next := model.Typed("run " + slices.Concat(failed, incomplete)[0].Run)
+	if len(failed) > 0 && failed[0].IsWhole() {
+		clauses = append(clauses, fmt.Sprintf("its last export, run %s, %s", failed[0].Run, became(failed[0])))
+		failed = failed[1:]
+	}
+	if len(failed) > 0 {
+		clauses = append(clauses, fmt.Sprintf("the last backup of %s %s%s", failed[0], became(failed[0]), andMore(failed)))
+	}
+	if len(incomplete) > 0 {
+		clauses = append(clauses,
+			fmt.Sprintf("the last backup of %s is incomplete%s: %s", incomplete[0], andMore(incomplete), incomplete[0].Good.Notes.Gaps()[0]))
+	}
+	return Words{Text: strings.Join(clauses, "; "), Next: next}
+}
+
+func joinFailed(_ List, all []Problem) Words {
+	var failed, incomplete []series.State
+	for _, p := range all {
+		switch {
+		case p.series == nil:
+			return p.Words
+		case p.series.HasFailed():
+			failed = append(failed, *p.series)
+		default:
+			incomplete = append(incomplete, *p.series)
+		}
+	}
+	return failedWords(failed, incomplete)
+}
+
+// findOverdue finds the backups that are missing or overdue. One that stands for the whole cluster has no name in its text.
+func (s *search) findOverdue() {
+	b := s.Backups
+	late := b.With(series.Overdue)
+	switch whole := slices.IndexFunc(late, func(one series.State) bool { return one.Good != nil && b.StandsAlone(one) }); {
+	case b.Lacks && b.Former != nil:
+		s.add(BackupOverdue, "", "", Words{Text: b.Former.OfFormerCore(), Next: "backups", Critical: true})
+	case b.Lacks:
+		s.add(BackupOverdue, "", "", Words{Text: "no backup", Next: b.Take, Critical: true}).IsEarly = b.IsFirstDay
+	case whole >= 0:
+		text := fmt.Sprintf("its last backup is %s old, the limit is %s", prose.Age(b.Now, late[whole].Good.At), prose.Duration(b.Limit))
+		s.addSeries(BackupOverdue, late[whole], Words{Text: text, Next: b.Take, Critical: b.IsCritical(late[whole])})
+		late = slices.Delete(late, whole, whole+1)
+	}
+	if b.Lacks && s.IsHosts() {
+		return
+	}
+	for _, one := range late {
+		s.addSeries(BackupOverdue, one, Words{Text: b.Lateness(one), Next: model.Typed(cmp.Or(one.Command, "backups") + " @" + s.Cluster),
+			Critical: b.IsCritical(one), Series: one.String()})
+	}
+}
+
+func joinOverdue(_ List, all []Problem) Words {
+	w := all[0].Words
+	if w.Series == "" {
+		if all = all[1:]; len(all) == 0 {
+			return w
+		}
+		w.Text += "; " + all[0].Text
+	}
+	var late []series.State
+	var names []string
+	for _, p := range all {
+		late, names = append(late, *p.series), append(names, p.Series)
+		w.Critical = w.Critical || p.Critical
+	}
+	w.Text += andMore(late)
+	w.Series = strings.Join(names, "\n")
+	return w
+}
+
+func (s *search) findMissingCopies() {
+	b := s.Backups
+	lacking := b.With(series.Uncopied)
+	if len(lacking) == 0 {
+		return
+	}
+	first := lacking[0]
+	count := fmt.Sprintf("%d of %d copies", first.Copies(), b.Places)
+	// Away is set while the location of a copy is unreachable.
+	if slices.ContainsFunc(first.Good.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }) {
+		count += " within reach"
+	}
+	id := first.Good.Run
+	if first.Good.Source != nil && len(lacking) > 1 { // The ID of a run stands for all its files.
+		id = first.Good.Of
+	}
+	next := "backups fetch " + id
+	if !first.Good.OnNode() { // alsbot copies a backup only from its node.
+		next = cmp.Or(first.Command, "backups")
+	}
+	behind := first.Behind(b.Now)[0]
+	w := Words{Text: fmt.Sprintf("backup %s has %s%s", first.Good.Run, count, andMore(lacking)), Brief: "a backup has " + count,
+		Next: model.Typed(next + " @" + s.Cluster), ByHand: "Check that " + behind.Place + " is reachable, and has room."}
+	if !behind.Newest.IsZero() {
+		w.Text += fmt.Sprintf(", and the newest copy in %s is %s old", behind.Place, prose.Age(b.Now, behind.Newest))
+	}
+	s.add(CopyMissing, "", "", w)
+}
+
+func (s *search) findUnrestorable() {
+	b := s.Backups
+	var w Words
+	switch bad, old := b.With(series.Unloadable, series.Doubtful), b.With(series.Unrehearsed); {
+	case len(bad) > 0:
+		w = Words{Text: fmt.Sprintf("backup %s of %s didn't load in its rehearsal%s", bad[0].Unrestorable, bad[0], andMore(bad)),
+			Next: model.Typed("backups rehearse " + bad[0].Unrestorable + " @" + s.Cluster), Rank: RankLoss}
+	case len(old) > 0 && old[0].IsWhole():
+		w = Words{Text: "its backups haven't been rehearsed for " + prose.Age(s.Now, old[0].Rehearsed), Next: s.command("backups")}
+	case len(old) > 0:
+		w = Words{Text: fmt.Sprintf("%s hasn't been rehearsed for %s%s", old[0], prose.Age(s.Now, old[0].Rehearsed), andMore(old)),
+			Next: s.command("backups", "rehearse", "latest")}
+	default:
+		return
+	}
+	s.add(Unrestorable, "", "", w)
+}

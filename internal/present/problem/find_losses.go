@@ -1,0 +1,120 @@
+package problem
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/machine/coverage"
+	"alsbot/internal/model"
+	"alsbot/internal/present/series"
+)
+
+// This file finds the ways in which data could be lost although every backup is good.
+
+func findLosses(s *search) {
+	s.findVanished()
+	s.findFailedRehearsals()
+	s.findUnprotected()
+	if host := s.Stored.Exposed; host != "" {
+		s.add(CopiesExposed, host, "", Words{Text: "the only copies of " + host + "'s backups are on the same disk as its data",
+			Next: s.command("backups"), ByHand: "Add a bucket, or a directory on another machine, to backup.fetch."})
+	}
+}
+
+// SameServer reports whether two backups are of one database server.
+func SameServer(a, b backups.Archive) bool {
+	return a.Node == b.Node && a.Source.Kind == b.Source.Kind && a.Source.Server == b.Source.Server
+}
+
+// findVanished finds the databases that are gone. If the accounts of a server are gone too, the whole server is.
+func (s *search) findVanished() {
+	gone := slices.DeleteFunc(slices.Clone(s.Vanished), func(a backups.Archive) bool { return s.Stored.Ended[a.Series()] == a.Run })
+	if s.Stored.Began.IsZero() { // alsbot hasn't yet noted which series had ended before.
+		return
+	}
+	for _, a := range gone {
+		accept := s.command("backups", "accept", a.Run)
+		w := Words{Also: accept, IsAlwaysShown: true}
+		name := a.Source.Database
+		switch {
+		case a.Source.Accounts:
+			name = strings.TrimSpace(a.Source.Kind.Title() + " " + a.Source.Server)
+			w.Text, w.Next = name+" on "+a.Node+" has stopped or is gone, so its databases get no backup", s.command("backups")
+			w.ByHand = model.Advise("Start that server. If it was retired, type %s.", accept).Text
+		case slices.ContainsFunc(gone, func(other backups.Archive) bool { return other.Source.Accounts && SameServer(a, other) }):
+			continue
+		default:
+			w.Text, w.Next = "the database "+a.Series()+" is gone", s.command("backups", "restore", a.Run)
+			w.ByHand = model.Advise("Restore it while its backups are kept. If it was dropped on purpose, type %s.", accept).Text
+		}
+		s.add(DatabaseGone, a.Node, name, w)
+	}
+}
+
+// findFailedRehearsals finds the series whose last rehearsal has failed for another reason than their backup.
+func (s *search) findFailedRehearsals() {
+	for _, one := range s.Backups.Series {
+		failure, hasFailed := s.Stored.Rehearsals[one.String()]
+		if ofAll := s.Stored.Rehearsals[""]; ofAll.At.After(failure.At) {
+			failure, hasFailed = ofAll, true
+		}
+		if !hasFailed || !one.Rehearsed.Before(failure.At) || one.Unrestorable != "" || one.Good == nil {
+			continue
+		}
+		w := Words{Text: "the rehearsal of " + one.String() + " failed", Cause: failure.Why, Next: model.Typed("run " + failure.Run)}
+		w.ByHand = model.Advise("Remove the cause, and type %s.", model.Typed("retry "+failure.Run)).Text
+		p := s.addSeries(RehearsalFailed, one, w)
+		p.Since, p.Run = failure.At, failure.Run
+	}
+}
+
+func joinRehearsals(_ List, all []Problem) Words {
+	var failed []series.State
+	for _, p := range all {
+		failed = append(failed, *p.series)
+	}
+	w := all[0].Words
+	w.Text += andMore(failed)
+	return w
+}
+
+// findUnprotected finds the data without a backup. A find that had become quiet before alsbot followed problems stays so.
+func (s *search) findUnprotected() {
+	for _, f := range s.Coverage.Finds {
+		host := ""
+		if len(f.Hosts) == 1 {
+			host = f.Hosts[0]
+		}
+		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Cure(), Next: s.command("backups"),
+			ByHand: "Add it to backup.sources, or to backup.ignore.", IsAlwaysShown: true})
+		p.Since, p.row = f.Since, f.String()
+		if !f.NeedsYou(cmp.Or(s.Stored.Began, s.Now)) {
+			p.Level = Noted
+		}
+	}
+	for _, d := range s.Coverage.Doubts {
+		if d.NeedsYou(s.Now) {
+			s.add(Unsearched, d.Host, "", Words{Text: d.Host + " can't be searched for data without a backup: " + d.Why,
+				Next: s.command("backups"), ByHand: "Repair that, or add `\"" + d.Host + ":*\"` to backup.ignore."}).Since = d.Since
+		}
+	}
+}
+
+// nameOfFind has the databases of a find, so that a mute doesn't hide the next one on the same server.
+func nameOfFind(f coverage.Find) string {
+	if len(f.Databases) > 0 {
+		return strings.Join(f.Databases, ",")
+	}
+	return cmp.Or(f.Volume, f.Path, f.Name())
+}
+
+func joinFinds(_ List, all []Problem) Words {
+	w := all[0].Words
+	if len(all) > 1 {
+		w.Text += fmt.Sprintf(", and %d more", len(all)-1)
+	}
+	return w
+}

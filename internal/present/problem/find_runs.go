@@ -1,0 +1,174 @@
+package problem
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/oldcode"
+	"alsbot/internal/planning/openitem"
+	"alsbot/internal/planning/repair"
+)
+
+// This file finds what runs and people have left behind.
+
+func findLostRuns(s *search) {
+	for _, id := range s.Lost {
+		s.add(LostRun, "", id, Words{Text: "nobody knows how run " + id + " ended, so changes wait", Next: model.Typed("run " + id)}).Run = id
+	}
+}
+
+func findSilentNode(s *search) {
+	if id := s.Unheard; id != "" {
+		s.add(SilentNode, "", "", Words{Text: "the node of run " + id + " doesn't answer", Next: model.Typed("run " + id)})
+	}
+}
+
+func findUnreviewed(s *search) {
+	for _, r := range s.Unreviewed {
+		review := "An approver should read it"
+		if r.IsOwn {
+			review = "Read it"
+		}
+		s.add(Unreviewed, "", r.ID, Words{Next: model.Typed("run " + r.ID),
+			Text: fmt.Sprintf("%s started `%s` alone. %s, then type `acknowledge %s`", r.By, r.Command, review, r.ID)})
+	}
+}
+
+func findFreeze(s *search) {
+	if s.Freeze != "" {
+		s.add(Frozen, "", "", Words{Text: s.Freeze})
+	}
+}
+
+// findWatched adds what only the hourly watch knows, and dates the rest by it.
+func findWatched(s *search) {
+	for _, w := range s.Watched {
+		isFound := false
+		for i, p := range s.all {
+			if p.Kind == w.Kind {
+				isFound, s.all[i].Since = true, w.Since
+			}
+		}
+		if !isFound {
+			s.add(w.Kind, "", "", w.Words).Since = w.Since
+		}
+	}
+}
+
+// findMaintenance adds maintenance mode that the hourly watch hasn't found left on.
+func findMaintenance(s *search) {
+	if s.Maintenance && !slices.ContainsFunc(s.all, func(p Problem) bool { return p.Kind == Maintenance }) {
+		s.add(Maintenance, "", "", Words{Text: "maintenance mode is on", Next: s.command("maintenance", "status")}).Level = Chosen
+	}
+}
+
+// itemsOf returns the open items of a kind, apart from work in progress.
+func (s *search) itemsOf(kind machine.Kind) (items []machine.Shown) {
+	for _, item := range s.items {
+		if item.Kind == kind && !item.AtWork {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+func wordsOf(s openitem.Statement) Words {
+	return Words{Text: s.Text, Brief: s.Brief, Next: s.Do, ByHand: s.ByHand, IsAboutUpdates: s.Installable}
+}
+
+// addItem adds the problem of an open item.
+func (s *search) addItem(kind Kind, name string, item machine.Shown) *Problem {
+	ofNode := s.Items
+	ofNode.Items = s.ofNode[item.Node]
+	p := s.add(kind, item.Node, name, wordsOf(ofNode.Say(item)[0]))
+	p.Since = item.Since
+	p.Run = item.Run
+	p.item = &item
+	p.Reported = s.leftBySchedule[place{item.Node, item.Kind}]
+	if item.Outlook.Plan != "" {
+		p.Level = OnPlan
+		p.Text = p.Text + "; " + item.Outlook.Plan
+		p.Brief = ""
+		p.Next = ""
+		p.ByHand = ""
+	}
+	return p
+}
+
+// joinItems words the items together, so that hosts with the same item share a clause.
+func joinItems(l List, all []Problem) Words {
+	var items []machine.Shown
+	var others []Words
+	for _, p := range all {
+		switch last := len(items) - 1; {
+		case p.item == nil || p.Level == OnPlan:
+			others = append(others, p.Words)
+		case p.Kind == ServiceDown && last >= 0 && items[last].Node == p.Host:
+			items[last].Subjects = slices.Concat(items[last].Subjects, p.item.Subjects)
+		default:
+			items = append(items, *p.item)
+		}
+	}
+	var words []Words
+	for _, s := range l.Facts.Items.Say(items...) {
+		words = append(words, wordsOf(s))
+	}
+	w := joinWords(append(words, others...))
+	w.Also, w.IsAlwaysShown = all[0].Also, all[0].IsAlwaysShown
+	w.Reported = !slices.ContainsFunc(all, func(p Problem) bool { return !p.Reported })
+	return w
+}
+
+func findLeftByRuns(s *search) {
+	for _, item := range s.itemsOf(machine.Drained) {
+		isOfRepair := item.Way != nil && item.Way.Cluster == s.Cluster || item.OfUndo && !item.Foreign
+		s.addItem(Drained, "", item).Reported = isOfRepair
+	}
+	_, isBroken := s.Items.Way()
+	onNodes := map[string]bool{}
+	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.LeakingPin, machine.Suspect} {
+		for _, item := range s.itemsOf(kind) {
+			// The problem of the updates speaks for a suspect version that the outlook has judged.
+			if kind == machine.Suspect && item.Outlook.Why != "" || item.Node == "" && kind == machine.Unfinished && onNodes[item.Run] {
+				continue
+			}
+			onNodes[item.Run] = true
+			s.addItem(Unfinished, item.Run, item).IsAlwaysShown = isBroken
+		}
+	}
+}
+
+// withRepair gives the words about a cluster's hosts the first step of its repair, if an update has broken a host.
+func (f Facts) withRepair(kind Kind, w Words) Words {
+	if f.Way != nil && kinds[kind].isOfRepair {
+		w.Next = repair.Next(*f.Way).Command()
+		if !f.Way.Silent {
+			w.ByHand = repair.ToDo(*f.Way)
+		}
+	}
+	return w
+}
+
+// findOldCode finds the services and roles that run old code. The answer of an earlier alsbot has those roles only in OldCode.
+func findOldCode(s *search) {
+	items := s.itemsOf(machine.OldCode)
+	for _, item := range items {
+		// The operating system of ALS nodes is no problem of the cluster.
+		if !s.IsHosts() && item.ALS == nil && item.Hazard == nil {
+			continue
+		}
+		p := s.addItem(OldCode, "", item)
+		p.Reported = p.Reported || item.ALS != nil || item.Hazard != nil
+		if item.Hazard != nil {
+			p.Rank = RankLoss
+		}
+	}
+	others := slices.DeleteFunc(slices.Clone(s.OldCode), func(old model.OldCode) bool {
+		return slices.ContainsFunc(s.items, func(item machine.Shown) bool { return item.Run == old.Run && item.Kind == machine.OldCode })
+	})
+	if text, run := oldcode.Summary(others); text != "" {
+		s.add(OldCode, "", "", Words{Text: text, Next: model.Typed("run " + run), Reported: true})
+	}
+}

@@ -1,0 +1,128 @@
+package problem
+
+import (
+	"slices"
+
+	"alsbot/internal/machine"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/status"
+	"alsbot/internal/text/prose"
+)
+
+// This file puts the list's levels and steps on the screens of `status` and `backups`, whose rows say what those reads have seen.
+
+// maxAddedRows is how many rows a screen gets for problems that none of its own is about.
+const maxAddedRows = 5
+
+const nothingNeedsYou = "Nothing needs you."
+
+// MarkStatus changes the verdict of `status` or `nodes`.
+func (l List) MarkStatus(v *model.Verdict) {
+	l = l.On(OnStatus).Where(func(p Problem) bool { return p.Host != "" && (p.item == nil || p.item.Kind != machine.Suspect) })
+	if len(v.Screen) == 0 || !slices.ContainsFunc(l.All, func(p Problem) bool { return p.Label != "" || p.Level == Known }) {
+		return
+	}
+	var hosts []string
+	ofHost := map[string][]Problem{}
+	for _, p := range l.All {
+		hosts, ofHost[p.Host] = append(hosts, p.Host), append(ofHost[p.Host], p)
+	}
+	screen := slices.Clone(v.Screen)
+	added, needy := 0, 0
+	for _, host := range prose.Unique(hosts) {
+		all := ofHost[host]
+		worst := slices.MinFunc(all, func(a, b Problem) int { return int(a.Level - b.Level) })
+		if worst.Level.NeedsPerson() {
+			needy++
+		}
+		i := slices.IndexFunc(screen, func(row model.Line) bool { return row.Head == host })
+		if i < 0 && worst.Label != "" && added < maxAddedRows { // A large cluster's screen only counts the hosts that work.
+			added++
+			screen, i = slices.Insert(screen, added, model.Line{Icon: model.IconGood, Head: host, Text: "works"}), added
+		}
+		if i >= 0 {
+			l.markHost(&screen[i], all, worst)
+		}
+	}
+	switch {
+	case needy > 0 && l.Facts.IsHosts():
+		screen[0] = model.Line{Text: status.NeedYou(needy, len(l.Facts.Hosts))}
+	case needy == 0 && len(l.At(Known).All) > 0 && !slices.ContainsFunc(screen[1:], isWarning):
+		screen[0] = model.Line{Icon: IconKnown, Text: nothingNeedsYou}
+	}
+	// The worst rows come first, also those that have only now turned out to need somebody.
+	slices.SortStableFunc(screen[1:], func(a, b model.Line) int { return badness(b) - badness(a) })
+	v.Screen = screen
+	if all := l.Needy().All; len(all) > 0 && all[0].Kind == ServiceMissing {
+		v.Next = model.Offer("To start it, type %s.", all[0].Next)
+	}
+}
+
+func isWarning(row model.Line) bool { return badness(row) > 0 }
+
+func badness(row model.Line) int {
+	return slices.Index([]string{model.IconWarn, model.IconBad}, row.Icon) + 1
+}
+
+func (l List) markHost(row *model.Line, all []Problem, worst Problem) {
+	for _, p := range all {
+		if p.Label != "" {
+			row.Text += "; " + p.Label
+		}
+	}
+	known := slices.IndexFunc(all, func(p Problem) bool { return p.Level == Known })
+	switch {
+	case row.Icon == model.IconBusy:
+	case worst.Level.NeedsPerson():
+		row.Icon, row.Wrong = worst.Level.Icon(), true
+	case known >= 0 && (row.Wrong || row.Icon == model.IconGood):
+		row.Icon, row.Wrong = IconKnown, false
+		row.Text += "; " + l.knownUntil(all[known])
+	}
+}
+
+// MarkBackups changes the verdict of `backups` on plain hosts.
+func (l List) MarkBackups(v *model.Verdict) {
+	l = l.Where(func(p Problem) bool { return p.Kind.Screen() == OnBackups || p.hasBackups })
+	if len(v.Screen) == 0 {
+		return
+	}
+	screen := slices.Clone(v.Screen)
+	isEased := false
+	for i, row := range screen {
+		isOfRow := func(p Problem) bool { return p.row != "" && p.row == row.Head || p.Kind == CopyMissing && row.Do != "" }
+		own := l.Where(isOfRow)
+		if i == 0 || len(own.All) == 0 || len(own.Needy().All) > 0 || !isWarning(row) {
+			continue
+		}
+		isEased = true
+		screen[i].Icon, screen[i].Wrong = own.All[0].Level.Icon(), false
+		if own.All[0].Level == Known {
+			screen[i].Text += " (" + l.knownUntil(own.All[0]) + ")"
+		}
+	}
+	further := l.Where(func(p Problem) bool {
+		return slices.Contains([]Kind{DiskFull, DatabaseGone, RehearsalFailed, CopiesExposed}, p.Kind)
+	})
+	lines := further.Lines()
+	for i, line := range lines[:min(len(lines), maxAddedRows)] {
+		row := model.Line{Icon: line.Level.Icon(), Text: prose.Sentence(line.Text) + " " + line.ByHand, Wrong: true}
+		if line.Level == Known {
+			row.Text, row.Wrong = line.Plainly(l)+".", false
+		}
+		screen = slices.Insert(screen, 1+i, row)
+	}
+	switch needy := further.Needy().Lines(); {
+	case len(needy) > 0 && !isWarning(screen[0]):
+		screen[0] = model.Line{Icon: model.IconWarn, Text: "The backups need you."}
+		if v.Next.Empty() && needy[0].Next != (model.Cluster{Name: l.Facts.Cluster}).Command("backups") {
+			v.Next = model.Offer("Type %s.", needy[0].Next)
+		}
+	case (isEased || len(lines) > 0) && len(l.Needy().All) == 0:
+		screen[0] = model.Line{Icon: IconKnown, Text: nothingNeedsYou}
+		if len(l.At(Known).All) == 0 {
+			screen[0].Icon = Noted.Icon()
+		}
+	}
+	v.Screen = screen
+}

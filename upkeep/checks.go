@@ -1,0 +1,154 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/model"
+	"alsbot/internal/present/alert"
+	"alsbot/internal/present/problem"
+	"alsbot/internal/records/clusterkeys"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file has the periodic check of contact and roles. Something counts as down once two checks in a row have found it so.
+
+// alertState is what the checks of a cluster remember. It is written in one transaction with the messages that it causes, so
+// a restart or another replica neither repeats an alert nor forgets its end.
+type alertState struct {
+	// Missed is true if the last check had no contact.
+	Missed bool `json:"missed,omitempty"`
+	// Unreachable is when the outage began. It is set while the outage's alert is open.
+	Unreachable time.Time `json:"unreachable,omitzero"`
+
+	// Checked is when the last check with contact began.
+	Checked time.Time `json:"checked,omitzero"`
+	// Stopped has the roles that a run has stopped on purpose.
+	Stopped []string `json:"stopped,omitempty"`
+	// Found has the roles that were unexpectedly down at the last check.
+	Found []string `json:"found,omitempty"`
+	// Told has the roles that an alert has named and that haven't run since.
+	Told []string `json:"told,omitempty"`
+	// Reported has the roles that were down right after a run had failed on their hosts. That run's result has told the channel.
+	Reported []string `json:"reported,omitempty"`
+	// Quiet is true if the open alert has named only such roles. It has then gone only to those who don't hear of failed runs.
+	Quiet bool `json:"quiet,omitempty"`
+	// RolesDown is true while an alert about roles is open.
+	RolesDown bool `json:"roles_down,omitempty"`
+	// ServicesDown is true if that alert has named a service or a container of a plain host.
+	ServicesDown bool `json:"services_down,omitempty"`
+}
+
+var alerts = store.Bucket[alertState]{Name: clusterkeys.Alerts} // The key is the cluster's name.
+
+// unreadable takes the place of a role in Found and Told if the core answers and the roles can't be read.
+const unreadable = "?"
+
+// checkClusters checks each cluster at the config's interval until ctx ends, for the first time after one interval.
+// Each cluster has its own goroutine, so one that hangs delays no other.
+func (u *Upkeep) checkClusters(ctx context.Context) {
+	interval := u.cfg.Watch.Every
+	if interval == 0 {
+		return
+	}
+	var all sync.WaitGroup
+	for i, c := range u.cfg.Clusters {
+		// The checks are spread over a tenth of the interval, because a bastion refuses many logins at once.
+		offset := interval / 10 / time.Duration(len(u.cfg.Clusters)) * time.Duration(i)
+		all.Go(func() {
+			for wait := interval + offset; ; wait = interval {
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(wait):
+				}
+				u.logUnlessDone(ctx, "checking contact and roles of @"+c.Name, u.checkCluster(ctx, c))
+			}
+		})
+	}
+	all.Wait()
+}
+
+// rolesCheck is what one check has found of a cluster's roles.
+type rolesCheck struct {
+	began   time.Time
+	hosts   bool // hosts is true for plain hosts, whose checks and services take the place of roles.
+	verdict model.Verdict
+	down    roleStates // down is nil if the roles couldn't be read.
+	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
+	work    hostsAtWork
+}
+
+// checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
+func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error) {
+	check := rolesCheck{began: time.Now().UTC().Round(0), hosts: c.IsHosts()}
+	if check.verdict, err = u.engine.CheckRoles(ctx, c.Name); err != nil {
+		return err
+	}
+	if check.verdict.Data.Roles != nil {
+		check.down = downIn(check.verdict.Data)
+	}
+	var was alertState
+	var contact report.Contact
+	if err := u.st.View(ctx, func(tx store.Tx) error { // Searching the runs can take long, and must not hold up writes.
+		var alertsErr, contactErr, changesErr, workErr error
+		was, _, alertsErr = alerts.Get(tx, c.Name)
+		contact, contactErr = report.ReadContact(tx, c.Name)
+		// The runs are searched only if they may explain something: roles that can't be read (nil), or roles that are down.
+		if !contact.Lost() && (check.down == nil || len(check.down) > 0) {
+			since := check.began.Add(-stopsBack)
+			if was.Checked.After(since) && was.Checked.Before(check.began) {
+				since = was.Checked
+			}
+			check.changes, changesErr = changesSince(tx, c.Name, since)
+		}
+		if contact.Lost() || check.down == nil || len(check.down) > 0 {
+			check.work, workErr = atWorkOn(tx, u.cfg, c)
+		}
+		return errors.Join(alertsErr, contactErr, changesErr, workErr)
+	}); err != nil {
+		return err
+	}
+	return u.st.Update(ctx, func(tx store.Tx) error {
+		if contact.Lost() && check.work.rebooting { // The machine still has time to return.
+			return nil
+		}
+		err := adoptOnce(tx, u.cfg, c)
+		a := alerter{cfg: u.cfg, tx: tx, cluster: c, alertState: was, now: c.Now()}
+		err = errors.Join(err, a.noteContact(contact))
+		if !contact.Lost() {
+			err = errors.Join(err, a.noteRoles(check))
+		}
+		return errors.Join(err, alerts.Put(tx, c.Name, a.alertState), u.follow(tx, c, confirmed(was, a.alertState, check)))
+	})
+}
+
+// confirmed returns what two checks in a row say of the things that are down.
+func confirmed(was, now alertState, check rolesCheck) *alert.Check {
+	before := setOf(was.Found)
+	found := setOf(now.Found)
+	reported := setOf(now.Reported)
+	return &alert.Check{
+		IsRead: !now.Missed && check.down != nil,
+		Confirms: func(p problem.Problem) bool {
+			if p.Kind == problem.Unreachable {
+				return was.Missed && now.Missed
+			}
+			return before[nameOf(p)] && found[nameOf(p)]
+		},
+		IsReported: func(p problem.Problem) bool { return reported[nameOf(p)] },
+	}
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}
