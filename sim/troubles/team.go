@@ -37,6 +37,7 @@ type Options struct {
 }
 
 // Team is an alsbot with the hosts stage1, web1, web2 and db1. The config lists web2 only if an edit adds <web2>.
+// <web2 web> stands for the host with the role web.
 type Team struct {
 	*bubble.Bubble
 	Options
@@ -133,7 +134,8 @@ func (m *Team) Config() bubble.Config {
 			"MAIL", m.Post.mailAddress, "HOOK", m.Post.hookURL, "WATCH", cmp.Or(m.Watch, "30m"),
 			"EVENTS", "failed, lost, unconfirmed, missed, overdue, unreachable, roles_down"}
 		for _, host := range hosts {
-			values = append(values, "<"+host+">", fmt.Sprintf("{name: %s, address: %q}", host, b.Web.Addr(host)))
+			keys := fmt.Sprintf("name: %s, address: %q", host, b.Web.Addr(host))
+			values = append(values, "<"+host+">", "{"+keys+"}", "<"+host+" web>", "{"+keys+", roles: [web]}")
 		}
 		return strings.NewReplacer(values...).Replace(text)
 	}

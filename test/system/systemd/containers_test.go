@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"alsbot/runs"
-	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 	"alsbot/test/system/hostbot"
@@ -49,8 +48,8 @@ var alert = regexp.MustCompile(`@web( has recovered| passes| is unreachable|: )`
 
 // alerts returns what the periodic check has posted.
 func (s site) alerts() (texts []string) {
-	for _, m := range s.Slack.Messages(scene.Prod) {
-		if text := m.Text(); alert.MatchString(text) && !strings.Contains(text, "Daily report") && len(m.Buttons()) == 0 {
+	for _, m := range s.told() {
+		if text := m.Text(); alert.MatchString(text) && !strings.Contains(text, "Daily report") {
 			texts = append(texts, text)
 		}
 	}
@@ -174,7 +173,7 @@ func TestAContainerThatDiesBetweenRollsRaisesAnAlert(t *testing.T) {
 	s.web1.Run("docker rm nginx")
 	s.warns(s.ask("status"), "web1  the container loop keeps restarting")
 	s.Await("the alert", func() bool { return len(s.alerts()) == 1 })
-	s.says(s.alerts()[0], "container loop keeps restarting on web1", "logs loop.container")
+	s.says(s.alerts()[0], "container loop keeps restarting on web1", "Log of loop")
 	s.web1.Run("docker rm -f loop")
 	s.Await("the end of the alert", func() bool { return len(s.alerts()) == 2 })
 	s.green(s.alerts()[1], "recovered")
