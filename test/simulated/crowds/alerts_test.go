@@ -1,12 +1,15 @@
 package crowds
 
 import (
+	"fmt"
 	"regexp"
+	"syscall"
 	"testing"
 	"time"
 
 	"alsbot/runs"
 	"alsbot/sim/crowd"
+	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 )
 
@@ -43,5 +46,43 @@ func TestTheOnlyHostRaisesAnAlertOnceItsRebootIsOverdue(t *testing.T) {
 		s.ends(id, runs.Failed, "didn't come back")
 		s.Sleep(time.Minute)
 		s.says(alert.FindString(s.Transcript()), "is unreachable")
+	})
+}
+
+// `make bench` reads the processor time of the list from the log.
+func TestManyHostsThatFailAtOnceMakeOneMessage(t *testing.T) {
+	sweep.Slow(t)
+	onSite(t, setup{hosts: crowd.New().Add(*manyHosts, "web"), more: "watch: {every: 5m}\n"}, func(s site) {
+		switchOthers := func(change func(*crowd.Host)) {
+			for i := 2; i <= *manyHosts; i++ {
+				s.Change(fmt.Sprint("web", i), change)
+			}
+			s.Sleep(21 * time.Minute)
+		}
+		switchOthers(isDown)
+		all := s.Slack.Messages(scene.Prod)
+		if len(all) != 1 || len(all[0].Text()) > 1000 {
+			t.Errorf("the channel has:\n%s", s.Transcript())
+		}
+		processor := func() float64 {
+			var use syscall.Rusage
+			if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {
+				t.Fatal(err)
+			}
+			return time.Duration(use.Utime.Nano() + use.Stime.Nano()).Seconds()
+		}
+		const lists = 20
+		before := processor()
+		for range lists {
+			if rows := len(s.Do("problems").Table); rows < *manyHosts {
+				t.Fatalf("the list has %d rows", rows)
+			}
+		}
+		t.Logf("the list takes %f s", (processor()-before)/lists)
+
+		switchOthers(func(h *crowd.Host) { h.Down = false })
+		if all := s.Slack.Messages(scene.Prod); len(all) != 2 || len(all[1].Text()) > 1000 {
+			t.Errorf("the channel has:\n%s", s.Transcript())
+		}
 	})
 }

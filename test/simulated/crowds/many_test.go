@@ -15,7 +15,7 @@ import (
 	"alsbot/store"
 )
 
-var manyHosts = flag.Int("hosts", usualHosts(), "how many hosts TestARollOfManyHosts and TestEveryMessageAboutManyHostsFitsAPhone have")
+var manyHosts = flag.Int("hosts", usualHosts(), "how many hosts the tests with ManyHosts in their names have")
 
 // usualHosts returns the most hosts that a roll takes in a whole sweep, and otherwise fewer.
 func usualHosts() int {
