@@ -113,6 +113,8 @@ func (d *director) hostControls() []workspace.Control {
 		{Name: "replace-library", Label: "Replace a library",
 			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
 			Do:   func(context.Context) error { return d.replaceLibrary() }},
+		{Name: "fill-disk", Label: "Fill or empty a disk", Do: d.toggleDisk,
+			Help: "Fills the disk of web1, or empties it again. #web gets an alert, which you can mute. /als problems lists it."},
 		{Name: "delete-orders", Label: "Delete the orders", State: d.ordersState, Do: d.deleteOrders,
 			Help: "Empties a table of the database shop on " + scene.DatabaseHost + ". A restore brings the rows back."},
 		{Name: "delete-page", Label: "Delete a file", Do: d.deletePage,
@@ -126,6 +128,18 @@ func (d *director) hostControls() []workspace.Control {
 		{Name: "fleet", Label: "Add 40 hosts", State: d.fleetState, Do: d.addFleet,
 			Help: "Adds the cluster @fleet to #web, and restarts the bot. Its host " + scene.DeadHost + " is switched off."},
 	}
+}
+
+// toggleDisk makes the disk of web1 nearly full, or half empty if it is full.
+func (d *director) toggleDisk(context.Context) error {
+	const little, plenty = 400 << 20, 20 << 30
+	return d.scene.Web.Update(func(s *node.State) {
+		if host := s.Nodes["web1"]; host.DiskFree == little {
+			host.DiskFree = plenty
+		} else {
+			host.DiskFree = little
+		}
+	})
 }
 
 // addFleet starts @fleet, and has the bot read the config again.
