@@ -97,7 +97,8 @@ func (m team) suffer(trouble troubles.Trouble) {
 	m.calmDay()
 	messages, mails := m.heard(began)
 	// A trouble gets worse if it makes a fix miss its night.
-	worse := len(slices.DeleteFunc(slices.Clone(mails), func(mail troubles.Mail) bool { return !strings.Contains(mail.Body, "cluster:updates") }))
+	worse := len(slices.DeleteFunc(slices.Clone(mails),
+		func(mail troubles.Mail) bool { return !strings.Contains(mail.Body, "cluster:updates") }))
 	if most := 2 + min(worse, 1); len(messages) > most || len(mails) > most {
 		m.t.Errorf("law 6: for the trouble %q, people hear:\n%s", trouble.Name, m.transcript(messages, mails))
 	}
@@ -176,7 +177,8 @@ func (m team) judgeStatus(day string, screen []model.Line, needy []listed) {
 	m.t.Helper()
 	for _, row := range screen[1:] {
 		isOfRow := regexp.MustCompile(fmt.Sprintf(`^%s($|:(role|service|missing|disk|drained|change)\b)`, regexp.QuoteMeta(row.Head)))
-		if i := slices.IndexFunc(needy, func(p listed) bool { return isOfRow.MatchString(p.subject) }); i >= 0 && row.Icon != icons[needy[i].level] {
+		if i := slices.IndexFunc(needy, func(p listed) bool { return isOfRow.MatchString(p.subject) }); i >= 0 &&
+			row.Icon != icons[needy[i].level] {
 			m.t.Errorf("law 5, %s: the list has %q, and `status` says:\n%s", day, needy[i], textOf(screen))
 		}
 	}

@@ -165,7 +165,9 @@ func TestTheAlertOffersTheUndoOnAHostThatTheRunNeverReached(t *testing.T) {
 		m.Sleep(15 * time.Minute)
 		m.has("web2", "2 2 1 without nginx")
 		undo := "os undo " + failed.ID + " nginx --node web2 @web"
-		m.See("nginx failed on web2.*" + undo)
+		if alert := m.See("@web: nginx failed on web2"); !strings.Contains(string(alert.Blocks), undo) {
+			t.Errorf("the alert doesn't offer the undo: %s", alert.Text())
+		}
 		for _, screen := range []string{"status", "os status", "daily @web"} {
 			m.says(m.first(m.finish(m.request(screen))), undo)
 		}
