@@ -53,7 +53,8 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}
-	return errors.Join(nf.tell(tx, n, runs.Outgoing{Text: text}), problemstore.Outages.Put(tx, n.To, problemstore.Outage{Since: was.Since, Told: now, Why: why}))
+	return errors.Join(nf.tell(tx, n, runs.Outgoing{Text: text}),
+		problemstore.Outages.Put(tx, n.To, problemstore.Outage{Since: was.Since, Told: now, Why: why}))
 }
 
 // tellReached tells the channel that a target gets messages again.

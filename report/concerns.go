@@ -88,7 +88,8 @@ func concernsOf(list problem.List) (all []Concern) {
 		about := Concern{Kind: cmp.Or(line.Kind.Monitored(), string(line.Kind)), Text: line.Text, Do: line.Next, Since: line.Since,
 			Critical: line.Critical, Late: line.Late, Series: line.Series, Reported: line.Reported, brief: line.Brief, byHand: line.ByHand,
 			isAlwaysShown: line.IsAlwaysShown, rank: line.Rank, isUrgent: line.Level == problem.Urgent,
-			doubt: line.Level == problem.Unknown || line.Kind == problem.Unsearched, isBusy: line.Kind == problem.Doubt && line.Level == problem.Chosen}
+			doubt:  line.Level == problem.Unknown || line.Kind == problem.Unsearched,
+			isBusy: line.Kind == problem.Doubt && line.Level == problem.Chosen}
 		if line.IsAboutUpdates {
 			about.topic = topicPatches
 		}

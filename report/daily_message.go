@@ -97,7 +97,8 @@ func (d Daily) title(clusters []judgedDay) string {
 		result = "alsbot itself needs you"
 	case needy == 0 && len(d.setbacks(clusters).open) > 0:
 		result = "not everything ran as planned"
-	case needy == 0 && (len(fineOf(clusters)) < len(clusters) || slices.ContainsFunc(clusters, judgedDay.isMuted) || len(problem.Of(d).All) > 0):
+	case needy == 0 && (len(fineOf(clusters)) < len(clusters) || slices.ContainsFunc(clusters, judgedDay.isMuted) ||
+		len(problem.Of(d).All) > 0):
 		result = "nothing needs you"
 	case needy == 0:
 		result = "all is well"

@@ -105,7 +105,8 @@ func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 	for _, r := range d.Runs {
 		mayHaveWorked := r.State == string(runs.Lost) || r.State == string(runs.Unconfirmed)
 		switch {
-		case r.State != string(runs.Failed) && !mayHaveWorked, slices.ContainsFunc(clusters, func(c judgedDay) bool { return c.explains(r, d.To) }):
+		case r.State != string(runs.Failed) && !mayHaveWorked,
+			slices.ContainsFunc(clusters, func(c judgedDay) bool { return c.explains(r, d.To) }):
 			continue
 		case slices.Contains(d.Settled, r.ID):
 			settled = append(settled, printed.Printable(r.Text, maxProblem))

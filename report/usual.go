@@ -27,7 +27,8 @@ func (c Cluster) unusualFigures() (size, duration string) {
 		size = fmt.Sprintf("its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
 	}
 	if last, usual, ok := c.usual(took); ok && time.Duration(max(last, usual)) > shortExport && c.outside(last, usual) {
-		duration = fmt.Sprintf("its last export took %s, and %s are usual", prose.Duration(time.Duration(last)), prose.Duration(time.Duration(usual)))
+		duration = fmt.Sprintf("its last export took %s, and %s are usual", prose.Duration(time.Duration(last)),
+			prose.Duration(time.Duration(usual)))
 	}
 	return size, duration
 }

@@ -35,7 +35,8 @@ func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why strin
 		return err
 	}
 	words := problem.Words{Text: why, Next: model.Cluster{Name: c.Name}.Command("backups"), ByHand: triesAgain}
-	return alert.Raise(tx, cfg, problem.Alone(problem.Facts{Cluster: c.Name, Now: c.Now(), People: told}, problem.CopyMissing, words), isReported)
+	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), People: told}
+	return alert.Raise(tx, cfg, problem.Alone(facts, problem.CopyMissing, words), isReported)
 }
 
 // isAnyLocationBehind reports whether one of a cluster's locations is unreachable, or lacks a copy that alsbot is going to make.

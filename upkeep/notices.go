@@ -172,10 +172,13 @@ func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, s *runs.Schedule)
 	_, isHushed, unread := problemstore.Hushes.Get(tx, r.ID)
 	if s.Failing == "" {
 		s.Failing = r.ID
-	} else if first, wasHushed, unknown := problemstore.Hushes.Get(tx, s.Failing); unknown == nil && wasHushed && (!isHushed || first.Thread == "") {
+		return errors.Join(err, unread)
+	}
+	first, wasHushed, unknown := problemstore.Hushes.Get(tx, s.Failing)
+	if wasHushed && (!isHushed || first.Thread == "") {
 		s.Failing = r.ID
 	}
-	return errors.Join(err, unread)
+	return errors.Join(err, unread, unknown)
 }
 
 // reminded holds when the approvers of a request were reminded.

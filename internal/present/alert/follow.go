@@ -271,7 +271,8 @@ func (f *follower) endedLately(subject string) *problemstore.Alert {
 
 // open makes the alert of some problems.
 func (f *follower) open(w way, all []problem.Problem) *problemstore.Alert {
-	a := &problemstore.Alert{Voice: w.voice, Kind: string(all[0].Kind), Open: map[string]int{}, Since: f.now, Told: f.now, Over: problem.Over(all)}
+	a := &problemstore.Alert{Voice: w.voice, Kind: string(all[0].Kind), Open: map[string]int{}, Since: f.now, Told: f.now,
+		Over: problem.Over(all)}
 	a.ID = runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+all[0].Subject+"/"+string(w.voice))
 	a.Thread = a.ID
 	if w.behind != nil {

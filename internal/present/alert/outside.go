@@ -29,8 +29,8 @@ func Carry(tx store.Tx, cfg *config.Config, list problem.List, mails bool) (isNe
 	return true, errors.Join(err, f.save())
 }
 
-// Raise announces a problem that the list doesn't have yet, unless its subject has an alert or is muted. If isReported, the message of a run
-// has announced it, and people only hear of its end. The pass has to keep the alert open for as long as the problem lasts.
+// Raise announces a problem that the list doesn't have yet, unless its subject has an alert or is muted. If isReported, the message
+// of a run has announced it, and people only hear of its end. The pass has to keep the alert open for as long as the problem lasts.
 func Raise(tx store.Tx, cfg *config.Config, list problem.List, isReported bool) error {
 	f, err := newFollower(tx, Pass{Config: cfg, List: list})
 	if err != nil || len(f.present) == 0 || f.holding[list.All[0].Subject] != nil {

@@ -35,7 +35,8 @@ func Entries(lists ...List) []Entry {
 	for _, l := range lists {
 		for _, p := range l.All {
 			all = append(all, Entry{Cluster: l.Facts.Cluster, Kind: p.Kind, Level: p.Level.String(), Subject: p.Subject, Host: p.Host,
-				Since: p.Since.UTC(), Text: p.Text, Cause: p.Cause, Follows: p.Follows, Next: string(p.Next), ByHand: p.ByHand, MutedUntil: p.MutedUntil.UTC()})
+				Since: p.Since.UTC(), Text: p.Text, Cause: p.Cause, Follows: p.Follows, Next: string(p.Next), ByHand: p.ByHand,
+				MutedUntil: p.MutedUntil.UTC()})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Entry) int { return cmp.Compare(a.AsLevel(), b.AsLevel()) })

@@ -76,7 +76,8 @@ func (s *search) findOSUpdates() {
 	}
 	read := s.command("os", "status")
 	for _, host := range s.OS.Unsupported {
-		s.add(Unsupported, host, "", Words{Text: noSupport([]string{host}), Next: read, Critical: true, ByHand: "Upgrade to a supported release."})
+		s.add(Unsupported, host, "", Words{Text: noSupport([]string{host}), Next: read, Critical: true,
+			ByHand: "Upgrade to a supported release."})
 	}
 	if held := s.OS.Held; len(held) > 0 {
 		s.add(UpdatesHeld, "", "", Words{Text: "security updates are held back on " + FewNames(held), Next: read,
@@ -152,7 +153,8 @@ const supportNotice = 90 * 24 * time.Hour
 func findReleases(s *search) {
 	for _, host := range s.Hosts {
 		if r := s.SupportEnds[host]; r.End.After(s.Now) && r.End.Sub(s.Now) <= supportNotice {
-			s.add(SupportEnds, host, "", Words{Text: "the support of " + r.Name + " on " + host + " ends on " + r.End.AddDate(0, 0, -1).Format("2 Jan"),
+			lastDay := r.End.AddDate(0, 0, -1).Format("2 Jan")
+			s.add(SupportEnds, host, "", Words{Text: "the support of " + r.Name + " on " + host + " ends on " + lastDay,
 				ByHand: "Upgrade to a newer release by then."})
 		}
 	}

@@ -190,7 +190,8 @@ func newSearch(f Facts) *search {
 // add adds a problem with the level and the rank of its kind. The result is valid until the next call.
 func (s *search) add(kind Kind, host, name string, w Words) *Problem {
 	w.Rank = cmp.Or(w.Rank, kinds[kind].rank)
-	s.all = append(s.all, Problem{Kind: kind, Level: kinds[kind].level, Host: host, Name: name, Subject: SubjectOf(kind, host, name), Words: w})
+	s.all = append(s.all, Problem{Kind: kind, Level: kinds[kind].level, Host: host, Name: name,
+		Subject: SubjectOf(kind, host, name), Words: w})
 	return &s.all[len(s.all)-1]
 }
 

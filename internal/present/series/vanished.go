@@ -27,7 +27,8 @@ func Vanished(in config.Cluster, all []backups.Archive) (gone []backups.Archive)
 	sources := configured.Sources(in)
 	for _, a := range slices.Backward(all) {
 		own, isListed := roles[a.Node]
-		if a.Source == nil || !a.Source.Kind.HasServers() || a.Verdict != backups.Verified || present[a.Series()] || !isListed || hasFailed[a.Node] {
+		if a.Source == nil || !a.Source.Kind.HasServers() || a.Verdict != backups.Verified || present[a.Series()] || !isListed ||
+			hasFailed[a.Node] {
 			continue
 		}
 		present[a.Series()] = true

@@ -68,7 +68,8 @@ func (sc *Scheduler) makeUp(tx store.Tx, key string, now time.Time) (id string, 
 		}
 	}
 	again.IsRequested = true
-	if err := problemstore.FurtherTries.Put(tx, key, again); err != nil || st.Run != again.Run { // The next slot's run takes the place of this try.
+	// The run of a later slot takes the place of this try.
+	if err := problemstore.FurtherTries.Put(tx, key, again); err != nil || st.Run != again.Run {
 		return "", err
 	}
 	r.ID, r.Asked = runs.NewID("again/"+again.Run), now
