@@ -1,13 +1,16 @@
 package problems
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"alsbot/internal/machine/ownhost"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/troubles"
 )
 
@@ -112,5 +115,27 @@ func TestAMirrorThatIsAwayMakesOneThread(t *testing.T) {
 		m.Morning()
 		first := m.hears(began, "os patch @staging", "works again")[0]
 		m.contains("the thread", m.thread(first), "Updates are unknown on web1 and db1")
+	})
+}
+
+// alsbot knows its own host by the boot ID. The source is the directory of the copies, so both are on one disk on any machine.
+func TestCopiesOnTheDiskOfTheirSourceNeedSomebody(t *testing.T) {
+	sweep.Slow(t)
+	t.Parallel()
+	options := troubles.Options{MailOnly: true, Edits: []string{`paths: \[/etc\]`, "paths: [NAS]", `.*name: backup, .*\n`, ""}}
+	troubles.Play(t, options, func(t *testing.T, all *troubles.Team) {
+		m := team{all, t}
+		isExposed := func() bool {
+			m.Sleep(2 * time.Hour)
+			return slices.ContainsFunc(m.problems(), func(p listed) bool { return p.subject == "web1:exposed" && p.level == "needs you" })
+		}
+		if isExposed() {
+			t.Error("copies on another machine count as exposed")
+		}
+		m.Put("web1", "/proc/sys/kernel/random/boot_id", ownhost.BootID()+"\n")
+		if !isExposed() {
+			t.Errorf("the list has %q", m.problems())
+		}
+		m.contains("the mail", m.transcript(m.heard(time.Time{})), "the only copies of web1's backups are on the same disk")
 	})
 }

@@ -29,13 +29,15 @@ func TestTheOtherHostsGoOnWhileAMutedOneIsOff(t *testing.T) {
 		began := time.Now()
 		m.Web.SetDown("web2", true)
 		m.Release("curl", "")
+		var reports string
 		for range 4 {
-			m.morningSays("nothing needs you", "Known until 17 Jan: web2 is unreachable")
+			reports += m.morningSays("nothing needs you", "Known until 17 Jan: web2 is unreachable")
 			if r := m.last("backup"); r.State != runs.Succeeded {
 				t.Errorf("the backup is %s: %s", r.State, r.Why())
 			}
 		}
 		m.hears(began)
+		m.contains("the reports", reports, "Installed on @production: curl")
 		if got := m.version("web1", "curl") + " " + m.version("db1", "curl") + " " + m.version("web2", "curl"); got != "1.1 1.1 1" {
 			t.Errorf("web1, db1 and web2 have %s. The patch says: %s", got, m.last("weekly").Why())
 		}
