@@ -18,7 +18,7 @@ func TestRefusals(t *testing.T) {
 		{"stauts", "Did you mean `status`"},
 		{"patches", "Did you mean `patch status`?"},
 		{"schedules", "there is no command"},
-		{"kato data export", "Did you mean `export cluster`, `export node`"},
+		{"kato data export", "Type one of: `export cluster`, `export node`"},
 		{"rollback", "Did you mean `patch revert`?"},
 		{"kato node remove 10.0.0.12", "there is no command `node remove`"},
 		{"patch install dea-x --reason=release day --no-restart", "`patch install dea-x --no-restart --reason \"release day\"`"},

@@ -148,6 +148,7 @@ func (ad *admin) local() http.Handler {
 		ans, err := e.Ask(r.Context(), jobs.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
 		reply(w, ans, err)
 	})
+	mux.HandleFunc("POST /propose", ad.propose)
 	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
 		run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))

@@ -29,7 +29,7 @@ func TestARunForLaterAddsNoPatch(t *testing.T) {
 		c.about(c.approved(`patch install --at "in 1h"`), "Starts on", scene.Prod)
 		c.must(c.Nodes.Publish(node.Patch{Name: "late-fix", Severity: "required", Roles: []string{"router"}}))
 		c.away(time.Hour)
-		c.see(`Installed: dea-memory.*Left out: late-fix \(new since the request\).*patch install late-fix @prod`)
+		c.see(`Installed: dea-memory.*Left out: late-fix \(new since the request\).*\[Install late-fix\]`)
 		c.katoRan(2, "patch", "install")
 		c.katoRan(0, "patch", "install", "late-fix")
 	})

@@ -81,7 +81,7 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) model.Request {
 func (b *Bot) rebuildForm(ctx context.Context, d inbox.Delivery) {
 	f, err := b.engine.Form(ctx, d.Principal(), view.FormRequest(d.Inputs, b.engine.Commands()), d.Channel)
 	if err == nil {
-		err = b.client.UpdateView(ctx, d.ViewID, d.ViewHash, b.render.Form(f, d.Channel))
+		err = b.client.UpdateView(ctx, d.ViewID, d.ViewHash, b.render.WithInputs(d.Inputs).Form(f, d.Channel))
 	}
 	if err != nil && slackapi.Classify(err).Code != "hash_conflict" {
 		d.Logger(b.log).Warn("building a form again", "error", err)

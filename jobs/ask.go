@@ -12,12 +12,13 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
-	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/sequence"
 	"alsbot/jobs/reply"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -31,56 +32,56 @@ const shownFor = 10 * time.Minute
 // in the command is reported in the answer.
 func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, err error) {
 	ask.By = e.rights.WithName(ctx, ask.By)
-	ask.Text = e.withClusterOfRun(ctx, ask)
-	commands := e.commandsFor(ctx, ask, ask.Text)
-	req, op, err := planner.Parse(commands, ask.Text)
-	guess := e.guess(ctx, ask, err, err == nil && grammar.IsMisread(ask.Text, req, commands))
-	chosen := req.Cluster    // chosen is the cluster that the person has named. A guess or a schedule may add another.
+	p := e.place(ctx, ask, ask.Text)
+	guess := e.guess(ctx, ask, p.err, p.err == nil && grammar.IsMisread(ask.Text, p.req, p.commands))
+	chosen := grammar.NamedCluster(ask.Text) // chosen is the cluster that the person has named. A guess or a schedule may add another.
+	if p.isChosen {
+		chosen = p.req.Cluster
+	}
 	if guess.Command != "" { // The text isn't a command, but clearly means one that only reads.
-		chosen = grammar.NamedCluster(ask.Text)
 		defer func() {
 			answer.Follows = false
 			answer.Small = strings.TrimSpace("alsbot has read that as `" + guess.Command + "`. " + answer.Small)
 		}()
 		ask.Text = guess.Command
-		commands = e.commandsFor(ctx, ask, ask.Text)
-		req, op, err = planner.Parse(commands, ask.Text)
+		p = e.place(ctx, ask, ask.Text)
 	}
-	isClusterGuessed := chosen != req.Cluster
 	// A refused command goes into the audit log, with the request as far as it was understood by then.
 	defer func() {
-		e.builtins.RecordRefused(ctx, ask, req, answer)
+		e.builtins.RecordRefused(ctx, ask, p.req, answer)
 		answer.Private = e.mayNameHidden(ctx, ask, chosen, answer)
 	}()
 	if guess.Refusal != nil {
-		return reply.Refused(guess.Refusal)
+		return reply.Refused(e.withClusters(ctx, ask, guess.Refusal))
 	}
-	if err != nil {
-		return e.notUnderstood(ctx, ask, commands, &req, err)
+	if p.err != nil {
+		return e.notUnderstood(ctx, ask, p.commands, &p.req, p.err)
 	}
 
 	// A built-in command answers at once. Only `retry` and `schedule run` name another command, which is requested instead.
-	var schedule string // the schedule whose command `schedule run` requests
-	if op.Builtin && op.Name == "schedule run" {
-		schedule = req.Arg(0)
-	}
-	isRetry := op.Builtin && op.Name == "retry" && !req.Dry
-	retriedRun := req.Arg(0)
-	if op.Builtin && !req.Dry {
-		answer, instead, err := e.builtins.Answer(ctx, ask, req)
+	typed := p
+	if p.op.Builtin && !p.req.Dry {
+		answer, instead, err := e.builtins.Answer(ctx, ask, p.req)
 		if err != nil || instead == "" {
 			return answer, err
 		}
-		req, op, err = planner.Parse(e.commandsFor(ctx, ask, instead), instead)
-		if err != nil {
-			return reply.Refused(err)
+		if p = e.place(ctx, ask, instead); p.err != nil {
+			return reply.Refused(p.err)
 		}
 	}
-	if correction, meantCancel := e.stopsRun(ctx, ask.By, req); meantCancel {
+	if correction, meantCancel := e.stopsRun(ctx, ask.By, p.req); meantCancel {
 		return correction, nil
 	}
+	if p.unclear != nil {
+		return *p.unclear, nil
+	}
+	return e.request(ctx, ask, typed, &p, chosen)
+}
 
-	// The run's ID follows from the delivery, or from the plan that a form has shown, so no command becomes two runs.
+// request makes a run of a command. It is p, which differs from the typed one after `retry` and `schedule run`. If the run is refused,
+// p has its cluster.
+func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, p *placed, chosen string) (answer reply.Answer, err error) {
+	// The run's ID follows from the delivery, or from the plan that the person has seen, so no command becomes two runs.
 	id := runs.NewID(ask.Key)
 	askedAt := time.Now().UTC().Round(0)
 	if ask.Shown != (reply.Shown{}) {
@@ -91,35 +92,53 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 		return e.accepted(ctx, existing), nil // A repeated delivery gets its answer even while alsbot accepts no new runs.
 	}
 	if time.Since(askedAt) > shownFor {
-		return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
-			" ago. Open the form again to see the current plan.",
-			Forms: []reply.Filled{{Label: "Open the form", Command: model.Command(req)}}}, nil
+		return tooOld(ask.By, p.req), nil
 	}
 
 	// Find the run's cluster or group, and check the requester's access there.
-	run := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: ask.By, Origin: ask.Origin, State: runs.Planned, Asked: askedAt,
-		Shown: ask.Shown.Digest, Retry: isRetry, ForSchedule: schedule}
-	if isRetry {
-		err = e.addressRetry(ctx, &run, op, retriedRun)
-	} else {
-		err = e.address(ctx, &run, op, schedule)
+	run := runs.Run{ID: id, Request: p.req, Effect: p.op.Effect(p.req), By: ask.By, Origin: ask.Origin, State: runs.Planned, Asked: askedAt,
+		Shown: ask.Shown.Digest, Retry: typed.op.Builtin && typed.op.Name == "retry"}
+	if typed.op.Builtin && typed.op.Name == "schedule run" {
+		run.ForSchedule = typed.req.Arg(0)
 	}
-	req = run.Request // The audit entry of a refusal names the cluster that was found.
+	isUnnamed := chosen != p.req.Cluster && !run.Retry
+	switch {
+	case len(p.covers) > 0:
+		err = e.addressSeveral(ctx, &run, p.op, access.Group{Clusters: p.covers})
+	case run.Retry:
+		err = e.addressRetry(ctx, &run, p.op, typed.req.Arg(0))
+	default:
+		err = e.address(ctx, &run, p.op, run.ForSchedule)
+	}
+	p.req = run.Request
 	if err != nil {
 		return reply.Refused(err)
 	}
-	run.Text = model.Command(req)
+	run.Text = model.Command(run.Request)
 	run = e.planner.WithEffectOfBackup(ctx, run)
 	lateNote := e.dropPassedTime(ask, &run)
-	e.chooseReaders(ctx, ask, &run, isClusterGuessed || schedule != "" && chosen != req.Cluster)
+	e.chooseReaders(ctx, ask, &run, isUnnamed || run.ForSchedule != "" && chosen != run.Request.Cluster)
+	if err := e.requireConsent(ctx, &run); err != nil {
+		return reply.Refused(err)
+	}
 
 	answer, err = e.accept(ctx, run)
-	note := cmp.Or(lateNote, grammar.ReasonNote(ask.Text, commands))
+	note := cmp.Or(lateNote, grammar.ReasonNote(ask.Text, typed.commands))
 	if note != "" && answer.Run != "" && ask.By.Source != runs.FromLocal {
 		answer.Follows = false
 		answer.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return answer, err
+}
+
+// tooOld answers a person who has agreed to a plan after shownFor.
+func tooOld(by runs.Principal, req model.Request) reply.Answer {
+	if by.Source == runs.FromLocal {
+		return reply.Answer{Bad: true, Text: "Nothing started: this plan is more than " + prose.Duration(shownFor) + " old. Run the command again."}
+	}
+	return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
+		" ago. Open the form again to see the current plan.",
+		Forms: []reply.Filled{{Label: "Open the form", Command: model.Command(req)}}}
 }
 
 // dropPassedTime lets a button that is pressed after the time of its command request that command for now, and returns a sentence
@@ -149,10 +168,7 @@ func (e *Engine) address(ctx context.Context, r *runs.Run, op model.Operation, s
 		if schedule != "" {
 			g.Clusters = slices.DeleteFunc(g.Clusters, func(c config.Cluster) bool { return e.cfg.ScheduleOn(schedule, c.Name) < 0 })
 		}
-		if err := e.addressGroup(ctx, r, g); err != nil || !policy.ReadOnly(*r) || op.Name == reply.Daily {
-			return err
-		}
-		return groupread.Prepare(r, op)
+		return e.addressSeveral(ctx, r, op, g)
 	}
 	if r.Request.Cluster, err = e.rights.ResolveCluster(ctx, r.By, r.Request.Cluster, r.Origin.Channel); err != nil {
 		return err
@@ -183,6 +199,7 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all model.Catal
 	}
 	// Parse again with only the commands that this person may see, so that suggestions reveal no others.
 	if own, _, bad := planner.Parse(seen.Catalogue(all), a.Text); bad != nil {
+		own.Cluster = cmp.Or(own.Cluster, req.Cluster)
 		*req = own
 		why = bad
 	}
@@ -243,6 +260,8 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	where := "all clusters"
 	if name := cmp.Or(r.Request.Cluster, r.Request.Group); name != "" {
 		where = "@" + name
+	} else if r.OnGroup() {
+		where = report.NameClusters(clustersOf(r))
 	}
 	plain := run + "requested for " + where + "."
 	text := plain
@@ -262,6 +281,8 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		}
 		text += e.rules.StartClause(r)
 		text += ". To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + r.ID + "`."
+	case needsApproval && r.By.Source == runs.FromSlack && e.isApprovedIn(r): // No message appears until the plan is ready.
+		text = run + "checking " + where + ". The request for approval follows."
 	case needsApproval && r.By.Source == runs.FromLocal:
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
 	}
@@ -271,6 +292,12 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	// The run's own message says all that the plain answer says. After a direct message, a change is shown in another channel.
 	isShownHere := text == plain && r.Origin.Channel != "" && !strings.HasPrefix(r.Origin.Channel, "D")
 	return reply.Answer{Text: text, Run: r.ID, Forms: forms, Follows: (policy.ReadOnly(r) || isShownHere) && !r.Private && r.At.IsZero()}
+}
+
+// isApprovedIn reports whether the request for a run's approval goes to the channel in which the run was typed.
+func (e *Engine) isApprovedIn(r runs.Run) bool {
+	c, _ := e.cfg.Cluster(r.Request.Cluster)
+	return r.Origin.Thread == "" && cmp.Or(c.Approvals, c.Channel, r.Origin.Channel) == r.Origin.Channel
 }
 
 // Visible returns a run and its approval to a person who may see its cluster. Others are told that there is no such run.

@@ -13,6 +13,7 @@ import (
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
@@ -52,7 +53,7 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 	forOtherClusters := err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
 	isMember := func(cluster string) bool {
 		members, _ := e.cfg.Group(ofGroup.Group)
-		return slices.ContainsFunc(members, func(member config.Cluster) bool { return member.Name == cluster })
+		return access.Clusters(members).Has(cluster)
 	}
 	var no *model.Refusal
 	switch {
@@ -67,4 +68,19 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Reque
 		err = &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}
 	return req, op, err
+}
+
+// addressSeveral is addressGroup for a run that is to be stored. The clusters that a read covers in a channel are a group without a name.
+func (e *Engine) addressSeveral(ctx context.Context, r *runs.Run, op model.Operation, g access.Group) error {
+	if err := e.addressGroup(ctx, r, g); err != nil || !policy.ReadOnly(*r) || op.Name == reply.Daily {
+		return err
+	}
+	return groupread.Prepare(r, op)
+}
+
+func clustersOf(r runs.Run) (names []string) {
+	for _, m := range r.Members {
+		names = append(names, m.Cluster)
+	}
+	return names
 }

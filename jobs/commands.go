@@ -22,7 +22,7 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 		all = model.WithoutSources(all)
 	}
 	for i, p := range cfg.Procedures {
-		own := placed(cfg, p)
+		own := asOperation(cfg, p)
 		all = withoutOverridden(all, own)
 		if taken := rival(all, own); taken != "" {
 			bad = append(bad, config.Problem{Path: fmt.Sprintf("procedures[%d].name", i),
@@ -42,8 +42,8 @@ func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Problem) {
 	return all, bad
 }
 
-// placed returns a procedure as an operation of those clusters on which it can run.
-func placed(cfg *config.Config, p config.Procedure) model.Operation {
+// asOperation returns a procedure as an operation of those clusters on which it can run.
+func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
 	op := configured.Procedure(p).Operation().WithCommonFlags()
 	if !cfg.HasHosts() {
 		return op

@@ -32,17 +32,28 @@ func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bo
 	a.Text = grammar.WithoutApostrophes(a.Text)
 	text := e.withMeantCluster(ctx, a, seen)
 	var around grammar.Surroundings
+	var meant access.Clusters
 	if name, err := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(text), a.Origin.Channel); err == nil && seen.Has(name) {
 		c, _ := e.cfg.Cluster(name)
-		around.Hosts = c.HostNames()
-		known := sync.OnceValue(func() []string { return e.namesOn(ctx, name) })
-		around.Knows = func(word string) bool {
-			return slices.ContainsFunc(known(), func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, ".service"), word) })
-		}
+		meant = access.Clusters{c}
 		around.LastUpdate = func() string {
 			id, _ := e.planner.LastUpdate(ctx, name) // Without it, the offer opens a form that asks for the run.
 			return id
 		}
+	} else if grammar.NamedCluster(text) == "" {
+		meant = e.rights.Near(seen, a.Origin.Channel)
+	}
+	for _, c := range meant {
+		around.Hosts = append(around.Hosts, c.HostNames()...)
+	}
+	known := sync.OnceValue(func() (names []string) {
+		for _, c := range meant {
+			names = append(names, e.namesOn(ctx, c.Name)...)
+		}
+		return names
+	})
+	around.Knows = func(word string) bool {
+		return slices.ContainsFunc(known(), func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, ".service"), word) })
 	}
 	for _, c := range seen {
 		if !c.IsHosts() {

@@ -93,8 +93,10 @@ type Cluster struct {
 	// Coverage has the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
-	people   *forPeople
-	releases map[string]problem.Release // releases has the release of each host that has been read.
+	people    *forPeople
+	releases  map[string]problem.Release // releases has the release of each host that has been read.
+	patched   map[string]time.Time
+	unchecked []string
 	// suspectsAreJudged is true if Outlook speaks for the updates that are held back as suspect.
 	suspectsAreJudged bool
 	sources           []string // sources has the source packages whose security updates wait on plain hosts, the longest waiting first.

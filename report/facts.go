@@ -37,7 +37,8 @@ func (c *Cluster) readForPeople(tx store.Tx, in config.Cluster, all []backups.Ar
 	people.Sightings = slices.DeleteFunc(sightings.All, func(s machine.Sighting) bool {
 		return s.Host != "" && c.IsHosts() && !slices.Contains(c.Hosts, s.Host) // The host has left the config.
 	})
-	people.SupportEnds = c.releases
+	people.SupportEnds, people.Patched = c.releases, c.patched
+	people.Unchecked = c.unchecked
 	c.people = &forPeople{People: people, away: people.KnownAway()}
 	if len(c.people.away) > 0 {
 		machines, unread := machinestore.States(tx, c.Name)

@@ -110,10 +110,12 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 	c.Patches = shownReading(stored(model.SubjectPatches), now)
 	c.Mode = shownReading(stored(readings.Mode), now)
 	c.OS = osReading(machines, c.Hosts, stored(readings.OS).Failed(now), now)
-	c.releases = map[string]problem.Release{}
+	c.releases, c.patched = map[string]problem.Release{}, map[string]time.Time{}
 	for _, host := range c.Hosts {
+		c.patched[host] = machines[host].LastPatch()
 		c.releases[host] = problem.Release{Name: machines[host].Updates.Release, End: machines[host].Updates.SupportEnd}
 	}
+	c.unchecked = newHosts(machines, c.Hosts)
 	c.sources = waitingSources(machines, c.Hosts)
 	if count := c.Roles.roles(); count != nil && count.Down == 0 {
 		hasFailedSince := func(host string) bool { return machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) }
@@ -182,4 +184,13 @@ func (c *Cluster) noteRunningChange(tx store.Tx) error {
 	outdate(c.OS, readings.ChangesOS(r.Effect, r.Request.Operation))
 	outdate(c.Mode, slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Sent && readings.ChangesMode(r.Effect, s.Step) }))
 	return err
+}
+
+// newHosts returns the hosts that have joined the config since the last check. Unlike the others, they have no reading of any kind.
+func newHosts(machines machine.Cluster, hosts []string) []string {
+	hasServices := func(host string) bool { return machines[host].Services.CountsServices }
+	if !slices.ContainsFunc(hosts, hasServices) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return hasServices(host) || !machines[host].Updates.At.IsZero() })
 }

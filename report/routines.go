@@ -85,7 +85,8 @@ func (rd *routineReader) request(in config.Cluster, r runs.Run) *outlook.Routine
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return nil
 	}
-	routine := &outlook.Routine{Request: r.Request, AwaitsApproval: r.State == runs.Awaiting, Test: rd.test(in, r.Request)}
+	routine := &outlook.Routine{Request: r.Request, AwaitsApproval: r.State == runs.Awaiting, IsAtWork: r.State == runs.Running,
+		Test: rd.test(in, r.Request)}
 	if als.InstallsSoftware(r.Request) {
 		routine.Only = setOf(als.SoftwareOf(*r.Plan))
 	}

@@ -28,4 +28,4 @@ type Member struct {
 }
 
 // OnGroup reports whether the run stands for a command on a group of clusters. Such a run has members, and no cluster or plan.
-func (r Run) OnGroup() bool { return r.Request.Group != "" }
+func (r Run) OnGroup() bool { return r.Request.Group != "" || len(r.Members) > 0 }

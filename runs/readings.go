@@ -6,8 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/als"
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/status"
 	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
@@ -20,7 +22,8 @@ import (
 // recordReadings updates the readings of an ended run's cluster and machines. A verdict has only what could be read, so it counts
 // whatever the run's outcome.
 func recordReadings(tx store.Tx, r *Run) error {
-	if r.Request.Cluster == "" { // A run on a group has recorded each cluster by itself.
+	// A run on a group has recorded each cluster by itself. The status of some hosts says nothing about their cluster.
+	if r.Request.Cluster == "" || status.IsOfSome(r.Request) {
 		return nil
 	}
 	err := errors.Join(recordClusterReadings(tx, r), recordReboots(tx, r), outdateUpdates(tx, r))
@@ -94,7 +97,12 @@ func outdateUpdates(tx store.Tx, r *Run) (err error) {
 	}
 	for node, t := range r.traces() {
 		if t.Changed {
-			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) { s.Updates.OutdatedBy = r.ID }))
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(s *machine.State) {
+				s.Updates.OutdatedBy = r.ID
+				if als.InstallsSoftware(r.Request) {
+					s.Patched = r.Ended
+				}
+			}))
 		}
 	}
 	return err

@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
 
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
@@ -88,11 +91,7 @@ func (a advisor) takeCommands(text string, advice model.Advice) (remaining strin
 
 // isForBot reports whether a command begins with the name of one of the bot's commands, and isn't only its synopsis.
 func (a advisor) isForBot(command string) bool {
-	commands := jobs.Operations
-	if a.commands != nil {
-		commands = slices.Concat(commands, a.commands())
-	}
-	return !synopsis.MatchString(command) && slices.ContainsFunc(commands, func(op model.Operation) bool {
+	return !synopsis.MatchString(command) && slices.ContainsFunc(a.catalogue(), func(op model.Operation) bool {
 		return strings.HasPrefix(command+" ", op.Name+" ") || (op.Alias != "" && strings.HasPrefix(command+" ", op.Alias+" "))
 	})
 }
@@ -118,6 +117,8 @@ func (a advisor) forShell(command string) string {
 	}
 	if quoted, ok := strings.CutPrefix(command, `alsbot do "`); ok && strings.HasSuffix(quoted, `"`) {
 		command = strings.TrimSuffix(quoted, `"`)
+	} else if words, ok := strings.CutPrefix(command, "alsbot do "); ok && a.hasShortForm(words) {
+		return program + words
 	} else if subcommand, ok := strings.CutPrefix(command, "alsbot "); ok {
 		return program + subcommand
 	} else if !a.isForBot(command) {
@@ -126,5 +127,26 @@ func (a advisor) forShell(command string) string {
 	if shell.Join(strings.Fields(command)...) != command {
 		command = shell.Quote(command)
 	}
-	return program + "do " + command
+	if !a.hasShortForm(command) {
+		program += "do "
+	}
+	return program + command
+}
+
+// hasShortForm reports whether a command for the bot means the same without `do`. The command is quoted as for a shell.
+func (a advisor) hasShortForm(command string) bool {
+	words := strings.Fields(strings.Trim(command, `'"`))
+	return !isAboutRoles(words) && isShortForm(subcommands(), words, a.catalogue)
+}
+
+// subcommands is only searched, and never run.
+var subcommands func() *cobra.Command
+
+func init() { subcommands = sync.OnceValue(new(cli).root) }
+
+func (a advisor) catalogue() model.Catalogue {
+	if a.commands == nil {
+		return jobs.Operations
+	}
+	return slices.Concat(jobs.Operations, a.commands())
 }

@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )
 
@@ -84,7 +85,7 @@ func configured(cfg *config.Config, cluster string) jobs.Names {
 	return k
 }
 
-// completeCommand completes the next word of a command for do.
+// completeCommand completes the next word of a command for do, or for the short form.
 func (c *completer) completeCommand(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	typed, err := ownFlags(cmd, args)
 	if err != nil {
@@ -107,11 +108,16 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 		}
 	}
 	commands, there := c.vocabulary(cmd.Context(), cluster)
+	suggestions := grammar.CompleteWord(typed, last, commands, there)
+	if cmd.Name() == shortForm && len(typed) > 0 && typed[0] == "patch" {
+		typed = strings.Fields(inFull(strings.Join(typed, " "), commands, false))
+		suggestions = append(suggestions, grammar.CompleteWord(typed, last, commands, there)...)
+	}
 	var out []string
-	for _, s := range grammar.CompleteWord(typed, last, commands, there) {
+	for _, s := range suggestions {
 		out = append(out, cobra.CompletionWithDesc(strings.TrimPrefix(s.Text, before), s.Help))
 	}
-	return out, cobra.ShellCompDirectiveNoFileComp
+	return prose.Unique(out), cobra.ShellCompDirectiveNoFileComp
 }
 
 // completeNames completes the one argument of a command with names; before stands
@@ -147,4 +153,19 @@ func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, us
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {
 		return complete(cmd, nil, last)
 	}) // Registering fails only for an unknown flag.
+}
+
+// completeVerb completes the first word of the short form. cobra adds the subcommands.
+func (c *completer) completeVerb(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	commands, there := c.vocabulary(cmd.Context(), "")
+	var out []string
+	for _, s := range grammar.CompleteWord(nil, last, commands, there) {
+		if subcommand(cmd, s.Text) == nil {
+			out = append(out, cobra.CompletionWithDesc(s.Text, s.Help))
+		}
+	}
+	return out, cobra.ShellCompDirectiveNoFileComp
 }

@@ -25,9 +25,9 @@ import (
 func (c *cli) do() *cobra.Command {
 	var wait, asJSON, verbose bool
 	cmd := &cobra.Command{
-		Use: "do COMMAND", Short: "send a command to the running bot, without Slack",
+		Use: "do COMMAND", Short: "run any command of the bot without a question, for scripts",
 		Long: "Send a command to the running bot, as you would type it in Slack, and wait for its run to end.\n" +
-			"This also works while Slack is down. `alsbot do help` lists the commands.",
+			"This also works while Slack is down. Unlike the short form, it never asks. `alsbot do help` lists the commands.",
 		Example: `  alsbot do status @prod
   alsbot do patch install --no-restart --reason "advisory 12" @prod
   alsbot do help export cluster
@@ -53,10 +53,15 @@ func (c *cli) do() *cobra.Command {
 			return c.giveCommand(cmd, l, grammar.Join(words), wait, asJSON)
 		},
 	}
-	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to end; exit with 0 if it succeeded, or 5 if its effect isn't confirmed")
-	cmd.Flags().BoolVar(&verbose, "verbose", false, "on a terminal, show every host of a roll and all that the nodes have printed")
-	jsonFlag(cmd, &asJSON)
+	runFlags(cmd, &wait, &asJSON, &verbose)
 	return cmd
+}
+
+// runFlags adds the flags of a subcommand that follows a run.
+func runFlags(cmd *cobra.Command, wait, asJSON, verbose *bool) {
+	cmd.Flags().BoolVar(wait, "wait", true, "wait for the run to end; exit with 0 if it succeeded, or 5 if its effect isn't confirmed")
+	cmd.Flags().BoolVar(verbose, "verbose", false, "on a terminal, show every host of a roll and all that the nodes have printed")
+	jsonFlag(cmd, asJSON)
 }
 
 // ownFlags parses the flags of do itself, wherever they are, and returns the words
@@ -71,7 +76,7 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 		switch {
 		case args[i] == "--":
 			return append(words, args[i+1:]...), cmd.Flags().Parse(own)
-		case asksHelp && len(words) == 0:
+		case asksHelp && len(words) == 0, args[i] == "-y" && cmd.Flags().ShorthandLookup("y") != nil:
 			own = append(own, args[i])
 		case asksHelp, flag == nil, !strings.HasPrefix(name, "--"):
 			words = append(words, args[i])
@@ -97,10 +102,15 @@ type done struct {
 func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
 	var ans jobs.Answer
 	question := map[string]string{"Key": rand.Text(), "Text": text}
-	err := l.decode(cmd.Context(), http.MethodPost, "/ask", question, &ans)
-	switch {
-	case err != nil:
+	if err := l.decode(cmd.Context(), http.MethodPost, "/ask", question, &ans); err != nil {
 		return err
+	}
+	return c.printAnswered(cmd, l, text, ans, wait, asJSON)
+}
+
+// printAnswered prints what follows from the bot's answer to a command.
+func (c *cli) printAnswered(cmd *cobra.Command, l *local, text string, ans jobs.Answer, wait, asJSON bool) error {
+	switch {
 	// The bot answers the command `changes` with only its request, and the list is fetched separately.
 	case ans.Changes != nil && asJSON:
 		return c.printChanges(cmd, *ans.Changes, changes.Report.WriteJSON)
@@ -179,6 +189,11 @@ func (l *local) showAnswer(out io.Writer, said string, ans jobs.Answer, cluster 
 	}
 	l.advisor.say(out, said)
 	showReport(out, l.advisor.withExample(out, ans.Pre), ans.Table)
+	if s := screenOf(out); s.terminal && ans.Bad {
+		for _, b := range ans.Buttons {
+			line(out, rowIndent+s.styled(bold, s.plain(l.advisor.forShell(b.Command))))
+		}
+	}
 }
 
 // zoneOf returns the zone of a cluster. For any other name, it returns the zone that all clusters have, or else UTC.

@@ -71,7 +71,7 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 	}
 	if err != nil {
 		next := "Try again; alsbot's log says what happened"
-		if path == "/ask" {
+		if path == "/ask" || path == "/propose" {
 			next = "alsbot may have accepted it: to check, run `alsbot runs` before you try again"
 		}
 		return nil, advised{fmt.Errorf("asking the running alsbot: %w", err), next}

@@ -22,9 +22,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/config"
-	"alsbot/internal/model"
 	"alsbot/internal/setup/firstconfig"
-	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -42,7 +40,9 @@ func main() {
 	store.CheckMain()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	c := &cli{}
-	err := c.root().ExecuteContext(ctx)
+	root := c.root()
+	root.SetArgs(withShortForm(root, os.Args[1:], commandsOf))
+	err := root.ExecuteContext(ctx)
 	stop()
 	if err == nil {
 		return
@@ -111,32 +111,35 @@ type configFile struct{ path string }
 func (c *cli) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "alsbot",
-		Short: "patch and back up ALS clusters and Debian or Ubuntu hosts from Slack",
-		Long: "alsbot patches and backs up ALS (Stackato) clusters and plain Debian or Ubuntu hosts, from Slack and on schedules.\n" +
-			"`alsbot serve` runs the bot. The other commands set it up, query it, and maintain its database, the store.\n" +
+		Short: "patch and back up Debian or Ubuntu hosts and ALS clusters",
+		Long: "alsbot patches and backs up Debian or Ubuntu hosts and ALS (Stackato) clusters, from Slack and on schedules.\n" +
+			"Every command of Slack works here too, such as `alsbot os status`. `alsbot help all` lists them.\n" +
+			"Before a restart or a replacement of data, alsbot asks you, unless a colleague has to approve.\n" +
 			"\n" +
 			"docs/command-line.md explains the exit statuses, shell completion and --json.",
 		Example: `  alsbot setup web1 db1         # set up the service
-  alsbot check --connect        # is everything set up?
-  alsbot do status @prod        # ask the running bot, without Slack
-  alsbot runs --cluster prod`,
-		SilenceUsage:  true,
-		SilenceErrors: true,
+  alsbot status                 # how are the servers?
+  alsbot patch --dry-run        # what would a patch do?
+  alsbot restore latest --file /etc/nginx/nginx.conf --node web1`,
+		Version:           fmt.Sprintf("%s, store schema %d", app.Version(), app.Schema()),
+		ValidArgsFunction: c.completeVerb,
+		SilenceUsage:      true,
+		SilenceErrors:     true,
 	}
 	root.PersistentFlags().StringVar(&c.path, "config", where(localConfig, systemConfig),
 		"the configuration `file`: ./config.yaml if it exists, or else "+systemConfig)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if meant := meantForBot(cmd, cmd.Flags().Args()); meant != nil { // The words before the unknown flag are parsed already.
-			return meant
-		}
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
 	root.AddCommand(c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
 		c.daily(), c.problems(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(),
 		c.setup(), c.setupAsRoot(), c.replicas(), c.store(), demo(), version())
+	root.AddCommand(c.shortCommands()...)
+	root.SetVersionTemplate("alsbot {{.Version}}\n")
 	family(root)
 	answerUsage(root)
 	inOneVoice(root)
+	inGroups(root)
 	return root
 }
 
@@ -167,9 +170,6 @@ func family(cmd *cobra.Command) {
 		if len(args) == 0 {
 			return nil
 		}
-		if meant := meantForBot(cmd, args); meant != nil {
-			return meant
-		}
 		next := fmt.Sprintf("To see all, run `%s --help`", cmd.CommandPath())
 		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			next = fmt.Sprintf("Did you mean `%s %s`? %s", cmd.CommandPath(), near[0], next)
@@ -178,35 +178,6 @@ func family(cmd *cobra.Command) {
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	cmd.DisableFlagsInUseLine = true
-}
-
-// meantForBot returns an error that points to `alsbot do`, if the words after `alsbot` begin with a command of the bot.
-func meantForBot(cmd *cobra.Command, words []string) error {
-	if cmd.HasParent() || len(words) == 0 {
-		return nil
-	}
-	switch strings.Join(words, " ") {
-	case "stop": // The bot's own `stop` would stop roles of a cluster.
-		return usageError{advised{errors.New(`there is no command "stop"`),
-			"To stop alsbot, press Ctrl-C where `alsbot serve` runs, or run `systemctl stop alsbot`"}}
-	case "patch":
-		return usageError{advised{errors.New(`there is no command "patch"`),
-			"On Debian or Ubuntu hosts, run `alsbot do os patch`. On ALS, run `alsbot do patch install`"}}
-	}
-	begins := func(op model.Operation) bool {
-		return strings.HasPrefix(op.Name+" ", words[0]+" ") || op.Alias == words[0] || slices.Contains(strings.Fields(op.Also), words[0])
-	}
-	if !slices.ContainsFunc(jobs.Operations, begins) {
-		return nil
-	}
-	typed := slices.Clone(os.Args[1:])
-	if first := slices.Index(typed, words[0]); first >= 0 {
-		typed = slices.Insert(typed, first, "do")
-	} else {
-		typed = append([]string{"do"}, words...)
-	}
-	return usageError{advised{fmt.Errorf("%q is a command of the running bot, and `alsbot do` sends it there", words[0]),
-		"Run `alsbot " + shell.Join(typed...) + "`"}}
 }
 
 // answerUsage makes every command answer too many or too few words with its

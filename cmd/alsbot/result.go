@@ -14,6 +14,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/model"
+	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -95,6 +96,14 @@ func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.
 
 // resultForTerminal prints what may be long first, so that the result and the next step stay in sight.
 func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+	if r.Request.Dry && r.State == runs.Succeeded && r.Plan != nil && r.Plan.Nothing == "" && r.Effect != model.Read && !l.verbose {
+		showPlan(out, l.advisor, r)
+		return nil
+	}
+	if groupresult.HasScreens(r) && r.Verdict != nil && l.cfg != nil && !l.verbose {
+		showClusters(out, l, groupresult.ForPeople(r))
+		return nil
+	}
 	if hasSections(r) && !l.verbose {
 		showSections(out, l.advisor, r)
 		return nil
@@ -130,6 +139,37 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 	showVerdict(out, r, l.verbose)
 	showNext(out, l.advisor, r)
 	return nil
+}
+
+// showPlan prints the steps of a dry run, and below them all that an approver would read.
+func showPlan(out io.Writer, a advisor, r runs.Run) {
+	p := *r.Plan
+	p.Steps = model.SharedSteps(p)
+	showRaw(out, prose.InZone(p.Text(), r.Cluster.Zone))
+	_, _ = io.WriteString(out, "\n")
+	headline, lines := runview.Request(r)
+	showRequest(out, a, headline, lines)
+	_, _ = io.WriteString(out, "\n")
+	show(out, prose.InZone(r.Verdict.Summary, r.Cluster.Zone))
+}
+
+// showClusters prints the screen of each cluster that a read has covered, the worst first.
+func showClusters(out io.Writer, l *local, r runs.Run) {
+	s := screenOf(out)
+	rows := groupresult.Rows(r)
+	for i, row := range rows {
+		if i > 0 && len(row.Lines())+len(rows[i-1].Lines()) > 0 {
+			_, _ = io.WriteString(out, "\n")
+		}
+		icon := map[groupresult.State]string{groupresult.Fine: model.IconGood, groupresult.Failed: model.IconBad}[row.State]
+		head := model.Line{Text: row.Cluster + ": " + row.Text}
+		if len(row.Lines()) == 0 {
+			line(out, s.mark(marksOfIcons[cmp.Or(icon, model.IconWarn)])+" "+wrap(s.oneLine(head.Text), s.columns-len(rowIndent), len(rowIndent)))
+			continue
+		}
+		showScreen(out, l.advisor, append([]model.Line{head}, row.Lines()...), zoneOf(l.cfg, strings.TrimPrefix(row.Cluster, "@")))
+	}
+	showNext(out, l.advisor, r)
 }
 
 func showNext(out io.Writer, a advisor, r runs.Run) {

@@ -103,7 +103,7 @@ func (s screen) styled(style, text string) string {
 
 // asASCII has what alsbot's own texts use beside ASCII.
 var asASCII = strings.NewReplacer("…", "...", "→", "->", "·", "-", "–", "-", "—", "-", "’", "'", "“", `"`, "”", `"`, "⚠️", "!", "⚠", "!",
-	"✅", "ok", "⛔", "stop:", "❌", "x", "❓", "?", "•", "-")
+	"✅", "ok", "⛔", "stop:", "❌", "x", "❓", "?", "✓", "+", "✗", "x", "•", "-")
 
 // plain returns text without control sequences, and in characters that the terminal can show.
 func (s screen) plain(text string) string {

@@ -23,13 +23,13 @@ func TestAdviceIsALineToPaste(t *testing.T) {
 		advice model.Advice
 		want   string
 	}{
-		{model.Advise("Repair web2. Then type %s.", model.Typed("retry abc")), "Repair web2. Then type:\n  alsbot do retry abc"},
-		{model.Advise("Type %s. That is all.", long), "Type:\n  alsbot do " + string(long) + "\nThat is all."},
-		{model.Advise("Type %s first.", model.Typed("status")), "Type `status` first.\n  alsbot do status"},
+		{model.Advise("Repair web2. Then type %s.", model.Typed("retry abc")), "Repair web2. Then type:\n  alsbot retry abc"},
+		{model.Advise("Type %s. That is all.", long), "Type:\n  alsbot " + string(long) + "\nThat is all."},
+		{model.Advise("Type %s first.", model.Typed("status")), "Type `status` first.\n  alsbot status"},
 		{model.Advise("On web1, run %s.", model.Typed("sudo dpkg --configure -a")), "On web1, run:\n  sudo dpkg --configure -a"},
-		{model.Advise("Type %s.", model.Typed(`stop --reason "$(id); x"`)), "Type:\n  alsbot do 'stop --reason \"$(id); x\"'"},
-		{model.Advice{Text: "To see it, run `alsbot do \"run abc\"`"}, "To see it, run:\n  alsbot do run abc"},
-		{model.Advice{Text: "Did you mean `status @prod`?"}, "Did you mean:\n  alsbot do status @prod"},
+		{model.Advise("Type %s.", model.Typed(`stop --reason "$(id); x"`)), "Type:\n  alsbot 'stop --reason \"$(id); x\"'"},
+		{model.Advice{Text: "To see it, run `alsbot do \"run abc\"`"}, "To see it, run:\n  alsbot run abc"},
+		{model.Advice{Text: "Did you mean `status @prod`?"}, "Did you mean:\n  alsbot status @prod"},
 		{model.Advice{Text: "`restart` needs a role."}, "`restart` needs a role."},
 		{model.Advice{Text: "Add `--all`."}, "Add `--all`."},
 		{model.Advice{Text: "Usage: `os patch [--all] [--no-reboot] [--like RUN]`."}, "Usage: os patch [--all]\n[--no-reboot] [--like RUN]."},

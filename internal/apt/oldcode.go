@@ -13,8 +13,9 @@ import (
 // This file finds the processes that still run files which an update has replaced, and restarts their services.
 
 var (
-	askScript     = nodescript.Load("apt/ask.sh")
-	restartScript = nodescript.Load("apt/restart.sh")
+	askScript      = nodescript.Load("apt/ask.sh")
+	forecastScript = nodescript.Load("apt/forecast.sh")
+	restartScript  = nodescript.Load("apt/restart.sh")
 )
 
 // Class says what can be done about something that runs old code.
@@ -148,6 +149,15 @@ func RestartCommand(limits Limits) []string {
 		afresh = "afresh"
 	}
 	return restartScript.Command(append(limits.args(), afresh)...)
+}
+
+// ForecastCommand returns the read whose OldCode is what would run old code after an update of the packages in limits.Only.
+func ForecastCommand(limits Limits) []string { return forecastScript.Command(limits.args()...) }
+
+// AsksForReboot reports whether the update of a package is known to need a reboot, whatever runs on the node.
+func AsksForReboot(name string) bool {
+	name, _, _ = strings.Cut(name, ":")
+	return strings.HasPrefix(name, "linux-image-") || strings.HasSuffix(name, "-microcode") || name == "libc6" || name == "dbus"
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.

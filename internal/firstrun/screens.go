@@ -174,7 +174,7 @@ func (s *Setup) showOutcome(o service.Outcome) {
 // gaps names what the config leaves unprotected. Of an edited config, the check has said that.
 func (s *Setup) gaps() (lines []string) {
 	if s.state.IsEdited {
-		return []string{"Data that the config's sources lack. `sudo alsbot do backups` searches for it."}
+		return []string{"Data that the config's sources lack. `sudo alsbot backups` searches for it."}
 	}
 	for _, g := range s.answers.Groups() {
 		switch left := s.answers.Left(g); {
@@ -233,8 +233,8 @@ func (s *Setup) chores() []string {
 
 func (s *Setup) showFarewell() {
 	if s.answers.Slack != nil {
-		s.Say("alsbot is set up. To see how your servers are, type this in Slack:", "  /als clusters")
+		s.Say("alsbot is set up. To see how your servers are, type this in Slack:", "  /als status")
 	} else {
-		s.Say("alsbot is set up. To see how your servers are, run:", "  sudo alsbot do clusters")
+		s.Say("alsbot is set up. To see how your servers are, run:", "  sudo alsbot status")
 	}
 }

@@ -399,3 +399,10 @@ func (g Guess) asRefusal(typed string) error {
 	}
 	return model.Refuse(model.Offer("Did you mean %s?", model.Typed(g.Command)), "there is no command %q", typed)
 }
+
+// MayMean reports whether the bot would have an idea of a text that is no command, on either kind of cluster.
+func MayMean(text string, c model.Catalogue) bool {
+	_, onALS := GuessFrom(text, c, Surroundings{})
+	_, onHosts := GuessFrom(text, c.For(model.HostsCluster), Surroundings{})
+	return onALS || onHosts
+}

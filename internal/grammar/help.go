@@ -84,7 +84,7 @@ func placeholder(k model.Kind) string {
 // unknown topic is a *Refusal.
 func Help(c model.Catalogue, topic string) (string, error) {
 	topic = strings.TrimPrefix(strings.ToLower(strings.Join(strings.Fields(topic), " ")), "kato ")
-	if topic == "" {
+	if topic == "" || AsksForAll(c, topic) {
 		return overview(c), nil
 	}
 	if op, ok := c.Find(topic); ok {

@@ -37,7 +37,7 @@ func Overview(c model.Catalogue) (groups []HelpGroup) {
 		}
 		groups = append(groups, group)
 	}
-	own := HelpGroup{Title: "Your team's procedures"}
+	own := HelpGroup{Title: ownTitle}
 	for _, op := range c {
 		if !slices.Contains(topics, op.Listing.Topic) {
 			own.Commands = append(own.Commands, HelpLine{op.Name, op.Summary})
@@ -72,3 +72,43 @@ func overview(c model.Catalogue) string {
 		"Type clusters to list the clusters and groups.\n" +
 		"Add --reason \"…\" to give a reason.\n"
 }
+
+// TopicAll is the topic of help that lists all commands.
+const TopicAll = "all"
+
+// AsksForAll reports whether a topic is TopicAll. A procedure with that name wins.
+func AsksForAll(c model.Catalogue, topic string) bool {
+	_, isTaken := c.Find(TopicAll)
+	return strings.EqualFold(topic, TopicAll) && !isTaken
+}
+
+// everyDay has the ten commands that people use, as ALS and as plain hosts have them.
+var everyDay = []struct{ onALS, onHosts HelpLine }{
+	{HelpLine{"status", "which roles are running"}, HelpLine{"status", "how the hosts are"}},
+	{HelpLine{"problems", "what needs you"}, HelpLine{"problems", "what needs you"}},
+	{HelpLine{"patch status", "which patches wait"}, HelpLine{"os status", "which updates wait"}},
+	{HelpLine{"patch install", "install them"}, HelpLine{"os patch", "install the security updates"}},
+	{HelpLine{"backup", "take a backup now"}, HelpLine{"backup", "take a backup now"}},
+	{HelpLine{"backups", "list the backups"}, HelpLine{"backups", "list the backups"}},
+	{HelpLine{"restore", "restore the cluster from one"}, HelpLine{"restore", "get a file or a database back"}},
+	{HelpLine{"logs", "read a log"}, HelpLine{"logs", "read the log of a service"}},
+	{HelpLine{"restart", "restart roles"}, HelpLine{"restart", "restart a service"}},
+	{HelpLine{"runs", "what has run, and what waits"}, HelpLine{"runs", "what has run, and what waits"}},
+}
+
+// EveryDay returns those of the ten most used commands that a catalogue has, and then its procedures.
+func EveryDay(c model.Catalogue) []HelpGroup {
+	var most HelpGroup
+	for _, both := range everyDay {
+		line := both.onALS
+		if c.IsForHosts() {
+			line = both.onHosts
+		}
+		if op, _, err := (&parser{catalogue: c}).operation(asWords(line.Name)); err == nil && op.Definition == "" {
+			most.Commands = append(most.Commands, line)
+		}
+	}
+	return append([]HelpGroup{most}, slices.DeleteFunc(Overview(c), func(g HelpGroup) bool { return g.Title != ownTitle })...)
+}
+
+const ownTitle = "Your team's procedures"

@@ -409,6 +409,9 @@ func checkArg(op model.Operation, param model.Param, v string) error {
 	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
 		r.Next = r.Next.And(exampleLine(op))
 	}
+	if r != nil && param.Kind == model.KindSource {
+		r.Next = r.Next.And(model.Offer("To choose from the backups, type %s.", model.Typed(op.Name)))
+	}
 	return err
 }
 

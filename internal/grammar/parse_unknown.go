@@ -14,6 +14,9 @@ func (p *parser) unknown(words []word) error {
 	if len(words) == 0 {
 		return model.Refuse(model.Advise("Type %s.", model.Typed("help")), "the command is empty")
 	}
+	if len(words) > 1 && words[0].text == "data" && isAmong(words[1].text, "export import") { // kato has both below `data`.
+		words = words[1:]
+	}
 	first := words[0].text
 	if strings.HasPrefix(first, "-") {
 		return model.Refuse(model.Advise("Start with a command, e.g. status %s.", first), "a command can't begin with the flag %s", first)

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -46,6 +47,22 @@ func (b *Buttons) and(next *Buttons) *Buttons {
 // MaxOffers limits the commands that an advice offers. If there are more, Text
 // names them all.
 const MaxOffers = 3
+
+// onlyOffers matches a sentence that does nothing but offer a command, as in "To install, type `patch install`."
+var onlyOffers = regexp.MustCompile("(^|[.?] )(?:To (?:[^`.,]|[.][^ `])+, type|Type) `([^`]+)`(?:[.] |[.]?$)")
+
+// Besides returns the text of an advice for a place where some of its commands have buttons. It leaves out the sentences that only
+// offer one of those. Advice is stored as text, so it is the text that is searched.
+func Besides(a Advice, buttoned []string) string {
+	for _, at := range onlyOffers.FindAllStringSubmatchIndex(a.Text, -1) {
+		after := a.Text[at[1]:]
+		standsAlone := after == "" || strings.HasPrefix(after, "To ") // Any other sentence may refer to the one before it.
+		if standsAlone && slices.Contains(buttoned, a.Text[at[4]:at[5]]) {
+			return Besides(Advice{Text: strings.TrimSpace(a.Text[:at[3]] + after)}, buttoned)
+		}
+	}
+	return a.Text
+}
 
 // Typed is a command as a person types it. In a text it stands in back-ticks.
 type Typed string

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -336,12 +337,27 @@ func NamedNode(r Request, c Cluster) (string, error) {
 		}
 		return r.Flag(FlagNode), nil
 	case len(c.Nodes) > 1:
-		return "", Refuse(Advise("Which node? Add --node: %s.", prose.List(c.NodeNames())), "the cluster has %d nodes", len(c.Nodes))
+		return "", Refuse(AskForNode(r, c.NodeNames()), "the cluster has %d nodes", len(c.Nodes))
 	}
 	if c.IsHosts() && len(c.Nodes) == 1 {
 		return c.Nodes[0].Name(), nil
 	}
 	return c.CoreIP(), nil
+}
+
+// AskForNode advises a request that lacks --node. A few nodes get a button each.
+func AskForNode(r Request, nodes []string) Advice {
+	if len(nodes) > MaxOffers {
+		return Advise("Add --node, with one of %s.", prose.List(nodes)).NeedingOtherWords()
+	}
+	var commands []Typed
+	for _, node := range nodes {
+		there := r
+		there.Flags = map[string][]string{FlagNode: {node}}
+		maps.Copy(there.Flags, r.Flags)
+		commands = append(commands, Typed(Command(there)))
+	}
+	return Offer("To choose one, type %s.", commands...).NeedingOtherWords()
 }
 
 // NodeName returns how a sentence names a node: by its name or address, or as "the core".

@@ -140,7 +140,7 @@ func (r *recovery) conclude() error {
 	if r.own.snapshot != "" {
 		r.Say("Check the snapshot if you have a daily report from before it: run `alsbot audit verify --head SEQ:HASH` with its last line.")
 	}
-	r.Say("Next, start alsbot, and list the backups with `alsbot do backups`. If a host has lost its data, restore that first.")
+	r.Say("Next, start alsbot, and list the backups with `alsbot backups`. If a host has lost its data, restore that first.")
 	if len(left) > 0 {
 		return ErrUnfinished
 	}

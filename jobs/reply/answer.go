@@ -50,7 +50,7 @@ type Answer struct {
 	Next string `json:",omitempty"`
 	// Forms are commands that the person may want. Slack shows each as a button that opens a filled form.
 	Forms []Filled `json:",omitempty"`
-	// Buttons are built-in commands that the person may choose. Slack shows each as a button that sends the command at once.
+	// Buttons are commands that the person may choose. Slack shows each as a button that sends the command at once.
 	Buttons []Filled `json:",omitempty"`
 	// Groups list commands, each with a short summary.
 	Groups []grammar.HelpGroup `json:",omitempty"`

@@ -50,7 +50,8 @@ const (
 	OfferPrefix = "offer-"
 	// ChoicePrefix marks a built-in command in an answer. The value holds the command, which is checked as if it was typed.
 	ChoicePrefix = "choice-"
-	// StepPrefix marks the next step of an alert. The value holds the command, which is checked as if it was typed.
+	// StepPrefix marks the next step of an alert, or a command for one of several clusters.
+	// The value holds the command, which is checked as if it was typed.
 	StepPrefix = "step-"
 	// FormPrefix marks a button that opens a form. The value holds the command with which the form is filled in.
 	FormPrefix = "form"

@@ -147,6 +147,8 @@ func (w wording) fill(req model.Request) string {
 	}
 	if req.Cluster != "" {
 		cluster = "@" + req.Cluster
+	} else if hosts == "" {
+		words = strings.Replace(strings.TrimSuffix(words, " of WHERE"), "check WHERE", "status", 1)
 	}
 	return strings.NewReplacer("ARGS", args, "HOSTS", cmp.Or(hosts, "all hosts"), "WHERE", cmp.Or(hosts, cluster)).Replace(words)
 }

@@ -65,10 +65,11 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 		return err
 	}
 	if s.msg.key == approvalKey(r.ID) {
-		if a == nil {
-			return nil
+		isOne, err := s.index.hasOneMessage(ctx, r.ID)
+		if a == nil || isOne || err != nil { // One message is updated under the key of its run.
+			return err
 		}
-		return s.update(ctx, at, s.approvalMessage(ctx, r, *a))
+		return s.update(ctx, at, s.approvalMessage(ctx, r, *a, isOne))
 	}
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -102,7 +103,7 @@ func (s *attempt) updateAs(ctx context.Context, key string, at slackapi.MessageR
 		return err
 	}
 	kind, run, _ := strings.Cut(key, "/")
-	m.Run, m.Kind = run, runs.Kind(kind)
+	m.Run, m.Kind = run, cmp.Or(m.Kind, runs.Kind(kind))
 	return s.client.Update(s.graceCtx, at, m)
 }
 
@@ -115,9 +116,24 @@ func (s *Sender) waitFor(ctx context.Context, method string) error {
 	return s.st.View(ctx, func(store.Tx) error { return nil })
 }
 
-// sendRun shows the present state of a run in the run's one message. If the channel where a change was requested refuses the
-// message, it is posted in the cluster's channel, so that people learn how the change ended.
+// sendRun shows the present state of a run.
 func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	isOne, err := s.index.hasOneMessage(ctx, r.ID)
+	if err != nil || isOne && a != nil && a.Outdated && view.IsOpenRequest(r, *a) {
+		return err // A row of the request shows the new plan.
+	}
+	if err := s.showRun(ctx, r, a); err != nil {
+		return err
+	}
+	if isOne && s.msg.at != nil && s.msg.at.TS != "" { // Somebody has deleted the message, and it was posted anew.
+		s.msg.andThen(func(tx store.Tx) error { return messages.Put(tx, approvalKey(r.ID), *s.msg.at) })
+	}
+	return s.closeRequest(ctx, r, a)
+}
+
+// showRun posts or updates the run's one message. If the channel where a change was requested refuses the
+// message, it is posted in the cluster's channel, so that people learn how the change ended.
+func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
 		return err
@@ -132,6 +148,11 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	at, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
+	}
+	if at.TS == "" {
+		if waits, err := s.awaitsRequest(ctx, r); waits || err != nil {
+			return err
+		}
 	}
 	// The result was a direct message until it was shared. Post it anew in the channel.
 	if r.Shared != nil && at.Channel != channel {
@@ -220,6 +241,14 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	}
 	v := view.RunStatus{Run: r, Approval: a}
 	var err error
+	if a != nil {
+		if v.WasRequest, err = s.index.hasOneMessage(ctx, r.ID); err != nil {
+			return view.Message{}, err
+		}
+	}
+	if v.WasRequest && view.IsOpenRequest(r, *a) {
+		return s.approvalMessage(ctx, r, *a, v.WasRequest), nil
+	}
 	switch r.State {
 	case runs.Awaiting:
 		var at slackapi.MessageRef

@@ -25,15 +25,27 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 	if err != nil {
 		return err
 	}
+	own, _, err := s.index.find(ctx, runKey(r.ID))
+	isOne := at.TS != "" && at == own
+	if err != nil || isOne && !view.IsOpenRequest(r, *a) {
+		return err // The rows of the run show all that follows.
+	}
+	if expected, _ := s.approvalRef(ctx, r); at.TS == "" && own == at { // The store has just been read without an error.
+		isOne = s.joinsRequest(ctx, r, expected.Channel)
+	}
+	if isOne && !view.IsOpenRequest(r, *a) { // The request has been decided before Slack got it.
+		s.msg.inTx = func(tx store.Tx) error { return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}) }
+		return nil
+	}
 	channels := s.approvalChannels(r)
 	if at.TS != "" {
 		channels = append([]string{at.Channel}, channels...)
 	}
-	m := s.approvalMessage(ctx, r, *a)
+	m := s.approvalMessage(ctx, r, *a, isOne)
 	// A newly posted message has no file with the plan in its thread yet, so fresh is rendered without one.
 	a.Unshown = s.render.WhyPlanIsIncomplete(r)
 	a.Filed = false
-	fresh := s.approvalMessage(ctx, r, *a)
+	fresh := s.approvalMessage(ctx, r, *a, isOne)
 	code := noApprovalChannel
 	// The same holds for an outdated request, whose message and file show an earlier plan.
 	if a.Outdated {
@@ -45,6 +57,10 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 			s.msg.misplaced = posted.Channel != channels[0]
 			s.msg.inTx = func(tx store.Tx) error {
 				return errors.Join(runs.SetPosted(tx, r.ID, posted.Channel), recordUnshown(tx, *a))
+			}
+			// Another channel may have refused the request. The run's own message is on its way then, and stays.
+			if isOne && s.joinsRequest(ctx, r, posted.Channel) {
+				s.msg.andThen(func(tx store.Tx) error { return messages.Put(tx, runKey(r.ID), *posted) })
 			}
 		} else if a.Outdated && err == nil {
 			s.msg.inTx = func(tx store.Tx) error { return recordUnshown(tx, *a) }
@@ -81,11 +97,22 @@ func (s *Sender) approvers(r runs.Run) []string {
 }
 
 // approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
-func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval) view.Message {
+// isOne is true if the run has no other message.
+func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval, isOne bool) view.Message {
+	if r.State.Final() && a.State == runs.ApprovalGiven {
+		own, _, _ := s.index.find(ctx, runKey(r.ID)) // Without the location, the outcome has no link.
+		_, thread := s.runDestination(ctx, r)
+		return s.render.Outcome(r, a, s.client.Link(own, thread))
+	}
 	frozen, err := s.engine.Waiting(ctx, r.ID)
 	if err != nil { // The request has to be shown anyway, and the gate is asked again at the approval.
 		s.log.Warn("reading whether a request falls into a freeze", "run", r.ID, "error", err)
 	}
 	render := s.render.WithPromotion(s.engine.Promotion(ctx, r)).WithFreeze(frozen)
-	return render.ApprovalWithMentions(r, a, s.approvers(r))
+	m := render.ApprovalWithMentions(r, a, s.approvers(r))
+	if isOne {
+		m = m.WithCancelButton(r)
+	}
+	m.Kind = runs.TellApproval
+	return m
 }

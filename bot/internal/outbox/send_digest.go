@@ -76,12 +76,13 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 // digestible returns the run of a message, and reports whether a digest may list it. The run must have ended, have no message in
 // Slack yet, and belong into the channel itself.
 func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, error) {
-	r, _, err := s.engine.Load(ctx, msg.run)
+	r, a, err := s.engine.Load(ctx, msg.run)
 	if isUnknownRun(err) {
 		return r, false, nil
 	}
 	belongsInThread := r.Origin.Thread != "" || r.After != ""
-	if err != nil || !r.State.Final() || belongsInThread || isPrivate(r) || s.onlyNews(r) {
+	hasRequestToClose := a != nil && a.State == runs.ApprovalGiven
+	if err != nil || !r.State.Final() || hasRequestToClose || belongsInThread || isPrivate(r) || s.onlyNews(r) {
 		return r, false, err
 	}
 	at, _, err := s.index.find(ctx, msg.key)

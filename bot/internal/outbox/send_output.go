@@ -127,7 +127,7 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		write = func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
 		comment += outputEnds
 	}
-	where := cmp.Or(r.Request.Cluster, r.Request.Group)
+	where := cmp.Or(r.Request.Cluster, r.Request.Group, "clusters")
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
 		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + where + "-" + r.ID + ".txt",
 		Title:          view.FileTitle(outputFile + r.Brief()),

@@ -122,3 +122,17 @@ func (c *Client) AuthTest(ctx context.Context) error {
 	}
 	return nil
 }
+
+// Link returns the address of a message, which may be a reply in a thread. It returns "" if there is no such message, or until Slack has
+// said who the bot is.
+func (id *identity) Link(at MessageRef, thread string) string {
+	self := id.self.Load()
+	if self == nil || self.URL == "" || at.TS == "" {
+		return ""
+	}
+	link := strings.TrimSuffix(self.URL, "/") + "/archives/" + at.Channel + "/p" + strings.Replace(at.TS, ".", "", 1)
+	if thread != "" && thread != at.TS {
+		link += "?thread_ts=" + thread + "&cid=" + at.Channel
+	}
+	return link
+}

@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"alsbot/internal/present/runview"
@@ -72,6 +73,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	} else if !card.table(a.Table) && !card.rowList(a.Table) {
 		card.pre(pasted+a.Pre, max)
 	}
+	addCommandGroups(card, a.Groups)
 	var forms []slack.BlockElement
 	for i, f := range a.Forms {
 		forms = append(forms, answerButton(card, fmt.Sprintf("%s-%d", action.FormPrefix, i), f))
@@ -80,7 +82,6 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		card.add(slack.NewActionBlock("forms", forms...))
 	}
 	addChoices(card, a.Buttons)
-	addCommandGroups(card, a.Groups)
 	card.context(card.withSlash(a.Small))
 	return card.finish(icon + phrase.Shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
@@ -89,7 +90,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 	omitted := 0
 	for _, g := range groups {
-		lines := [][]span{{card.bold(g.Title)}}
+		var lines [][]span
 		for _, command := range g.Commands {
 			does := phrase.Shorten(command.Does, maxButton)
 			if omitted > 0 || card.remaining < len(command.Name)+len(does)+roomForOmission {
@@ -98,9 +99,10 @@ func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 			}
 			lines = append(lines, []span{card.code(command.Name), card.text(" " + does)})
 		}
-		if len(lines) > 1 {
-			card.lines(lines...)
+		if len(lines) > 0 && g.Title != "" {
+			lines = slices.Insert(lines, 0, []span{card.bold(g.Title)})
 		}
+		card.lines(lines...)
 	}
 	if omitted > 0 {
 		card.context("… and " + phrase.Plural(omitted, "more command", "more commands") + seeForm)

@@ -123,7 +123,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
 		return whole
 	}
-	card.folded("Plan: "+phrase.Plural(len(plan.Steps), "step", "steps"), func() {
+	card.folded("Plan: "+phrase.Plural(len(model.SharedSteps(plan)), "step", "steps"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
 		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
 		addFoldedExtent(card, plan)
@@ -138,10 +138,17 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	return whole
 }
 
+// maxBoldRisk is the length of the longest risk that is bold as a whole. In a longer one, the first sentence would not stand out.
+const maxBoldRisk = 160
+
 // addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
 func addRiskAndExtent(card *card, plan model.Plan) {
 	extent := extentLines(card, plan)
-	risk := []span{card.bold(impact.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}
+	stressed, rest := impact.Risk(plan), ""
+	if len(stressed) > maxBoldRisk {
+		stressed, rest = phrase.FirstSentence(stressed)
+	}
+	risk := []span{card.bold(stressed), card.text(strings.TrimRight(rest+" "+extent[0], " "))}
 	card.lines(append([][]span{risk}, changeLines(card, extent)...)...)
 }
 

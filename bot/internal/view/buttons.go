@@ -12,7 +12,9 @@ import (
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/grammar"
 	"alsbot/internal/model"
+	"alsbot/internal/present/groupresult"
 	"alsbot/internal/present/runview"
+	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -39,7 +41,7 @@ func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
 const maxEndButtons = 3
 
 // addNext adds the advice of a run. If its buttons have words of their own, their commands appear only where Slack refuses buttons.
-func addNext(card *card, next model.Advice) {
+func addNext(card *card, r runs.Run, next model.Advice) {
 	switch {
 	case next.Buttons != nil:
 		card.noButtonsHint = card.Cleaner.Line(next.Text)
@@ -47,8 +49,28 @@ func addNext(card *card, next model.Advice) {
 			card.line(card.text(next.Buttons.Text))
 		}
 	case !next.Empty():
-		card.line(card.bold(wordNext), card.text(" "+next.Text))
+		rest := model.Besides(next, buttonedOffers(card, r))
+		if rest != next.Text {
+			card.noButtonsHint = card.Cleaner.Line(next.Text)
+		}
+		if rest != "" {
+			card.line(card.bold(wordNext), card.text(" "+rest))
+		}
 	}
+}
+
+// buttonedOffers returns the commands of a run that get a button.
+func buttonedOffers(card *card, r runs.Run) []string {
+	if !r.State.Final() {
+		return nil
+	}
+	room := maxEndButtons - len(sameButton(card.newCard(), r))
+	if groupresult.Covers(r) && r.State == runs.Succeeded {
+		room-- // Output has a button.
+	} else if !runview.Of(r).OffersFirst {
+		room -= len(retryButtons(r))
+	}
+	return r.Offers()[:max(0, min(len(r.Offers()), room))]
 }
 
 // addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run
@@ -127,11 +149,23 @@ func (m Message) WithShareButton(run string) Message {
 func addChoices(card *card, commands []reply.Filled) {
 	var buttons []slack.BlockElement
 	for i, c := range commands {
-		buttons = append(buttons, answerButton(card, action.ChoicePrefix+strconv.Itoa(i), c))
+		prefix := action.ChoicePrefix
+		if !isBuiltin(c.Command) {
+			prefix = action.StepPrefix
+		}
+		if len(c.Command) <= maxStepValue {
+			buttons = append(buttons, answerButton(card, prefix+strconv.Itoa(i), c))
+		}
 	}
 	if len(buttons) > 0 {
 		card.add(slack.NewActionBlock("choices", buttons...))
 	}
+}
+
+func isBuiltin(command string) bool {
+	req, _ := grammar.Parse(command, jobs.Operations) // A procedure is none of those operations.
+	op, _ := jobs.Operations.Find(req.Operation)
+	return op.Builtin
 }
 
 func button(action, value, label string, primary bool) *slack.ButtonBlockElement {

@@ -19,6 +19,11 @@ func dateWithFallback(t time.Time, fallback string) span {
 	return span{slack.NewRichTextSectionDateElement(t.Unix(), "{date_short_pretty} at {time}", nil, &fallback)}
 }
 
+// ago shows how long ago a time is. Slack works that out whenever it shows the text.
+func ago(t time.Time) span {
+	return span{slack.NewRichTextSectionDateElement(t.Unix(), "{ago}", nil, new(t.UTC().Format("2006-01-02 15:04 UTC")))}
+}
+
 // dateAfter is like date, for a time that follows another in the same sentence. It leaves out the day if the two are close.
 func dateAfter(before, t time.Time) span {
 	if t.Sub(before).Abs() > time.Hour {

@@ -77,11 +77,21 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		about += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
 	}
 	card.line(card.text(about))
+	way := rd.wayOf(f.Request)
+	if isRestoreOfHosts(op) {
+		card.blocks = []slack.Block{wayBlock(f, way)}
+	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
+	if isRestoreOfHosts(op) && way != "" {
+		op, f = forWay(op, f, way)
+	}
 	if f.Several && len(f.Clusters) > 0 {
 		optional := op.Builtin || reply.CoversAll(op)
 		clusters := rd.choiceSelect(clusterChoices(f), f.Request.Cluster)
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, clusters)))
+	}
+	if isRestoreOfHosts(op) && way == "" {
+		return v
 	}
 	for i, p := range op.Params {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)

@@ -11,6 +11,7 @@ import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/jobs/reply"
 )
 
@@ -54,6 +55,9 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 			set(fl.Name, v)
 		}
 	}
+	if values.First(blockWay) == wayTables && isRestoreOfHosts(op) {
+		set(archives.FlagBeside, "")
+	}
 	return req
 }
 
@@ -92,6 +96,9 @@ func choicesIn(f reply.Form, block string) []reply.Choice {
 	case blockCluster:
 		return clusterChoices(f)
 	case partArg:
+		if isRestoreOfHosts(op) && f.Request.Has(archives.FlagBeside) {
+			return f.Named[archives.NamesDump]
+		}
 		if i, err := strconv.Atoi(which); err == nil && i >= 0 && i < len(op.Params) {
 			return f.ChoicesOf(op.Params[i])
 		}

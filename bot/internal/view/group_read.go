@@ -28,6 +28,8 @@ var rowIcons = map[groupresult.State]string{
 // groupRead renders a read or a dry run on a group: a row for each cluster, the worst first. Until the run ends, it shows the
 // answers that have arrived.
 func groupRead(card *card, r runs.Run) Message {
+	fallback := fallbackText(r)
+	r = groupresult.ForPeople(r)
 	icon, words := runLabel(r)
 	summary := groupresult.Summary(r)
 	rows := groupresult.Rows(r)
@@ -39,7 +41,10 @@ func groupRead(card *card, r runs.Run) Message {
 		summary = words + ". " + summary
 	}
 	first, rest := phrase.FirstSentence(summary)
-	card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
+	// Above the screens of clusters that are all fine, the summary would only say that they have answered.
+	if !r.State.Final() || len(rows) == 0 || rows[0].State != groupresult.Fine || len(rows[0].Lines()) == 0 {
+		card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
+	}
 	open := openRows(rows)
 	addRows(card, r, rows[:open])
 	addPatchTable(card, r)
@@ -47,15 +52,13 @@ func groupRead(card *card, r runs.Run) Message {
 		card.folded(foldedTitle(folded), func() { addRows(card, r, folded) })
 	}
 	card.line(card.text(prose.Sentence(r.Trouble)))
-	if !r.Next.Empty() {
-		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
-	}
+	addNext(card, r, r.Next)
 	addSharedNote(card, r)
 	card.line(slices.Concat([]span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  ")}, principal(card, r.By),
 		[]span{card.text(" asked "), date(r.Asked)})...)
 	card.context(elapsed(r), "run "+r.ID)
 	addGroupReadButtons(card, r)
-	return card.finish(fallbackText(r))
+	return card.finish(fallback)
 }
 
 // openRows returns how many rows aren't folded. A short answer shows all, and a long one only the first that aren't fine.
@@ -97,6 +100,11 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 			break
 		}
 		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Text)})
+		if len(row.Lines()) > 0 { // A cluster with its rows is a paragraph.
+			card.within(maxReport/2, func() { lines = append(lines, screenLines(card, row.Lines())...) })
+			card.lines(lines...)
+			lines = nil
+		}
 	}
 	card.lines(lines...)
 }

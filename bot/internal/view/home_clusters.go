@@ -102,6 +102,9 @@ func (c clusterHealth) addDetails(card *card) {
 		lines = c.unreachableLines
 	}
 	card.lines(append(lines(card), c.backupLine(card)...)...)
+	if !c.health.Unreachable() {
+		card.lines(c.hostLines(card)...)
+	}
 	card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(card)...))
 }
 

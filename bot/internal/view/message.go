@@ -123,6 +123,8 @@ func richTextToPlain(els []slack.RichTextElement) string {
 func writePlain(b *strings.Builder, els []slack.RichTextSectionElement) {
 	for _, el := range els {
 		switch el := el.(type) {
+		case *slack.RichTextSectionLinkElement:
+			b.WriteString(el.URL)
 		case *slack.RichTextSectionTextElement:
 			b.WriteString(el.Text)
 		case *slack.RichTextSectionUserElement:

@@ -100,7 +100,7 @@ func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
 	card.folded(wordDetails, func() { card.pre(v.Summary.Sentence+"\n\n"+model.ReportForPeople(*r.Verdict), maxReport) })
 	card.context(smallPrint(r)...)
 	if !r.Repair.Works {
-		addNext(card, v.Next)
+		addNext(card, r, v.Next)
 		addEndButtons(card, r)
 	}
 	return card.finish(fallbackText(r))

@@ -131,11 +131,12 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 
 // stepTexts returns a text for each step of a plan, and then for each of its checks of health.
 func stepTexts(c *card, p model.Plan, room int) (texts []string) {
-	for i, s := range slices.Concat(p.Steps, joinedChecks(p.Health)) {
+	steps := model.SharedSteps(p)
+	for i, s := range slices.Concat(steps, joinedChecks(p.Health)) {
 		text := "…" // A step beyond the room is only counted.
 		switch {
 		case room < 0:
-		case i < len(p.Steps):
+		case i < len(steps):
 			text = fmt.Sprintf("%d. %s", i+1, stepText(c, s))
 		default:
 			text = "Before and after each turn: " + stepText(c, s)

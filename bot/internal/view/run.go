@@ -33,6 +33,8 @@ type RunStatus struct {
 	Tail     []byte          // the end of the output of a running run
 	// Approvers has the people and groups who can approve the request that a sequence waits for.
 	Approvers []string
+	// WasRequest is true if the message was the run's request for approval.
+	WasRequest bool
 	// Called has the people and groups whom the message mentions, because the run has failed unattended.
 	Called []string
 }
@@ -102,6 +104,9 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if v.Approval == nil { // Otherwise the approval request has that line.
 		addElsewhere(card)
 	}
+	if r.Request.Dry && r.State == runs.Succeeded && r.Plan != nil && r.Plan.Nothing == "" && r.Effect != model.Read {
+		addRiskAndExtent(card, *r.Plan)
+	}
 	addRollProgress(card, r)
 	addOutcome(card, r)
 	addWayOn(card, r)
@@ -109,6 +114,9 @@ func (rd Renderer) Run(v RunStatus) Message {
 	addFindings(card, r, v.Approval != nil || isRepair)
 	if r.State == runs.Running {
 		card.tail(withoutEmptySteps(r, dpkglines.WithoutProgress(string(v.Tail))), tailLinesOf(r), maxTail)
+	}
+	if v.WasRequest && r.State != runs.Running && r.State != runs.Failed { // Those two need the room, and `run ID` has the plan.
+		addApproved(card, r, *v.Approval)
 	}
 	card.context(smallPrint(r)...)
 	if !r.State.Final() && r.Cancel == nil {
@@ -248,7 +256,7 @@ func addOutcome(card *card, r runs.Run) {
 	if said.LogLine != "" {
 		card.pre(said.LogLine, maxLine)
 	}
-	addNext(card, said.Next)
+	addNext(card, r, said.Next)
 	if said.Outcome != "" {
 		report = "Before the undo: " + said.Summary.Sentence + "\n\n" + report
 	}

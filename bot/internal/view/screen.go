@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"slices"
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
@@ -16,7 +17,7 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	card.line(card.text(cmp.Or(runview.HeadlineIcon(screen), said.Icon)+" "), card.boldText(first), card.text(rest))
 	small := addScreenRows(card, screen[1:])
 	addFindings(card, r, false)
-	addNext(card, said.Next)
+	addNext(card, r, said.Next)
 	addEndButtons(card, r)
 	addRequester(card, r, nil)
 	addSharedNote(card, r)
@@ -30,12 +31,20 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 
 // addScreenRows adds the rows and notes of a screen, as far as there is room. It returns the small print.
 func addScreenRows(card *card, screen []model.Line) (small []string) {
-	var lines [][]span
-	for i, l := range screen {
+	for _, l := range screen {
+		if l.Small {
+			small = append(small, l.Text)
+		}
+	}
+	card.lines(screenLines(card, slices.DeleteFunc(slices.Clone(screen), func(l model.Line) bool { return l.Small }))...)
+	return small
+}
+
+func screenLines(card *card, rows []model.Line) (lines [][]span) {
+	for i, l := range rows {
 		if card.remaining < len(l.Head)+len(l.Text)+roomForOmission {
-			lines = append(lines, []span{card.text("… and " + phrase.Plural(len(screen)-i, "more row", "more rows"))})
 			card.truncated = true
-			break
+			return append(lines, []span{card.text("… and " + phrase.Plural(len(rows)-i, "more row", "more rows"))})
 		}
 		var line []span
 		if l.Icon != "" {
@@ -44,12 +53,7 @@ func addScreenRows(card *card, screen []model.Line) (small []string) {
 		if l.Head != "" {
 			line = append(line, card.bold(l.Head), card.text("  "))
 		}
-		if l.Small {
-			small = append(small, l.Text)
-		} else {
-			lines = append(lines, append(line, card.text(l.Text)))
-		}
+		lines = append(lines, append(line, card.text(l.Text)))
 	}
-	card.lines(lines...)
-	return small
+	return lines
 }

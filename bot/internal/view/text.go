@@ -5,6 +5,7 @@ import (
 
 	"alsbot/bot/internal/phrase"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/runview"
 	"alsbot/runs"
 )
@@ -198,7 +199,7 @@ const (
 // listLabels has the label of each kind of list in the form.
 var listLabels = map[model.Named]string{
 	model.NamesPatch: "Patch", model.NamesBackup: "Backup", model.NamesSchedule: "Schedule", model.NamesRun: wordRun, model.NamesOpenRun: wordRun,
-	model.NamesUpdate: wordRun,
+	model.NamesUpdate: wordRun, archives.NamesDump: "Backup of the database",
 }
 
 // The texts of requests with a start time.
@@ -261,3 +262,10 @@ const textPlanComes = "the plan is too long for the request, and its file isn't 
 
 // outcomeFollows ends the headline of a patch that alsbot has undone by itself.
 const outcomeFollows = " A later message has the outcome of the undo."
+
+const (
+	wordApprovedPlan = "What was approved"
+	linkToRun        = "Open the run's message"
+	askWhatComesBack = "What is to come back?"
+	moreHosts        = "… and %s. To see them, type `status @%s`."
+)

@@ -22,6 +22,7 @@ type Renderer struct {
 
 	promotion reply.Promotion // See WithPromotion.
 	freeze    string          // See WithFreeze.
+	way       string          // See WithInputs.
 }
 
 // withSlash puts the slash command before the commands that a text tells people to type.

@@ -26,6 +26,11 @@ func ShowsSeries(r model.Request, c model.Cluster) bool {
 	return r.Operation == listName && c.IsHosts() && !r.Has(flagAllFiles) && !r.Has(archives.FlagOf) && !r.Has(model.FlagNode)
 }
 
+// ShowsExports reports whether a request is for the list of an ALS cluster's archives.
+func ShowsExports(r model.Request, c model.Cluster) bool {
+	return r.Operation == listName && !c.IsHosts()
+}
+
 // screenOfFiles returns a row for each of some backups. unlisted counts the others that fit the request.
 func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []backups.Archive, states map[string]string,
 	unlisted int) []model.Line {

@@ -94,15 +94,15 @@ func sourceLine(c model.Cluster, source changelog.Source) string {
 }
 
 // patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
-func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work) model.Brief {
+func patchBrief(r model.Request, c model.Cluster, p model.Plan, w work, e expectation) model.Brief {
 	names := w.packageNames(c)
 	switch {
 	case len(names) == 0 && len(restartsOf(p)) == 0:
 		return model.Brief{Risk: outageRisk(c, p), Extent: roll.Extent(p)}
 	case len(names) == 0:
-		return model.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
+		return model.Brief{Risk: "No package is installed. " + interruptions(r, c, p, e), Extent: roll.Extent(p)}
 	}
-	b := model.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + outageRisk(c, p), Extent: roll.Extent(p)}
+	b := model.Brief{What: prose.NameOrCount(names, "package"), Risk: interruptions(r, c, p, e), Extent: roll.Extent(p)}
 	b.Risk = untestableRisk(c, p, names) + b.Risk
 	if UndoesFailures(p) {
 		b.Risk += " If a host breaks, alsbot undoes its updates by itself."
@@ -176,9 +176,13 @@ func rebootRisk(c model.Cluster, p model.Plan) string {
 		risk += " if needed"
 	}
 	if core || len(c.Nodes) == 1 {
-		return risk + ". The whole cluster is down while " + agree(c.NodeNames(), "it", "the core") + " reboots."
+		return risk + "." + clusterIsDown(c)
 	}
 	return risk + "."
+}
+
+func clusterIsDown(c model.Cluster) string {
+	return " The whole cluster is down while " + agree(c.NodeNames(), "it", "the core") + " reboots."
 }
 
 // withSpared adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.

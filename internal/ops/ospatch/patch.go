@@ -234,7 +234,8 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	}
 	p.Verify = append(readsOf(c, stepAfter, names, apt.Proof), moduleProbes(c, w)...)
 	p.Notes = p.DurationNote(c)
-	p.Brief = withChecks(withPurges(patchBrief(r, c, p, w), c, p), foreseen.CheckLine(c, p))
+	brief := patchBrief(r, c, p, w, expect(r, c, p, w, nodes, rs))
+	p.Brief = withChecks(withPurges(brief, c, p), foreseen.CheckLine(c, p))
 	if keepsBrief && slices.Equal(p.Roll.LeftOut, c.Planned.Roll.LeftOut) && p.Roll.AtOnce() == c.Planned.Roll.AtOnce() {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}

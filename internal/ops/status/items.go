@@ -170,6 +170,8 @@ type hostTable struct {
 	rowsOf   func(hostState) [][]string
 	listAll  bool // The healthy hosts are listed however many they are.
 	hasRoles bool // The rows of the screen name each host's roles.
+	// whole is the cluster with all its hosts, if the answer is about only some of them.
+	whole *model.Cluster
 }
 
 func (t hostTable) listsAll(hosts int) bool {

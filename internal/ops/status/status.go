@@ -35,6 +35,9 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
 	status = probe.WithCanonicalNames(c, status)
+	if IsOfSome(r) && err == nil {
+		return onlyNode(r.Flag(model.FlagNode), c, status)
+	}
 	rows := [][]string{{"NODE", "ROLE", "STATE"}}
 	for _, node := range status.Nodes("") {
 		for _, role := range status.Roles(node) {
@@ -125,11 +128,11 @@ func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles b
 var Status = model.Both(statusOnALS, statusOnHosts)
 
 var statusOnALS = model.Operation{
-	Name: "status", Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
+	Name: statusName, Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show each node's roles, and whether they are running",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which roles are running"},
 	Example: "status @prod",
-	Flags:   []model.Flag{{Name: "all", Help: "include roles that no node has"}},
+	Flags:   append(model.NodeFlag("only this node"), model.Flag{Name: "all", Help: "include roles that no node has"}),
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		args := []string{"status"}
 		if r.Has("all") {

@@ -25,13 +25,15 @@ var stepHealthy = model.StepID{Key: "healthy", Label: "check"}
 const checkContact = "contact"
 
 var statusOnHosts = model.Operation{
-	Name: "status", Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
+	Name: statusName, Also: "health healthy check ok state", Family: family, Effect: model.FixedEffect(model.Read),
 	Summary: "show whether each host answers and is healthy",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 10, Text: "which hosts are healthy"},
 	Detail: "A host is healthy if it answers and passes the checks that the config lists in roll.healthy. " +
 		"A service, container or site that has failed since alsbot saw it working is a warning, and so is a service that keeps restarting.\n" +
-		"Each host has one row with its worst problem, and the worst host comes first. The healthy hosts of a large cluster are counted.",
+		"Each host has one row with its worst problem, and the worst host comes first. The healthy hosts of a large cluster are counted.\n" +
+		"With --node and one host, it also shows that host's services, disks, updates and backups.",
 	Example: "status @prod",
+	Flags:   []model.Flag{{Name: model.FlagNode, Kind: model.KindHosts, Label: "Only these hosts", Help: "only these hosts, such as web1"}},
 	Plan:    planHostStatus,
 	Judge:   judgeHostStatus,
 }
@@ -39,7 +41,11 @@ var statusOnHosts = model.Operation{
 // planHostStatus returns probes that are independent of each other, so that a dead host delays no other.
 func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	p := model.NewReadPlan(r)
-	for _, host := range c.NodeNames() {
+	chosen, err := narrowed(r, c)
+	if err != nil {
+		return p, err
+	}
+	for _, host := range chosen.NodeNames() {
 		contact := probe.Contact(host)
 		if roll.Compares(c) { // One session proves the contact, and reads the services.
 			contact.Argv = baseline.GlanceCommand(roll.AllSites(c, host)...)
@@ -130,8 +136,13 @@ func failedServicesSayAll(bad []hostState, items openitem.List) bool {
 // bad reports whether the host is unreachable or fails a check.
 func (h hostState) bad() bool { return h.silent || h.failed != "" }
 
-func judgeHostStatus(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "CHECK", "STATE"}, rowsOf: func(h hostState) [][]string { return h.rows }})
+func judgeHostStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+	table := hostTable{heads: []string{"HOST", "CHECK", "STATE"}, rowsOf: func(h hostState) [][]string { return h.rows }}
+	if IsOfSome(r) {
+		table.whole = &c
+	}
+	chosen, _ := narrowed(r, c) // The plan has refused an unknown host.
+	return judgeHosts(chosen, rs, table)
 }
 
 // judgeHosts says how the hosts are, and what they still need.
@@ -141,7 +152,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	rebooting := itemsOf(c).Rebooting()
 	byNode := rs.ByNode()
 	for _, host := range c.NodeNames() {
-		h := readHost(c, host, byNode)
+		h := readHost(*cmp.Or(table.whole, &c), host, byNode)
 		h.rebooting = slices.Contains(rebooting, host)
 		switch {
 		case h.bad() && h.rebooting:
@@ -171,6 +182,9 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: model.Data{Roles: count}}
 	table.fill(&v, hosts, items)
 	v.Screen = table.screen(c, hosts, items, count.Text)
+	if table.whole != nil && len(hosts) == 1 {
+		v.Screen = append(v.Screen, hosts[0].details()...)
+	}
 	if count.Doubt != "" {
 		v.Concern = true
 		v.Next = model.Advise("Check that %s answers there. Then type %s.", check, c.Command("status"))
@@ -199,7 +213,7 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 	}
 	v.Next = bad[0].fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", unit, "--node", bad[0].name)))
 	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
-	if allSilent {
+	if allSilent && table.whole == nil {
 		state := "@" + c.Name + " is unreachable"
 		if c.InList {
 			state = "Unreachable"

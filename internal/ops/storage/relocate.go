@@ -131,7 +131,7 @@ func dataNode(r model.Request, c model.Cluster) (string, error) {
 	case len(have) == 0:
 		return "", model.Refuse(model.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
 	}
-	return "", model.Refuse(model.Advise("Which node? Add --node: %s.", prose.List(have)), "%d nodes hold %s", len(have), what)
+	return "", model.Refuse(model.AskForNode(r, have), "%d nodes hold %s", len(have), what)
 }
 
 func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {

@@ -48,10 +48,13 @@ var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
 	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"}}).
 	WithListing(model.TopicPatch, 90, "upgrade one node")
 
+// katoUpgrade has the commands of kato that an upgrade stands for. Since ALS 1.3, kato upgrades the whole cluster without --cluster.
+var katoUpgrade = map[string][]string{"upgrade cluster": {"node upgrade --cluster", "node upgrade"}}
+
 // upgradeOp returns an upgrade. The version that every node reports and a new status prove success.
 func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
 	return model.Operation{
-		Name: name, Family: familyUpgrade, Effect: model.FixedEffect(model.Restart), Changes: model.ChangesPatches,
+		Name: name, Shell: katoUpgrade[name], Family: familyUpgrade, Effect: model.FixedEffect(model.Restart), Changes: model.ChangesPatches,
 		Survey: true, Archives: true,
 		Relies: true, Wide: true,
 		Summary: summary, Detail: upgradeDetail,

@@ -13,6 +13,9 @@ import (
 // FlagFile makes a restore unpack only one file or folder.
 const FlagFile = "file"
 
+// NamesDump is the list of a form that has only the backups of databases.
+const NamesDump model.Named = "backup of a database"
+
 // SearchGoesOn is the exit status of a step whose backup lacks the file, or can't be read. Any other end skips the further backups.
 const SearchGoesOn = 3
 

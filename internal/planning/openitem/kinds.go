@@ -168,6 +168,10 @@ func (l List) wordOldCode(s *Statement, g group) {
 	switch {
 	case g.first.Remedy == machine.ByReboot && !g.first.ByHand:
 		s.next("To reboot", l.command("os", "reboot"))
+	case g.first.Remedy == machine.ByReboot:
+		s.Text += " (alsbot leaves that to you)"
+		s.ByHand = "Reboot " + g.nodes + " by hand."
+		s.next("After the reboot", l.command("os", "status"))
 	case g.first.Remedy != "":
 		s.Text += " (alsbot leaves that to you)"
 		s.ByHand = "Restart " + services + " by hand."

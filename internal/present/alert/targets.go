@@ -64,7 +64,7 @@ func (f *follower) send(m Message, targets []string) error {
 		details = append(details, model.Advise("If you know of this and it can wait, type %s.", m.Mute).Text)
 	}
 	if !f.Config.HasSlack() && (m.Mute != "" || len(m.Steps) > 0) {
-		details = append(details, "To run a command of this mail, put `alsbot do` before it on the alsbot host.")
+		details = append(details, "To run a command of this mail, put `alsbot` before it on the alsbot host.")
 	}
 	const anyEvent = ""
 	configured := f.Config.Notified(anyEvent, f.cluster)

@@ -134,6 +134,8 @@ func Summary(r runs.Run) string {
 	case len(says) > 0:
 	case len(r.Members) == 1:
 		says = append(says, names[Fine][0]+" answered.")
+	case len(r.Members) == 2:
+		says = append(says, "Both clusters answered.")
 	default:
 		says = append(says, "All "+all+" answered.")
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/als/when"
 	"alsbot/internal/machine"
@@ -60,7 +61,13 @@ func (o *Outlook) where(keep func(Fate) bool) (some []Fate) {
 func (o *Outlook) why(f Fate, alike []Fate) string {
 	fixes := prose.Series(namesOf(alike))
 	if f.Cause == Uncorrected {
-		return "no corrected version of " + fixes + " has come in " + prose.Age(o.now, f.Since)
+		return o.whyHeld(namesOf(alike))
+	}
+	if f.isAtWork() {
+		return fixes + " " + prose.IsOrAre(len(namesOf(alike))) + " being installed"
+	}
+	if f.by.AwaitsApproval && f.by.Schedule == "" {
+		return "the request for " + fixes + " still needs an approval"
 	}
 	schedule := "schedule " + f.by.Schedule
 	switch f.Cause {
@@ -94,7 +101,42 @@ func (o *Outlook) why(f Fate, alike []Fate) string {
 	}
 }
 
+// whyHeld says since when some late fixes are held back. Their own age says nothing about that.
+func (o *Outlook) whyHeld(fixes []string) string {
+	held := prose.Series(fixes) + " " + prose.IsOrAre(len(fixes)) + " held back"
+	suspects := o.where(func(f Fate) bool { return f.Item == machine.Suspect })
+	if len(suspects) == 0 { // A host of another cluster has failed with them.
+		return held + " until a corrected version comes"
+	}
+	first := slices.MinFunc(suspects, func(a, b Fate) int { return a.Since.Compare(b.Since) })
+	if o.now.Sub(first.Since) > o.cluster.MaxAge {
+		return "no corrected version of " + prose.Series(fixes) + " has come in " + prose.Age(o.now, first.Since)
+	}
+	since := first.Since.In(o.now.Location())
+	held += " since "
+	if since.Format(time.DateOnly) != o.now.Format(time.DateOnly) {
+		held += since.Format("Mon 2 Jan ")
+	}
+	held += since.Format("15:04")
+	if others := slices.DeleteFunc(namesOf(suspects), func(name string) bool { return o.belongsTo(name, fixes) }); len(others) > 0 {
+		held += ", together with " + prose.Series(others)
+	}
+	return held
+}
+
+// belongsTo reports whether a package is one of some fixes, which are named by their sources.
+func (o *Outlook) belongsTo(name string, fixes []string) bool {
+	return slices.Contains(fixes, name) || slices.ContainsFunc(o.Fates, func(f Fate) bool {
+		return slices.Contains(fixes, f.Name) && slices.ContainsFunc(f.Software, func(one model.Software) bool { return one.Name == name })
+	})
+}
+
+func (f Fate) isAtWork() bool { return f.by != nil && f.by.IsAtWork }
+
 func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
+	if f.isAtWork() {
+		return model.Cluster{Name: o.cluster.Name}.Command("runs", "running"), ""
+	}
 	switch f.Cause {
 	case Uncorrected:
 		if slices.ContainsFunc(o.Fates, func(other Fate) bool { return other.Kind == Fix && other.Cause == Unscheduled }) {

@@ -31,6 +31,8 @@ type Routine struct {
 	Request  model.Request
 	// AwaitsApproval is true for a request that nobody has approved yet.
 	AwaitsApproval bool
+	// IsAtWork is true for a request that has started.
+	IsAtWork bool
 	// Hosts has the plain hosts that it works on, and is nil for ALS.
 	Hosts map[string]bool
 	// Only has the versions to which a request is bound. It is nil for a schedule.

@@ -55,6 +55,9 @@ func (o *Outlook) fixesClause(fixes []Fate, most int) string {
 	if len(soon) == 1 {
 		text = "1 fix goes out " + first
 	}
+	if fixes[0].isAtWork() {
+		text = prose.CountIs(len(soon), "fix") + " being installed"
+	}
 	if fixes[0].by.AwaitsApproval {
 		text += " if somebody approves"
 	}
@@ -95,4 +98,16 @@ func nodesOf(fates []Fate) (nodes []string) {
 		}
 	}
 	return prose.Unique(nodes)
+}
+
+// OfHost says what becomes of the fixes that wait on one host. It is "" if there is none.
+func (o *Outlook) OfHost(host string) string {
+	if o == nil {
+		return ""
+	}
+	own := Outlook{cluster: o.cluster, now: o.now, Fates: o.where(func(f Fate) bool { return f.Node == host && f.Kind == Fix })}
+	if count := len(namesOf(own.Fates)); !own.IsOnPlan() {
+		return prose.CountIs(count, "fix") + " waiting"
+	}
+	return own.Plan(0)
 }

@@ -56,6 +56,10 @@ type People struct {
 	Vanished []backups.Archive
 	// SupportEnds has the last day of updates for the release of each host.
 	SupportEnds map[string]Release
+	// Patched has when alsbot last patched each host.
+	Patched map[string]time.Time
+	// Unchecked has the hosts that no check has covered yet.
+	Unchecked []string
 	// Doubts says what is unknown. Check is the command that reads it, and IsAtWork is true if only a run's work is the reason.
 	Doubts                  []string
 	Check                   model.Typed

@@ -18,12 +18,13 @@ const maxRows = 8
 
 // Screen returns the headline and the rows of a standing, the worst first. It reports whether any series has a fault.
 // rest has the data outside of the series.
-func (st Standing) Screen(rest coverage.Cluster) (screen []model.Line, hasFault bool) {
+func (st Standing) Screen(rest coverage.Cluster, nights Nights) (screen []model.Line, hasFault bool) {
 	var bad, doubtful, good []model.Line
 	uncopied := 0
 	isOutOfReach := map[string]bool{} // The rows of these hosts already say that they don't answer.
 	for _, s := range st.Series {
 		row := st.row(s)
+		row.Text = strings.TrimSpace(nights[[2]string{s.Host, s.Name}] + " " + row.Text)
 		hasFault = hasFault || row.Wrong
 		switch row.Icon {
 		case model.IconBad:

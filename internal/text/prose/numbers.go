@@ -24,9 +24,7 @@ func Count(n int, noun string) string {
 	switch {
 	case n == 1:
 		return "1 " + noun
-	case strings.HasSuffix(noun, "ch"):
-		noun += "es"
-	case strings.HasSuffix(noun, "process"):
+	case strings.HasSuffix(noun, "ch"), strings.HasSuffix(noun, "process"), strings.HasSuffix(noun, "fix"):
 		noun += "es"
 	case strings.HasSuffix(noun, "copy"):
 		noun = strings.TrimSuffix(noun, "y") + "ies"

@@ -52,6 +52,14 @@ func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
 	return here
 }
 
+// Near returns those of a person's clusters that a channel belongs to. If there is none, it returns all of them.
+func (rs *Rights) Near(seen Clusters, channel string) Clusters {
+	if here := slices.DeleteFunc(rs.ClustersOfChannel(channel), func(c config.Cluster) bool { return !seen.Has(c.Name) }); len(here) > 0 {
+		return here
+	}
+	return seen
+}
+
 // IsHidden reports whether a refusal says that the person may not see a cluster. The caller must then act as if the cluster and its
 // runs didn't exist.
 func IsHidden(refusal error) bool {
@@ -140,7 +148,7 @@ func (cs Clusters) onlyHosts() bool {
 }
 
 // CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
-// commands of all kinds of cluster that the person may see.
+// commands of all kinds of cluster that are Near.
 func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.Catalogue, named, channel string) model.Catalogue {
 	if !rs.Config.HasHosts() || (all.IsForHosts() && !configured.HaveSources(rs.Config.Clusters...)) {
 		return all
@@ -151,7 +159,10 @@ func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
 		return policy.CommandsOn(rs.Config, all, cluster)
 	}
-	if seen, err := rs.Visible(ctx, by, AllClusters); err == nil && seen.onlyHosts() {
+	if named != "" { // A group may have clusters of other channels.
+		channel = ""
+	}
+	if seen, err := rs.Visible(ctx, by, AllClusters); err == nil && rs.Near(seen, channel).onlyHosts() {
 		return all.For(model.HostsCluster)
 	}
 	return all

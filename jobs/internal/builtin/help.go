@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,10 +35,13 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	}
 	offered := c.Rights.Offered(ctx, c.By, seen)
 	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.named(), c.Origin.Channel))
-	if topic == "" && c.By.Source == runs.FromSlack {
-		ans := c.helpByTask(ctx, all, offered)
-		ans.Text += c.groupsHint(seen)
-		return ans, nil
+	yours := slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool { return !offered(op) })
+	switch {
+	case c.By.Source != runs.FromSlack:
+	case topic == "":
+		return c.helpByTask(ctx, yours), nil
+	case grammar.AsksForAll(all, topic):
+		return reply.Answer{Text: "These are all your commands." + helpOnOne + c.groupsHint(seen), Groups: grammar.Overview(yours)}, nil
 	}
 	text, err := grammar.Help(all, topic)
 	ans := reply.Answer{Pre: text}
@@ -53,28 +57,31 @@ var commonTasks = []reply.Filled{
 	{Label: "See patches", Command: "patch status"},
 	{Label: "Install patches", Command: "patch install"},
 	{Label: "Back up", Command: "export cluster"},
+	{Label: "Back up", Command: "backups take"},
 	{Label: "See backups", Command: "backups"},
 	{Label: "Restart roles", Command: "restart"},
 }
 
-// helpByTask answers `help` in Slack, with a button for each common task.
-func (c call) helpByTask(ctx context.Context, all model.Catalogue, offered func(model.Operation) bool) reply.Answer {
-	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
-	if may := c.accessSentence(ctx); may != "" {
-		text += "\n" + may
-	}
-	forms := slices.DeleteFunc(slices.Clone(commonTasks), func(f reply.Filled) bool {
-		op, ok := grammar.Meant(all, f.Command)
-		return !ok || !offered(op)
-	})
-	for i, f := range forms {
-		forms[i].Command = model.Command(model.Request{Operation: f.Command, Cluster: c.named()})
-		if f.Command == "restart" && all.IsForHosts() {
-			forms[i].Label = "Restart a service"
+const helpOnOne = " For the details of one, type `help COMMAND`."
+
+// helpByTask answers `help` in Slack with the commands of every day, and a button for each common task.
+func (c call) helpByTask(ctx context.Context, yours model.Catalogue) reply.Answer {
+	text := strings.TrimSpace(c.accessSentence(ctx) + " These are the commands of every day." + helpOnOne)
+	var forms []reply.Filled
+	for _, f := range commonTasks {
+		op, isYours := grammar.Meant(yours, f.Command)
+		if !isYours || slices.ContainsFunc(forms, func(other reply.Filled) bool { return other.Label == f.Label }) {
+			continue
 		}
+		if op.Name == "restart" && yours.IsForHosts() {
+			f.Label = "Restart a service"
+		}
+		forms = append(forms, reply.Filled{Label: f.Label, Command: model.Command(model.Request{Operation: f.Command, Cluster: c.named()})})
 	}
-	yours := slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool { return !offered(op) })
-	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: grammar.Overview(yours)}
+	more := model.Command(model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()})
+	return reply.Answer{Text: text, Groups: grammar.EveryDay(yours), Forms: forms,
+		Buttons: []reply.Filled{{Label: fmt.Sprintf("All %d commands", len(yours)), Command: more}},
+		Small:   "The other buttons open forms. Nothing runs until you submit one."}
 }
 
 // groupsHint returns a line about groups, for a person who sees more than one cluster.

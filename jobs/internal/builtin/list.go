@@ -248,7 +248,29 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{Text: says}, err
 	}
 	t, unread := c.runTable(ctx, found.Runs)
-	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), errors.Join(err, unread)
+	ans := t.answer(says + " " + seeOneRun)
+	if c.By.Source == runs.FromSlack {
+		ans.Screen = append(runScreen(says, found.Runs, ans.Table), model.Line{Text: seeOneRun})
+	}
+	return ans, errors.Join(err, unread)
+}
+
+const seeOneRun = "To see one, type `run ID`; for its output, `output ID`."
+
+// runScreen returns the rows of runTable for a phone. Each begins with the outcome and the command.
+func runScreen(headline string, list []runs.Run, table [][]string) []model.Line {
+	screen := []model.Line{{Text: headline}}
+	for i, r := range list {
+		const state, requested, by, cause = 1, 2, 3, 5
+		cells := table[1+i]
+		facts := []string{cells[state], cells[by], cells[requested], model.Code(r.ID)}
+		if len(cells) > cause && cells[cause] != "" {
+			facts[0] += ": " + cells[cause]
+		}
+		// The icon is part of the head, because a row's own icon would also stand before the headline.
+		screen = append(screen, model.Line{Head: runview.Of(r).Icon + " " + r.Brief(), Text: strings.Join(facts, " · ")})
+	}
+	return screen
 }
 
 // maxCauseLength is how many characters of a failure's cause a list shows. A cause may begin with a long path.

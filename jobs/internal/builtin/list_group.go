@@ -22,7 +22,7 @@ func (c call) filter() func(runs.Run) bool {
 		chosen[m.Name] = true
 	}
 	return func(r runs.Run) bool {
-		return chosen[r.Request.Cluster] || r.OnGroup() && r.Request.Group == c.req.Group ||
+		return chosen[r.Request.Cluster] || c.req.Group != "" && r.Request.Group == c.req.Group ||
 			slices.ContainsFunc(r.Members, func(m runs.Member) bool {
 				now, _ := c.Config.Cluster(m.Cluster) // The cluster may have been renamed since.
 				return chosen[m.Cluster] || chosen[now.Name]

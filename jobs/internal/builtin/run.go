@@ -68,7 +68,7 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	r, a, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
 	own := cmp.Or(r.Request.Cluster, r.Request.Group)
-	if named := c.named(); err == nil && named != "" && named != own && (r.OnGroup() || !c.filter()(r)) {
+	if named := c.named(); err == nil && named != "" && own != "" && named != own && (r.OnGroup() || !c.filter()(r)) {
 		err = &model.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, own, named),
 			Next: model.Advise("If you mean this run, leave out @%s", named)}
 	}

@@ -22,8 +22,9 @@ var unfreezeCommand = definition{reply: call.unfreeze, effect: model.Change, op:
 	Summary:     "end a freeze now",
 	Listing:     model.Listing{Topic: model.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
-	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster, and offers a button for those that stay frozen. " +
+	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster. " +
 		"In other channels it unfreezes all clusters that you operate. To unfreeze a group, you must operate all its clusters.\n" +
+		"In Slack, the clusters that stay frozen get a button. " +
 		"If there are several freezes, Slack shows a button for each. The command line ends them all, and lists them.\n" +
 		"A yearly freeze from the config applies again next year.",
 	Example: "unfreeze @prod",
@@ -79,13 +80,12 @@ func (c call) nothingToEnd(tx store.Tx, meant access.Clusters) ([]string, error)
 	return []string{"Nothing is frozen."}, err
 }
 
-// toUnfreeze returns the clusters that the call means. If its channel or a button has chosen them, beside has the others that the
+// toUnfreeze returns the clusters that the call means. In Slack, or with --id, beside has the others that the
 // person operates.
 func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, err error) {
 	operated, err := c.operated(ctx)
-	if err == nil && c.named() != "" && c.req.Has("id") {
-		all, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
-		return operated, slices.DeleteFunc(all, func(in config.Cluster) bool { return operated.Has(in.Name) }), err
+	if err == nil && c.named() != "" && (c.req.Has("id") || c.By.Source == runs.FromSlack) {
+		return operated, c.operatedBesides(ctx, operated), nil
 	}
 	here := c.Rights.ClustersOfChannel(c.Origin.Channel)
 	if err != nil || c.named() != "" || len(here) == 0 {
@@ -103,6 +103,21 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 			Next: model.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
 	}
 	return meant, beside, nil
+}
+
+// operatedBesides returns the person's other clusters, if any other cluster is frozen. They only get buttons, so an error leaves them out.
+func (c call) operatedBesides(ctx context.Context, meant access.Clusters) access.Clusters {
+	isMeant := func(in config.Cluster) bool { return meant.Has(in.Name) }
+	var frozen []string
+	_ = c.Store.View(ctx, func(tx store.Tx) (err error) {
+		frozen, err = c.stillFrozen(tx, slices.DeleteFunc(slices.Clone(c.Config.Clusters), isMeant))
+		return err
+	})
+	if len(frozen) == 0 {
+		return nil
+	}
+	all, _ := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
+	return slices.DeleteFunc(all, isMeant)
 }
 
 // namedOn returns the present freezes of a cluster, or only the one that --id names.

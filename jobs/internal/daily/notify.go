@@ -94,7 +94,7 @@ func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) 
 		text = wholeLines + "… For the whole report, run `alsbot daily` on the alsbot host.\n"
 	}
 	if !rp.Config.HasSlack() {
-		text += "\nTo run a command of this report, put `alsbot do` before it on the alsbot host.\n"
+		text += "\nTo run a command of this report, put `alsbot` before it on the alsbot host.\n"
 	}
 	return text
 }

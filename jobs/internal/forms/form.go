@@ -133,7 +133,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == restore.Rehearse.Name && op.Kinds == model.OnHosts {
 		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
 	} else if op.Name == archives.RestoreSource && op.Definition == "" {
-		addChoice(f, model.NamesBackup, model.Latest, "the newest that has the file or database")
+		addChoice(f, model.NamesBackup, model.Latest, "the newest that has it")
 	}
 	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
 	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.
@@ -202,6 +202,9 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 		}
 		if archives.IsUsable(b) && fitsForm(*f, b) {
 			addChoice(f, model.NamesBackup, b.Run, prefix+label)
+			if b.Source != nil && b.Source.Database != "" && prefix == "" {
+				addChoice(f, archives.NamesDump, b.Run, label)
+			}
 		}
 	}
 	return err
@@ -261,24 +264,30 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: planner.PreviewID(by, now), Text: model.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
-	r = b.Planner.WithEffectOfBackup(ctx, r)
-	if err := b.Queues.Admit(ctx, &r); err != nil {
-		return reply.Preview{}, err
-	}
-	var c model.Cluster
-	var plan model.Plan
-	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
-		c, plan, err = b.Planner.Build(ctx, r)
-	}
+	r, err = b.Plan(ctx, b.Planner.WithEffectOfBackup(ctx, r))
 	if ctx.Err() != nil {
 		return reply.Preview{}, &model.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
 			Next: model.Advise("To request it, type %s. Approvers see the plan", model.Typed(r.Text))}
 	}
 	if err != nil {
-		why, next := reach.Explain(err)
-		return reply.Preview{}, &model.Refusal{Text: why, Next: next}
+		return reply.Preview{}, err
 	}
-	r.Cluster = c
-	r.Plan = &plan
 	return reply.Preview{Run: r, Guarded: b.Rules.NeedsApproval(r)}, nil
+}
+
+// Plan gives a run its plan, and stores neither.
+func (b *Builder) Plan(ctx context.Context, r runs.Run) (_ runs.Run, err error) {
+	if err := b.Queues.Admit(ctx, &r); err != nil {
+		return r, err
+	}
+	var plan model.Plan
+	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
+		r.Cluster, plan, err = b.Planner.Build(ctx, r)
+	}
+	if err != nil {
+		why, next := reach.Explain(err)
+		return r, &model.Refusal{Text: why, Next: next}
+	}
+	r.Plan = &plan
+	return r, nil
 }

@@ -20,6 +20,7 @@ import (
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/screens"
 	"alsbot/runs"
 )
 
@@ -95,6 +96,11 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 		return p.readPatches(ctx, r, req)
 	}
 	reading, err := p.Reader.Read(ctx, r, req)
+	if err == nil && reading.Run.Plan != nil {
+		forPeople := reading.Verdict // Programs keep the row that the read itself has made.
+		err = screens.Writer{Config: p.Config, Store: p.Store}.Complete(ctx, reading.Run, reading.Results, &forPeople)
+		reading.Verdict.Screen = groupresult.ScreenToKeep(r, forPeople.Screen)
+	}
 	return answer{verdict: reading.Verdict, results: reading.Results, guarded: len(op.Who) > 0}, err
 }
 
@@ -143,6 +149,7 @@ func (a answer) row() *model.Verdict {
 		return row
 	}
 	row.Outcome = model.Succeeded
+	row.Screen = v.Screen
 	row.Whole = hasFigures || v.Whole && model.ReportForPeople(v) == ""
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {

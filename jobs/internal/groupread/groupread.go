@@ -45,15 +45,7 @@ type Poller struct {
 func Prepare(r *runs.Run, op model.Operation) error {
 	single := r.Request
 	single.Cluster, single.Group = r.Members[0].Cluster, ""
-	why := ""
-	switch {
-	case r.Request.Dry:
-	case op.Private:
-		why = "sends you a file"
-	case slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesBackup || p.Files != "" }):
-		why = "reads one backup"
-	}
-	if why != "" {
+	if why := WhySingle(r.Request, op); why != "" {
 		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group", op.Name, why),
 			Next: model.Advise("Name one cluster, as in %s", model.Typed(model.Command(single)))})
 	}
@@ -63,6 +55,18 @@ func Prepare(r *runs.Run, op model.Operation) error {
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step, ID: id, Blob: id})
 	}
 	return nil
+}
+
+// WhySingle says why a read is for one cluster only, as the rest of a sentence about its command. It returns "" for most reads.
+func WhySingle(req model.Request, op model.Operation) string {
+	switch {
+	case req.Dry:
+	case op.Private:
+		return "sends you a file"
+	case slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesBackup || p.Files != "" }):
+		return "reads one backup"
+	}
+	return ""
 }
 
 // arrival is the answer of the member with an index, as the run stores it. err is an error of the store.

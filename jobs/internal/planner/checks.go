@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/ops/restore"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
@@ -36,6 +37,11 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 	}
 	if err == nil {
 		seen, err = p.withChangelogs(ctx, op, r.Request, cluster, seen)
+	}
+	if err == nil && (r.Request.Dry || p.Rules.NeedsApproval(r) || r.ID == PreviewID(r.By, r.Asked) && r.Shown == "") {
+		var forecasts model.Results // Only a person who reads the plan has a use for them.
+		forecasts, err = p.Prober.Probe(ctx, *cluster, ospatch.ForecastProbes(r.Request, *cluster, seen))
+		seen = append(seen, forecasts...)
 	}
 	if err == nil {
 		err = p.addBackupsAtPath(ctx, r, restore.ReadAtPath(r.Request, seen), &cluster.History)

@@ -62,9 +62,9 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	switch {
 	case asks:
 		return q.Rules.RequestApproval(tx, r)
-	// Shown is the digest of the plan that a form has shown to the requester.
+	// Shown is the digest of the plan that a form or a terminal has shown to the requester.
 	case r.Shown != "" && r.Shown != r.Digest && r.Plan.Nothing == "":
-		return runs.Invalidate(tx, r, "the cluster has changed since the form showed the plan")
+		return runs.Invalidate(tx, r, "the cluster has changed since you saw the plan")
 	}
 	return q.Enqueue(tx, r)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops/status"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
@@ -30,6 +31,8 @@ type Reading struct {
 	Verdict model.Verdict
 	// Results has what the read's commands have printed.
 	Results model.Results
+	// Run stands for the read, with its cluster and its plan. It isn't stored.
+	Run runs.Run
 }
 
 // Read runs a request on its cluster, as a part of the run `of`. Any failure is an error, and that includes a verdict that isn't a
@@ -77,12 +80,16 @@ func (rd *Reader) read(ctx context.Context, one *runs.Run) (got Reading, err err
 	if err != nil {
 		return got, err
 	}
-	got.Verdict = queue.WithWorstFinding(verdict, plan)
+	one.Plan = &plan
+	got.Verdict, got.Run = queue.WithWorstFinding(verdict, plan), *one
 	return got, nil
 }
 
 // record stores what monitoring takes from a read. A verdict has only figures that could be read, so those of a failed one count too.
 func (rd *Reader) record(ctx context.Context, one runs.Run, got Reading, failed bool) error {
+	if status.IsOfSome(one.Request) {
+		return nil
+	}
 	v := got.Verdict
 	if err := rd.Planner.RecordReading(ctx, one.ID, one.Cluster, v.Data, got.Results); err != nil {
 		return err

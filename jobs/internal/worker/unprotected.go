@@ -2,10 +2,8 @@ package worker
 
 import (
 	"context"
-	"strings"
 	"time"
 
-	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/ops/backup"
@@ -26,15 +24,4 @@ func (w *Worker) survey(ctx, probing context.Context, r runs.Run, results model.
 		}
 	}
 	return w.Surveyor.Survey(ctx, probing, r.Request.Cluster, time.Now(), silent)
-}
-
-// adviseOnFinds completes a list of backups for pipes, and says what follows a change of the config.
-func adviseOnFinds(v *model.Verdict, found coverage.Cluster) {
-	if sentences := found.Sentences(); len(sentences) > 0 {
-		v.Report += "\n" + strings.Join(sentences, "\n") + "\n"
-		*v = v.Truncated()
-	}
-	if len(found.Finds) > 0 {
-		v.Next = v.Next.And(model.Advise("After you have added the lines, run %s. %s", model.Code("alsbot reload"), found.HowToIgnore()))
-	}
 }

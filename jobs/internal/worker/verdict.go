@@ -3,7 +3,6 @@ package worker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/screens"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -42,7 +42,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 		err = w.survey(ctx, probing, r, results)
 	}
 	if err == nil && ctx.Err() == nil {
-		err = errors.Join(w.markProblems(ctx, r, &verdict), w.addSeries(ctx, r, results, &verdict))
+		err = screens.Writer{Config: w.Config, Store: w.Store}.Complete(ctx, r, results, &verdict)
 	}
 	if err == nil && r.Effect != model.Read && verdict.Outcome == model.Succeeded { // The run may have repaired a victim.
 		err = w.Recheck.Planner.ReviewSuspects(ctx, r)

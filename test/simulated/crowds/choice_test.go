@@ -17,7 +17,7 @@ func TestADeadHostIsLeftOutAndStaysVisibleUntilItIsPatched(t *testing.T) {
 		s.Change("web7", isDown)
 		id := s.ask("os patch")
 		s.says(s.message(scene.Approve, id), "⚠️ Left out: web7 (unreachable)", "39 hosts: the first alone")
-		r := s.ends(s.approve(id), runs.Succeeded, "⚠️", "Left out: web7 (unreachable)", "os patch --node web7 @web")
+		r := s.ends(s.approve(id), runs.Succeeded, "⚠️", "Left out: web7 (unreachable)", "[Patch web7]")
 		s.allPatchedBut("web7")
 		s.mostOut(10)
 		s.says(r.Verdict.Sheet, "web7   left out", "web40  done")

@@ -74,7 +74,7 @@ func result(t *testing.T, b *bubble.Bubble, command string, want runs.State) (ru
 func TestTheWorstClusterComesFirstAndHealthLearnsOfIt(t *testing.T) {
 	onThree(t, func(t *testing.T, b *bubble.Bubble) {
 		_, text := result(t, b, "status @all", runs.Succeeded)
-		matches(t, text, `^✅ All 3 clusters answered.*@prod.*@fresh.*@web`)
+		matches(t, text, `^✅ @prod All 15 roles.*✅ @fresh.*✅ @web`)
 
 		must(t, b.Nodes.SetRole("10.0.0.12", "dea", "FATAL"))
 		_, text = result(t, b, "status @all", runs.Succeeded)
@@ -108,7 +108,7 @@ func TestASilentClusterDelaysNoOtherAndARestartLosesNothing(t *testing.T) {
 		b.Nodes.Takes(time.Hour, "version") // The run can only succeed if @prod isn't asked again.
 		b.Start()
 		b.Ended(run, runs.Succeeded)
-		matches(t, messageOf(t, b, run).Text(), `^✅ All 2 clusters answered`)
+		matches(t, messageOf(t, b, run).Text(), `^✅ Both clusters answered`)
 
 		_, text := result(t, b, "version @both", runs.Failed)
 		matches(t, text, `❌ @prod .*didn't end within 2m.*✅ @fresh`)
@@ -155,7 +155,7 @@ func lastOf(t *testing.T, all []workspace.Message) workspace.Message {
 func TestAPrivateAnswerIsCompletedInADirectMessageAndCanBeShared(t *testing.T) {
 	onThree(t, func(t *testing.T, b *bubble.Bubble) {
 		withSecondName(b, "reads: private")
-		matches(t, b.Say(scene.Ann, "version @two").Text, `All 2 clusters answered`)
+		matches(t, b.Say(scene.Ann, "version @two").Text, `Both clusters answered`)
 
 		b.Fresh.Takes(30*time.Second, "version")
 		b.Say(scene.Ann, "version @two")
@@ -167,9 +167,9 @@ func TestAPrivateAnswerIsCompletedInADirectMessageAndCanBeShared(t *testing.T) {
 		if len(direct) != 1 || slices.ContainsFunc(b.Slack.Messages(scene.Prod), answers) {
 			t.Fatalf("there are %d direct messages, and the channels have:\n%s", len(direct), b.Transcript())
 		}
-		matches(t, direct[0].Text(), `^✅ All 2 clusters answered`)
+		matches(t, direct[0].Text(), `^✅ Both clusters answered`)
 		b.PressOn(scene.Ann, direct[0].Buttons()[len(direct[0].Buttons())-1], direct[0])
-		matches(t, b.See("All 2 clusters answered").Text(), `✅ @far`)
+		matches(t, b.See("Both clusters answered").Text(), `✅ @far`)
 	})
 }
 

@@ -66,7 +66,6 @@ schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch st
 			"export cluster @web":            "@web has no command .?export cluster.*It has.*status.*restart nginx",
 			"plan backup --cluster web":      "no backup.sources",
 			"kato things @web":               "no command",
-			"logs nginx --node web1":         "several clusters",
 			"os status --node web1 @prod":    "isn't an IP address",
 			"help patch status @web":         "os status.*--node HOST",
 			"help patch status @prod":        "include installed patches",
@@ -81,6 +80,7 @@ schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch st
 				matches(t, answer.Text, want)
 			}
 		}
+		b.Ended(b.Say(scene.Ann, "logs nginx --node web1").Run, runs.Succeeded)
 		ends(t, b, "restart nginx web2 @web", runs.Succeeded, "1 command")
 		ends(t, b, "kato things @prod", runs.Succeeded, "4 commands")
 		b.Sleep(15 * time.Minute)

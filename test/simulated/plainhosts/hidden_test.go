@@ -109,7 +109,7 @@ func TestAGuessShowsNoHiddenClusterInPublic(t *testing.T) {
 	clusters := func(b *bubble.Bubble) string { return strings.Replace(withVault(b), "name: web1", "name: safe1", 1) }
 	options := bubble.Options{Nodes: node.Options{Hosts: true}, Config: bubble.Config{Clusters: clusters}}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
-		matches(t, b.Say(scene.Ann, "is safe1 up").Text, "status @vault")
+		matches(t, b.Say(scene.Ann, "is safe1 up").Text, "status --node safe1 @vault")
 		staysSecret(t, b, "is safe1 up")
 	})
 }

@@ -67,7 +67,8 @@ func TestEveryScreenShowsADrainedHostUntilItIsBack(t *testing.T) {
 		showDrained := func() {
 			t.Helper()
 			for name, text := range screens(t, b) {
-				if n := strings.Count(text, "web2 is still drained"); n != 1 && name != "status @all" || n == 0 {
+				hasRows := name == "status @all" || name == "Home" // The row of a host repeats the worst problem of its cluster.
+				if n := strings.Count(text, "web2 is still drained"); n != 1 && !hasRows || n == 0 {
 					t.Errorf("%s says %d times that web2 is drained:\n%s", name, n, text)
 				}
 				lacks(t, text, "All 3 hosts|: 3 hosts healthy|✅ .?@web")

@@ -32,7 +32,7 @@ func TestBackupsHasOneRowForEachThingAndNoticesALostFile(t *testing.T) {
 		b.Ended(b.Say(scene.Ann, "backup").Run, runs.Succeeded)
 		b.Ended(b.Say(scene.Ann, "backup --skip web3").Run, runs.Succeeded)
 		b.Ended(b.Say(scene.Ann, "backups").Run, runs.Succeeded)
-		if text := b.See("Everything has a good backup").Text(); strings.Count(text, "/srv/shop on") != 3 {
+		if text := b.See("No backup has a copy, and none is scheduled").Text(); strings.Count(text, "/srv/shop on") != 3 {
 			t.Errorf("there aren't three rows:\n%s", text)
 		}
 		if err := os.RemoveAll(b.Nodes.Path("web3", "/var/backups/alsbot")); err != nil {

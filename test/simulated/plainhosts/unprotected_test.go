@@ -80,7 +80,7 @@ func TestDataWithoutABackupIsNamedUntilTheConfigCoversIt(t *testing.T) {
 		matches(t, list, "⚠️ Some data has no backup")
 		offered := regexp.MustCompile(`\{.*?\}`).FindAllString(list, -1)
 		b.Reload(withBackup(sources + ", " + strings.Join(offered, ", ") + "]").Config)
-		matches(t, shown(t, b, "backups"), "backups need you.*backups take @web") // A source alone is no backup yet.
+		matches(t, shown(t, b, "backups"), `backups need you.*\[Back up @web\]`) // A source alone is no backup yet.
 		matches(t, shown(t, b, "backup"), "8 of 8 backups verified")
 		matches(t, shown(t, b, "backups"), "✅ Everything has a good backup")
 

@@ -265,8 +265,9 @@ func TestReportsOfferTheScheduleThatPatches(t *testing.T) {
 			t.Errorf("a report offers the bare command:\n%s", text)
 		}
 		w.See("✅ 1 security update is waiting.*on plan: 1 fix goes out on Thursday")
-		w.Say(scene.Ann, "os status @production")
-		w.obey("security update is waiting.*schedule run weekly @production")
+		read := w.Ended(w.Say(scene.Ann, "os status @production").Run, runs.Succeeded)
+		w.See(`security update is waiting.*\[Run weekly now\]`)
+		w.do(read.Next.Offers[0])
 		w.productionHas("openssl", "2")
 	})
 }

@@ -24,7 +24,7 @@ func TestTwoStacksComeBackAfterTheirHostIsLost(t *testing.T) {
 	offered := s.finds("PostgreSQL in shop-db-1", "MariaDB in wiki-db-1")
 	s.Reconfigure(withDocker(1, "sources: ["+offered[2:]+"], "+copies))
 	drill{site: s}.night()
-	s.Shown(s.Ask("backups"), "Everything has a good backup")
+	s.Shown(s.Ask("backups"), "none is scheduled")
 	s.do("backups rehearse latest", runs.Succeeded, "5 of 5", `app \(PostgreSQL in shop-db-1\) +1 table, 2 rows`, "1 table, 3 rows")
 	s.isClean(n)
 

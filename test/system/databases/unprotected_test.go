@@ -58,7 +58,7 @@ func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 
 	s.Reconfigure(options(1, "sources: ["+onlyConfig+offered+ignore))
 	s.do("backup", runs.Succeeded, "11 of 11 backups verified")
-	s.Shown(s.Ask("backups"), "Everything has a good backup")
+	s.Shown(s.Ask("backups"), "none is scheduled")
 	s.equal("the archived files", s.web1.Run(`for one in /var/backups/alsbot/*.tgz; do tar -tf "$one"; done | grep '/file$' | sort`),
 		"home/blog/file\nsrv/a  b: #1+%20/file\nvar/www/gallery/up/file")
 }
@@ -121,7 +121,7 @@ func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 	s.finds(servers...)
 	s.Reconfigure(config(offered + "], ignore: [mongodb]"))
 	s.do("backup", runs.Succeeded, "7 of 7 backups verified", `/srv/stack +verified, 1 file`)
-	s.Shown(s.Ask("backups"), "Everything has a good backup")
+	s.Shown(s.Ask("backups"), "none is scheduled")
 
 	s.web1.Run("pkill -STOP dockerd")
 	s.Shown(s.Ask("backups"), "Docker doesn't answer")

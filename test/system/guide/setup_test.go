@@ -190,7 +190,7 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 	term.answer("Go ahead?", "yes")
 	term.await("The service runs")
 	m.server("web1").Run("rm /run/hold")
-	if text := term.ends(0, "Protected", "shop", "/als clusters"); strings.Contains(text, "Backing up") {
+	if text := term.ends(0, "Protected", "shop", "/als status"); strings.Contains(text, "Backing up") {
 		t.Error("the last call has taken a second backup")
 	}
 	m.isProtected("/mnt/nas/alsbot")

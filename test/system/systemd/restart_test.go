@@ -23,7 +23,7 @@ func TestServicesOnAnUpdatedLibraryRestartInTheirHostsTurn(t *testing.T) {
 	s.Publish(hostbed.Security, library, s.rebuilt("libwrap0")) // Only sshd loads libwrap.
 
 	id := s.Ask("os patch")
-	s.says(s.Request(id).Text(), "restart")
+	s.says(s.Request(id).Text(), `Expect a restart of nginx, shop and ssh\.`)
 	s.green(s.ends(s.Approve(id), runs.Succeeded), "restarted.*shop", "nginx", "ssh")
 
 	s.happened("web1 drain, web1 install, web1 shop, web1 undrain, web2 drain, web2 install, web2 shop, web2 undrain")

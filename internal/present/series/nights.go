@@ -1,0 +1,64 @@
+package series
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/backups"
+	"alsbot/internal/records/backupstore"
+	"alsbot/store"
+)
+
+// This file shows the last nights of each series, in signs that differ without colour too.
+
+const nightsShown = 14
+
+// The signs of a night.
+const (
+	nightGood   = "✓"
+	nightFailed = "✗"
+	nightEmpty  = "·"
+)
+
+// NightsLegend explains the signs.
+const NightsLegend = "Last 14 nights (" + nightGood + " good, " + nightFailed + " failed, " + nightEmpty + " none)"
+
+// Nights has a sign for each of the last nights of each series, the oldest first. The key is a host and the name of a file. Both are ""
+// for the exports of an ALS cluster.
+type Nights map[[2]string]string
+
+// ReadNights reads the records of the last nights. A night is the 24 hours before the present time of day, so that the last sign is
+// empty only if a backup is overdue. It is good if one of its backups was verified, even if retention has removed the file since.
+func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
+	const day = 24 * time.Hour
+	signs := map[[2]string][]string{}
+	err := backupstore.Scan(tx, backupstore.NewestFirst(cluster), backupstore.All, func(_ string, a backups.Archive) bool {
+		night := nightsShown - 1 - int(max(now.Sub(a.Taken()), 0)/day)
+		if night < 0 || a.File == "" && a.Operation != "export cluster" {
+			return now.Sub(a.At) < nightsShown*day
+		}
+		key := [2]string{}
+		if a.File != "" {
+			s := stateOf(a, nil)
+			key = [2]string{s.Host, s.Name}
+		}
+		if signs[key] == nil {
+			signs[key] = slices.Repeat([]string{nightEmpty}, nightsShown)
+		}
+		if a.Verdict == backups.Verified && !a.FailedRehearsal() {
+			signs[key][night] = nightGood
+		} else if signs[key][night] == nightEmpty {
+			signs[key][night] = nightFailed
+		}
+		return true
+	})
+	nights := Nights{}
+	for key, some := range signs {
+		nights[key] = strings.Join(some, "")
+	}
+	return nights, err
+}
+
+// OfExports returns the signs of an ALS cluster's exports, or "".
+func (n Nights) OfExports() string { return n[[2]string{}] }
