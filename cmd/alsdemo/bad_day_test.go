@@ -25,9 +25,9 @@ func TestTheScreensOfABadDay(t *testing.T) {
 	f.newestWith("backups take --skip web3", "bad day, copies")
 	f.control("Publish a bad update")
 	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
-	f.say("/als os patch")
-	f.become(scene.Bob, inApprove)
-	f.approve("@web")
+	f.say("/als os patch @web")
+	f.become(scene.Bob, inWeb)
+	f.approveIn(inWeb, "@web")
 	f.become(scene.Ann, inWeb)
 	f.newestWith("Undo on web1", "bad day, failure")
 
@@ -40,7 +40,7 @@ func TestTheScreensOfABadDay(t *testing.T) {
 		{"backups", "has no copy", []string{"1 of 5 backups", "/srv/shop on web3", "1 copy", "backups fetch"}},
 		{"schedule list", "the next first", []string{"weekly", "if approved"}},
 	} {
-		f.say("/als " + screen.command)
+		f.say("/als " + screen.command + " @web")
 		text := f.fitsOneScreen(screen.mark, "bad day, "+screen.command)
 		f.has(text, screen.has...)
 		if word := ownWords.FindString(text); word != "" {
@@ -61,7 +61,7 @@ func TestLostAndUnprotectedDataFitOnAPhone(t *testing.T) {
 	f.become(scene.Ann, inWeb)
 	f.control("Delete a file")
 	f.control("Add data without a backup")
-	f.say("/als backups")
+	f.say("/als backups @web")
 	f.has(f.fitsOneScreen("Some data has no backup", "data, backups"), "{postgresql: all", "{paths: [/var/www/uploads], on: web2}")
 	f.say("/als daily @web")
 	f.has(f.fitsOneScreen("no backup of wiki", "data, report"), "and 1 more")

@@ -19,23 +19,23 @@ func TestABadUpdateIsUndone(t *testing.T) {
 	f.control("Publish a bad update")
 	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
 	f.become(scene.Ann, inWeb)
-	f.say("/als os patch")
-	f.become(scene.Bob, inApprove)
+	f.say("/als os patch @web")
+	f.become(scene.Bob, inWeb)
 	f.newestWith("Checks services, ports", "bad update, request")
-	f.approve("@web")
+	f.approveIn(inWeb, "@web")
 	f.become(scene.Ann, inWeb)
 	f.has(f.fitsOneScreen("Undo on web1", "bad update, failure"),
 		"nginx didn't come back on web1", "nginx 1.28.3-2ubuntu1 → 1.28.3-2ubuntu1.1", "web2 and web3 are untouched")
 
 	f.press("Undo on web1")
-	f.become(scene.Bob, inApprove)
+	f.become(scene.Bob, inWeb)
 	f.message("Undo the update of nginx", "Reject", "Approve with a comment")
 	f.has(f.fitsOneScreen("Undo the update of nginx", "bad update, undo"), "nginx 1.28.3-2ubuntu1.1 → 1.28.3-2ubuntu1", "CVE-2026-5150")
-	f.approve("Undo the update of nginx")
+	f.approveIn(inWeb, "Undo the update of nginx")
 	f.become(scene.Ann, inWeb)
 	f.has(f.newestWith("web1 is back in service", "bad update, undone"), "back on web1")
 
-	f.say("/als status")
+	f.say("/als status @web")
 	f.has(f.newestWith("Updates that are held back", "bad update, status"), "nginx")
 }
 
@@ -46,8 +46,9 @@ func TestABadUpdateIsUndoneByItself(t *testing.T) {
 	f.do(chromedp.EmulateViewport(390, 700))
 	f.control("Publish a bad update")
 	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
-	f.become(scene.Ann, inWebStaging)
+	f.become(scene.Ann, inWeb)
 	f.say("/als os patch")
+	f.press("Patch @web-staging")
 	f.has(f.fitsOneScreen("@ann The update", "bad update, outcome"), "broke nginx", "was undone", "runs again", "Held back: nginx 1.28")
 }
 
@@ -58,10 +59,10 @@ func TestALostSiteFitsOnAPhone(t *testing.T) {
 	f.control("Publish a site error")
 	f.until("document.querySelector('#controls').textContent.includes(" + quote(firstNginx) + ")")
 	f.become(scene.Ann, inWeb)
-	f.say("/als os patch")
-	f.become(scene.Bob, inApprove)
+	f.say("/als os patch @web")
+	f.become(scene.Bob, inWeb)
 	f.newestWith("asks 1 site", "site, request")
-	f.approve("@web")
+	f.approveIn(inWeb, "@web")
 	f.become(scene.Ann, inWeb)
 	f.has(f.fitsOneScreen("Undo on web1", "site, failure"), "shop.example.com answers 500 on web1", "PHP Fatal error")
 }

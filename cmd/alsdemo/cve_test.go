@@ -14,8 +14,6 @@ import (
 	"alsbot/sim/sweep"
 )
 
-const inWebStaging = `[data-channel="` + scene.WebStaging + `"]`
-
 // has checks that a screen contains some texts.
 func (f film) has(screen string, texts ...string) {
 	f.t.Helper()
@@ -40,31 +38,34 @@ func (f film) fitsOneScreen(text, picture string) string {
 	return screen
 }
 
-// A visitor with a phone first sees the choice of a path, and afterwards only the hints and controls of the chosen path.
-func TestTheDemoBeginsWithAChoice(t *testing.T) {
+// A visitor with a phone finds a team at work in #prod. The panel has a few steps of one path, and that path's controls.
+func TestTheDemoOpensOnATeamAtWork(t *testing.T) {
 	sweep.Slow(t)
-	const hosts, als = "Debian or Ubuntu servers", "ALS or Stackato"
+	const hosts, als = "Debian or Ubuntu", "ALS or Stackato"
 	f := arrive(t)
 	expect := func(name string, want ...string) {
 		t.Helper()
-		f.sees(hosts)
+		f.sees(want[0])
 		f.snap(name)
 		f.until("(s => s.scrollWidth <= s.clientWidth)(document.querySelector('#demo .scroll'))")
+		f.until("document.querySelector('#controls-section').getBoundingClientRect().top < innerHeight - 100")
 		panel := f.read("document.querySelector('#demo').innerText")
-		for _, text := range []string{als, "/als os patch", "Break web2", "/als export cluster", "kato lies", "/als help", "Kill the bot"} {
-			if has := strings.Contains(panel, text); has != (text == als || slices.Contains(want, text)) {
+		for _, text := range []string{"/als patch status", "Restore the backup", "kato lies", "/als os patch", "Break web2"} {
+			if has := strings.Contains(panel, text); has != slices.Contains(want, text) {
 				t.Errorf("%s: the presence of %q is %v in:\n%s", name, text, has, panel)
 			}
 		}
 	}
-	expect("choice")
+	f.until("document.querySelector('#title').textContent === '# prod'")
+	expect("path of ALS", "/als patch status", "kato lies")
+	f.has(f.read("document.querySelector('#scroll').textContent"),
+		"schedule nightly-backup", " is good", "schedule patch-check", "can be installed", "Daily report", "Backup: verified")
+	f.press("Next steps")
+	expect("next steps", "Restore the backup", "kato lies")
 	f.press(hosts)
 	f.until("document.querySelector('#title').textContent === '# web'")
-	expect("path of hosts", "/als os patch", "Break web2", "/als help", "Kill the bot")
+	expect("path of hosts", "/als os patch", "Break web2")
 	f.press(als)
-	f.until("document.querySelector('#title').textContent === '# prod'")
-	expect("path of ALS", "/als export cluster", "kato lies", "/als help", "Kill the bot")
-
 	f.do(chromedp.Reload())
 	f.until("document.querySelector('#paths [aria-pressed=true]')?.textContent === " + quote(als))
 	f.until("document.querySelector('#demo').hidden")
@@ -74,13 +75,13 @@ func TestTheDemoBeginsWithAChoice(t *testing.T) {
 func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	sweep.Nightly(t)
 	f := arrive(t)
-	f.press("Debian or Ubuntu servers")
+	f.press("Debian or Ubuntu")
 	f.become(scene.Ann, inProd)
 	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.
 	f.become(scene.Ann, inWeb)
-	f.click(".hint-line")
+	f.click("#hints li:nth-child(2) .hint-line")
 	f.until("(document.querySelector('#composer-form').requestSubmit(), true)")
-	f.message("@all", "took ") // The answer grows until all clusters have answered.
+	f.message("os status CVE", "took ") // The answer grows until all clusters have answered.
 	f.has(f.newestWith("is waiting on web1", "cve before"), "CVE-2026-1234", "waiting on web1, web2 and web3", "waiting on stage1")
 	f.say("/als os status @web")
 	f.has(f.fitsOneScreen("3 security updates", "os status"), "glibc", "rsync", "16 days")
@@ -90,7 +91,7 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.say("/als daily @web")
 	f.has(f.newestWith("a fix has waited 16 days", "daily"), "daily @web", "Updates: openssl")
 
-	f.become(scene.Ann, inWebStaging)
+	f.become(scene.Ann, inWeb)
 	f.say("/als os patch @web-staging")
 	f.has(f.newestWith("Do the same on…", "staging result"), "stage1")
 	f.press("Do the same on…")
@@ -100,10 +101,10 @@ func TestFromACVEToTheAuditorsFile(t *testing.T) {
 	f.snap("promotion form")
 	f.has(f.read("document.querySelector('dialog[open]').innerText"), "CVE-2026-1234")
 	f.press("Request approval")
-	f.become(scene.Bob, inApprove)
+	f.become(scene.Bob, inWeb)
 	f.has(f.newestWith("Reject", "promotion request"), "--like", "Already on @web-staging", "CVE-2026-1234")
-	f.approve("on @web?")
-	f.become(scene.Bob, inWebStaging)
+	f.approveIn(inWeb, "on @web?")
+	f.become(scene.Bob, inWeb)
 	if result := f.newestWith("Rebooted web1, web2 and web3", "result"); strings.Contains(result, "Do the same on…") {
 		t.Errorf("production leads back to staging:\n%s", result)
 	}

@@ -25,7 +25,7 @@ func TestDeletedOrdersAreRestored(t *testing.T) {
 
 	f.become(scene.Ann, inWeb)
 	f.say("/als restore latest --of shop @web")
-	f.become(scene.Bob, inApprove)
+	f.become(scene.Bob, inWeb)
 	f.message("shop", "Reject", "Approve")
 	f.has(f.fitsOneScreen("shop", "database, request"), "web1", "Replaces the whole live database")
 	f.press("Approve")
@@ -35,7 +35,7 @@ func TestDeletedOrdersAreRestored(t *testing.T) {
 	f.has(f.fitsOneScreen("--undo", "database, result"), "shop_before_alsbot_")
 	panelSays("128 orders")
 	f.click("#demo-toggle")
-	f.press("Debian or Ubuntu servers")
+	f.press("Debian or Ubuntu")
 	f.sees("128 orders")
 	f.until("([...document.querySelectorAll('#controls button')].find((b) => b.innerText.includes('orders')).scrollIntoView(), true)")
 	f.snap("database, panel")

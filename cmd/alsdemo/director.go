@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -21,6 +22,8 @@ type director struct {
 	scene    *scene.Scene
 	bot      process
 	replicas []*replica // instead of bot
+
+	night time.Time // night is when the schedules of @prod are due.
 
 	addsFleet sync.Once
 	hasFleet  atomic.Bool

@@ -25,12 +25,12 @@ func TestFortyHostsWithADeadOneFitAPhone(t *testing.T) {
 	f.say("/als os status @fleet")
 	f.newestWith("The file has each host", "fleet os status")
 	f.say("/als os patch @fleet")
-	f.become(scene.Bob, inApprove)
+	f.become(scene.Bob, inWeb)
 	f.newestWith("the first alone", "fleet request")
 	if *shots == "" {
 		return
 	}
-	f.approve("@fleet")
+	f.approveIn(inWeb, "@fleet")
 	f.become(scene.Ann, inWeb)
 	f.newestWith("✅ app01: done", "fleet roll")
 	f.newestWith("hosts: done", "fleet roll later")

@@ -92,8 +92,6 @@ const monitoring = "monitoring: {newrelic: {license_key: demodemodemodemodemodem
 // extra is added to the config that the scene writes for the bot.
 const extra = monitoring + `
 schedules:
-  - {name: patch-check, cluster: prod, cron: "*/5 * * * *", timezone: UTC, command: "patch status"}
-  - {name: nightly-backup, cluster: prod, cron: "0 3 * * *", timezone: UTC, command: "export cluster", catch_up: 6h}
 approval: {break_glass: [restart]}
 watch: {every: 10s}
 notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
@@ -135,7 +133,7 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 		return err
 	}
 	defer d.scene.Close() //nolint:errcheck // nothing is left to lose
-	if err := errors.Join(d.stockPackages(), d.replaceLibrary()); err != nil {
+	if err := errors.Join(d.stockPackages(), d.replaceLibrary(), d.fitHandbook(), d.setPace(0), d.setNight(firstLead)); err != nil {
 		return err
 	}
 	if err := d.start(ctx); err != nil {

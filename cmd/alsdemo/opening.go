@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -16,21 +15,22 @@ import (
 // openingLimit is how long the first conversation may take on a slow machine.
 const openingLimit = time.Minute
 
-// opening has Ann and Bob install a patch, so that the page opens with a whole
-// conversation. kato works without pauses meanwhile.
+// opening lets a night's schedules run, and has Ann and Bob install a patch, so that the page opens on a team at work.
+// kato works without pauses meanwhile.
 func (d *director) opening(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, openingLimit)
 	defer cancel()
-	if err := d.setPace(0); err != nil {
-		return err
+	for _, step := range []func(context.Context) error{d.beInTime, d.backUpHosts, d.awaitNight, d.installPatch} {
+		if err := step(ctx); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// installPatch has Ann request the first patch of @prod, and Bob approve it.
+func (d *director) installPatch(ctx context.Context) error {
 	w := d.scene.Workspace
-	if err := w.Wait(ctx, func() bool { return w.Sockets() > 0 }); err != nil {
-		return fmt.Errorf("the bot doesn't connect; its log says why: %w", err)
-	}
-	if err := d.backUpHosts(ctx); err != nil {
-		return err
-	}
 	patches, err := d.scene.Cluster.Patches()
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (d *director) opening(ctx context.Context) error {
 		return err
 	}
 	_, err = w.WaitMessage(ctx, scene.Prod, func(m workspace.Message) bool {
-		return strings.Contains(strings.ToLower(m.Text()), "succeeded")
+		return strings.Contains(m.Text(), "Installed: ")
 	})
 	return err
 }
@@ -58,11 +58,13 @@ func (d *director) backUpHosts(ctx context.Context) error {
 		return nil
 	}
 	w := d.scene.Workspace
-	for _, channel := range []string{scene.WebStaging, scene.Web} {
-		if _, err := w.Say(ctx, scene.Ann, channel, "/als backup"); err != nil {
+	for _, cluster := range []string{"@web-staging", "@web"} {
+		if _, err := w.Say(ctx, scene.Ann, scene.Web, "/als backup "+cluster); err != nil {
 			return err
 		}
-		if _, err := w.WaitMessage(ctx, channel, func(m workspace.Message) bool { return strings.Contains(m.Text(), "verified on") }); err != nil {
+		if _, err := w.WaitMessage(ctx, scene.Web, func(m workspace.Message) bool {
+			return strings.Contains(m.Text(), "verified on") && slices.Contains(strings.Fields(m.Text()), cluster)
+		}); err != nil {
 			return err
 		}
 	}

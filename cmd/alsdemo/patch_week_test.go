@@ -20,14 +20,14 @@ func TestThePatchWeekInstallsWhatIsTested(t *testing.T) {
 	f.say("/als os patch tzdata --no-reboot @web-staging")
 	f.newestWith("Installed tzdata", "patch week, staging")
 	f.say("/als os patch --all --tested-on web-staging @web")
-	f.become(scene.Bob, inApprove)
+	f.become(scene.Bob, inWeb)
 	f.has(f.fitsOneScreen("Install tzdata", "patch week, typed"), "untested: libc6, openssl, rsync (not yet on @web-staging)")
-	f.approve("Install tzdata")
+	f.approveIn(inWeb, "Install tzdata")
 	f.become(scene.Ann, inWeb)
 	f.newestWith("Installed tzdata on web1", "patch week, result")
 
 	f.control("Skip to the patch night")
-	f.become(scene.Bob, inApprove)
+	f.become(scene.Bob, inWeb)
 	f.has(f.fitsOneScreen("Install bash", "patch week, request"), "schedule weekly", "Running on @web-staging since")
 
 	f.become(scene.Ann, inWeb)

@@ -211,7 +211,7 @@ func TestTheConversationInPictures(t *testing.T) {
 	}
 	f.become(scene.Ann, inWeb)
 	f.say(`/als os patch @web --reason "monthly security updates"`)
-	f.approve("@web")
+	f.approveIn(inWeb, "on @web?")
 	f.become(scene.Ann, inWeb)
 	roll := f.message("@web", "run ")
 	if *update { // A busy machine may skip this state of the message, so only the picture depends on it.
@@ -316,7 +316,13 @@ func TestTheConversationInPicturesOfHosts(t *testing.T) {
 // approve has Bob approve the open request that contains a text. It returns the request as Bob saw it.
 func (f film) approve(text string) string {
 	f.t.Helper()
-	f.become(scene.Bob, inApprove)
+	return f.approveIn(inApprove, text)
+}
+
+// approveIn is approve for a request in another channel than #approvals.
+func (f film) approveIn(channel, text string) string {
+	f.t.Helper()
+	f.become(scene.Bob, channel)
 	request := f.message(text, "Reject", "Approve with a comment") // A long plan's request has no Approve button at first.
 	f.press("Approve")
 	f.sees("Not now")

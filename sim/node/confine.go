@@ -29,7 +29,7 @@ var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "
 	"/run/systemd/container", "/run/.containerenv", "/.dockerenv"}
 
 // systemDirs are like systemPaths, but no letter or digit may follow them.
-var systemDirs = []string{"/run/systemd/system", "/srv/shop", "/var/backups/alsbot"}
+var systemDirs = []string{"/run/systemd/system", "/srv/shop", "/var/backups/alsbot", "/mnt"}
 
 // hostDirs are the further systemDirs of a plain host, in which backups and restores work.
 var hostDirs = []string{"/etc", "/var/www", "/var/tmp", "/var/backups", "/var/lib/postgresql", "/var/log/postgresql", "/usr/lib/postgresql"}

@@ -115,7 +115,7 @@ func TestExportGrammar(t *testing.T) {
 		{"data export --cluster --only-this-node " + nas + "/x.tgz", "Usage:", 1},
 		{"data export --cluster", "Usage:", 1},
 		{"data export --cluster --bogus " + nas + "/x.tgz", "Usage:", 1},
-		{"data export --cluster /mnt/missing/x.tgz", "No such file or directory - /mnt/missing/x.tgz", 1},
+		{"data export --cluster " + nas + "/missing/x.tgz", "No such file or directory - " + nas + "/missing/x.tgz", 1},
 		{"data export --cluster /usr/x.tgz", "Permission denied - /usr/x.tgz", 1},
 		{"data export --cluster " + nas, "Is a directory", 1},
 		{"data import --cluster " + nas + "/none.tgz", "must be run on the Core", 1},

@@ -61,7 +61,8 @@ type Options struct {
 	Database bool
 	// WebSize gives @web another number of hosts.
 	WebSize int
-	// WebStaging adds @web-staging with its channel. It has one plain host, needs no approval, and undoes a bad update by itself.
+	// WebStaging adds @web-staging, which has one plain host, needs no approval, and undoes a bad update by itself.
+	// As in the README, #web is then the channel of both clusters, and of their approvals.
 	WebStaging bool
 	// Outsiders adds a guest and a person of another organization, who are in
 	// every group.
@@ -215,7 +216,7 @@ func Cast(o Options) workspace.Options {
 		w.Channels = append(w.Channels, workspace.Channel{ID: Web, Name: "web", Topic: "three plain Ubuntu hosts"})
 	}
 	if o.WebStaging {
-		w.Channels = append(w.Channels, webStagingChannel)
+		w.Channels[len(w.Channels)-1].Topic = "plain Ubuntu hosts: @web and @web-staging"
 	}
 	if o.Mode == "http" {
 		w.AppToken, w.RequestURL = "", "http://"+o.HTTP
@@ -271,8 +272,8 @@ func (s *Scene) yaml(o Options) string {
 		sources = WebSources
 	}
 	if s.WebStaging != nil {
-		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, WebStaging) + sources)
-		w("    reads: %s\n    approval: {effects: []}\n    os: {on_failure: undo}", cmp.Or(o.Reads, "channel"))
+		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, Web) + sources)
+		w("    reads: %s\n    approvals: %s\n    approval: {effects: []}\n    os: {on_failure: undo}", cmp.Or(o.Reads, "channel"), Web)
 	}
 	if o.Database {
 		sources = sourcesWithShop
@@ -280,7 +281,9 @@ func (s *Scene) yaml(o Options) string {
 	if s.Web != nil {
 		b.WriteString(WebConfig(s.Web, Web) + sources)
 		w("    reads: %s", cmp.Or(o.Reads, "channel"))
-		if !o.OnlyWeb {
+		if o.WebStaging {
+			w("    approvals: %s", Web)
+		} else if !o.OnlyWeb {
 			w("    approvals: %s", Approve)
 		}
 	}

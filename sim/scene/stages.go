@@ -37,11 +37,6 @@ func (s *Scene) startStages(n node.Options) (err error) {
 	return err
 }
 
-// WebStaging is the channel of @web-staging.
-const WebStaging = "C0WEBSTAGING"
-
-var webStagingChannel = workspace.Channel{ID: WebStaging, Name: "web-staging", Topic: "where updates go first, without approval"}
-
 func (s *Scene) startWebStaging(o Options) (err error) {
 	s.WebStaging, err = node.Start(node.Options{Dir: filepath.Join(o.Dir, "web-staging"), Hosts: true, Pace: o.Pace,
 		Nodes: []node.Spec{{IP: "stage1"}}})

@@ -53,8 +53,11 @@ function connect(user) {
     state.connected = true;
     const arrives = !state.me;
     state.take(JSON.parse(e.data));
-    // A narrow window keeps the panel closed, except for a visitor who has yet to choose a path.
-    if (arrives && state.paths.length > 0 && !state.chosenPath()) demo(true);
+    // A narrow window keeps the panel closed, except for a new visitor.
+    if (arrives && state.paths.length > 0 && !state.chosenPath()) {
+      state.path = state.paths[0].name;
+      demo(true);
+    }
     document.body.dataset.me = state.me;
     draw();
   };
@@ -173,6 +176,7 @@ function drawHome() {
 
 function choosePath(path) {
   state.path = path.name;
+  state.step = 0;
   if (state.channels.has(path.channel)) state.channel = path.channel;
   draw();
 }

@@ -60,7 +60,7 @@ export function date(ts, format) {
     date_num: at.toISOString().slice(0, 10), date: long, date_long: at.toLocaleDateString([], { weekday: 'long', year: 'numeric', month: 'long', day: 'numeric' }),
     date_short: short, date_pretty: pretty(long), date_short_pretty: pretty(short), date_long_pretty: pretty(long),
     time: at.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit' }),
-    time_secs: at.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' }), ago: short,
+    time_secs: at.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' }), ago: ago(at),
   };
   const text = format.replace(/\{(\w+)\}/g, (all, word) => words[word] ?? all);
   return h('time', { datetime: at.toISOString(), title: at.toUTCString() }, text);
@@ -153,4 +153,11 @@ export function text(object) {
   const out = h('span', { class: 'plain' });
   out.append((object.text ?? '').replace(/:([a-z0-9_+'-]+):/g, (all, name) => (object.emoji === false ? all : emojiText(name))));
   return out;
+}
+
+// ago words a past time as Slack does, in its largest unit.
+function ago(at) {
+  const minutes = Math.max(0, Math.floor((Date.now() - at) / 60000));
+  const [count, unit] = minutes < 60 ? [minutes, 'minute'] : minutes < 1440 ? [Math.floor(minutes / 60), 'hour'] : [Math.floor(minutes / 1440), 'day'];
+  return new Intl.RelativeTimeFormat('en').format(-count, unit);
 }

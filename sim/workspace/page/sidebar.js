@@ -42,25 +42,37 @@ function place(c, go) {
 
 let drawn = '';
 
-export function drawDemo({ tryHint, choosePath }) {
-  const key = JSON.stringify([state.hints, state.paths, state.path, state.controls]);
+// Only a few hints are shown at once, so that the controls stay in sight.
+const hintsShown = 3;
+
+export function drawDemo(actions) {
+  const key = JSON.stringify([state.hints, state.paths, state.path, state.step, state.controls]);
   if (key === drawn) return;
   drawn = key;
   const focused = document.activeElement?.dataset?.control;
-  const path = state.chosenPath();
-  const undecided = state.paths.length > 0 && !path;
-  drawPaths(choosePath);
-  at('hints').replaceChildren(...(undecided ? [] : [...(path?.hints ?? []), ...state.hints]).map((line) => {
-    const from = line.indexOf('/'); // a command comes last
-    const command = from < 0 ? '' : line.slice(from);
-    return h('li', {}, from < 0 ? line : line.slice(0, from),
-      command && h('button', { type: 'button', class: 'hint-line', onclick: () => tryHint(command) }, h('code', {}, command)));
-  }));
-  at('controls-section').hidden = undecided || state.controls.length === 0;
+  drawPaths(actions.choosePath);
+  drawHints([...(state.chosenPath()?.hints ?? []), ...state.hints], actions);
+  at('controls-section').hidden = state.controls.length === 0;
   at('controls').replaceChildren(...state.controls.map((c) => h('li', { hidden: Boolean(c.path) && c.path !== state.path },
     h('button', { type: 'button', class: 'button', 'data-control': c.name, 'aria-describedby': 'control-' + c.name, onclick: (e) => use(e.currentTarget, c) }, c.label),
     h('span', { class: 'control-about', id: 'control-' + c.name }, c.state && h('strong', { class: 'control-state' }, c.state), c.help && h('span', { class: 'dim' }, c.help)))));
   if (focused) document.querySelector(`[data-control="${CSS.escape(focused)}"]`)?.focus();
+}
+
+function drawHints(all, actions) {
+  at('hints').start = state.step + 1;
+  at('hints').replaceChildren(...all.slice(state.step, state.step + hintsShown).map((line) => {
+    const from = line.indexOf('/'); // a command comes last
+    const command = from < 0 ? '' : line.slice(from);
+    return h('li', {}, from < 0 ? line : line.slice(0, from),
+      command && h('button', { type: 'button', class: 'hint-line', onclick: () => actions.tryHint(command) }, h('code', {}, command)));
+  }));
+  const turn = (label, step) => h('button', {
+    type: 'button', class: 'button', 'data-key': label, disabled: step < 0 || step >= all.length,
+    onclick: () => { state.step = step; drawDemo(actions); },
+  }, label);
+  at('more-hints').hidden = all.length <= hintsShown;
+  redraw(at('more-hints'), [turn('Earlier steps', state.step - hintsShown), turn('Next steps', state.step + hintsShown)]);
 }
 
 function drawPaths(choosePath) {

@@ -7,6 +7,7 @@ export const state = {
   hints: [], paths: [], controls: [], modal: null, home: null,
   channel: '', thread: '', tab: 'messages', // the app's tab: home or messages
   path: '', // the name of the path that this visitor has chosen
+  step: 0, // the index of the first hint that is shown
   read: new Map(), // user and channel → the ts up to which it was read
 
   user(id) {

@@ -1,0 +1,64 @@
+//go:build full
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
+)
+
+// The screens of every day fit a phone, for a small team and for a large one. web2 is down.
+func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
+	sweep.Nightly(t)
+	for _, hosts := range []int{3, 300} {
+		t.Run(fmt.Sprint(hosts), func(t *testing.T) {
+			var site *scene.Scene
+			f := filmOf(t, scene.Options{Web: true, WebStaging: true, WebSize: hosts, Sources: true, Database: true},
+				func(s *scene.Scene) error {
+					site = s
+					return errors.Join((&director{scene: s}).addData(t.Context()), s.Web.FurnishConfigTests("web1"), s.Web.FurnishConfigTests("web3"))
+				})
+			name := func(screen string) string { return fmt.Sprint("every day, ", hosts, " hosts, ", screen) }
+			f.do(chromedp.EmulateViewport(390, 700))
+			f.become(scene.Ann, inWeb)
+			f.say("/als backup @web")
+			f.message("backups verified", "took ")
+			f.say("/als os patch --node web1,web3")
+			f.message("Expect ", "Approve with a comment")
+			f.newestWith("Expect ", name("request"))
+			f.until("[...document.querySelectorAll('button')].findLast((b) => b.innerText === 'Approve').getBoundingClientRect().bottom < innerHeight")
+			if err := site.Web.Fault("down@web2", "yes"); err != nil {
+				t.Fatal(err)
+			}
+			for _, screen := range []struct{ command, mark string }{
+				{"status", "hosts needs you"},
+				{"status --node web1", "Disks"},
+				{"backups @web", "Last 14 nights"},
+				{"os patch", "needs a cluster"},
+				{"runs", "To see one"},
+				{"help", "every day"},
+			} {
+				f.say("/als " + screen.command)
+				f.fitsOneScreen(screen.mark, name(screen.command))
+			}
+			f.say("/als restore @web")
+			f.sees("What is to come back?")
+			f.snap(name("restore"))
+			f.click("dialog[open] input[type=radio]")
+			f.sees("3.jpg")
+			f.snap(name("restore a file"))
+			f.press("Not now")
+			f.become(scene.Ann, inApp)
+			f.press("Home")
+			f.until("document.querySelector('#home').innerText.includes('web2')")
+			f.until("([...document.querySelectorAll('#home *')].findLast((e) => e.innerText?.includes('@web:')).scrollIntoView(), true)")
+			f.snap(name("home"))
+		})
+	}
+}
