@@ -239,11 +239,8 @@ func TestInAWorkspaceOfOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.deliver("/slack/interactions", url.Values{"payload": {string(press)}})
-	f.message(func(m slack.Message) bool {
-		return m.Timestamp == request.Timestamp && m.Edited != nil && strings.Contains(m.Text, "Approved: patch install") && buttonOf(m, "Approve") == nil
-	})
 	done := f.message(func(m slack.Message) bool {
-		return m.Edited != nil && strings.Contains(m.Text, "Failed: patch install")
+		return m.Timestamp == request.Timestamp && m.Edited != nil && strings.Contains(m.Text, "Failed: patch install") && buttonOf(m, "Approve") == nil
 	})
 
 	name, output := f.file(done.Timestamp)

@@ -99,7 +99,8 @@ func TestPageHasEmoji(t *testing.T) {
 			}
 			for i, c := range string(text) {
 				asEmoji := strings.HasPrefix(string(text[i:min(i+7, len(text))]), string(c)+"\ufe0f") // The selector makes any sign an emoji.
-				if asEmoji || c >= 0x1f000 || c >= 0x2600 && c < 0x27c0 || c >= 0x23e9 && c <= 0x23fa || c == 0x231b || c == 0x25b6 {
+				isText := c == '✓' || c == '✗'                                                        // Unicode has no emoji for these two.
+				if asEmoji || c >= 0x1f000 || c >= 0x2600 && c < 0x27c0 && !isText || c >= 0x23e9 && c <= 0x23fa || c == 0x231b || c == 0x25b6 {
 					used[c] = file
 				}
 			}

@@ -162,6 +162,7 @@ var (
 func (s *stage) commands(f facts, path ...string) {
 	help, _ := s.cli(append(slices.Clone(path), "--help")...)
 	name := strings.Join(append([]string{"alsbot"}, path...), " ")
+	help = strings.Replace(help, "\nEvery day:\n", "\nAvailable Commands:\n", 1) // The first group begins the list of alsbot's own.
 	_, subs, _ := strings.Cut(help, "Available Commands:\n")
 	subs, flags, _ := strings.Cut(subs+help, "\nFlags:\n")
 	for _, m := range flag.FindAllStringSubmatch(flags, -1) {
