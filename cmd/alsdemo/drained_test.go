@@ -47,20 +47,20 @@ func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
 	f := shoot(t)
 	f.control("Break web2")
 	f.become(scene.Ann, inWeb)
-	f.say("/als os patch")
-	f.approve("@web")
+	f.say("/als os patch @web")
+	f.approveIn(inWeb, "on @web?")
 	f.become(scene.Ann, inWeb)
 	failure := f.newestWith("Undo on web2", "roll")
 	f.say("/als acknowledge " + regexp.MustCompile(`run (\w{10})`).FindStringSubmatch(failure)[1])
 	f.newestWith("is acknowledged", "acknowledged")
-	f.say("/als status")
+	f.say("/als status @web")
 	status := f.newestWith("hosts needs you", "status unhealthy")
 	if !strings.Contains(status, "nginx failed") || strings.Contains(status, "fails the check") {
 		t.Errorf("status doesn't say once that nginx has failed:\n%s", status)
 	}
 
 	f.control("Repair web2")
-	for _, screen := range [][2]string{{"hosts", "but is still"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "Daily report"}} {
+	for _, screen := range [][2]string{{"hosts @web", "but is still"}, {"clusters", "Groups:"}, {"status @all", "needs attention"}, {"daily @web", "Daily report"}} {
 		f.say("/als " + screen[0])
 		if text := f.newestWith(screen[1], screen[0]); !regexp.MustCompile(`web2\s.*still drained`).MatchString(text) {
 			t.Errorf("%s says:\n%s", screen[0], text)
