@@ -38,6 +38,9 @@ func (s *Scene) AddFleet() (err error) {
 	const web = "  - name: web\n"
 	entry := hostsConfig("fleet", "app", s.Fleet, Web)
 	entry += "      max_unavailable: 25%\n    reads: channel\n"
+	if s.WebStaging != nil {
+		entry += "    approvals: " + Web + "\n"
+	}
 	if err := os.WriteFile(s.Config, []byte(strings.Replace(string(config), web, entry+web, 1)), 0o600); err != nil {
 		return fmt.Errorf("writing the scene's config: %w", err)
 	}

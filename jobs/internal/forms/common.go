@@ -3,7 +3,10 @@ package forms
 import (
 	"slices"
 
+	"alsbot/config"
 	"alsbot/internal/grammar"
+	"alsbot/internal/model"
+	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -17,15 +20,20 @@ const (
 // usual has the operations that most people need, the most needed first. They stand in until a cluster has a history.
 var usual = []string{"status", "patch status", "patch install", "backups", "backups take", "export cluster", "logs", "restart"}
 
-// addCommon gives a form without an operation those that people have requested most on its cluster.
-func addCommon(f *reply.Form, tx store.Tx) (err error) {
+// addCommon gives a form without an operation those that people have requested most on its cluster. near has the clusters of
+// the form's channel.
+func addCommon(f *reply.Form, tx store.Tx, near access.Clusters) (err error) {
 	if f.Request.Operation != "" {
 		return nil
+	}
+	fitting := f.Operations
+	if f.Request.Cluster == "" && !slices.ContainsFunc(near, func(c config.Cluster) bool { return !c.IsHosts() }) {
+		fitting = fitting.For(model.HostsCluster)
 	}
 	var names []string
 	uses := map[string]int{}
 	add := func(name string) {
-		if op, offered := grammar.Meant(f.Operations, name); offered {
+		if op, offered := grammar.Meant(fitting, name); offered {
 			if !slices.Contains(names, op.Name) {
 				names = append(names, op.Name)
 			}

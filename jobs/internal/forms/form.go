@@ -84,7 +84,7 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 	}
 	b.offerGroups(&f, groups)
 	err = b.Store.View(ctx, func(tx store.Tx) error {
-		return errors.Join(fillForm(&f, tx, b.Config, b.Rights, seen), addCommon(&f, tx))
+		return errors.Join(fillForm(&f, tx, b.Config, b.Rights, seen), addCommon(&f, tx, b.Rights.Near(seen, channel)))
 	})
 	return f, err
 }
