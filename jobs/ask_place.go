@@ -2,17 +2,14 @@ package jobs
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
 	"alsbot/config"
 	"alsbot/internal/grammar"
-	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/planning/configured"
-	"alsbot/internal/records/machinestore"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
@@ -70,7 +67,7 @@ func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
 		return own[0].chosen()
 	}
 	if slices.ContainsFunc(all, func(f fit) bool { return len(f.hosts()) > 0 }) {
-		switch named := e.withNamedHosts(ctx, all.where(isSeen)); {
+		switch named := withNamedHosts(all.where(isSeen)); {
 		case len(named.where(isNear)) > 0:
 			near = named.where(isNear)
 		case len(named) > 0 && named[0].onlyReads():
@@ -182,28 +179,23 @@ func (e *Engine) fitsOf(text string) (all fits) {
 	return all
 }
 
-// withNamedHosts returns the clusters that have all hosts which their command names.
-func (e *Engine) withNamedHosts(ctx context.Context, all fits) fits {
+// withNamedHosts returns the clusters that may have all hosts which their command names. Only kato knows the nodes of ALS, and such
+// clusters often have the same private addresses. So each ALS cluster that accepts the command counts.
+func withNamedHosts(all fits) fits {
 	return all.where(func(f fit) bool {
-		known := e.namesOfHosts(ctx, f.in)
-		return len(f.hosts()) > 0 && !slices.ContainsFunc(f.hosts(), func(name string) bool { return !slices.Contains(known, name) })
+		known := namesOfHosts(f.in)
+		isUnknown := func(name string) bool { return !slices.Contains(known, name) }
+		return len(f.hosts()) > 0 && (f.isALS() && f.err == nil || !slices.ContainsFunc(f.hosts(), isUnknown))
 	})
 }
 
-// namesOfHosts returns what --node may be on a cluster. The nodes of ALS are those that kato has listed last.
-func (e *Engine) namesOfHosts(ctx context.Context, in *config.Cluster) []string {
-	names := slices.AppendSeq(in.HostNames(), maps.Keys(in.Addresses))
+// namesOfHosts returns what --node may be on a cluster of plain hosts.
+func namesOfHosts(in *config.Cluster) []string {
+	names := in.HostNames()
 	for _, h := range in.Hosts {
 		for _, role := range h.Roles {
 			names = append(names, model.RolePrefix+role)
 		}
-	}
-	if !in.IsHosts() {
-		_ = e.st.View(ctx, func(tx store.Tx) error { // Without the nodes, the person chooses the cluster.
-			core, err := machinestore.Get(tx, machine.Name{Cluster: in.Name, Node: model.Core})
-			names = append(names, core.Nodes.Names...)
-			return err
-		})
 	}
 	return names
 }

@@ -1,6 +1,7 @@
 package everyday
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -114,4 +115,25 @@ func TestWhatANewcomerTypesLeadsOnWithOnePress(t *testing.T) {
 			t.Errorf("the button has made `%s`", r.Text)
 		}
 	})
+}
+
+// ALS clusters often have the same private addresses, and the config needn't list them.
+func TestAnAddressImpliesNoClusterWhileAnotherMayHaveIt(t *testing.T) {
+	t.Parallel()
+	for _, channel := range []string{scene.Prod, scene.Approve} {
+		clusters := func(b *bubble.Bubble) string {
+			c := b.Nodes.Config("prod")
+			login := fmt.Sprintf("user: %s, identity_file: %q, known_hosts: %q", c.User, c.IdentityFile, c.KnownHosts)
+			return fmt.Sprintf("  - {name: prod, channel: %s, core: %q, %s}\n", scene.Prod, c.Core, login) +
+				fmt.Sprintf("  - {name: other, channel: %s, core: other.invalid, addresses: {10.0.0.12: 'dea.invalid:22'}, %s}\n", channel, login)
+		}
+		playWith(t, bubble.Options{Config: bubble.Config{Clusters: clusters, More: "watch: {every: 0}"}}, func(m team) {
+			const command = "restart dea --node 10.0.0.12"
+			if channel == scene.Prod {
+				m.matches(m.refused(scene.Ann, command), "Add @prod or @other")
+			} else if r := m.Run(m.ask(scene.Ann, command)); r.Request.Cluster != "prod" {
+				m.t.Errorf("in the channel of @prod, it became `%s`", r.Text)
+			}
+		})
+	}
 }
