@@ -26,7 +26,7 @@ type Package struct {
 	CVEs   []string `json:"cves,omitempty"`
 	Waited int      `json:"waited,omitempty"`
 	// Bad has versions, separated by blanks, that do Harm for as long as they are installed. Harm is a value of the fault update,
-	// or STATUS=site.
+	// or STATUS=site. On a host in use, it may also be STATUS=SERVICE, which holds from that service's next start on.
 	Bad  string `json:"bad,omitempty"`
 	Harm string `json:"harm,omitempty"`
 }

@@ -34,15 +34,16 @@ func daemons() []daemon {
 // libraries has the library of each package that has one.
 func libraries() map[string]string {
 	const dir = "/usr/lib/x86_64-linux-gnu/"
-	return map[string]string{"libc6": dir + "libc.so.6", "openssl": dir + "libssl.so.3", "zlib1g": dir + "libz.so.1"}
+	return map[string]string{"libc6": dir + "libc.so.6", "openssl": dir + "libssl.so.3", "zlib1g": dir + "libz.so.1",
+		"libxml2": dir + "libxml2.so.2", "php-cart": "/usr/lib/php/cart.so"}
 }
 
 const deleted = " (deleted)"
 
 func (d daemon) file(name string) string { return "/proc/" + strconv.Itoa(d.pid) + "/" + name }
 
-func daemonNamed(unit string) (daemon, bool) {
-	all := daemons()
+func daemonOn(root, unit string) (daemon, bool) {
+	all := daemonsOf(root)
 	i := slices.IndexFunc(all, func(d daemon) bool { return d.name == strings.TrimSuffix(unit, ".service") })
 	if i < 0 {
 		return daemon{}, false
@@ -53,8 +54,11 @@ func daemonNamed(unit string) (daemon, bool) {
 // ProcessFiles returns the files of a node that say what its services run.
 func ProcessFiles() []string {
 	files := []string{"/proc/1/comm"}
-	for _, d := range daemons() {
+	for _, d := range allDaemons() {
 		files = append(files, d.file("maps"), d.file(startsFile), d.file(defectFile), d.file(culpritsFile))
+	}
+	for _, d := range daemonsInUse() {
+		files = append(files, d.file(answerFile))
 	}
 	return files
 }
@@ -75,14 +79,18 @@ func furnishProcesses(root string, plain bool) (err error) {
 		case d.pid == 1:
 			cgroup = "/init.scope"
 		}
-		err = errors.Join(err, os.MkdirAll(root+d.file(""), 0o755),
-			os.WriteFile(root+d.file("comm"), []byte(d.command+"\n"), 0o644),
-			os.WriteFile(root+d.file("cgroup"), []byte("0::"+cgroup+"\n"), 0o644))
+		err = errors.Join(err, d.furnish(root, cgroup))
 	}
 	if plain {
 		err = errors.Join(err, os.MkdirAll(filepath.Join(root, "run/systemd/system"), 0o755))
 	}
 	return errors.Join(err, startServices(root, faults{}))
+}
+
+func (d daemon) furnish(root, cgroup string) error {
+	return errors.Join(os.MkdirAll(root+d.file(""), 0o755),
+		os.WriteFile(root+d.file("comm"), []byte(d.command+"\n"), 0o644),
+		os.WriteFile(root+d.file("cgroup"), []byte("0::"+cgroup+"\n"), 0o644))
 }
 
 // FurnishConfigTests gives nginx and sshd of a plain host programs whose tests accept their configs. Other hosts go without, because
@@ -91,7 +99,7 @@ func (c *Cluster) FurnishConfigTests(ip string) error {
 	root := c.disk.path(ip)
 	err := os.MkdirAll(root+"/usr/sbin", 0o755)
 	for _, name := range []string{"nginx", "ssh"} {
-		d, _ := daemonNamed(name)
+		d, _ := daemonOn(root, name)
 		program := root + "/usr/sbin/" + d.command
 		err = errors.Join(err, os.WriteFile(program, []byte("#!/bin/sh\n"), 0o755),
 			os.WriteFile(root+d.file("cmdline"), []byte(d.command), 0o644),
@@ -105,7 +113,7 @@ func (c *Cluster) FurnishConfigTests(ip string) error {
 
 // startServices gives all services new processes, as a boot does.
 func startServices(root string, f faults) (err error) {
-	for _, d := range daemons() {
+	for _, d := range daemonsOf(root) {
 		err = errors.Join(err, d.startUnder(root, f))
 	}
 	return err
@@ -116,7 +124,7 @@ func (d daemon) start(root string) error {
 	for i, name := range d.uses {
 		maps = fmt.Appendf(maps, "7f%02x00000000-7f%02[1]x00100000 r-xp 00028000 08:01 %-26d %s\n", i, 4000+i, libraries()[name])
 	}
-	return errors.Join(d.countStart(root), d.setMaps(root, maps))
+	return errors.Join(d.countStart(root), d.setMaps(root, maps), d.afterStart(root))
 }
 
 // setMaps replaces the file in one step, because a script may be reading it.
@@ -127,14 +135,14 @@ func (d daemon) setMaps(root string, maps []byte) error {
 
 // hasEnded reports whether a service has no process.
 func hasEnded(root, unit string) bool {
-	d, exists := daemonNamed(unit)
+	d, exists := daemonOn(root, unit)
 	info, err := os.Stat(root + d.file("maps"))
 	return exists && err == nil && info.Size() == 0
 }
 
 // replaceLibrary leaves the processes that have loaded a package's library with a deleted file.
 func replaceLibrary(root, name string) error {
-	for _, d := range daemons() {
+	for _, d := range daemonsOf(root) {
 		if !slices.Contains(d.uses, name) {
 			continue
 		}
@@ -156,7 +164,7 @@ func (c *Cluster) ReplaceLibrary(ip, name string) error { return replaceLibrary(
 
 // StartService gives a service of a node a new process, as a person does who repairs it.
 func (c *Cluster) StartService(ip, name string) error {
-	d, exists := daemonNamed(name)
+	d, exists := daemonOn(c.disk.path(ip), name)
 	if !exists {
 		return fmt.Errorf("a simulated node has no service %s", name)
 	}
@@ -165,7 +173,7 @@ func (c *Cluster) StartService(ip, name string) error {
 
 // StopService ends the process of a service of a node, as a person does who begins a repair.
 func (c *Cluster) StopService(ip, name string) error {
-	d, exists := daemonNamed(name)
+	d, exists := daemonOn(c.disk.path(ip), name)
 	if !exists {
 		return fmt.Errorf("a simulated node has no service %s", name)
 	}
@@ -174,13 +182,13 @@ func (c *Cluster) StopService(ip, name string) error {
 
 // EndedServices returns the services of a node that have no process, because their restart has failed.
 func (c *Cluster) EndedServices(ip string) []string {
-	return slices.DeleteFunc(units(), func(unit string) bool { return !hasEnded(c.disk.path(ip), unit) })
+	return slices.DeleteFunc(units(c.disk.path(ip)), func(unit string) bool { return !hasEnded(c.disk.path(ip), unit) })
 }
 
 // OldCode returns the services of a node that run a replaced library, each with the packages of those libraries.
 func (c *Cluster) OldCode(ip string) (map[string][]string, error) {
 	old := map[string][]string{}
-	for _, d := range daemons() {
+	for _, d := range daemonsOf(c.disk.path(ip)) {
 		maps, err := os.ReadFile(c.disk.path(ip) + d.file("maps"))
 		if err != nil {
 			return nil, err
@@ -208,7 +216,7 @@ func (t *tool) manageServices(command string, words []string) int {
 	}
 	status := 0
 	for _, unit := range words {
-		d, exists := daemonNamed(unit)
+		d, exists := daemonOn(t.root, unit)
 		var err error
 		switch {
 		case !exists:
@@ -228,7 +236,7 @@ func (t *tool) manageServices(command string, words []string) int {
 }
 
 func (t *tool) showService(unit string) int {
-	d, exists := daemonNamed(unit)
+	d, exists := daemonOn(t.root, unit)
 	switch {
 	case !exists:
 		t.say("MainPID=0\nActiveState=inactive\nSubState=dead\n")
@@ -249,7 +257,7 @@ func (t *tool) showService(unit string) int {
 
 // ldd prints the libraries of a service's program.
 func (t *tool) ldd() int {
-	for _, d := range daemons() {
+	for _, d := range daemonsOf(t.root) {
 		if slices.Equal(t.args, []string{"/usr/sbin/" + d.command}) {
 			for _, name := range d.uses {
 				t.say("\t%s => %s (0x00007f0000000000)\n", filepath.Base(libraries()[name]), libraries()[name])
@@ -264,7 +272,7 @@ func (t *tool) ldd() int {
 func (t *tool) queryFiles() int {
 	status := 0
 	for _, word := range t.args[1:] {
-		d, isUnit := daemonNamed(strings.TrimPrefix(word, "/usr/lib/systemd/system/"))
+		d, isUnit := daemonOn(t.root, strings.TrimPrefix(word, "/usr/lib/systemd/system/"))
 		owner := ownerOf(word)
 		switch {
 		case t.args[0] == "-L":

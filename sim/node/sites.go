@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -33,16 +34,27 @@ func (t *tool) perl() int {
 		t.say("| %s PHP Fatal error:  Uncaught Error: Class \"Cart\" not found in /srv/www/index.php:3\n", clock().Format("2006/01/02 15:04:05"))
 		return 0
 	}
-	const request = SiteName + "," + SiteName + ",127.0.0.1,80"
-	isAsked := slices.Contains(t.args, "site="+request)
-	if slices.Contains(t.args, "find=sites") {
-		isAsked = !t.failed("nginx") && !slices.Contains(t.args, "skip="+SiteName) && !slices.Contains(t.args, "skip=80")
-	} else if t.failed("nginx") {
-		status = "closed"
-	}
-	if isAsked {
-		t.say("site %s %s\n", request, status)
+	if isInUse(t.root) {
+		for _, b := range backends() {
+			t.answerFor(b.site, b.status(t.root), fmt.Sprint(b.port))
+		}
+	} else {
+		t.answerFor(SiteName, status, "")
 	}
 	t.say("end\n")
 	return 0
+}
+
+// answerFor prints the lines of a site, if the arguments ask for it. target is where nginx passes its requests, or "".
+func (t *tool) answerFor(site, status, target string) {
+	request := site + "," + site + ",127.0.0.1,80"
+	switch finds := slices.Contains(t.args, "find=sites"); {
+	case finds && !t.failed("nginx") && !slices.Contains(t.args, "skip="+site) && !slices.Contains(t.args, "skip=80"):
+		t.say("site %s %s\nbehind %s %s\n", request, status, site, target)
+	case finds, !slices.Contains(t.args, "site="+request):
+	case t.failed("nginx"):
+		t.say("site %s closed\n", request)
+	default:
+		t.say("site %s %s\n", request, status)
+	}
 }

@@ -17,7 +17,13 @@ func systemTools() map[string]func(*tool) int {
 }
 
 // units returns the services of every node.
-func units() []string { return []string{"cron", "dbus", "nginx", "ssh"} }
+func units(root string) (names []string) {
+	for _, d := range daemonsOf(root)[1:] {
+		names = append(names, d.name)
+	}
+	slices.Sort(names)
+	return names
+}
 
 // unsimulated takes the place of a real command that must never run.
 func (t *tool) unsimulated() int {
@@ -62,7 +68,7 @@ func (t *tool) systemctl() int {
 		return t.unsimulated()
 	}
 	switch unit := strings.TrimSuffix(words[1], ".service"); {
-	case !slices.Contains(units(), unit):
+	case !slices.Contains(units(t.root), unit):
 		t.say("inactive\n")
 		return 4
 	case t.failed(unit):
@@ -83,7 +89,7 @@ func (t *tool) journalctl() int {
 			unit = t.args[i+1]
 		}
 	}
-	if unit = strings.TrimSuffix(unit, ".service"); !slices.Contains(units(), unit) {
+	if unit = strings.TrimSuffix(unit, ".service"); !slices.Contains(units(t.root), unit) {
 		t.say("-- No entries --\n")
 		return 0
 	}

@@ -69,7 +69,7 @@ func harmsOfVersions(root string) map[string]string {
 
 // runsReplaced reports whether a service still runs the former library of a package, so that the new one can't harm it yet.
 func runsReplaced(root, service, name string) bool {
-	d, _ := daemonNamed(service)
+	d, _ := daemonOn(root, service)
 	maps, _ := os.ReadFile(root + d.file("maps")) // A service without a process runs nothing.
 	return slices.Contains(d.uses, name) && bytes.Contains(maps, []byte(libraries()[name]+deleted))
 }
@@ -78,8 +78,8 @@ func runsReplaced(root, service, name string) bool {
 func (c *Cluster) LostServices(ip string) []string {
 	root := c.disk.path(ip)
 	harms := harmsOfVersions(root)
-	return slices.DeleteFunc(units(), func(unit string) bool {
-		d, _ := daemonNamed(unit)
+	return slices.DeleteFunc(units(root), func(unit string) bool {
+		d, _ := daemonOn(root, unit)
 		if harms[unit] == loops {
 			return false
 		}
@@ -106,7 +106,7 @@ func (d daemon) startUnder(root string, f faults) error {
 // success. A bad library harms a service only when that restarts.
 func (t *tool) harmService(p Package) error {
 	harm, name, _ := strings.Cut(t.value("update"), "=")
-	d, exists := daemonNamed(name)
+	d, exists := daemonOn(t.root, name)
 	if exists {
 		culprits, _ := os.ReadFile(t.root + d.file(culpritsFile)) // The first culprit finds no file.
 		err := errors.Join(os.WriteFile(t.root+d.file(defectFile), []byte(harm), 0o644),
@@ -116,7 +116,7 @@ func (t *tool) harmService(p Package) error {
 		}
 	} else if slices.Contains(strings.Fields(p.Bad), p.Candidate) {
 		harm, name, _ = strings.Cut(p.Harm, "=")
-		d, exists = daemonNamed(name)
+		d, exists = daemonOn(t.root, name)
 		exists = exists && !slices.Contains(d.uses, p.Name)
 	}
 	switch {
@@ -130,7 +130,7 @@ func (t *tool) harmService(p Package) error {
 
 // acquit ends the defects whose last culprit is a package that has gone back. It starts no service.
 func acquit(root, name string) (err error) {
-	for _, d := range daemons() {
+	for _, d := range daemonsOf(root) {
 		text, missing := os.ReadFile(root + d.file(culpritsFile))
 		if missing != nil {
 			continue
@@ -147,8 +147,8 @@ func acquit(root, name string) (err error) {
 // showAllUnits answers `systemctl show` for patterns. A service in a crash loop is up at each look, each time after a new start.
 func (t *tool) showAllUnits() int {
 	t.say("Id=multi-user.target\nNames=multi-user.target default.target\nLoadState=loaded\nActiveState=active\nSubState=active\n")
-	for _, name := range units() {
-		d, _ := daemonNamed(name)
+	for _, name := range units(t.root) {
+		d, _ := daemonOn(t.root, name)
 		if d.defect(t.root, t.faults) == loops {
 			if err := d.countStart(t.root); err != nil {
 				return t.fail(1, "systemctl: %s", err)
@@ -182,6 +182,11 @@ func (t *tool) ss() int {
 	t.say(line, 22, "ssh")
 	if !t.failed("nginx") {
 		t.say(line, 80, "nginx")
+	}
+	for _, b := range backends() {
+		if isInUse(t.root) && !t.failed(b.service) {
+			t.say(line, b.port, b.service)
+		}
 	}
 	return 0
 }

@@ -43,6 +43,8 @@ type Options struct {
 	// Databases makes them those of hostbed.NewDatabases, with the further Packages.
 	Databases bool
 	Packages  string
+	// InUse makes them those of hostbed.NewInUse, whatever Systemd says.
+	InUse bool
 	// Balancer adds the cluster @edge. Its one host, lb1, is the last node of the bed.
 	Balancer bool
 	// Etcd has the endpoints of the store. Without any, the store is a file.
@@ -90,6 +92,9 @@ func Start(t testing.TB, o Options) *Bot {
 
 func newBed(t testing.TB, o Options, names []string) *hostbed.Bed {
 	t.Helper()
+	if o.InUse {
+		return hostbed.NewInUse(t, names...)
+	}
 	if o.Databases {
 		return hostbed.NewDatabases(t, o.Systemd, o.Packages, names...)
 	}
@@ -184,6 +189,13 @@ func (b *Bot) Restart() {
 	b.process.Stderr = log
 	b.must(b.process.Start())
 	b.Await("the start of alsbot", func() bool { return b.Slack.Sockets() > 0 && b.get("/runs", new(any)) == nil })
+}
+
+// Become kills alsbot, and starts another program with the same store.
+func (b *Bot) Become(program string) {
+	b.t.Helper()
+	b.program = program
+	b.Restart()
 }
 
 // Reconfigure restarts alsbot with the config of other options. They may have fewer hosts, but no others.

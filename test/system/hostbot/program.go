@@ -54,3 +54,14 @@ func built(t testing.TB, tags string) string {
 	}
 	return path
 }
+
+// Released returns the path of alsbot as a commit has it. The checkout needs its history.
+func Released(t testing.TB, commit string) string {
+	t.Helper()
+	dir := t.TempDir()
+	const script = `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2" && cd "$2" && go build -o alsbot ./cmd/alsbot`
+	if output, err := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", commit, dir).CombinedOutput(); err != nil {
+		t.Fatalf("building %s: %v: %s", commit, err, output)
+	}
+	return filepath.Join(dir, "alsbot")
+}
