@@ -51,6 +51,7 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r survey.Reader
 	}
 	results, _ := r.Probe(ctx, cluster, ospatch.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
+	c.unreadServers(ctx, r, withSudo)
 	c.room(ctx, r, cluster)
 	results, _ = r.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
 	obstacles, remarks := hostbackup.SourceFindings(all, results)

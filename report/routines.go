@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/planning/omit"
+	"alsbot/internal/planning/repair"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/present/madeup"
 	"alsbot/internal/present/outlook"
@@ -40,6 +41,11 @@ func (rd *routineReader) note(err error) { rd.err = errors.Join(rd.err, err) }
 
 func (rd *routineReader) cluster(in config.Cluster) outlook.Cluster {
 	c := outlook.Cluster{Name: in.Name, IsHosts: in.IsHosts(), MaxAge: in.OS.MaxAge}
+	cases, err := machinestore.SuspectsOf(rd.tx, in.Name)
+	rd.note(err)
+	for _, one := range cases {
+		c.HeldTogether = append(c.HeldTogether, repair.HeldTogether(one)...)
+	}
 	in.Windows = rd.cfg.WindowsOf(in.Name)
 	names := outlook.Operations(in.IsHosts())
 	for _, s := range configured.Schedules(rd.cfg, in, names...) {

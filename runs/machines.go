@@ -73,7 +73,7 @@ func (r *Run) machineName(node string) machine.Name {
 // owedItem returns an item that the run opens now.
 func (r *Run) owedItem(kind machine.Kind) machine.Item {
 	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request),
-		Procedure: r.procedure(), Owed: true}
+		Procedure: r.procedure(), Owed: true, OfRepair: r.By == System && ospatch.IsPatch(r.Request)}
 }
 
 // procedure returns the name of the run's procedure, or "" for one of alsbot's own commands.
@@ -255,6 +255,21 @@ func recordReboots(tx store.Tx, r *Run) (err error) {
 				s.Rebooted()
 			}
 		}))
+	}
+	return err
+}
+
+// recordSwitchedOff takes the services that somebody has switched off during a turn out of the baseline that its host still owes.
+func recordSwitchedOff(tx store.Tx, r *Run) (err error) {
+	for _, s := range r.Steps {
+		off := slices.DeleteFunc(slices.Clone(s.Services.Reported), func(loss baseline.Loss) bool { return loss.Kind != baseline.SwitchedOff })
+		if len(off) > 0 {
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Turn.Node), func(state *machine.State) {
+				if held := state.Left.Baseline; held != nil {
+					state.Left.Baseline = new(held.Without(off))
+				}
+			}))
+		}
 	}
 	return err
 }

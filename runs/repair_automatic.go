@@ -16,13 +16,13 @@ import (
 	"alsbot/store"
 )
 
-// This file carries out `os.on_failure: undo`. Each step is a run of `os undo`. It is created in the transaction that ends the patch or
-// the step before, so a crash neither loses nor repeats one. The patch keeps the list of the steps, and gets their outcome.
+// This file carries out `os.on_failure: undo`. Each step is a run of `os undo`, or of `os patch` if it puts an undo's versions back.
+// It is created in the transaction that ends the patch or the step before, so a crash neither loses nor repeats one. The patch keeps the list of the steps, and gets their outcome.
 
 // continueRepair requests the next automatic step after a run that has ended, or records that none follows.
 func continueRepair(tx store.Tx, ended *Run) (err error) {
 	patch := *ended
-	if isStep := ended.After != "" && ospatch.IsUndo(ended.Request); isStep {
+	if isStep := ended.After != "" && (ospatch.IsUndo(ended.Request) || ospatch.IsPatch(ended.Request)); isStep {
 		if patch, _, err = Get(tx, ended.After); err != nil || !patch.Repair.UnderWay() {
 			return err
 		}
@@ -58,7 +58,7 @@ func (r *Run) mayBeFollowed() bool {
 		return false
 	}
 	for _, a := range r.attempts() {
-		if a.Result == repair.NeedsMore || a.Result == repair.Needless {
+		if a.Result == repair.NeedsMore || a.Result == repair.Needless || a.Result == repair.AllSpared {
 			return true
 		}
 	}
@@ -82,8 +82,12 @@ func (r *Run) brokenHosts() (hosts []string) {
 func requestStep(tx store.Tx, patch, before *Run, a repair.Action) (err error) {
 	req := model.Request{
 		Operation: ospatch.Undo.Name, Cluster: a.Cluster, Args: append([]string{a.Run}, a.Packages...),
-		Flags: map[string][]string{model.FlagNode: {strings.Join(a.Hosts, ",")}}, Reason: "run " + patch.ID + " has failed",
+		Flags: map[string][]string{model.FlagNode: {strings.Join(a.Hosts, ",")}},
 	}
+	if a.Verb == repair.Install {
+		req = ospatch.PutBackRequest(a.Cluster, a.Packages, a.Hosts)
+	}
+	req.Reason = "run " + patch.ID + " has failed"
 	step := Run{
 		ID: NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))), Text: model.Command(req), Request: req, Effect: model.Restart,
 		By: System, State: Planned, Asked: time.Now().UTC().Round(0), After: patch.ID,
@@ -102,6 +106,7 @@ func requestStep(tx store.Tx, patch, before *Run, a repair.Action) (err error) {
 
 // stepsTaken returns what the automatic steps after a patch have done.
 func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
+	lost := patch.lostNames()
 	for _, id := range patch.Repair.Steps {
 		step, isKept, err := Get(tx, id)
 		if err != nil {
@@ -111,16 +116,21 @@ func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
 			continue
 		}
 		t := repair.Taken{Packages: step.Request.Args[1:], Hosts: strings.Split(step.Request.Flag(model.FlagNode), ",")}
+		if ospatch.IsPatch(step.Request) {
+			t.Packages, t.PutsBack = step.Request.Args, true
+			t.Lost = step.lostNames()
+		}
 		attempts, traces := step.attempts(), step.traces()
 		for _, host := range t.Hosts {
 			if traces[host].Drained || traces[host].Changed {
 				t.Reached = append(t.Reached, host)
 			}
-			if a := attempts[host]; a.Result == repair.Helped {
+			if a := attempts[host]; a.Result == repair.Helped || t.PutsBack && traces[host].Healthy {
 				t.Passed = append(t.Passed, host)
 				t.Helped = prose.Unique(append(t.Helped, a.Gone...))
 			} else if a.Result == repair.DidNotHelp {
 				t.InVain = prose.Unique(append(t.InVain, a.Gone...))
+				t.Cost = prose.Unique(append(t.Cost, slices.DeleteFunc(a.Cost, func(name string) bool { return slices.Contains(lost, name) })...))
 			}
 		}
 		all = append(all, t)
@@ -128,11 +138,21 @@ func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
 	return all, nil
 }
 
+// lostNames returns all that the comparisons of a run have found missing.
+func (r *Run) lostNames() (names []string) {
+	for _, s := range r.Steps {
+		for _, loss := range s.Services.Lost {
+			names = append(names, loss.Name)
+		}
+	}
+	return names
+}
+
 // concludeRepair gives a patch the outcome of its automatic steps, the last of which has just ended.
 func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, taken []repair.Taken) error {
 	machines, err := machinestore.Of(tx, patch.Request.Cluster)
 	cases, unread := machinestore.SuspectsOf(tx, patch.Request.Cluster)
-	o := repair.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Down: downtime(patch, last)}
+	o := repair.Outcome{Taken: taken, Lost: cases.LostIn(patch.ID), Sources: cases.SourcesIn(patch.ID), Down: downtime(patch, last)}
 	attempts, isAnyOut := last.attempts(), false
 	for _, host := range patch.leftHosts(machines) {
 		isOut := machines[host].IsOut()
@@ -166,7 +186,8 @@ func concludeRepair(tx store.Tx, patch, last *Run, ways map[string]machine.Way, 
 // handOver gives a patch the step that a person has to take for the first host that is still broken. record is that host's.
 func (r *Run) handOver(o *repair.Outcome, last *Run, ways map[string]machine.Way, record machine.Record) {
 	host := o.Broken[0]
-	if last.attempts()[host].Result != repair.DidNotHelp {
+	hasPutBack := ospatch.IsPatch(last.Request) && last.wasFailing(host)
+	if result := last.attempts()[host].Result; result != repair.DidNotHelp && result != repair.AllSpared && !hasPutBack {
 		o.Obstacle = last.Why()
 	}
 	switch w, found := ways[host]; {

@@ -75,9 +75,13 @@ func (r *Run) attempts() map[string]repair.Attempt {
 			a.Lost = blame.Lost
 			a.Silent = blame.Silent
 			a.Compared = ran && (compared.OK() || len(compared.Services.LostServices()) > 0)
-			a.Ran = slices.Concat(r.Plan.Roll.NotedOn(host), r.Plan.Roll.SitesOn(host).Names())
+			a.Cost = roll.CostOf(r.Plan.Roll, host, blame.Lost, compared.Services.Lost)
 			a.WasHealthy = !r.wasUnhealthy(host)
 		}
+		attempts[host] = a
+	}
+	for host, a := range attempts {
+		a.Spared = ospatch.SparedOn(*r.Plan, host)
 		attempts[host] = a
 	}
 	return attempts
@@ -112,7 +116,8 @@ func closeRepaired(tx store.Tx, r *Run) error {
 }
 
 // repairs reports whether a turn of the run that ends with a healthy host makes up for an unfinished change of another operation.
-// An undo makes up for an update and for the tries to repair it. An update makes up for an undo.
+// An undo makes up for an update and for the tries to repair it. An update makes up for an undo, and for the step that
+// has put an undo's versions back.
 func (r *Run) repairs(item machine.Item) bool {
 	var operations []string
 	switch {
@@ -121,6 +126,9 @@ func (r *Run) repairs(item machine.Item) bool {
 		operations = []string{ospatch.Patch.Name, ospatch.Undo.Name, ospatch.Reboot.Name, "restart"}
 	case ospatch.IsPatch(r.Request):
 		operations = []string{ospatch.Undo.Name}
+		if item.OfRepair {
+			return true
+		}
 	}
 	req, _ := grammar.ParseForAnyKind(item.Command, als.Operations) // A command that can't be read has no operation.
 	return slices.Contains(operations, req.Operation)

@@ -23,6 +23,10 @@ func (u *Upkeep) reportSlowRepairs(ctx context.Context) error {
 		for _, id := range ids {
 			r, _, unread := runs.Head(tx, id)
 			err = errors.Join(err, unread)
+			if r.By == runs.System { // The head doesn't name the run that this one follows.
+				r, _, unread = runs.Get(tx, id)
+				err = errors.Join(err, unread)
+			}
 			if calls.IsRepairStep(r) {
 				steps = append(steps, r)
 			}
@@ -30,7 +34,7 @@ func (u *Upkeep) reportSlowRepairs(ctx context.Context) error {
 		return err
 	})
 	for _, step := range steps {
-		_, unsaid := u.ledger.Transition(ctx, step.Request.Arg(0), runs.System, func(tx store.Tx, patch *runs.Run) error {
+		_, unsaid := u.ledger.Transition(ctx, step.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
 			if !patch.Repair.UnderWay() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
 				return runs.ErrUnchanged
 			}

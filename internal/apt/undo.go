@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"alsbot/internal/nodescript"
+	"alsbot/internal/text/prose"
 )
 
 // This file keeps the installed versions of packages before an update, and puts them back. The debs of one installation are a set,
@@ -94,11 +95,12 @@ const (
 // UndoFacts is what the scripts of Keeping and UndoCommand have printed.
 type UndoFacts struct {
 	Debs map[string]DebState // Debs has the state of each package's old version.
-	// Owners has the kept package with the unit of each running service, and Loaded those whose programs or libraries it runs.
-	Owners, Loaded map[string][]string
-	Programs       map[string][]string // Programs has the file names of each running service's programs.
-	Removes        []string            // Removes has the packages that apt would remove.
-	Unpinned       bool                // The pins couldn't be written.
+	// Owners has the packages with the unit or the script of each running service. Loaded has those whose programs or libraries it
+	// runs, and Extensions those of them from which it has only plugins.
+	Owners, Loaded, Extensions map[string][]string
+	Programs                   map[string][]string // Programs has the file names of each running service's programs.
+	Removes                    []string            // Removes has the packages that apt would remove.
+	Unpinned                   bool                // The pins couldn't be written.
 }
 
 // factLine matches a package or a unit, followed by a state or by packages.
@@ -107,13 +109,14 @@ var factLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:+_.@\\-]{0,250}( ` + n
 // take reads a line of those scripts, and ignores all others.
 func (f *UndoFacts) take(word, rest string) {
 	f.Unpinned = f.Unpinned || word == "unpinned"
-	if !slices.Contains([]string{"keep", "deb", "owns", "loads", "program", "removes"}, word) || !factLine.MatchString(rest) {
+	if !slices.Contains([]string{"keep", "deb", "owns", "calls", "loads", "extends", "program", "removes"}, word) || !factLine.MatchString(rest) {
 		return
 	}
 	if f.Debs == nil {
 		f.Debs = map[string]DebState{}
 		f.Owners = map[string][]string{}
 		f.Loaded = map[string][]string{}
+		f.Extensions = map[string][]string{}
 		f.Programs = map[string][]string{}
 	}
 	subject, fact, _ := strings.Cut(rest, " ")
@@ -121,7 +124,13 @@ func (f *UndoFacts) take(word, rest string) {
 	case "keep", "deb":
 		f.Debs[subject] = DebState(fact)
 	case "owns":
-		f.Owners[subject] = strings.Fields(fact)
+		f.Owners[subject] = prose.Unique(append(f.Owners[subject], fact))
+	case "calls":
+		if name, file, _ := strings.Cut(fact, " "); !isLauncher(file) {
+			f.Owners[subject] = prose.Unique(append(f.Owners[subject], name))
+		}
+	case "extends":
+		f.Extensions[subject] = strings.Fields(fact)
 	case "loads":
 		f.Loaded[subject] = strings.Fields(fact)
 	case "program":
@@ -129,4 +138,15 @@ func (f *UndoFacts) take(word, rest string) {
 	case "removes":
 		f.Removes = append(f.Removes, subject)
 	}
+}
+
+// launchers has the programs besides interpreters with which a unit only starts its own.
+var launchers = strings.Fields("sh bash dash env nice ionice flock timeout sleep true sudo su runuser setpriv start-stop-daemon docker podman")
+
+// isLauncher reports whether a file that a service calls says nothing about whose service that is.
+func isLauncher(file string) bool {
+	isInterpreter := func(l *Language) bool {
+		return slices.Contains(l.interpreters, strings.TrimRight(file, "0123456789."))
+	}
+	return slices.Contains(launchers, file) || slices.ContainsFunc(languages, isInterpreter)
 }

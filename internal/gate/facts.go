@@ -94,11 +94,11 @@ func (p Policy) Windowed(r runs.Run) bool {
 	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass && !p.EndsNight && !rescues(r)
 }
 
-// rescues reports whether a run is an undo of victims alone. Until it has a plan, an undo without a time is taken for one, so that
+// rescues reports whether a run is a repair of victims alone. Until it has a plan, an undo without a time is taken for one, so that
 // a freeze which would stop it refuses it at once.
 func rescues(r runs.Run) bool {
 	if r.Plan == nil {
-		return ospatch.IsUndo(r.Request) && r.At.IsZero()
+		return ospatch.IsUndo(r.Request) && r.At.IsZero() || r.By == runs.System && ospatch.IsPatch(r.Request)
 	}
 	return r.Plan.Roll != nil && r.Plan.Roll.Rescues
 }

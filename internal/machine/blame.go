@@ -20,6 +20,10 @@ type Blame struct {
 	// Owners has the packages that own those services or have failed to install. Loaded has those that the services had loaded.
 	Owners []string `json:"owners,omitempty"`
 	Loaded []string `json:"loaded,omitempty"`
+	// Extensions has the modules and extensions among those. If a site is lost, all of that is about the services behind it, and
+	// Servers has the web server's own packages. Release 1.5.0 has stored neither, and has counted the web server's as Owners.
+	Extensions []string `json:"extensions,omitempty"`
+	Servers    []string `json:"servers,omitempty"`
 	// Uses has the same packages by service. Release 1.4.0 has stored neither that, nor Sources.
 	Uses map[string][]string `json:"uses,omitempty"`
 	// Restarted has the services whose restart may have caused the loss.
@@ -68,6 +72,8 @@ type Blame struct {
 	FailedUndo string   `json:"failed_undo,omitempty"`
 	Tried      []string `json:"tried,omitempty"`
 	TriedAll   bool     `json:"tried_all,omitempty"`
+	// Spared has what the undos without a person have left out.
+	Spared []Spare `json:"spared,omitempty"`
 	// AptFailed is true if that undo has failed in apt.
 	AptFailed bool `json:"apt_failed,omitempty"`
 	// Back has the lost services that an undo has brought back, and Needed the packages whose undo has cost another service.
@@ -87,6 +93,24 @@ type Blame struct {
 	// Accepted is true from an acknowledgement until the victim has been read for it.
 	Accepted bool `json:"accepted,omitempty"`
 }
+
+// Spare is a source package that alsbot doesn't take back without a person, because of one of its packages.
+type Spare struct {
+	Source  string      `json:"source"`
+	Package string      `json:"package"`
+	Why     SpareReason `json:"why"`
+	Service string      `json:"service,omitempty"` // Service is set for OwnsService.
+}
+
+// SpareReason says what is risky about the undo of a package.
+type SpareReason string
+
+// The reasons.
+const (
+	KeepsData     SpareReason = "database"
+	ScriptsDiffer SpareReason = "scripts"
+	OwnsService   SpareReason = "service" // The package owns another service, which works.
+)
 
 // PackageOf returns the name in a version.
 func PackageOf(version string) string {
@@ -146,6 +170,8 @@ type Way struct {
 	// CanUndo is true if the first step is an undo. Packages has the packages that it names, and is empty for all of the run.
 	CanUndo  bool     `json:"can_undo,omitempty"`
 	Packages []string `json:"packages,omitempty"`
+	// Spare is set if all that could go back next was left out by the undos without a person. It has the reason for the first.
+	Spare Spare `json:"spare,omitzero"`
 	// Service is a lost service whose log can be read, or "".
 	Service    string `json:"service,omitempty"`
 	FailedUndo string `json:"failed_undo,omitempty"`

@@ -51,6 +51,8 @@ type Item struct {
 	Command string `json:"command,omitempty"`
 	// Procedure is the name of the procedure that Command runs, or "" for one of alsbot's own commands.
 	Procedure string `json:"procedure,omitempty"`
+	// OfRepair is true if the run was to put back what an automatic undo had taken off.
+	OfRepair bool `json:"of_repair,omitempty"`
 	// CatchUp is the command with which that procedure has last gone well on other hosts, if this machine has missed that.
 	CatchUp string `json:"catch_up,omitempty"`
 	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.

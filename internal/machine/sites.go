@@ -2,6 +2,7 @@ package machine
 
 import (
 	"slices"
+	"time"
 
 	"alsbot/internal/machine/baseline"
 )
@@ -69,4 +70,13 @@ func (r ServiceReading) statusOf(names []string) int {
 		return 0
 	}
 	return max(int(failed[0].Status), 0)
+}
+
+// unsteadyFor is how long a site counts as unsteady after a check between rolls has seen it fail and recover twice.
+const unsteadyFor = 7 * 24 * time.Hour
+
+// IsUnsteady reports whether a site has lately come and gone.
+func (r ServiceReading) IsUnsteady(site string, now time.Time) bool {
+	recent := slices.DeleteFunc(slices.Clone(r.Faults[site].Spells()), func(s Spell) bool { return now.Sub(s.From) > unsteadyFor })
+	return len(recent) > 1
 }

@@ -33,8 +33,10 @@ type Call struct {
 	Due bool
 }
 
-// IsRepairStep reports whether a run is an undo that alsbot has requested by itself.
-func IsRepairStep(r runs.Run) bool { return r.By == runs.System && ospatch.IsUndo(r.Request) }
+// IsRepairStep reports whether a run is a step of a repair that alsbot has requested by itself.
+func IsRepairStep(r runs.Run) bool {
+	return r.By == runs.System && (ospatch.IsUndo(r.Request) || ospatch.IsPatch(r.Request) && r.After != "")
+}
 
 // After returns the call for a run that has just ended.
 func After(tx store.Tx, r *runs.Run) (Call, error) {

@@ -106,6 +106,7 @@ func (b *Baseline) Keep(earlier Baseline, now Look) {
 		s.Invocation = now.Unit(s.Name).invocation()
 		s.PID = now.Unit(s.Name).mainPID()
 		s.Requested = false
+		s.ByHand = !now.Unit(s.Name).Boots
 		if i := b.index(s.Name); i >= 0 {
 			b.Services[i] = s
 		} else {

@@ -44,7 +44,7 @@ const (
 	ProgramGone LossKind = "program"
 	TableGone   LossKind = "table"
 	InputGone   LossKind = "input" // A table has rules, but no longer any for the packets to the host itself.
-	SiteFails   LossKind = "site"  // A site answers with 500 or above.
+	SiteFails   LossKind = "site"  // A site answers with 500 or above, or with a new 4xx.
 	SiteSilent  LossKind = "site-silent"
 	SiteUnasked LossKind = "site-unasked"
 	ConfigFails LossKind = "config" // The service still runs, but wouldn't survive its next restart.
@@ -57,6 +57,10 @@ const (
 	Moved    LossKind = "moved"    // Another host has taken the service over.
 	Ended    LossKind = "ended"    // A container has done its work.
 	Foreseen LossKind = "foreseen" // No boot was going to bring it back.
+	// SwitchedOff is a service that was stopped and disabled, and by no package. Detail is the instance that has taken its place, or "".
+	SwitchedOff LossKind = "switched-off"
+	// Unsteady is a site that was steady before, and fails some requests, but never several in a row.
+	Unsteady LossKind = "unsteady"
 )
 
 // failing has the kinds of loss that fail a host. Each may be the cause of those after it.
@@ -123,7 +127,7 @@ func (b Baseline) Recheck(l Look, rules Rules) []Loss {
 // Without returns the baseline without the services and sites whose loss a host has passed with.
 func (b Baseline) Without(reported []Loss) Baseline {
 	for _, loss := range reported {
-		isGone := loss.Kind == Moved || loss.Kind == Foreseen
+		isGone := loss.Kind == Moved || loss.Kind == Foreseen || loss.Kind == SwitchedOff && loss.Detail == ""
 		if i := b.index(loss.Name); i >= 0 {
 			b.lacksBackend = b.lacksBackend || isGone && b.Services[i].listens()
 			b.Services = slices.Concat(b.Services[:i], b.Services[i+1:])

@@ -34,8 +34,12 @@ type Look struct {
 	users      map[string]user // The key is the user's ID.
 	sockets    []string        // sockets has the paths of the Unix sockets that listen.
 	sites      Sites
-	unasked    []string // unasked has the names in the web servers' configs for which no request was sent.
-	hasSites   bool     // hasSites is true if the host has asked its sites.
+	unasked    []string            // unasked has the names in the web servers' configs for which no request was sent.
+	unsteady   []string            // unsteady has the sites that have failed a repeated request.
+	passes     map[string][]string // passes has the targets of each site whose config was read.
+	targets    []string            // targets has those of all configs.
+	scripts    map[string][]string // scripts has, for the units that were asked about, the packages that could have disabled them.
+	hasSites   bool                // hasSites is true if the host has asked its sites.
 	tables     []Table
 	mounts     map[string]string // mounts has the type of each mounted filesystem, by its mount point.
 	automatic  []string          // automatic has the directories in which filesystems are mounted on demand.
@@ -85,6 +89,7 @@ func Read(output []byte) Look {
 	l.readExits(all["exits"])
 	l.markBootSet()
 	l.replaced = readReplacements(all["replaced"])
+	l.readScripts(all["owners"])
 	for _, line := range all["owners"] {
 		if m := ownerLine.FindStringSubmatch(line); m != nil {
 			l.owners[strings.TrimPrefix(m[2], "/usr")] = m[1]

@@ -42,15 +42,16 @@ type part struct {
 var parts = []part{{
 	name: PartServices, take: takeAs(PartServices), compare: compareAs(PartServices), foresee: foreseeDisabled(PartServices),
 	losses: map[LossKind]Words{
-		Unreadable: {Clause: "alsbot can't read the services {where}: {detail}", Cure: "Check {host}.", Key: Observe},
-		Crashing:   {Clause: "{name} keeps crashing {where}"},
-		Failed:     {Clause: "{name} didn't come back {where}"},
-		Stopped:    {Clause: "{name} didn't come back {where}"},
-		Starting:   {Clause: "{name} is still starting {where}", Cure: "Check {host}.", Key: Observe},
-		Removed:    {Clause: "{name} no longer exists {where}"},
-		Renamed:    {Clause: "{name} is now called {detail} {where}"},
-		Moved:      {Clause: "{name} was stopped {where}, and now runs on {detail}"},
-		Foreseen:   {Clause: "{name} is gone {where}, because no boot brings it back"},
+		Unreadable:  {Clause: "alsbot can't read the services {where}: {detail}", Cure: "Check {host}.", Key: Observe},
+		Crashing:    {Clause: "{name} keeps crashing {where}"},
+		Failed:      {Clause: "{name} didn't come back {where}"},
+		Stopped:     {Clause: "{name} didn't come back {where}"},
+		Starting:    {Clause: "{name} is still starting {where}", Cure: "Check {host}.", Key: Observe},
+		Removed:     {Clause: "{name} no longer exists {where}"},
+		Renamed:     {Clause: "{name} is now called {detail} {where}"},
+		Moved:       {Clause: "{name} was stopped {where}, and now runs on {detail}"},
+		Foreseen:    {Clause: "{name} is gone {where}, because no boot brings it back"},
+		SwitchedOff: {Clause: "{name} was stopped and disabled {where}, and not by an update"},
 	},
 	hazards: map[HazardKind]Words{
 		NotEnabled: {Clause: "No boot would start {name} {where}", Cure: "Run %s there", Command: "systemctl enable {plain}"},
@@ -127,6 +128,7 @@ var parts = []part{{
 	losses: map[LossKind]Words{
 		SiteFails:   {Clause: "{name} answers {is} {where}, and answered {was} before", Cure: repairSite},
 		SiteSilent:  {Clause: "{name} doesn't answer {where}, and answered {was} before", Cure: repairSite},
+		Unsteady:    {Clause: "{name} answers some requests with {is} {where}, and didn't before"},
 		SiteUnasked: {Clause: "{name} can no longer be asked {where}", Cure: "Check that perl and apt work on {host}."},
 		Moved:       {Clause: "{name} wasn't asked {where}, because its address has left that host"},
 		Foreseen:    {Clause: "{name} answers {is} {where}, probably for lack of a service that needn't be back"},

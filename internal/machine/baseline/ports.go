@@ -153,10 +153,15 @@ const maxSockets = 50
 
 // socketPattern returns the path of a socket in a form that stays the same across starts.
 func socketPattern(file string) string {
+	return printed.Printable(changing.ReplaceAllString(belowRun(file), "*"), 250)
+}
+
+// belowRun spells a path below /var/run with the present name of that directory.
+func belowRun(file string) string {
 	if rest, isOldName := strings.CutPrefix(file, "/var/run/"); isOldName {
-		file = "/run/" + rest
+		return "/run/" + rest
 	}
-	return printed.Printable(changing.ReplaceAllString(file, "*"), 250)
+	return file
 }
 
 func (l *Look) readSockets(all sections) {

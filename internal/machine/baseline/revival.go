@@ -5,17 +5,32 @@ import (
 	"time"
 )
 
-// This file has the rules for a service that a host has lost during the turn of another host.
+// This file has the rules for a service that a host has lost during the turn of another host, and for the restart that a lost site gets.
 
-// Probation is how long such a service has to run after its start, unless Rules.Observe is longer.
+// Probation is how long such a service or site has to work afterwards, unless Rules.Observe is longer.
 const Probation = 5 * time.Minute
 
-// Revival is the one start that a roll gives such a service.
+// ProbationPause is the longest time between two looks during a probation.
+const ProbationPause = 20 * time.Second
+
+// Revival is the one start that a roll gives such a service, or the one restart of the service behind a site.
 type Revival struct {
 	Host string `json:"host"`
 	Loss Loss   `json:"loss"`
-	// Lasted is true once the service has run for its probation. Until then, the loss counts.
+	// Service is the service behind the site, if the loss is that of a site.
+	Service string `json:"service,omitempty"`
+	// Lasted is true once the service or the site has worked for its probation. Until then, the loss counts.
 	Lasted bool `json:"lasted,omitempty"`
+}
+
+// Revived returns the services that some revivals have restarted for their sites.
+func Revived(all []Revival) (services []string) {
+	for _, r := range all {
+		if r.Service != "" {
+			services = union(services, []string{r.Service})
+		}
+	}
+	return services
 }
 
 // Revivable returns the losses in a look whose services alsbot may start now. The look must have the inactive units too.
@@ -28,14 +43,18 @@ func (w *Watch) Revivable(l Look) []Loss {
 	return slices.DeleteFunc(lost, func(loss Loss) bool { return !slices.Contains(startable, loss.Name) })
 }
 
-// OnProbation returns a watch that starts nothing, and ends well once the services of some losses have run for their probation.
+// OnProbation returns a watch that starts nothing, and ends well once the services and sites of some losses have worked for their probation.
 func (w *Watch) OnProbation(lost []Loss) *Watch {
-	services := slices.DeleteFunc(slices.Clone(w.Baseline.Services), func(s Service) bool {
-		return !slices.ContainsFunc(lost, func(loss Loss) bool { return loss.Name == s.Name })
-	})
+	isLost := func(name string) bool {
+		return slices.ContainsFunc(lost, func(loss Loss) bool { return loss.Name == name })
+	}
 	return &Watch{
-		Rules:    Rules{Ignore: w.Ignore, Observe: max(w.Observe, Probation)},
-		Baseline: Baseline{Services: services, Neighbours: w.Baseline.Neighbours},
+		Rules: Rules{Ignore: w.Ignore, Observe: max(w.Observe, Probation)},
+		Baseline: Baseline{
+			Services:   slices.DeleteFunc(slices.Clone(w.Baseline.Services), func(s Service) bool { return !isLost(s.Name) }),
+			Sites:      w.Baseline.Sites.Where(func(s Site) bool { return isLost(s.Name) }),
+			Neighbours: w.Baseline.Neighbours,
+		},
 		Patience: w.Patience, NeverStart: Patterns{"*"}, IsTrial: func([]string) bool { return true },
 	}
 }

@@ -12,6 +12,7 @@ var (
 	foreseeScript = nodescript.Load("baseline/foresee.sh")
 	glanceScript  = nodescript.Load("baseline/glance.sh")
 	startScript   = nodescript.Load("baseline/start.sh")
+	renewScript   = nodescript.Load("baseline/renew.sh")
 	restartScript = nodescript.Load("baseline/restart.sh")
 	journalScript = nodescript.Load("baseline/last_words.sh")
 )
@@ -50,12 +51,24 @@ func GlanceCommand(sites ...string) []string { return glanceScript.Command(sites
 // StartCommand returns the command that orders the start of some units.
 func StartCommand(units ...string) []string { return startScript.Command(units...) }
 
+// RenewCommand returns the command that orders the restart of those of some units that run.
+func RenewCommand(units ...string) []string { return renewScript.Command(units...) }
+
 // RestartCommand returns the command that restarts a unit, and waits for that. With onlyStart, it leaves a running unit alone.
 func RestartCommand(unit string, onlyStart bool) []string {
 	if onlyStart {
 		return restartScript.Command("start", unit)
 	}
 	return restartScript.Command("restart", unit)
+}
+
+// RestartedBy returns the unit of a command that RestartCommand has made.
+func RestartedBy(argv []string) (unit string, isRestart bool) {
+	if len(argv) == 0 {
+		return "", false
+	}
+	unit = argv[len(argv)-1]
+	return unit, slices.Equal(argv, RestartCommand(unit, false))
 }
 
 // JournalCommand returns the command that prints the end of a unit's journal, or of the log of a container or a site.

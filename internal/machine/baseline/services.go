@@ -32,6 +32,8 @@ type Service struct {
 	MayExit bool `json:"may_exit,omitempty"`
 	// OnDemand is true if a socket has started the service. It may be idle afterwards, but has to start.
 	OnDemand bool `json:"on_demand,omitempty"`
+	// ByHand is true if no boot was going to start the service when the turn began.
+	ByHand bool `json:"by_hand,omitempty"`
 	// Requested is true if the change is a restart of this service. It has to be active afterwards, even if the config ignores it.
 	Requested bool `json:"requested,omitempty"`
 }
@@ -53,7 +55,7 @@ func (s Service) loss(kind LossKind) Loss { return Loss{Kind: kind, Part: s.part
 func (l Look) serviceOf(u Unit) Service {
 	return Service{Name: u.Name, Invocation: u.invocation(), PID: u.mainPID(), ConfigPassed: u.config.passed,
 		Healthy: u.container.Health == healthy, MayExit: !u.runs() && (u.IsActive() || u.is("RemainAfterExit", "yes")),
-		OnDemand: l.partOf(u) == PartOnDemand, Worker: u.exits == Clean}
+		OnDemand: l.partOf(u) == PartOnDemand, Worker: u.exits == Clean, ByHand: !u.Boots}
 }
 
 var (

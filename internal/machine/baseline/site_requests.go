@@ -12,13 +12,13 @@ import (
 
 const siteSuffix = ".site"
 
-// defaultSite is the name of what answers a request without a name, unless the config has a name for that server.
+// defaultSite is the name of what answers a request without a name.
 const defaultSite = "default" + siteSuffix
 
 // IsSite reports whether a name is that of a site.
 func IsSite(name string) bool { return strings.HasSuffix(name, siteSuffix) && name[0] != '/' }
 
-// Request is one GET for the path /. A site may have several: on each port, with and without its name.
+// Request is one GET for the path /. A site has one for each port.
 type Request struct {
 	Name string `json:"name"` // Name has the suffix ".site".
 	// Host is the name that is sent, if there is one. It is never looked up.
@@ -39,6 +39,7 @@ const (
 )
 
 const (
+	clientError     Status = 400
 	tooManyRequests Status = 429
 	serverError     Status = 500
 	badGateway      Status = 502
@@ -66,6 +67,10 @@ type Site struct {
 	// Only is set in a baseline if the site has answered only before the drain, or only after it.
 	Only Stage `json:"only,omitempty"`
 
+	// Unsteady is set in a baseline if the site has failed some requests before the turn.
+	Unsteady bool `json:"unsteady,omitempty"`
+	// mayReject is true if a 4xx is no loss, whatever the site has answered before.
+	mayReject bool
 	// isRefused is true if the status may come from a rate limit, and says nothing about the site.
 	isRefused bool
 }
@@ -77,6 +82,15 @@ func (s Site) Fails() bool {
 
 // Works reports whether a site itself has answered below 500.
 func (s Site) Works() bool { return s.Status.IsGood() && !s.isRefused }
+
+// isKeptBy reports whether a later answer to the same request is as good as the site's own.
+func (s Site) isKeptBy(now Site) bool {
+	isNewRejection := now.Status >= clientError && now.Status != tooManyRequests && s.Status < clientError && !s.mayReject
+	return now.Status.IsGood() && !isNewRejection
+}
+
+// IsLostIn reports whether a later answer to the same request shows that the site no longer works.
+func (s Site) IsLostIn(now Site) bool { return now.Fails() || now.Works() && !s.isKeptBy(now) }
 
 // Sites are the sites of one host.
 type Sites []Site
@@ -137,6 +151,9 @@ func AllSites(ignore Patterns, known Sites) []string {
 	return subjects
 }
 
+// Repeatedly is the subject with which a look also finds out whether its sites are steady.
+const Repeatedly = "repeat=8"
+
 // MaxRequests limits the requests of a host, which asks for 20 names and for 4 addresses on each of two ports.
 const MaxRequests = 48
 
@@ -154,7 +171,11 @@ func (l *Look) readSites(all sections) {
 	if lines != nil && !l.hasSites {
 		l.Gaps = append(l.Gaps, NoSites)
 	}
+	l.readTargets(lines)
 	for _, line := range lines {
+		if name, isUnsteady := strings.CutPrefix(line, "unsteady "); isUnsteady {
+			l.unsteady = append(l.unsteady, name+siteSuffix)
+		}
 		if name, isUnasked := strings.CutPrefix(line, "unasked "); isUnasked {
 			l.unasked = append(l.unasked, notInPattern.ReplaceAllString(name[:min(len(name), 80)], "?")+siteSuffix)
 		}

@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -10,18 +11,108 @@ import (
 // silenceLimit is how long a site may give no answer. An app that a socket starts accepts connections before it is ready.
 const silenceLimit = 3 * time.Minute
 
+// A site is lost once a request has failed failuresInARow times. If it was unsteady before, that has to go on for unsteadyLimit.
+const (
+	failuresInARow = 3
+	unsteadyLimit  = time.Minute
+)
+
 // looksAfterError is how many good looks in a row end an error. A load balancer may pass only some requests to a broken upstream.
 const looksAfterError = 6
 
-// awaitsMoreAnswers counts a look, and reports whether it is too early to believe that an error has ended.
-func (w *Watch) awaitsMoreAnswers() bool {
-	switch {
-	case slices.ContainsFunc(w.Check.Lost, Loss.IsError):
-		w.looksOwed = looksAfterError
-	case len(w.Check.Lost) == 0:
-		w.looksOwed--
+// siteWatch is what a Watch remembers of its sites.
+type siteWatch struct {
+	answers map[Request]Site // answers has the last answer to each request that no rate limit has given.
+	streaks map[Request]streak
+	// looksOwed is how many good looks the sites still need after an error, and wasLost is true if that error counts as a loss.
+	looksOwed int
+	wasLost   bool
+	// doubtSince is when the present series of looks with single failures began.
+	doubtSince time.Time
+	// asked counts the times that the caller was asked for restarts, and restarted is when it last made one.
+	asked     int
+	restarted time.Time
+}
+
+// streak has the failures of one request.
+type streak struct {
+	length int // length counts the failures since the last good answer, the first of which was at since.
+	since  time.Time
+	errors int    // errors counts the streaks that began with an error.
+	status Status // status is the last such error.
+}
+
+// followSites counts the failures in a look. It reports whether the look has lost only sites, and none of them counts as lost yet.
+func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
+	memory := &w.sites
+	isLost, hasError := false, false
+	for _, s := range w.Baseline.Sites {
+		answer, _ := l.sites.Find(s.Request)
+		own := memory.streaks[s.Request]
+		isNamed := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool { return loss.Name == s.Name })
+		if own.length++; !isNamed || s.isKeptBy(answer) && !answer.isRefused {
+			own.length = 0
+		}
+		isError := own.length > 0 && !s.Unsteady && s.loss(answer.Status).IsError()
+		if own.length == 1 {
+			own.since = now
+			if isError {
+				own.errors++
+				own.status = answer.Status
+			}
+		}
+		memory.streaks[s.Request] = own
+		hasError = hasError || isError
+		isLost = isLost || isError && memory.wasLost || own.length >= failuresInARow && (!s.Unsteady || now.Sub(own.since) >= unsteadyLimit)
+		if own.errors >= failuresInARow && !slices.ContainsFunc(w.Check.Reported, func(loss Loss) bool { return loss.Name == s.Name }) {
+			w.Check.Reported = append(w.Check.Reported, Loss{Kind: Unsteady, Part: PartSites, Name: s.Name, Is: own.status})
+		}
 	}
-	return w.looksOwed > 0
+	isInDoubt = OnlySites(w.Check.Lost) && !isLost
+	switch {
+	case !isInDoubt:
+		memory.doubtSince = now
+	case now.Sub(cmp.Or(memory.doubtSince, w.began)) >= 2*unsteadyLimit: // Several sites take turns to fail, so no look is ever clean.
+		w.Check.Lost, isInDoubt = nil, false
+	}
+	switch {
+	case hasError && (isLost || now.Before(w.deadline)):
+		memory.looksOwed = looksAfterError
+	case len(w.Check.Lost) == 0:
+		memory.looksOwed--
+	}
+	memory.wasLost = memory.looksOwed > 0 && (memory.wasLost || isLost && hasError)
+	return isInDoubt
+}
+
+// sitesToRevive returns the lost sites for which the caller should look for restarts now. It is asked once when no other turn has
+// explained the loss for a while, and once more before the host fails. A restart can't help while a database or a filesystem is missing.
+func (w *Watch) sitesToRevive(now time.Time, isLastChance bool) []Loss {
+	const early, last = 1, 2
+	nth := early
+	if isLastChance {
+		nth = last
+	} else if !OnlySites(w.Check.Lost) || now.Sub(w.slowSince) < w.Patience {
+		return nil
+	}
+	isFutile := func(loss Loss) bool {
+		return loss.Kind == Unmounted || loss.IsOfService() && keepsData.HasUnit(loss.Name)
+	}
+	if !w.MayRestart || w.sites.asked >= nth || slices.ContainsFunc(w.Check.Lost, isFutile) {
+		return nil
+	}
+	w.sites.asked = nth
+	return slices.DeleteFunc(slices.Clone(w.Check.Lost), func(loss Loss) bool { return !loss.IsOfSite() })
+}
+
+// NoteRestarts tells a watch of restarts that are about to be ordered. The sites then get their wait anew, and a probation.
+func (w *Watch) NoteRestarts(due []Revival, now time.Time) {
+	w.Check.Revivals = slices.Concat(w.Check.Revivals, due)
+	w.sites.restarted = now
+	w.deadline = now.Add(w.Patience)
+	for _, r := range due {
+		delete(w.invocations, r.Service)
+	}
 }
 
 // SeeOthers takes the hosts whose turns are at work after a look. The slow wait for a site begins when none is changing any more.
@@ -49,19 +140,23 @@ func (w *Watch) isSlow() bool {
 	return len(lost) > 0 && !slices.ContainsFunc(lost, func(loss Loss) bool { return !loss.MayBeSlow })
 }
 
-// awaitsAnswer reports whether a silent site may still be starting.
+// awaitsAnswer reports whether a site without an error may still be starting.
 func (w *Watch) awaitsAnswer(now time.Time) bool {
-	return OnlySites(w.Check.Lost) && !slices.ContainsFunc(w.Check.Lost, Loss.IsError) && now.Sub(w.began) < silenceLimit-w.Patience
+	waited := now.Sub(cmp.Or(w.sites.restarted, w.began))
+	return OnlySites(w.Check.Lost) && !slices.ContainsFunc(w.Check.Lost, Loss.IsError) && waited < silenceLimit-w.Patience
 }
 
 // withLastAnswers replaces each refusal by a rate limit in a look with the last answer that the site itself has given.
 func (w *Watch) withLastAnswers(l Look) Look {
+	if w.sites.answers == nil {
+		w.sites.answers, w.sites.streaks = map[Request]Site{}, map[Request]streak{}
+	}
 	l.sites = slices.Clone(l.sites)
 	for i, s := range l.sites {
-		if last, hasAnswered := w.answers[s.Request]; s.isRefused && hasAnswered {
+		if last, hasAnswered := w.sites.answers[s.Request]; s.isRefused && hasAnswered {
 			l.sites[i] = last
 		} else if !s.isRefused {
-			w.answers[s.Request] = s
+			w.sites.answers[s.Request] = s
 		}
 	}
 	return l
@@ -83,20 +178,17 @@ func (w *Watch) refusedIn(l Look, now time.Time) (losses []Loss) {
 
 // sitesToAsk returns the sites that haven't answered well first, because a rate limit may let only one request through.
 func (w *Watch) sitesToAsk() Sites {
-	due := w.Baseline.Sites.Where(func(s Site) bool { return !w.answers[s.Request].Works() })
+	due := w.Baseline.Sites.Where(func(s Site) bool { return !w.sites.answers[s.Request].Works() })
 	return union(due, w.Baseline.Sites).Where(func(s Site) bool { return !w.Ignore.HasSite(s) })
 }
 
-// WatchSites returns a watch of only some sites, which takes looks from GlanceCommand. found has the losses so far, and Check.Beside.
-func WatchSites(sites Sites, rules Rules, patience time.Duration, found Check) *Watch {
-	w := &Watch{Rules: rules, Baseline: Baseline{Sites: sites}, Patience: patience, Check: found, IsTrial: func([]string) bool { return false }}
-	w.awaitsMoreAnswers()
-	return w
-}
-
-// WatchHidden is WatchSites for the hidden sites of a baseline.
-func WatchHidden(b Baseline, rules Rules, patience time.Duration) *Watch {
-	w := WatchSites(b.Hidden(), rules, patience, Check{})
-	w.Baseline.lacksBackend = b.lacksBackend
-	return w
+// OfSites returns a watch with the same settings for only some sites. It takes looks from GlanceCommand, and starts no service.
+// found has the losses so far, and Check.Beside.
+func (w *Watch) OfSites(sites Sites, found Check) *Watch {
+	own := &Watch{Rules: w.Rules, Baseline: Baseline{Sites: sites, lacksBackend: w.Baseline.lacksBackend}, Patience: w.Patience, Check: found,
+		NeverStart: w.NeverStart, MayRestart: w.MayRestart, RestartedBefore: w.RestartedBefore, IsTrial: func([]string) bool { return false }}
+	if slices.ContainsFunc(found.Lost, func(loss Loss) bool { return loss.IsError() && !sites.Named(loss.Name)[0].Unsteady }) {
+		own.sites.looksOwed = looksAfterError
+	}
+	return own
 }

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// This file has the part that is about sites: what has answered below 500 on port 80 or 443 has to do so again.
+// This file has the part that is about sites: what has answered below 500 on port 80 or 443 has to do so again. Within a turn,
+// the same holds for 400.
 
 // Stage says whether a host's drain steps are in effect.
 type Stage string
@@ -45,20 +46,46 @@ func (l Look) Answering(ignore Patterns) Sites {
 	return l.sites.Where(func(s Site) bool { return s.Status.IsGood() && !ignore.HasSite(s) })
 }
 
-func (b *Baseline) takeSites(l Look, rules Rules) { b.Sites = l.Answering(rules.Ignore) }
+func (b *Baseline) takeSites(l Look, rules Rules) {
+	b.Sites = l.Answering(rules.Ignore)
+	b.NoteUnsteady(func(site string) bool { return slices.Contains(l.unsteady, site) })
+}
+
+// NoteUnsteady marks the sites that are known to fail from time to time.
+func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
+	for i, s := range b.Sites {
+		b.Sites[i].Unsteady = s.Unsteady || hasFailed(s.Name)
+	}
+}
+
+// BetweenTurns returns the baseline for a host whose turn it isn't. A new 4xx is then more likely somebody's decision than a fault.
+func (b Baseline) BetweenTurns() Baseline {
+	b.Sites = slices.Clone(b.Sites)
+	for i := range b.Sites {
+		b.Sites[i].mayReject = true
+	}
+	return b
+}
 
 // AddNoted adds the sites that answered when the roll started, and that don't in the baseline's look. A page of maintenance may hide
 // a working site as well as a broken one.
 func (b *Baseline) AddNoted(noted Sites, l Look, hasDrain bool) {
 	for i, s := range b.Sites {
-		if _, isNoted := noted.Find(s.Request); hasDrain && !isNoted {
+		switch before, isNoted := noted.Find(s.Request); {
+		case !isNoted && hasDrain:
 			b.Sites[i].Only = Drained
+		case !isNoted:
+			b.Sites[i].Unsteady = true
+		case hasDrain && before.IsLostIn(s):
+			b.Sites[i] = before
+			b.Sites[i].Only = InService
 		}
 	}
 	for _, s := range noted {
 		now, _ := l.sites.Find(s.Request)
 		if hasDrain || now.Fails() {
 			s.Only = InService
+			s.Unsteady = !hasDrain
 		}
 		if !now.Status.IsGood() && (s.Only != "" || now.isRefused) {
 			b.Sites = append(b.Sites, s)
@@ -72,7 +99,7 @@ func (b Baseline) compareSites(l Look, ignore Patterns) (losses []Loss) {
 		now, _ := l.sites.Find(s.Request)
 		loss := s.loss(now.Status)
 		switch {
-		case now.Status.IsGood(), now.isRefused, ignore.HasSite(s):
+		case s.isKeptBy(now), now.isRefused, ignore.HasSite(s):
 			continue
 		case l.lacks(Port{Number: s.Port}):
 			// The loss of the port says it all, unless the drain had stopped the server. One that stays stopped may have failed over.
@@ -125,7 +152,10 @@ func OnlySites(lost []Loss) bool {
 }
 
 // IsError reports whether a site answers with a status that no slow start explains.
-func (loss Loss) IsError() bool { return loss.Kind == SiteFails && !loss.MayBeSlow }
+// An app server answers 404 until it has loaded its app, so a 4xx is no such status.
+func (loss Loss) IsError() bool {
+	return loss.Kind == SiteFails && loss.Is >= serverError && !loss.MayBeSlow
+}
 
 // mayLackBackend reports whether something that used to listen has failed over, or is down as approvers were told.
 func (b Baseline) mayLackBackend(l Look) bool {
@@ -151,62 +181,6 @@ func (l Look) unseenSites(ignore Patterns) (unasked, broken []string) {
 	}
 	return union(unasked, l.unasked), broken
 }
-
-var (
-	// servesNoSite has the services that restart with many updates, and that no site needs.
-	servesNoSite = slices.Concat(Patterns{"ssh", "sshd", "cron", "atd", "rsyslog"}, ofSystemd, Unsafe)
-	// keepsData has the services that a site may need, and that alsbot doesn't restart on a mere guess.
-	keepsData = Patterns{"postgres*", "mysql*", "mariadb*", "redis*", "valkey*", "memcached", "mongo*", "rabbitmq*", "*search", "etcd"}
-)
-
-// MayServeSites reports whether a site or a health check may depend on a service.
-func MayServeSites(unit string) bool { return !servesNoSite.HasUnit(unit) }
-
-// SiteServers returns the web servers of the lost sites among Check.LostServices.
-func (c Check) SiteServers() (servers []string) {
-	for _, loss := range c.Lost {
-		if loss.Detail != "" && loss.IsOfSite() && slices.Contains(c.LostServices(), loss.Name) {
-			servers = union(servers, []string{loss.Detail})
-		}
-	}
-	return servers
-}
-
-// BehindSites returns the restarted services that may have cost the host a site. It returns none if no site is among Check.LostServices.
-func (c Check) BehindSites() []string {
-	if !slices.ContainsFunc(c.LostServices(), IsSite) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(c.Restarted), func(name string) bool { return !MayServeSites(name) })
-}
-
-// Apps returns those of some services that an undo restarts for the sake of a site. One that has failed to load a new file runs no old
-// code afterwards, so nothing else would restart it.
-func (b Baseline) Apps(services []string) []string {
-	return slices.DeleteFunc(slices.Clone(services), func(name string) bool {
-		i := b.index(name)
-		return i < 0 || keepsData.HasUnit(name) || !b.Services[i].listens() && !IsPHP(name)
-	})
-}
-
-// AppsFirst sorts some services by how likely their restart is to bring a site back.
-func AppsFirst(services []string) []string {
-	rank := func(service string) int {
-		switch {
-		case IsPHP(service):
-			return 0
-		case keepsData.HasUnit(service), Patterns{"fail2ban", "postfix", "exim4", "chrony", "ntp*", "unattended-upgrades"}.HasUnit(service):
-			return 3
-		case Patterns{"nginx", "haproxy"}.HasUnit(service):
-			return 2
-		}
-		return 1
-	}
-	return slices.SortedStableFunc(slices.Values(services), func(a, b string) int { return rank(a) - rank(b) })
-}
-
-// IsPHP reports whether a service is PHP-FPM, which runs new files without a restart.
-func IsPHP(service string) bool { return Patterns{"php*fpm*"}.HasUnit(service) }
 
 // entryFor returns what roll.ignore has to list for a site. A name without a dot keeps its suffix, because it may also be a service's.
 func entryFor(site string) string {

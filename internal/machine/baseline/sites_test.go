@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ func withSite(said, shop string) Look {
 		"host:sites\nsite a.example,a.example,127.0.0.1,80 "+said+"\nend"))
 }
 
-const crashed = "LoadState=loaded ActiveState=failed UnitFileState=disabled"
+const crashed = "LoadState=loaded ActiveState=failed UnitFileState=static"
 
 func TestHowLongAWatchWaitsForASite(t *testing.T) {
 	const never = time.Hour
@@ -32,7 +33,9 @@ func TestHowLongAWatchWaitsForASite(t *testing.T) {
 		lost        []LossKind
 		minutes     int
 	}{
-		"another status below 500":     {first: "404", changes: never},
+		"a redirect":                   {first: "302", changes: never},
+		"a lasting 4xx":                {first: "421", changes: never, lost: []LossKind{SiteFails}, minutes: 3},
+		"a 4xx of a start":             {first: "404", then: "200", changes: 2 * time.Minute, minutes: 2},
 		"an error":                     {first: "500", changes: never, lost: []LossKind{SiteFails}, minutes: 1},
 		"an error beside another turn": {first: "500", then: "200", changes: 10 * time.Minute, beside: []string{"db1"}, minutes: 10},
 		"a slow start":                 {first: "502", then: "200", changes: 14 * time.Minute, minutes: 14},
@@ -99,20 +102,6 @@ func TestAPageOfMaintenanceHidesNothingForGood(t *testing.T) {
 	}
 }
 
-func TestOneGoodAnswerOfALoadBalancerEndsNoError(t *testing.T) {
-	b := Take(withSite("200", enabled), usual)
-	lost, _ := b.Compare(withSite("500", enabled), nil)
-	w := WatchSites(b.Sites, usual, time.Minute, Check{Lost: lost, Beside: []string{"app1"}})
-	now := time.Unix(1, 0)
-	for i, next := 0, (Next{Wait: 1}); next.Wait > 0; i++ {
-		now = now.Add(next.Wait)
-		next = w.See(withSite([]string{"200", "200", "500"}[i%3], enabled), now)
-	}
-	if len(w.Check.Lost) == 0 {
-		t.Error("a site passes although every third answer is an error")
-	}
-}
-
 func TestAServerThatTheUndrainCannotStartLosesItsSite(t *testing.T) {
 	b := Baseline{Sites: withSite("200", enabled).Answering(nil)}
 	b.Sites[0].Only, b.Sites[0].Server = InService, "shop.service"
@@ -120,6 +109,76 @@ func TestAServerThatTheUndrainCannotStartLosesItsSite(t *testing.T) {
 		l := Read(answer(server, "host:ports\nhost:sites\nsite a.example,a.example,127.0.0.1,80 closed\nend"))
 		if lost, _ := b.Compare(l, nil); (len(lost) > 0) != isLost {
 			t.Errorf("%s has the losses %v", server, lost)
+		}
+	}
+}
+
+// watchInTurns gives a watch some answers over and over, until it has its result.
+func watchInTurns(t *testing.T, w *Watch, answers string) {
+	t.Helper()
+	said, now := strings.Fields(answers), time.Unix(1, 0)
+	for i, next := 0, (Next{Wait: 1}); next.Wait > 0; i++ {
+		if now = now.Add(next.Wait); i > 1000 {
+			t.Fatalf("the watch of %s doesn't end", answers)
+		}
+		next = w.See(withSite(said[i%len(said)], enabled), now)
+	}
+}
+
+func TestWhichFailuresMakeALostSite(t *testing.T) {
+	for _, row := range []struct {
+		answers        string
+		isUnsteady     bool
+		lost, reported []LossKind
+	}{
+		{answers: "500" + strings.Repeat(" 200", 99)},
+		{answers: "500 200 200", reported: []LossKind{Unsteady}},
+		{answers: "500 500 500 200 500 200", lost: []LossKind{SiteFails}},
+		{answers: "500 500 500 500 500 500 200", isUnsteady: true},
+		{answers: "500", isUnsteady: true, lost: []LossKind{SiteFails}},
+	} {
+		b := Take(withSite("200", enabled), usual)
+		b.NoteUnsteady(func(string) bool { return row.isUnsteady })
+		w := &Watch{Rules: usual, Baseline: b, Patience: time.Minute, IsTrial: func([]string) bool { return true }}
+		watchInTurns(t, w, row.answers)
+		if !slices.Equal(kinds(w.Check.Lost), row.lost) || row.lost == nil && !slices.Equal(kinds(w.Check.Reported), row.reported) {
+			t.Errorf("%.30s leaves the losses %v, and reports %v", row.answers, w.Check.Lost, w.Check.Reported)
+		}
+	}
+}
+
+func TestANew4xxIsALossOnlyWithinATurn(t *testing.T) {
+	for _, row := range []struct {
+		was, is string
+		isLost  bool
+	}{{"200", "404", true}, {"301", "403", true}, {"401", "404", false}, {"200", "429", false}, {"404", "200", false}} {
+		b, now := Take(withSite(row.was, enabled), usual), withSite(row.is, enabled)
+		inTurn, _ := b.Compare(now, nil)
+		if between := b.BetweenTurns().Recheck(now, usual); (len(inTurn) > 0) != row.isLost || len(between) > 0 {
+			t.Errorf("%+v has the losses %v in a turn, and %v between turns", row, inTurn, between)
+		}
+	}
+}
+
+func TestWhichServiceIsRestartedForASite(t *testing.T) {
+	services := ""
+	for i, name := range []string{"nginx", "blog", "supervisor", "redis-server", "ssh"} {
+		services += "\nId=" + name + ".service\n" + strings.ReplaceAll(enabled, " ", "\n")
+		services += fmt.Sprintf("\nhost:ports\nLISTEN 0 1 *:%d *:* cgroup:/system.slice/%s.service\nhost:units\n", 80+i, name)
+	}
+	for targets, want := range map[string]string{
+		"8000": "[shop] [shop]", "/run/blog.sock": "[blog] [blog]", "8000 7": "[shop] [shop]", "": "[] []", "away": "[] []",
+		"8000 81": "[blog shop] []", "8000 away": "[shop] []", "unknown": "[blog shop] []",
+		"82": "[supervisor] []", "83": "[redis-server] []", "84": "[] []",
+	} {
+		l := Read(answer(enabled, services+"host:ports\n"+shopListens+"host:holders\nu_str /var/run/blog.sock /system.slice/blog.service blog\n"+
+			"host:sites\nsite a.example,a.example,127.0.0.1,80 200\nbehind a.example "+targets+"\ntargets 81 8000\nend"))
+		behind := l.Backends([]Loss{{Name: "a.example.site"}})["a.example.site"]
+		if got := strings.ReplaceAll(fmt.Sprint(behind, l.Restartable(usual, nil)), ".service", ""); got != want {
+			t.Errorf("%q has %s behind it and to restart, want %s", targets, got, want)
+		}
+		if units := l.Restartable(usual, Patterns{"shop", "blog"}); len(units) > 0 {
+			t.Errorf("os.never_restart doesn't protect %q", units)
 		}
 	}
 }

@@ -22,6 +22,8 @@ type Check struct {
 	// UnaskedSites and BrokenSites are only for plans. They have the sites that can't be asked, and those that fail already.
 	UnaskedSites []string `json:"-"`
 	BrokenSites  []string `json:"-"`
+	// Restartable is only for plans too. It has the services that would be restarted for a lost site.
+	Restartable []string `json:"-"`
 
 	// The other fields are set by the step that compares. Lost has the losses that have failed the host.
 	Lost     []Loss `json:"lost,omitempty"`
@@ -39,8 +41,12 @@ type Check struct {
 	// Beside has the other hosts whose turns were at work when a site was lost. The site may depend on them.
 	Beside []string `json:"beside,omitempty"`
 
-	// Revivals has starts between turns, on any hosts of the roll. Each is stored before its order is sent, with the last step of a
-	// complete turn, because a host that waits has no step with a result.
+	// Backends has what may be behind the lost sites. Release 1.5.0 has stored none.
+	Backends Backends `json:"backends,omitempty"`
+	// Disablers has the packages of the turn whose scripts may have disabled a lost service.
+	Disablers []string `json:"disablers,omitempty"`
+	// Revivals are stored before their orders are sent. A comparison has the restarts for its own sites. The last step of a complete turn
+	// has those between turns, on any hosts of the roll, because a host that waits has no step with a result.
 	Revivals []Revival `json:"revivals,omitempty"`
 }
 
@@ -55,10 +61,11 @@ func (c Check) LostServices() (names []string) {
 	return names
 }
 
-// RestartedServices returns the services that have restarted, without the containers and without those that alsbot has found down.
+// RestartedServices returns the services that have restarted, without the containers and without those that alsbot has found down, or has
+// restarted for a site.
 func (c Check) RestartedServices() []string {
 	return slices.DeleteFunc(slices.Clone(c.Restarted), func(name string) bool {
-		return IsContainer(name) || slices.Contains(c.Started, name)
+		return IsContainer(name) || slices.Contains(c.Started, name) || slices.Contains(Revived(c.Revivals), name)
 	})
 }
 
@@ -79,6 +86,11 @@ type Watch struct {
 	OnlyTries  bool
 	// StartedBefore has the services that have had their one start earlier in the roll.
 	StartedBefore []string
+	// MayRestart is true if a lost site may get a restart of the service behind it. RestartedBefore has the services that have had theirs.
+	MayRestart      bool
+	RestartedBefore []string
+	// Packages has the packages that the turn has installed.
+	Packages []string
 	// Settled has losses that are only reported, whatever a look shows: services that other hosts have taken over, and containers that
 	// had ended before a reboot. The caller may add to it between two looks.
 	Settled []Loss
@@ -89,24 +101,27 @@ type Watch struct {
 
 	began, deadline time.Time
 	slowSince       time.Time // The wait of a slow start counts from slowSince.
-	looksOwed       int       // looksOwed is how many good looks the sites still need after an error.
+	sites           siteWatch
 	// cleanSince is the time of the first in the present series of clean looks, or zero.
 	cleanSince  time.Time
 	invocations map[string][]string // invocations has the starts that were seen of each service.
-	answers     map[Request]Site    // answers has the last answer of each site that no rate limit has given.
 	sawCrash    bool
 	files       []string // files has the unit files whose packages the next look has to name.
+	disabled    []string // disabled has the subjects about the services that were switched off.
 }
 
 // Next is what to do after a look. The zero value means that the watch is over, and Watch.Check has its result.
 type Next struct {
-	Start []string      // Start has the services to start now.
-	Wait  time.Duration // Wait is the time until the next look.
+	Start []string // Start has the services to start now.
+	// LostSites has the losses that the caller gives to Watch.RestartsFor now. With IsLastChance, the next look may fail the host.
+	LostSites    []Loss
+	IsLastChance bool
+	Wait         time.Duration // Wait is the time until the next look.
 }
 
 // Subjects returns the subjects of the next look.
 func (w *Watch) Subjects() []string {
-	return slices.Concat(w.Baseline.Names(), w.files, w.sitesToAsk().Subjects())
+	return slices.Concat(w.Baseline.Names(), w.files, w.disabled, w.sitesToAsk().Subjects())
 }
 
 // See takes the next look.
@@ -115,52 +130,64 @@ func (w *Watch) See(l Look, now time.Time) Next {
 		w.began, w.slowSince = now, now
 		w.deadline = now.Add(w.Patience)
 		w.invocations = map[string][]string{}
-		w.answers = map[Request]Site{}
 	}
 	l = w.withLastAnswers(l)
+	undecided := w.settleSwitchedOff(l)
 	w.Check.Lost, w.Check.Reported = w.Baseline.Without(w.Settled).Compare(l, w.Ignore)
 	w.Check.Lost = append(w.Check.Lost, w.refusedIn(l, now)...)
 	w.Check.Reported = append(w.Check.Reported, w.Settled...)
 	restartedAgain := w.follow(l)
-	awaitsAnswers := w.awaitsMoreAnswers()
+	isInDoubt := w.followSites(l, now) || len(undecided) > 0
 	// Most services are back within seconds, so the first looks follow each other quickly.
 	soon := Next{Wait: min(time.Second+now.Sub(w.began)/10, 10*time.Second)}
-
 	starting := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool { return loss.Kind == Starting })
 	if !starting {
 		soon.Start = w.startable(l)
 		w.Check.Started = append(w.Check.Started, soon.Start...)
 	}
 	isSlow := starting || w.isSlow()
-	isTooSlow := isSlow && now.Sub(w.slowSince) >= max(StartLimit, w.Patience)
+	isTooSlow := isSlow && now.Sub(w.slowSince) >= max(StartLimit, w.Patience) && now.Sub(w.sites.restarted) >= silenceLimit
 	if len(soon.Start) > 0 || (isSlow && !isTooSlow) || w.awaitsFirstTry(l, now) || w.awaitsAnswer(now) {
 		w.deadline = now.Add(w.Patience)
 	}
 	overdue := !now.Before(w.deadline)
-
-	if len(w.Check.Lost) > 0 || len(soon.Start) > 0 {
+	switch {
+	case isInDoubt && len(soon.Start) == 0:
+		return Next{Wait: min(soon.Wait, 2*time.Second)}
+	case len(w.Check.Lost) > 0 || len(soon.Start) > 0:
 		w.cleanSince = time.Time{}
-		if overdue || isTooSlow {
+		soon.IsLastChance = overdue || isTooSlow
+		if soon.LostSites = w.sitesToRevive(now, soon.IsLastChance); soon.IsLastChance && len(soon.LostSites) == 0 {
 			return Next{}
 		}
 		return soon
-	}
-	if !w.cleanSince.IsZero() && len(restartedAgain) > 0 && overdue {
+	case !w.cleanSince.IsZero() && len(restartedAgain) > 0 && overdue:
 		w.Check.Lost = restartedAgain
 		return Next{}
-	}
-	if w.cleanSince.IsZero() || len(restartedAgain) > 0 {
+	case w.cleanSince.IsZero() || len(restartedAgain) > 0:
 		w.cleanSince = now
 	}
-	if awaitsAnswers {
+	return w.observe(now)
+}
+
+// observe says what follows a clean look.
+func (w *Watch) observe(now time.Time) Next {
+	needed, pause := w.Observe, time.Minute
+	switch {
+	case w.sites.looksOwed > 0:
 		return Next{Wait: time.Second}
-	}
-	if !w.sawCrash && !w.IsTrial(w.Check.Restarted) {
+	case len(w.Check.Revivals) > 0:
+		needed, pause = max(needed, Probation), ProbationPause
+	case !w.sawCrash && !w.IsTrial(w.Check.Restarted):
 		return Next{}
 	}
-	left := w.Observe - now.Sub(w.cleanSince)
+	left := needed - now.Sub(w.cleanSince)
 	w.Check.Observed = left <= 0
-	return Next{Wait: min(max(left, 0), time.Minute)}
+	w.Check.Revivals = slices.Clone(w.Check.Revivals)
+	for i := range w.Check.Revivals {
+		w.Check.Revivals[i].Lasted = w.Check.Observed
+	}
+	return Next{Wait: min(max(left, 0), pause)}
 }
 
 // awaitsFirstTry reports whether Docker hasn't tried a lost container since the watch began. Its crashes so far say nothing about the
@@ -210,7 +237,7 @@ func (w *Watch) follow(l Look) (restartedAgain []Loss) {
 // startable returns the services that are down, and that alsbot may start. It starts only what a boot or the next client would,
 // because a person or a cluster manager may want any other service off. It starts no container.
 func (w *Watch) startable(l Look) (names []string) {
-	for _, s := range w.Baseline.watched(l, w.Ignore) {
+	for _, s := range w.Baseline.Without(w.Settled).watched(l, w.Ignore) {
 		u := l.Unit(s.Name)
 		isDown := u.IsStopped() || u.hasFailed()
 		hadItsStart := s.Requested || slices.Contains(w.Check.Started, s.Name) || slices.Contains(w.StartedBefore, s.Name)

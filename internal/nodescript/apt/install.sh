@@ -103,6 +103,7 @@ keep_debs() {
   root_script "$@" <<'SCRIPT'
   {
     . apt/parts/package.sh
+    . apt/parts/services.sh
     . apt/parts/keep.sh
   } </dev/null
 SCRIPT

@@ -1,7 +1,7 @@
 #: name apt-undo
 # Puts kept versions back, or changes nothing. Each argument after $2 is NAME=OLD=NEW, where OLD is empty for a package that was added.
 # $2 has the units that may have failed so often that systemd would refuse to start them. $1 is one of:
-#   look   reports the packages, and whether their old versions are kept
+#   look   reports the packages, whether their old versions are kept, and the services that they own
 #   try    reports what apt would install, and which added packages it would have to remove
 #   sweep  as try, and also reports each added package that can go without any other
 #   undo   installs the old versions, removes the added packages, and pins the new versions out. It must not be ended
@@ -60,6 +60,21 @@ inspect_debs() {
   {
     . apt/parts/package.sh
     . apt/parts/inspect.sh
+  } </dev/null
+SCRIPT
+}
+
+report_owned_services() {
+  root_script "$@" <<'SCRIPT'
+  {
+    . apt/parts/services.sh
+    paths=$(mktemp) || exit
+    for version; do
+      echo "package ${version%%=*}"
+      dpkg-query -L "${version%%=*}" || dpkg-query -L "${version%%=*}:$(dpkg --print-architecture)"
+    done >"$paths" 2>/dev/null
+    report_services "$paths" | grep -E '^apt:(owns|calls) '
+    rm -f "$paths"
   } </dev/null
 SCRIPT
 }
@@ -131,6 +146,15 @@ complete_files() {
   list_packages
 }
 
+# Gives the old files the capabilities that they had.
+restore_capabilities() {
+  root sh -c 'for deb; do
+      [ ! -e "${deb%.deb}.caps" ] || while IFS="$(printf "\t")" read -r capabilities path; do
+        setcap "$capabilities" "$path" </dev/null
+      done <"${deb%.deb}.caps"
+    done' sh $debs 2>&1
+}
+
 put_back() {
   # apt refuses to run until dpkg has gone through the journal of an interrupted installation. This changes nothing else.
   ! is_unfinished || root dpkg --set-selections
@@ -141,7 +165,7 @@ put_back() {
   restore_marks "$due"
   installed=$(printf '%s\n' "$packages" | awk '{ printf "%s=%s ", $1, $2 }') unpacked=yes
   for version in $due; do among "$version" "$installed" || unpacked=''; done
-  [ -z "$unpacked" ] || complete_files
+  [ -z "$unpacked" ] || { complete_files; restore_capabilities; }
   # A deleted conffile was packed empty, and dpkg has put that beside its place.
   root find /etc/ -name '*.dpkg-dist' -empty -cnewer "$own/installing" -delete 2>/dev/null
   find_due
@@ -170,6 +194,7 @@ find_due
 [ -z "$due" ] || find_debs
 status=0
 if [ "$mode" = look ]; then
+  [ -z "$due" ] || (report_owned_services $due)
   say described
 elif [ -n "$due$added" ]; then
   prefer_old

@@ -16,9 +16,6 @@ import (
 
 // This file reads from the results of a run what a failed host has lost, and which packages are tied to that.
 
-// runtimes has the packages that start containers, and have no process afterwards.
-var runtimes = map[string]bool{"runc": true, "crun": true}
-
 // LeftDpkgWhole reports whether an installation has failed without leaving a package unfinished.
 func LeftDpkgWhole(r model.Result) bool {
 	return r.Key == stepInstall.Key && r.Trouble == "" && r.Exit == apt.FailedWhole
@@ -26,6 +23,11 @@ func LeftDpkgWhole(r model.Result) bool {
 
 // IsRestarting reports whether a step restarts the services that run old code.
 func IsRestarting(s model.Step) bool { return s.Key == stepRestart.Key }
+
+// HasLostARestart reports whether a patch or an undo has restarted the services that run old code, and one of them hasn't come back.
+func HasLostARestart(r model.Result) bool {
+	return (r.Key == stepRestart.Key || r.Key == stepRestore.Key) && r.Trouble == "" && r.Exit != 0
+}
 
 // BlameOf returns what the results of a run say about a host that has failed. It works without the outputs too, and knows less then.
 func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b machine.Blame) {
@@ -52,9 +54,8 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	kept := apt.Read(resultOf(stepDownload)).Undo
 	notePackages(&b, c, p, host, kept)
 	blameByDpkg(&b, UpdatesOf(c, p).On(host), install, after)
-	blameByServices(&b, kept, apt.ReadSearch(resultOf(stepModules)))
 	compared, ran := roll.Compared(rs, on)
-	blameBySites(&b, compared.Services, kept, apt.ReadSearch(resultOf(stepModules)))
+	blameByLosses(ties{&b, kept, apt.ReadSearch(resultOf(stepModules))}, compared.Services, rs)
 	b.Works = len(b.Refused) > 0 && LeftDpkgWhole(install) && (ran && compared.OK() || !roll.Compares(c)) && c.IsHosts()
 	blameOldCode(&b, c, p, rs, host)
 	return b
@@ -99,32 +100,21 @@ func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Re
 	}
 }
 
-// blameByServices blames the packages of the lost services.
-func blameByServices(b *machine.Blame, kept apt.UndoFacts, modules apt.Search) {
+// blameByLosses blames the packages of the lost services and sites. check is the comparison among a host's results.
+func blameByLosses(t ties, check baseline.Check, rs model.Results) {
+	b := t.blame
 	b.Uses = map[string][]string{}
+	b.Owners = prose.Unique(append(b.Owners, check.Disablers...))
 	for _, lost := range b.Lost {
-		owners, loaded := packagesOfService(*b, lost, kept, modules)
-		b.Owners, b.Loaded = prose.Unique(append(b.Owners, owners...)), prose.Unique(append(b.Loaded, loaded...))
-		b.Uses[lost] = prose.Unique(append(owners, loaded...))
-	}
-}
-
-// packagesOfService returns the kept packages that own a service, and those that it had loaded or that have modules of its language.
-func packagesOfService(b machine.Blame, service string, kept apt.UndoFacts, modules apt.Search) (owners, loaded []string) {
-	units := []string{service}
-	if baseline.IsContainer(service) { // A container has its own files, and needs only Docker from its host.
-		units = []string{"docker.service", "containerd.service"}
-		owners = slices.DeleteFunc(slices.Clone(b.Kept), func(name string) bool { return !runtimes[name] })
-	}
-	for _, unit := range units {
-		owners, loaded = append(owners, kept.Owners[unit]...), append(loaded, kept.Loaded[unit]...)
-	}
-	for _, hit := range modules.Hits {
-		if (apt.Process{Code: kept.Programs[service]}).Interprets(hit.Contents.Languages) {
-			loaded = append(loaded, KeptOfSource(b, hit.Source)...)
+		i := slices.IndexFunc(check.Lost, func(loss baseline.Loss) bool { return loss.IsOfSite() && loss.Name == lost })
+		if i < 0 {
+			t.blameFirst(lost, lost)
+			continue
 		}
+		behind, isGuess := baselineIn(rs).Behind(lost, check, hasRebooted(rs))
+		t.blameSite(lost, check.Lost[i].Detail, behind, isGuess)
+		b.NeedsStart = lacksUpstream(check)
 	}
-	return owners, loaded
 }
 
 // KeptOfSource returns the kept packages of a source, or all of them for "".
@@ -165,7 +155,8 @@ func noteVictims(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 // inOrderOfBlame names the packages that a victim has got. Only the likeliest cause has its versions, so that the text fits a phone.
 func inOrderOfBlame(b machine.Blame, packages []changelog.Package) string {
 	rank := func(p changelog.Package) int {
-		return slices.IndexFunc([][]string{b.Owners, b.Loaded, {p.Name}}, func(names []string) bool { return slices.Contains(names, p.Name) })
+		steps := [][]string{b.Owners, b.Extensions, b.Servers, b.Loaded, {p.Name}}
+		return slices.IndexFunc(steps, func(names []string) bool { return slices.Contains(names, p.Name) })
 	}
 	packages = slices.SortedStableFunc(slices.Values(packages), func(x, y changelog.Package) int { return rank(x) - rank(y) })
 	first := packages[0]

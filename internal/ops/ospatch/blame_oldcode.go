@@ -10,7 +10,6 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
-	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/repair"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
@@ -29,9 +28,13 @@ func restartsBehind(lost string, compared baseline.Check) []string {
 		stillRuns := slices.Contains([]baseline.LossKind{baseline.PortClosed, baseline.SocketGone, baseline.ConfigFails}, loss.Kind)
 		return loss.Name == lost && (stillRuns || compared.Relapsed)
 	}
-	switch {
+	switch behind, isBehindKnown := compared.Backends[lost]; {
 	case baseline.IsContainer(lost):
 		return restarted(func(unit string) bool { return unit == "docker.service" || unit == "containerd.service" })
+	case isBehindKnown:
+		return restarted(func(unit string) bool {
+			return !baseline.IsContainer(unit) && slices.Contains(slices.Concat(behind, compared.SiteServers()), unit)
+		})
 	case baseline.IsSite(lost), lost == "":
 		return restarted(func(unit string) bool { return !baseline.IsContainer(unit) && baseline.MayServeSites(unit) })
 	case slices.ContainsFunc(compared.Lost, mayHaveOldProcess):
@@ -76,7 +79,7 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 	isEarly := len(b.Owners) == 0 && slices.ContainsFunc(rs, func(r model.Result) bool { return r.Services.LostEarly })
 	isTelling := slices.ContainsFunc(b.OldCode, func(old baseline.OldCode) bool { return !repair.IsCLibrary(old.Source) })
 	if len(b.Refused) == 0 && isTelling && !isEarly && !slices.ContainsFunc(check.Lost, isUnexplained) {
-		b.Cleared = unrelated(*b, planned, slices.ContainsFunc(rs, func(r model.Result) bool { return r.Reboot.State == turn.Rebooted }))
+		b.Cleared = unrelated(*b, planned, hasRebooted(rs))
 	}
 }
 

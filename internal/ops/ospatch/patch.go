@@ -209,6 +209,9 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
 		restarts = dueForRestart(r, c, nodes)
 		w = freshWork(r, c, nodes, restarts)
+		if c.Undoable.Automatic {
+			stopAtOtherVersions(&p, c, w)
+		}
 		p.Facts = slices.Concat(packageFacts(c, w), old.facts(c, w), skippedFacts(nodes), undoFact(c, w), untestableFact(c, w))
 		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
 		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))

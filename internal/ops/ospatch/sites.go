@@ -1,42 +1,36 @@
 package ospatch
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
-	"alsbot/internal/apt"
-	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
 	"alsbot/internal/text/prose"
 )
 
-// This file ties a lost site to packages, and to the other hosts that it may depend on.
+// This file ties a lost site to the services of its host, and to the other hosts that it may depend on.
 
-// blameBySites blames the packages that own the server of a lost site. The site loads what that server, PHP and the restarted services
-// belong to or load.
-func blameBySites(b *machine.Blame, check baseline.Check, kept apt.UndoFacts, modules apt.Search) {
-	sites := slices.DeleteFunc(check.LostServices(), func(name string) bool { return !baseline.IsSite(name) })
-	if len(sites) == 0 {
-		return
+// baselineIn returns the baseline among the results of one host. It is empty if there is none.
+func baselineIn(rs model.Results) baseline.Baseline {
+	if i := slices.IndexFunc(rs, func(r model.Result) bool { return r.Services.Baseline != nil }); i >= 0 {
+		return *rs[i].Services.Baseline
 	}
-	php := slices.DeleteFunc(slices.Sorted(maps.Keys(kept.Programs)), func(unit string) bool { return !baseline.IsPHP(unit) })
-	var uses []string
-	for _, unit := range slices.Concat(check.SiteServers(), check.BehindSites(), php) {
-		owners, loaded := packagesOfService(*b, unit, kept, modules)
-		uses = slices.Concat(uses, owners, loaded)
-		if slices.Contains(check.SiteServers(), unit) {
-			b.Owners = prose.Unique(append(b.Owners, owners...))
-		}
+	return baseline.Baseline{}
+}
+
+func hasRebooted(rs model.Results) bool {
+	return slices.ContainsFunc(rs, func(r model.Result) bool { return r.Reboot.State == turn.Rebooted })
+}
+
+// Serving returns baseline.Baseline.Serving for the results of one host's turn.
+func Serving(rs model.Results) (all, apps []string) {
+	if i := slices.IndexFunc(rs, func(r model.Result) bool { return len(r.Services.Lost) > 0 }); i >= 0 {
+		return baselineIn(rs).Serving(rs[i].Services, hasRebooted(rs))
 	}
-	uses = prose.Unique(uses)
-	b.Loaded = prose.Unique(append(b.Loaded, uses...))
-	for _, site := range sites {
-		b.Uses[site] = uses
-	}
-	b.NeedsStart = lacksUpstream(check)
+	return nil, nil
 }
 
 // lacksUpstream reports whether a host had passed its turn, and has only been unable to reach its upstream since another host's turn.
@@ -73,8 +67,8 @@ func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string)
 			continue
 		}
 		names = append(names, r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {
-			_, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.Request)
-			return !hadAnswered && s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
+			before, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.Request)
+			return (!hadAnswered || s.IsLostIn(before)) && s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
 		}).Names()...)
 	}
 	return prose.Unique(names)

@@ -157,3 +157,17 @@ func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
 	seen.Installed = model.SortedSoftware(slices.Collect(maps.Keys(distinct)))
 	return seen
 }
+
+// ChangedBy returns the packages whose scripts a step runs.
+func ChangedBy(s model.Step) (names []string) {
+	var versions []model.Software
+	if IsInstallation(s) {
+		versions = InstalledBy(s)
+	} else if IsUndoing(s) {
+		versions = UndoneBy(s)
+	}
+	for _, one := range versions {
+		names = append(names, one.Name)
+	}
+	return names
+}

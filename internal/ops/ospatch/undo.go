@@ -1,7 +1,6 @@
 package ospatch
 
 import (
-	"cmp"
 	"slices"
 
 	"alsbot/internal/apt"
@@ -186,16 +185,17 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	var all []goingBack
 	for _, n := range nodes {
 		back := chooseBack(r, c, n)
-		if back.trial() != "" {
-			back.heed(&p, r, c, apt.Read(trials[n.listedName]))
-			back.forAPerson = cmp.Or(back.forAPerson, needsAPerson(c, n, back.removed))
+		trial := apt.Read(trials[n.listedName])
+		if c.Undoable.Automatic {
+			back.heedRemovals(c, n, trial)
+		}
+		if back.trial() != "" && back.forAPerson == "" {
+			back.heed(&p, r, c, trial)
 		}
 		all = append(all, back)
 	}
 	noteStaying(&p, r, c, all)
-	if c.Undoable.Automatic {
-		stopForAPerson(&p, all)
-	}
+	noteSpared(&p, all)
 	all = slices.DeleteFunc(all, func(back goingBack) bool { return !back.hasWork() })
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil

@@ -1,16 +1,14 @@
 package ospatch
 
 import (
-	"regexp"
 	"slices"
+	"strings"
 
-	"alsbot/internal/apt"
-	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
 
-// This file has the limits of an undo that alsbot requests by itself.
+// This file has the limits of the steps that alsbot requests by itself: an undo, and the patch that puts an undo's versions back.
 
 // factOnFailure is in a plan whose approval covers such undos. Only a run's first plan can get it, so no reload adds it.
 const factOnFailure = keptPrefix + "on-failure"
@@ -20,7 +18,7 @@ func UndoesFailures(p model.Plan) bool { return p.FactByKey(factOnFailure).Value
 
 // undoFact returns that fact for a first plan, if the config wants it.
 func undoFact(c model.Cluster, w work) []model.Fact {
-	if !c.OS.UndoesFailures || len(w.packageNames(c)) == 0 {
+	if !c.OS.UndoesFailures || c.Undoable.Automatic || len(w.packageNames(c)) == 0 {
 		return nil
 	}
 	return []model.Fact{{Key: factOnFailure, Name: "if a host breaks", Value: "alsbot undoes its updates"}}
@@ -51,26 +49,20 @@ func stopIfNotDue(p *model.Plan, c model.Cluster, hosts []string) bool {
 	return true
 }
 
-var postgreSQLServer = regexp.MustCompile(`^postgresql-[0-9.]+$`)
-
-// needsAPerson says, as a clause, why only a person may decide to take some packages off a host; "" if alsbot may.
-func needsAPerson(c model.Cluster, n node, packages []changelog.Package) string {
-	for _, p := range packages {
-		switch state := n.Undo.Debs[p.Name]; {
-		case databaseServer.MatchString(p.Name), postgreSQLServer.MatchString(p.Name):
-			return p.Name + " is a database server"
-		case state == apt.DebOtherScripts, state == apt.DebLinked:
-			return "the maintainer scripts of " + p.Name + " differ"
-		case !slices.Contains(c.Undoable.Own[n.listedName], p):
-			return "an earlier run has updated " + p.Name
-		}
-	}
-	return ""
+// PutBackRequest returns the request that installs the versions of some packages again which an undo has taken off some hosts.
+func PutBackRequest(cluster string, packages, hosts []string) model.Request {
+	return model.Request{Operation: patchName, Cluster: cluster, Args: packages,
+		Flags: map[string][]string{model.FlagNode: {strings.Join(hosts, ",")}, flagNoReboot: {""}}}
 }
 
-// stopForAPerson stops an automatic undo that might harm data, or that the approval of the patch doesn't cover.
-func stopForAPerson(p *model.Plan, all []goingBack) {
-	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.forAPerson != "" }); i >= 0 {
-		p.Findings.StopAt(all[i].host, "A person has to decide about the next undo, because "+all[i].forAPerson, model.Advice{})
+// stopAtOtherVersions stops such a request if apt would install a version that the approval of the first patch doesn't cover.
+func stopAtOtherVersions(p *model.Plan, c model.Cluster, w work) {
+	for _, host := range w.nodes(c) {
+		for _, one := range w[host] {
+			if !slices.Contains(c.Suspects.Allowed, softwareOf(one)) {
+				p.Findings.StopAt(host, "Nothing was put back, because nobody has approved "+softwareOf(one).String(), model.Advice{})
+				return
+			}
+		}
 	}
 }

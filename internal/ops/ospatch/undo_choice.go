@@ -1,13 +1,14 @@
 package ospatch
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/apt"
+	"alsbot/internal/machine"
+	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
@@ -29,6 +30,8 @@ type goingBack struct {
 	// risky has the reasons why sources that go back need a warning, and staying those why others don't go back.
 	risky   []string
 	staying []stay
+	// spared has the sources that an automatic undo leaves out.
+	spared []machine.Spare
 	// forAPerson says, as a clause, why alsbot must not decide about this undo by itself; "" if it may.
 	forAPerson string
 }
@@ -104,8 +107,9 @@ func chooseBack(r model.Request, c model.Cluster, n node) goingBack {
 				back.done = append(back.done, p)
 			}
 		}
-		back.forAPerson = cmp.Or(back.forAPerson, needsAPerson(c, n, due))
-		back.take(r, c, n, source, due, isNamed || hasFailed)
+		if !c.Undoable.Automatic || !back.spare(c, n, due) {
+			back.take(r, c, n, source, due, isNamed || hasFailed)
+		}
 	}
 	if back.trial() != "" { // What an earlier undo took back has its pin, and is no part of this step.
 		back.done = slices.DeleteFunc(back.done, func(p changelog.Package) bool { return slices.Contains(blame.Tried, p.Name) })
@@ -135,6 +139,9 @@ func (back *goingBack) take(r model.Request, c model.Cluster, n node, source str
 		return
 	case doubt != "":
 		back.risky = append(back.risky, source+" goes back although "+doubt)
+	}
+	if other := ofAnotherService(c, n, due); other.Why != "" && doubt == "" {
+		back.risky = append(back.risky, source+" goes back although its service "+baseline.Short(other.Service)+" works")
 	}
 	back.due = append(back.due, due...)
 }
@@ -230,6 +237,7 @@ func (back *goingBack) heed(p *model.Plan, r model.Request, c model.Cluster, tri
 // noteStaying warns of the sources that stay or that go back with a doubt. If nothing can go back, it stops the plan instead.
 func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBack) {
 	hasWork := slices.ContainsFunc(all, goingBack.hasWork)
+	hasSpared := slices.ContainsFunc(all, func(back goingBack) bool { return len(back.spared) > 0 })
 	var risky groups
 	var stays []stay
 	hostsOf := map[[2]string][]string{}
@@ -252,14 +260,14 @@ func noteStaying(p *model.Plan, r model.Request, c model.Cluster, all []goingBac
 		hosts := hostsOf[[2]string{s.source, s.why}]
 		f := model.Finding{Level: model.Warn, Key: findingStays + ":" + s.source, Subjects: hosts, Fix: s.fix,
 			Text: "The package " + s.source + " can't go back on " + prose.NameOrCount(hosts, "host") + ": " + s.why}
-		if !hasWork {
+		if !hasWork && !hasSpared {
 			f.Level = model.Stop
 			f.Key = findingStays
 			f.Fix = s.fix.NeedingOtherWords()
 		}
 		p.Findings.Add(f)
 	}
-	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isVictim }); i >= 0 && !hasWork && len(stays) == 0 {
+	if i := slices.IndexFunc(all, func(back goingBack) bool { return back.isVictim }); i >= 0 && !hasWork && len(stays) == 0 && !hasSpared {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingStays, Subjects: []string{all[i].host},
 			Text: all[i].host + " has none of the requested versions, and is still out of service",
 			Fix:  model.Advise("When it is repaired, type %s.", model.Typed("retry "+r.Arg(0))).NeedingOtherWords()})

@@ -96,7 +96,7 @@ func whatWentBack(returned, removed []string) string {
 // Refusals returns what the plan of an undo has found in its way, by host.
 func Refusals(p model.Plan) map[string]repair.Attempt {
 	results := map[string]repair.Result{findingStuck: repair.Blocked, findingStays: repair.CannotGoBack, findingWider: repair.NeedsMore,
-		findingNeedless: repair.Needless}
+		findingNeedless: repair.Needless, findingAllSpared: repair.AllSpared}
 	refused := map[string]repair.Attempt{}
 	for _, f := range p.Findings {
 		for _, host := range f.Subjects {

@@ -61,7 +61,7 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
 	return c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...).Where(func(s baseline.Site) bool {
 		now, _ := roll.LookOf(rs, host).Services().Sites.Find(s.Request)
-		return now.Fails()
+		return s.IsLostIn(now)
 	})
 }
 

@@ -65,6 +65,9 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 		case len(again) == 0 || !c.Blame.Installed:
 		case wasFailing && len(versionsOf(again, b.Needed)) > 0: // The repair goes on where it was.
 			b.Withdrawn, b.Unproven = without(b.Withdrawn, again), without(b.Unproven, again)
+			if len(c.Blame.Lost) > 0 { // What the undo had cost may be back.
+				b.Lost = c.Blame.Lost
+			}
 			c.Subjects = without(c.Subjects, again)
 			c.Blame.Kept = without(c.Blame.Kept, machine.PackagesOf(again))
 		default:
@@ -89,6 +92,8 @@ func (s State) spareInnocents(c *Case) {
 	c.Subjects = union(versionsOf(c.Subjects, names), c.Blame.Retried)
 	for _, old := range earlier {
 		c.Blame.Owners = union(old.Blame.Owners, c.Blame.Owners)
+		c.Blame.Extensions = union(old.Blame.Extensions, c.Blame.Extensions)
+		c.Blame.Servers = union(old.Blame.Servers, c.Blame.Servers)
 		c.Blame.Loaded = union(old.Blame.Loaded, c.Blame.Loaded)
 		c.Blame.Cleared = union(old.Blame.Cleared, c.Blame.Cleared)
 		c.Blame.Restarted = union(old.Blame.Restarted, c.Blame.Restarted)

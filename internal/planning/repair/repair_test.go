@@ -76,9 +76,14 @@ const all = "cron libc6 libssl3 shop"
 var (
 	modules    = failure("p1", "cart", func(f *Failure) { f.Blame.From, f.Blame.Everywhere = "p0", true })
 	refused    = failure("p1", "fix forge", func(f *Failure) { f.Blame.Lost, f.Blame.Refused, f.Blame.Works = nil, list("forge"), true })
-	harmful    = undo(DidNotHelp, "shop", func(a *Attempt) { a.Lost, a.Ran = list("shop.service mail.service"), list("mail.service") })
+	harmful    = undo(DidNotHelp, "shop", func(a *Attempt) { a.Lost, a.Cost = list("shop.service mail.service"), list("mail.service") })
+	site       = failure("p1", "cart libssl3 nginx shop", func(f *Failure) { f.Blame.Extensions, f.Blame.Servers = list("cart"), list("nginx") })
 	wasFailing = func(f *Failure) { f.WasFailing = true }
 )
+
+func sparing(source string, why machine.SpareReason) func(*Attempt) {
+	return func(a *Attempt) { a.Spared = []machine.Spare{{Source: source, Why: why}} }
+}
 
 func TestTheNextStep(t *testing.T) {
 	broken, first, other := failure("p1", all), undo(DidNotHelp, "shop"), undo(DidNotHelp, "libssl3")
@@ -89,6 +94,16 @@ func TestTheNextStep(t *testing.T) {
 	}{
 		{"the owner comes first", []Event{broken}, "os undo p1 shop --node web1"},
 		{"then what it loads, without the C library", []Event{broken, first}, "os undo p1 libssl3 --node web1"},
+		{"its extension goes with it", []Event{site}, "os undo p1 cart shop --node web1"},
+		{"the web server comes next", []Event{site, undo(DidNotHelp, "cart shop")}, "os undo p1 nginx --node web1"},
+		{"a spared owner comes before that", []Event{site, undo(DidNotHelp, "cart", sparing("shop", machine.ScriptsDiffer))},
+			"os undo p1 shop --node web1"},
+		{"a spared library comes last", []Event{broken, first, undo(AllSpared, "libssl3", sparing("openssl", machine.KeepsData))},
+			"os undo p1 --node web1"},
+		{"and then it is offered", []Event{failure("p1", "libssl3"), undo(AllSpared, "libssl3", sparing("openssl", machine.KeepsData))},
+			"os undo p1 libssl3 --node web1"},
+		{"a service that works isn't", []Event{failure("p1", "cron"), whole(undo(AllSpared, "", sparing("cron", machine.OwnsService)))},
+			"logs shop --node web1"},
 		{"then the rest", []Event{broken, first, other}, "os undo p1 --node web1"},
 		{"then the log", []Event{broken, first, other, whole(undo(DidNotHelp, "cron libc6"))}, "logs shop --node web1"},
 		{"a source goes together", []Event{failure("p1", "libssl3 openssl")}, "os undo p1 libssl3 openssl --node web1"},

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"slices"
 
 	"alsbot/internal/machine"
@@ -69,7 +70,7 @@ func (s State) Ways(cluster string, isOut func(host string) bool) map[string]mac
 		w, found := s.Of(host).way()
 		i := slices.IndexFunc(all, func(other machine.Way) bool {
 			sameVerb := w.CanUndo && other.CanUndo || w.Reinstall && other.Reinstall
-			return sameVerb && w.Run == other.Run && slices.Equal(w.Packages, other.Packages)
+			return sameVerb && w.Run == other.Run && w.Spare == other.Spare && slices.Equal(w.Packages, other.Packages)
 		})
 		if found && i >= 0 {
 			all[i].Nodes = append(all[i].Nodes, host)
@@ -113,11 +114,12 @@ func (s State) way() (w machine.Way, found bool) {
 		w.Reinstall, w.Packages = true, needed
 	case b.NeedsStart:
 		return w, false
-	case !b.TriedAll:
+	default:
 		s.chooseUndo(&w)
 	}
-	if !w.CanUndo && w.FailedUndo != "" && Works(last) { // No undo has helped, and something else has.
+	if (!w.CanUndo && w.FailedUndo != "" || w.Spare.Why != "") && Works(last) { // No undo has helped, and something else has.
 		w.Works, w.Run = true, last.Run
+		w.CanUndo, w.Packages = false, nil
 	}
 	return w, w.CanUndo || w.Works || !Works(last) && (len(w.Versions)+len(w.OldCode) > 0 || w.FailedUndo != "")
 }
@@ -143,54 +145,106 @@ func IsCLibrary(name string) bool {
 	return slices.Contains([]string{"glibc", "libc6", "libc-bin"}, name)
 }
 
-// chooseUndo gives a way the first of the steps that isn't empty:
-//
-//  1. the packages that own a lost service, or that dpkg's error names;
-//  2. what a lost service loads, apart from the C library, and then the modules and the old code of each earlier run;
-//  3. all that the host has got.
-func (s State) chooseUndo(w *machine.Way) {
-	var owners, loaded, rest, needed []string
-	var modules machine.Way
-	hasMore := false
+// steps has the packages of a host's open cases that no undo has tried, by the step that takes them back.
+type steps struct {
+	own, servers, loaded, rest []string
+	modules                    machine.Way
+	// sparedOwn, spared and working were left out by the undos without a person. Nothing ties the last to what is lost, and its
+	// services work.
+	sparedOwn, spared, working machine.Way
+	// hasAdded is true if the host still has packages that are new to it, and isNarrow if the undo of a whole run would take back what
+	// is innocent, or what a service needs.
+	hasAdded, isNarrow bool
+}
+
+func (s State) steps() (all steps) {
 	for _, c := range s {
 		b := c.Blame
 		names := machine.PackagesOf(left(c))
 		untried := without(only(names, b.Kept), b.Tried)
 		if b.From != "" {
 			if len(untried) > 0 {
-				modules = machine.Way{Run: b.From, Packages: untried, Everywhere: b.Everywhere, Earlier: !c.IsAboutOldCode()}
+				all.modules = machine.Way{Run: b.From, Packages: untried, Everywhere: b.Everywhere, Earlier: !c.IsAboutOldCode()}
 			}
 			continue
 		}
-		owners = append(owners, withSources(c, untried, b.Owners)...)
-		isOther := func(name string) bool { return !IsCLibrary(sourceOf(c, name)) }
-		loaded = append(loaded, withSources(c, untried, where(b.Loaded, isOther))...)
-		rest = append(rest, withSources(c, untried, untried)...)
-		needed = append(needed, b.Needed...)
-		hasMore = hasMore || len(only(names, b.Added)) > 0
+		loaded := where(b.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
+		for _, spare := range b.Spared {
+			its := where(untried, func(name string) bool { return sourceOf(c, name) == spare.Source })
+			untried = without(untried, its)
+			step := &all.spared
+			if len(only(its, b.Owners)) > 0 {
+				step = &all.sparedOwn
+			} else if spare.Why == machine.OwnsService && len(only(its, loaded)) == 0 {
+				step = &all.working
+			}
+			if len(its) > 0 {
+				step.Packages, step.Spare = append(step.Packages, withSources(c, its, its)...), cmp.Or(step.Spare, spare)
+			}
+		}
+		all.own = append(all.own, withSources(c, untried, union(b.Owners, b.Extensions))...)
+		all.servers = append(all.servers, withSources(c, untried, b.Servers)...)
+		all.loaded = append(all.loaded, withSources(c, untried, loaded)...)
+		all.rest = append(all.rest, withSources(c, untried, untried)...)
+		all.hasAdded = all.hasAdded || len(only(names, b.Added)) > 0
+		all.isNarrow = all.isNarrow || len(b.Needed) > 0
 	}
-	last := s.leading()
+	all.isNarrow = all.isNarrow || len(s.leading().Blame.Cleared) > 0
+	return all
+}
+
+// chooseUndo gives a way the first of the steps that isn't empty:
+//
+//  1. the packages that own a lost service or that dpkg's error names, with its modules and extensions, and then a lost site's web server;
+//  2. what a lost service loads, apart from the C library, and then the modules and the old code of each earlier run;
+//  3. all that the host has got.
+//
+// What an undo without a person has left out comes last, unless it owns what is lost.
+func (s State) chooseUndo(w *machine.Way) {
+	all, last := s.steps(), s.leading()
+	spared := all.spared
 	w.CanUndo = true
 	switch {
+	case last.Blame.TriedAll:
+		w.CanUndo = false
 	case len(last.Blame.Wider) > 0:
 		w.Run, w.Packages = last.Blame.WiderOf, last.Blame.Wider
-	case len(owners) > 0:
-		w.Packages = owners
-	case len(loaded) > 0:
-		w.Packages = loaded
-	case modules.Run != "":
-		w.Run = modules.Run
-		w.Packages = modules.Packages
-		w.Everywhere = modules.Everywhere
-		w.Earlier = modules.Earlier
-	case len(needed)+len(last.Blame.Cleared) > 0: // The undo of the whole run would take back what is innocent, or what a service needs.
-		w.Packages, w.CanUndo = rest, len(rest) > 0
+	case len(all.own) > 0:
+		w.Packages = all.own
+	case len(all.sparedOwn.Packages) > 0:
+		w.CanUndo = false
+	case len(all.servers) > 0:
+		w.Packages = all.servers
+	case len(all.loaded) > 0:
+		w.Packages = all.loaded
+	case all.modules.Run != "":
+		w.Run = all.modules.Run
+		w.Packages = all.modules.Packages
+		w.Everywhere = all.modules.Everywhere
+		w.Earlier = all.modules.Earlier
+	case all.isNarrow:
+		w.Packages, w.CanUndo = all.rest, len(all.rest) > 0
 	case w.FailedUndo != "" && lastRun(last) != w.Run:
 		w.Run = lastRun(last)
 	default:
-		w.CanUndo = len(rest) > 0 || hasMore
+		w.CanUndo = len(all.rest) > 0 || all.hasAdded
+	}
+	if len(all.sparedOwn.Packages) > 0 {
+		spared = all.sparedOwn
+	}
+	if !w.CanUndo {
+		w.Packages, w.CanUndo = spared.Packages, len(spared.Packages) > 0
+		w.Spare = cmp.Or(spared.Spare, all.working.Spare)
 	}
 	w.Packages = slices.Compact(slices.Sorted(slices.Values(w.Packages)))
+}
+
+// spareOf returns the entry for a source among some, or the zero value.
+func spareOf(all []machine.Spare, source string) machine.Spare {
+	if i := slices.IndexFunc(all, func(s machine.Spare) bool { return s.Source == source }); i >= 0 {
+		return all[i]
+	}
+	return machine.Spare{}
 }
 
 // withSources returns those of some packages that are wanted, with the others of their sources, which go back too.

@@ -27,11 +27,13 @@ type Attempt struct {
 	// Lost has the services that are down afterwards. Compared is true if all services were checked.
 	Lost     []string
 	Compared bool
-	// Ran has the services that ran before the undo, and WasHealthy is true if the host passed its checks then.
-	Ran        []string
+	// Cost has the services and sites that worked before the undo, and no longer do. WasHealthy is true if the host passed its checks then.
+	Cost       []string
 	WasHealthy bool
 	// Silent is true if alsbot couldn't log in afterwards.
 	Silent bool
+	// Spared has what the undo has left out, because no person had decided about it.
+	Spared []machine.Spare
 	// Wider has the packages that can only go back together, for the result NeedsMore.
 	Wider []string
 }
@@ -39,7 +41,7 @@ type Attempt struct {
 // Result says how an attempt has ended.
 type Result int
 
-// The results. The last four come from the undo's plan, so nothing has changed on the host.
+// The results. The last five come from the undo's plan, so nothing has changed on the host.
 const (
 	Unknown    Result = iota + 1 // The undo was cancelled, or its outcome is unknown.
 	Helped                       // The host has passed its checks.
@@ -49,6 +51,7 @@ const (
 	CannotGoBack // These packages can't go back, while others may.
 	NeedsMore
 	Needless // The host works again without this undo.
+	AllSpared
 )
 
 func (e Undone) apply(s State) State {
@@ -99,7 +102,7 @@ func (s State) divided(resultOf func(host string) Result) (all State) {
 
 // hasHarmed reports whether the undo itself has cost a host something.
 func (a Attempt) hasHarmed(open State) bool {
-	lost := only(a.Lost, a.Ran)
+	lost := a.Cost
 	for _, c := range open {
 		lost = without(lost, c.Blame.Lost)
 	}
@@ -137,6 +140,9 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	b.Unproven = without(b.Unproven, gone)
 	b.Tried = union(b.Tried, machine.PackagesOf(a.Gone))
 	b.Wider = nil
+	isKnown := func(s machine.Spare) bool { return slices.Contains(b.Spared, s) }
+	b.Spared = slices.Concat(b.Spared, slices.DeleteFunc(slices.Clone(a.Spared), isKnown))
+	isWhole := len(e.Packages) == 0 && e.Of == lastRun(*c)
 	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own back.
 		b.Replaced = without(b.Replaced, versionsOf(b.Replaced, machine.PackagesOf(a.Gone)))
 	}
@@ -149,6 +155,9 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 	case NeedsMore:
 		b.Wider, b.WiderOf = a.Wider, e.Of
 		return
+	case AllSpared:
+		b.TriedAll = b.TriedAll || isWhole
+		return
 	case Helped:
 		b.Over, b.Silent = true, false
 		b.Retried, b.Needed = nil, nil
@@ -160,13 +169,14 @@ func (e Undone) note(c *Case, a Attempt, harmed bool) {
 			b.Needed = union(b.Needed, machine.PackagesOf(gone))
 		}
 	case AptFailed, Blocked:
-		b.TriedAll = true
+		b.TriedAll, b.Spared = true, nil
 	case CannotGoBack:
 	}
 	b.Tried = union(b.Tried, where(b.Kept, func(name string) bool {
-		return slices.Contains(e.Packages, name) || slices.Contains(e.Packages, sourceOf(*c, name))
+		isNamed := slices.Contains(e.Packages, name) || slices.Contains(e.Packages, sourceOf(*c, name))
+		return isNamed && spareOf(a.Spared, sourceOf(*c, name)).Why == ""
 	}))
-	b.TriedAll = b.TriedAll || len(e.Packages) == 0 && e.Of == lastRun(*c)
+	b.TriedAll = b.TriedAll || isWhole
 	b.FailedUndo = e.By.Run
 	b.AptFailed = a.Result == AptFailed
 	b.Silent = a.Silent
@@ -195,7 +205,8 @@ func inVain(c *Case, gone []string, a Attempt) []string {
 		return names
 	}
 	b.Back = union(b.Back, back)
-	b.Loaded = without(b.Loaded, without(usedBy(back), usedBy(a.Lost)))
+	cleared := without(usedBy(back), usedBy(a.Lost))
+	b.Loaded, b.Servers = without(b.Loaded, cleared), without(b.Servers, cleared)
 	var sources []string
 	for _, version := range versionsOf(gone, usedBy(back)) {
 		sources = append(sources, sourceOf(*c, machine.PackageOf(version)))

@@ -36,7 +36,10 @@ func Foresee(c model.Cluster, rs model.Results) Foresight {
 	f := Foresight{}
 	for _, r := range rs {
 		if r.Key == probeLook.Key {
-			f[r.Node] = LookIn(r).Foresee(RulesOf(c))
+			look := LookIn(r)
+			check := look.Foresee(RulesOf(c))
+			check.Restartable = look.Restartable(RulesOf(c), NeverRestarted(c, r.Node))
+			f[r.Node] = check
 		}
 	}
 	return f
@@ -199,7 +202,7 @@ func (f Foresight) CheckLine(c model.Cluster, p model.Plan) string {
 		own = []string{prose.Count(len(own), "health check")}
 	}
 	line := "Checks " + cmp.Or(english.WordSeries(append(checked, own...), "and"), "only that each host answers") + askedClause(p.Roll, hosts)
-	return strings.Join(slices.Concat([]string{line}, f.gapClauses(hosts), f.unseenClauses(hosts)), ". ") + "."
+	return strings.Join(slices.Concat([]string{line}, f.restartClauses(p, hosts), f.gapClauses(hosts), f.unseenClauses(hosts)), ". ") + "."
 }
 
 // gapClauses says what can't be compared or tested on some hosts.

@@ -205,6 +205,9 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 			startedOn = append(startedOn, r.Node)
 		}
 		for _, loss := range r.Services.Reported {
+			if loss.Kind == baseline.Unsteady && len(r.Services.Lost) > 0 {
+				continue
+			}
 			if reportedOn[loss] == nil {
 				reported = append(reported, loss)
 			}
@@ -215,7 +218,9 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 		v.Account.Touched = append(v.Account.Touched, startedSentence(started, startedOn))
 	}
 	v.Account.Touched = append(v.Account.Touched, revivalSentences(rs)...)
-	isHarmless := func(loss baseline.Loss) bool { return loss.Kind == baseline.Ended || loss.Kind == baseline.Moved }
+	isHarmless := func(loss baseline.Loss) bool {
+		return loss.Kind == baseline.Ended || loss.Kind == baseline.Moved || loss.Kind == baseline.SwitchedOff
+	}
 	harmless := slices.DeleteFunc(slices.Clone(reported), func(loss baseline.Loss) bool { return !isHarmless(loss) })
 	reported = append(slices.DeleteFunc(reported, isHarmless), harmless...)
 	for i, loss := range reported {
@@ -236,15 +241,22 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	}
 }
 
-// revivalSentences says which services a roll has started between its turns, and whether they have lasted.
+// revivalSentences says which services a roll has started between its turns or restarted for their sites, and whether that has lasted.
 func revivalSentences(rs model.Results) (sentences []string) {
-	var services, hosts, tried []string
+	var services, hosts, tried, apps, sites, siteHosts, triedApps []string
 	for _, r := range rs {
 		for _, revival := range r.Services.Revivals {
-			if revival.Lasted {
+			switch {
+			case revival.Service != "" && revival.Lasted:
+				apps = append(apps, baseline.Short(revival.Service))
+				sites = append(sites, revival.Loss.Subject())
+				siteHosts = append(siteHosts, revival.Host)
+			case revival.Service != "":
+				triedApps = append(triedApps, baseline.Short(revival.Service)+" on "+revival.Host)
+			case revival.Lasted:
 				services = append(services, revival.Loss.Subject())
 				hosts = append(hosts, revival.Host)
-			} else {
+			default:
 				tried = append(tried, revival.Loss.Subject()+" on "+revival.Host)
 			}
 		}
@@ -252,8 +264,16 @@ func revivalSentences(rs model.Results) (sentences []string) {
 	if len(services) > 0 {
 		sentences = append(sentences, startedSentence(services, hosts)+" during another host's turn")
 	}
+	if len(apps) > 0 {
+		slices.Sort(siteHosts)
+		sentences = append(sentences, "Restarted "+prose.Series(prose.Unique(apps))+" on "+nodeList(prose.Unique(siteHosts))+
+			", which brought "+prose.Series(prose.Unique(sites))+" back")
+	}
 	if len(tried) > 0 {
 		sentences = append(sentences, "Tried one start of "+prose.UpToThree(tried))
+	}
+	if len(triedApps) > 0 {
+		sentences = append(sentences, "Tried one restart of "+prose.UpToThree(prose.Unique(triedApps)))
 	}
 	return sentences
 }

@@ -39,7 +39,7 @@ func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, l baseline.L
 	if l.HasUnits() {
 		b := baseline.Of(l.FailedAmong(r.NotedOn(host))...)
 		b.Sites = r.SitesOn(host)
-		lost, _ = b.Compare(l, c.Roll.Ignore)
+		lost, _ = b.BetweenTurns().Compare(l, c.Roll.Ignore)
 	}
 	return lost
 }
@@ -74,4 +74,18 @@ func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time
 		}
 	}
 	return moved
+}
+
+// CostOf returns what worked on a host when a roll started, among the services that it lacks after its turn, and the sites in its losses.
+// A lost service explains a site that doesn't answer.
+func CostOf(r *turn.Roll, host string, services []string, losses []baseline.Loss) []string {
+	cost := only(services, r.NotedOn(host))
+	for _, loss := range losses {
+		isExplained := (loss.MayBeSlow || loss.Kind != baseline.SiteFails) && !baseline.OnlySites(losses)
+		isWorse := func(s baseline.Site) bool { return s.IsLostIn(baseline.Site{Status: loss.Is}) }
+		if loss.IsOfSite() && !isExplained && slices.ContainsFunc(r.SitesOn(host).Named(loss.Name), isWorse) {
+			cost = append(cost, loss.Name)
+		}
+	}
+	return cost
 }

@@ -44,7 +44,7 @@ func baselineStep(host string) model.Step {
 	return s
 }
 
-// startsServices is the last word of a comparison that starts a stopped service once.
+// startsServices is the last word of a comparison that starts a stopped service once, and restarts the service behind a lost site once.
 const startsServices = "start"
 
 // compareStep returns the step that waits for a host's baseline. A crash loop needs two observations to show.
@@ -60,8 +60,9 @@ func compareStep(c model.Cluster, host string, starts bool) model.Step {
 
 // WatchOf returns the watch that carries out a step of the phase Compare. The caller sets its IsTrial.
 func WatchOf(c model.Cluster, s model.Step, b baseline.Baseline) *baseline.Watch {
+	starts := slices.Contains(s.Argv, startsServices)
 	return &baseline.Watch{Rules: RulesOf(c), Baseline: b.While(baseline.Drained), Patience: s.Patience,
-		NeverStart: NeverRestarted(c, s.Node), OnlyTries: !slices.Contains(s.Argv, startsServices)}
+		NeverStart: NeverRestarted(c, s.Node), OnlyTries: !starts, MayRestart: starts}
 }
 
 // LookProbe returns the probe that runs a command of package baseline on a host.

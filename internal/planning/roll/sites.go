@@ -1,8 +1,11 @@
 package roll
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/dustin/go-humanize/english"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
@@ -64,6 +67,41 @@ func askedClause(r *turn.Roll, hosts []string) string {
 		return ""
 	}
 	return ", and asks " + prose.Count(len(prose.Unique(names)), "site")
+}
+
+// restartClauses names the services on some hosts that a plan's roll may restart for their sites.
+func (f Foresight) restartClauses(p model.Plan, hosts []string) []string {
+	var units []string
+	for _, host := range hosts {
+		units = append(units, f[host].Restartable...)
+	}
+	names := shortNames(without(prose.Unique(units), []string{p.Roll.Unit}))
+	slices.Sort(names)
+	switch {
+	case len(names) == 0 || !p.Roll.Compares:
+		return nil
+	case len(names) > 3:
+		return []string{"If a site fails, alsbot restarts the service behind it once"}
+	}
+	return []string{"If a site fails, alsbot restarts " + english.WordSeries(names, "or") + " once"}
+}
+
+// HasHealthCheck reports whether the config has a health check for a host.
+func HasHealthCheck(c model.Cluster, host string) bool {
+	return slices.ContainsFunc(c.Roll.Healthy, func(t model.Task) bool { return isFor(c, t, host) })
+}
+
+// UnreadServersFinding warns that rolls don't see the named sites of a host. The look is from GlanceCommand with AllSites.
+func UnreadServersFinding(c model.Cluster, host string, l baseline.Look) (f model.Finding, found bool) {
+	servers := l.UnreadServers(c.Roll.Ignore)
+	if len(servers) == 0 {
+		return f, false
+	}
+	server := cmp.Or(baseline.Called(servers[0]), "the web server")
+	line := fmt.Sprintf(`{name: the site answers, for: %s, run: [curl, -fsk, --connect-to, "::127.0.0.1:", "https://example.com/"]}`, host)
+	return model.Finding{Level: model.Warn, Nodes: []string{host},
+		Text: "alsbot knows no names of the sites behind " + server + " on " + host + ", so an update can break them unseen",
+		Fix:  model.Advise("Add this line to roll.healthy, with the name of a site: %s", model.Typed(line))}, true
 }
 
 // unseenClauses names the sites of some hosts whose loss the roll wouldn't see.

@@ -60,6 +60,9 @@ func (o *Outlook) where(keep func(Fate) bool) (some []Fate) {
 
 func (o *Outlook) why(f Fate, alike []Fate) string {
 	fixes := prose.Series(namesOf(alike))
+	if f.Cause == Uncorrected && o.mayBeInnocent(f) {
+		return fixes + " went back together with other updates, and may be innocent"
+	}
 	if f.Cause == Uncorrected {
 		return o.whyHeld(namesOf(alike))
 	}
@@ -131,6 +134,10 @@ func (o *Outlook) belongsTo(name string, fixes []string) bool {
 	})
 }
 
+func (o *Outlook) mayBeInnocent(f Fate) bool {
+	return slices.ContainsFunc(f.Software, func(one model.Software) bool { return slices.Contains(o.cluster.HeldTogether, one.Name) })
+}
+
 func (f Fate) isAtWork() bool { return f.by != nil && f.by.IsAtWork }
 
 func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
@@ -139,6 +146,9 @@ func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
 	}
 	switch f.Cause {
 	case Uncorrected:
+		if o.mayBeInnocent(f) {
+			return o.cluster.read(), "" // That offers to try each.
+		}
 		if slices.ContainsFunc(o.Fates, func(other Fate) bool { return other.Kind == Fix && other.Cause == Unscheduled }) {
 			do = model.Cluster{Name: o.cluster.Name}.Command(patchHosts) // The other fixes needn't wait for the correction.
 		}

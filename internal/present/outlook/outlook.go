@@ -81,6 +81,8 @@ type Cluster struct {
 	IsHosts  bool
 	MaxAge   time.Duration
 	Routines []*Routine
+	// HeldTogether has the packages that went back together with others, so that it is unknown which is bad.
+	HeldTogether []string
 }
 
 // Outlook has the fates of all work that waits on a cluster.

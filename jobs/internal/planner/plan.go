@@ -208,6 +208,10 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 			return cluster, model.Plan{}, err
 		}
 	}
+	if ospatch.IsPatch(r.Request) && r.By == runs.System {
+		cluster.Undoable.Automatic = true
+		cluster.History.Rolls.Victims = strings.Split(r.Request.Flag(model.FlagNode), ",")
+	}
 	if cluster.Suspects, err = p.hold(ctx, op, r, cluster, suspects); err != nil {
 		return cluster, model.Plan{}, err
 	}

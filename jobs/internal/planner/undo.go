@@ -78,7 +78,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		return model.Undoable{}, err
 	}
 	u := &model.Undoable{Hosts: map[string][]changelog.Package{}, Own: map[string][]changelog.Package{},
-		Victims: map[string]machine.Blame{}, Automatic: r.By == runs.System}
+		Victims: map[string]machine.Blame{}, Serving: map[string][]string{}, Automatic: r.By == runs.System}
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		id := r.Request.Arg(0)
 		named, kept, err := runs.Get(tx, id)
@@ -171,10 +171,11 @@ func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, c
 	}
 	planned, names := ospatch.UpdatesOf(r.Cluster, *r.Plan), p.presentNames(c, r)
 	u.Unreached, u.Sites = map[string][]changelog.Package{}, map[string]baseline.Sites{}
-	before := &baseline.Baseline{}
 	for _, s := range r.Steps {
-		before = cmp.Or(s.Services.Baseline, before)
-		u.Apps = prose.Unique(append(u.Apps, before.Apps(s.Services.BehindSites())...))
+		if len(s.Services.Lost) > 0 {
+			_, apps := ospatch.Serving(resultsOfTurn(r, s.Step.Turn.Node))
+			u.Apps = prose.Unique(append(u.Apps, apps...))
+		}
 		if host, isListed := names[s.Step.Node]; isListed && s.Sent && u.Hosts[host] == nil && ospatch.KeptSetOf(s.Step) != "" {
 			u.Unreached[host], u.Sites[host] = planned.On(s.Step.Node), r.Plan.Roll.SitesOn(s.Step.Node)
 		}
@@ -205,17 +206,27 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.Shown) bool {
 		return item.Node == c.StepNode(host) && item.OutOfService() && (item.Run == r.ID || item.OfUndo)
 	})
-	before := &baseline.Baseline{}
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {
-			before = cmp.Or(s.Services.Baseline, before)
 			hasFailed = hasFailed || s.Bad()
-			blame.Lost = prose.Unique(slices.Concat(blame.Lost, s.Services.LostServices(), before.Apps(s.Services.BehindSites())))
+			blame.Lost = prose.Unique(slices.Concat(blame.Lost, s.Services.LostServices()))
 		}
 	}
+	serving, apps := ospatch.Serving(resultsOfTurn(r, node))
+	blame.Lost = prose.Unique(append(blame.Lost, apps...))
+	u.Serving[host] = prose.Unique(append(u.Serving[host], serving...))
 	if hasFailed {
 		u.Victims[host] = blame
 	}
+}
+
+func resultsOfTurn(r runs.Run, node string) (rs model.Results) {
+	for _, s := range r.Steps {
+		if s.Step.Turn.Node == node {
+			rs = append(rs, s.Result())
+		}
+	}
+	return rs
 }
 
 // addCases adds what the open cases of a cluster know of the victims.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"alsbot/executor"
+	"alsbot/internal/machine/baseline"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
@@ -25,8 +26,8 @@ type lane struct {
 	driver *driver.Driver
 	// survived has the trials that other hosts had passed when the lane began. Nobody changes this map.
 	survived map[string]bool
-	// revived has the services that the roll has started while the host waited for its turn.
-	revived []string
+	// revived has what the roll has started or restarted while the host waited for its turn.
+	revived []baseline.Revival
 	// turnsAtWork is that of the lane's roll.
 	turnsAtWork *sync.Map
 

@@ -67,7 +67,7 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 		}
 		steps := ro.run.Steps[at.first:at.end]
 		if before := checkIn(steps, turn.Baseline).Baseline; before != nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad) {
-			due := before.Without(checkIn(steps, turn.Compare).Reported).While(baseline.InService)
+			due := before.Without(checkIn(steps, turn.Compare).Reported).While(baseline.InService).BetweenTurns()
 			passed = append(passed, checkedHost{name: h.Name, host: i, baseline: due})
 		}
 	}
@@ -86,6 +86,7 @@ func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen 
 	byNode := seen.ByNode()
 	for _, h := range hosts {
 		look, rules := roll.LookOf(byNode[h.name], h.name), roll.RulesOf(ro.run.Cluster)
+		h.baseline = h.baseline.Without(h.baseline.SwitchedOff(look)) // No package's script is at work after a turn.
 		h.lost = h.baseline.Recheck(look, rules)
 		if moved := ro.w.movesAmong(ctx, ro.run, h.name, h.lost); len(moved) > 0 {
 			h.lost = h.baseline.Without(moved).Recheck(look, rules)

@@ -14,11 +14,8 @@ import (
 	"alsbot/runs"
 )
 
-// This file starts a service that a host has lost during the turn of another host, and waits until the service has run for its
-// probation. No turn is at work meanwhile, because the host's own update may be what crashes the service.
-
-// probationPause is the longest time between two looks at a service on probation.
-const probationPause = 20 * time.Second
+// This file starts a service that a host has lost during the turn of another host, and waits for its probation, or for that of a site
+// whose service was restarted. No turn is at work meanwhile, because the host's own update may be what crashes the service.
 
 // revive starts the lost services that alsbot may start, if one of some hosts has such a service, and waits for their probation.
 // It returns true if it has waited, so that the caller's looks are outdated. The roll is halted if a service hasn't lasted.
@@ -45,9 +42,7 @@ func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited 
 	if len(due) == 0 {
 		return hasWaited, nil
 	}
-	record := ro.recordOfRevivals()
-	record.Services.Revivals = slices.Concat(record.Services.Revivals, due)
-	if err := ro.w.putStep(ctx, ro.run.ID, *record); err != nil {
+	if err := ro.recordRevivals(ctx, due); err != nil {
 		return false, err
 	}
 	var orders []model.Step
@@ -74,23 +69,28 @@ type bystander struct {
 	watch *baseline.Watch
 }
 
-// bystandersAmong returns those of some hosts that the turn of another host may have cost a service.
-func (ro *rolling) bystandersAmong(hosts []string) (all []bystander) {
-	revivals := ro.revivals()
-	add := func(host int, b baseline.Baseline) {
-		name, compared := ro.fleet.Hosts[host].Name, ro.comparisonOf(host)
-		watch := roll.WatchOf(ro.run.Cluster, compared.Step, b)
-		watch.StartedBefore = append(revivedOn(name, revivals), baseline.HadStopped(&b, compared.Services.Started)...)
-		all = append(all, bystander{name, host, watch})
-	}
+// watchBetweenTurns returns the watch for one of the fleet's hosts outside its turn.
+func (ro *rolling) watchBetweenTurns(host int, b baseline.Baseline) *baseline.Watch {
+	compared, revivals := ro.comparisonOf(host), ro.revivalsOn(ro.fleet.Hosts[host].Name)
+	watch := roll.WatchOf(ro.run.Cluster, compared.Step, b)
+	watch.Baseline.Sites = b.Sites // The host is in service.
+	watch.StartedBefore = append(startedBy(revivals), baseline.HadStopped(&b, compared.Services.Started)...)
+	watch.RestartedBefore = baseline.Revived(revivals)
+	return watch
+}
+
+// bystandersAmong returns those of some hosts that wait for their turns, and those that have passed and for which counts is true.
+func (ro *rolling) bystandersAmong(hosts []string, counts func(comparison *runs.StepRecord) bool) (all []bystander) {
 	for _, h := range ro.passedAmong(hosts) {
-		if ro.othersHaveWorkedAfter(ro.comparisonOf(h.host)) {
-			add(h.host, h.baseline)
+		if counts(ro.comparisonOf(h.host)) {
+			all = append(all, bystander{h.name, h.host, ro.watchBetweenTurns(h.host, h.baseline)})
 		}
 	}
 	for _, host := range ro.waitingAmong(hosts) {
-		if !ro.run.Steps[ro.turns[host].first].Bad() {
-			add(host, baseline.Of(ro.run.Plan.Roll.NotedOn(ro.fleet.Hosts[host].Name)...))
+		if name := ro.fleet.Hosts[host].Name; !ro.run.Steps[ro.turns[host].first].Bad() {
+			b := baseline.Of(ro.run.Plan.Roll.NotedOn(name)...)
+			b.Sites = ro.run.Plan.Roll.SitesOn(name)
+			all = append(all, bystander{name, host, ro.watchBetweenTurns(host, b.BetweenTurns())})
 		}
 	}
 	return all
@@ -109,7 +109,7 @@ func (ro *rolling) othersHaveWorkedAfter(own *runs.StepRecord) bool {
 
 // revivable looks at some hosts, and returns the starts that are due there.
 func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baseline.Revival) {
-	bystanders := ro.bystandersAmong(hosts)
+	bystanders := ro.bystandersAmong(hosts, ro.othersHaveWorkedAfter)
 	var probes []model.Step
 	for _, h := range bystanders {
 		probes = append(probes, h.look())
@@ -133,17 +133,40 @@ func (ro *rolling) recordOfRevivals() *runs.StepRecord {
 	return &ro.run.Steps[ro.turns[host].end-1]
 }
 
-// revivals returns all that the roll has on record.
+func (ro *rolling) recordRevivals(ctx context.Context, due []baseline.Revival) error {
+	record := ro.recordOfRevivals()
+	record.Services.Revivals = slices.Concat(record.Services.Revivals, due)
+	return ro.w.putStep(ctx, ro.run.ID, *record)
+}
+
+// withRevivals returns the steps of the complete turns that have revivals on record.
+func (ro *rolling) withRevivals() (steps []*runs.StepRecord) {
+	for host, at := range ro.turns {
+		for i := at.first; i < at.end && ro.fleet.Hosts[host].Stage != roll.AtWork; i++ {
+			if len(ro.run.Steps[i].Services.Revivals) > 0 {
+				steps = append(steps, &ro.run.Steps[i])
+			}
+		}
+	}
+	return steps
+}
+
+// revivals returns all that those steps have.
 func (ro *rolling) revivals() (all []baseline.Revival) {
-	for _, at := range ro.turns {
-		all = append(all, ro.run.Steps[at.end-1].Services.Revivals...)
+	for _, s := range ro.withRevivals() {
+		all = append(all, s.Services.Revivals...)
 	}
 	return all
 }
 
-func revivedOn(host string, all []baseline.Revival) (services []string) {
+func (ro *rolling) revivalsOn(host string) []baseline.Revival {
+	return slices.DeleteFunc(ro.revivals(), func(r baseline.Revival) bool { return r.Host != host })
+}
+
+// startedBy returns the services that some revivals have found down.
+func startedBy(all []baseline.Revival) (services []string) {
 	for _, r := range all {
-		if r.Host == host {
+		if r.Service == "" {
 			services = append(services, r.Loss.Name)
 		}
 	}
@@ -167,8 +190,11 @@ func (ro *rolling) probations() (open []*probation) {
 			lost[r.Host] = append(lost[r.Host], r.Loss)
 		}
 	}
-	for _, h := range ro.bystandersAmong(hosts) {
+	for _, h := range ro.bystandersAmong(hosts, func(*runs.StepRecord) bool { return true }) {
 		h.watch = h.watch.OnProbation(lost[h.name])
+		if baseline.OnlySites(lost[h.name]) {
+			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, host: h.host})
+		}
 		open = append(open, &probation{bystander: h, lost: lost[h.name], answered: time.Now()})
 	}
 	return open
@@ -198,7 +224,7 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 		}
 	}
 	for _, p := range open {
-		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, host: p.host, lost: p.lost}); err != nil {
+		if err := ro.failOutsideTurns(ctx, checkedHost{name: p.name, host: p.host, lost: p.lost, beside: p.watch.Check.Beside}); err != nil {
 			return err
 		}
 	}
@@ -219,7 +245,7 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 		return open, ctx.Err()
 	}
 	var lasted []string
-	pause := probationPause
+	pause := baseline.ProbationPause
 	for _, p := range open {
 		wait := p.see(roll.LookOf(seen[p.name], p.name))
 		switch {
@@ -246,7 +272,7 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (left []*prob
 func (p *probation) see(look baseline.Look) time.Duration {
 	if look.HasUnits() {
 		p.answered = time.Now()
-	} else if time.Since(p.answered) < p.watch.Patience+probationPause {
+	} else if time.Since(p.answered) < p.watch.Patience+baseline.ProbationPause {
 		return verifyPause
 	}
 	return p.watch.See(look, time.Now()).Wait
@@ -254,8 +280,7 @@ func (p *probation) see(look baseline.Look) time.Duration {
 
 // noteLasted records that the probations of some hosts have ended well.
 func (ro *rolling) noteLasted(ctx context.Context, hosts []string) error {
-	for _, at := range ro.turns {
-		s := &ro.run.Steps[at.end-1]
+	for _, s := range ro.withRevivals() {
 		now := slices.Clone(s.Services.Revivals)
 		for i, r := range now {
 			now[i].Lasted = r.Lasted || slices.Contains(hosts, r.Host)
@@ -285,6 +310,10 @@ func probationRemark(open []*probation) string {
 		for _, loss := range p.lost {
 			started = append(started, loss.Subject()+" on "+p.name)
 		}
+	}
+	if baseline.OnlySites(open[0].lost) {
+		return "restarted the service behind " + prose.UpToThree(started) + ". The roll goes on after " +
+			prose.Duration(open[0].watch.Observe) + " without a failure"
 	}
 	return "started " + prose.UpToThree(started) + ", which had stopped. The roll goes on after " +
 		prose.Duration(open[0].watch.Observe) + " without a failure"

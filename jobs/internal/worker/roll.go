@@ -119,7 +119,7 @@ func (ro *rolling) resumeTurns(ctx context.Context) {
 		})
 		left := false
 		for i, s := range steps {
-			left = left || isLeft(s, skipped[at.first+i])
+			left = left || isLeft(s, skipped[at.first+i]) || comparesAfterFailure(ro.run, steps, i)
 		}
 		switch {
 		case steps[0].LeftOut:

@@ -88,13 +88,20 @@ func (s ownStep) takeBaseline(ctx, waiting context.Context) (why string, err err
 	if inPhase(s.run.Steps, turn.Work) < 0 { // The turn only brings its host back, and restarts nothing.
 		plan.Unit = ""
 	}
-	command := baseline.ForeseeCommand(append(strings.Fields(plan.Unit), baseline.AllSites(s.run.Cluster.Roll.Ignore, plan.SitesOn(host))...)...)
+	subjects := baseline.AllSites(s.run.Cluster.Roll.Ignore, plan.SitesOn(host))
+	if len(subjects) > 0 {
+		subjects = append(subjects, baseline.Repeatedly)
+	}
+	command := baseline.ForeseeCommand(append(strings.Fields(plan.Unit), subjects...)...)
 	return await(waiting, s.record.Step.Patience, func() (string, bool, error) {
 		look := s.look(waiting, command)
 		if wait := look.Immaturity(roll.RulesOf(s.run.Cluster)); wait > 0 && sleep(waiting, wait) {
 			look = s.look(waiting, command)
 		}
 		s.record.Services = roll.TakeBaseline(s.run.Cluster, plan, host, look, known.Left.Baseline)
+		if b := s.record.Services.Baseline; b != nil && known.Left.Baseline == nil {
+			b.NoteUnsteady(func(site string) bool { return known.Services.IsUnsteady(site, time.Now()) })
+		}
 		return look.Unread, true, nil
 	})
 }
@@ -112,9 +119,8 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 			ended = append(ended, other.Services.Reported...)
 		}
 	}
-	watch := roll.WatchOf(s.run.Cluster, s.record.Step, *before.Baseline)
+	watch := s.watchOf(s.record, *before.Baseline)
 	watch.Settled = ended
-	watch.StartedBefore = s.revived
 	watch.Check.Started = s.record.Services.Started
 	watch.IsTrial = func(restarted []string) bool {
 		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), func(trial string) bool { return !s.survived[trial] })
@@ -143,7 +149,8 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 		if next.Wait == 0 {
 			break
 		}
-		if err := errors.Join(s.start(ctx, waiting, next.Start), s.w.stillWatching(ctx, s.run.ID, s.record)); err != nil {
+		err := errors.Join(s.start(ctx, waiting, next.Start), s.w.restartInTurn(ctx, waiting, s.lane, s.record, watch, next))
+		if err := cmp.Or(err, s.w.stillWatching(ctx, s.run.ID, s.record)); err != nil {
 			return "", err
 		}
 		if !sleep(waiting, next.Wait) {
@@ -157,14 +164,30 @@ func (s ownStep) compare(ctx, waiting context.Context) (why string, err error) {
 	return why, nil
 }
 
+// watchOf returns the watch for a lane's comparison. It knows what the roll has done to the host so far, also before a crash of alsbot.
+func (l *lane) watchOf(compare *runs.StepRecord, b baseline.Baseline) *baseline.Watch {
+	watch := roll.WatchOf(l.run.Cluster, compare.Step, b)
+	watch.StartedBefore, watch.RestartedBefore = startedBy(l.revived), baseline.Revived(l.revived)
+	watch.Check.Revivals = compare.Services.Revivals
+	for _, s := range l.run.Steps {
+		watch.Packages = append(watch.Packages, ospatch.ChangedBy(s.Step)...)
+		if unit, isRestart := baseline.RestartedBy(s.Step.Argv); isRestart {
+			watch.RestartedBefore = append(watch.RestartedBefore, unit)
+		}
+	}
+	return watch
+}
+
 // comparesAfterFailure reports whether step i of a turn is a comparison that runs although the turn has failed. If only the reboot
 // was refused, the installation is complete, and a service that it has stopped must not wait for that reboot.
-// If dpkg has only refused a package, the comparison shows whether anything has to be undone.
-func comparesAfterFailure(r *runs.Run, i int) bool {
-	wasRefused := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
-		return s.Step.If != "" && s.Reboot.State == turn.Refused || ospatch.LeftDpkgWhole(s.Result())
+// If dpkg has only refused a package, the comparison shows whether anything has to be undone. If a restart has failed in a repair,
+// it shows what that step has cost or brought back.
+func comparesAfterFailure(r *runs.Run, steps []runs.StepRecord, i int) bool {
+	wasRefused := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
+		return s.Step.If != "" && s.Reboot.State == turn.Refused || ospatch.LeftDpkgWhole(s.Result()) ||
+			r.Plan.Roll.Rescues && ospatch.HasLostARestart(s.Result())
 	})
-	return r.Steps[i].Step.Turn.Phase == turn.Compare && r.Steps[i].Ended.IsZero() && wasRefused && r.Cancel == nil
+	return steps[i].Step.Turn.Phase == turn.Compare && steps[i].Ended.IsZero() && wasRefused && r.Cancel == nil
 }
 
 // start orders the start of some services. They are on record first, so that no crash of alsbot leads to a second order.
@@ -180,7 +203,8 @@ func (s ownStep) start(ctx, waiting context.Context, services []string) error {
 	return nil
 }
 
-// explainLosses adds the journal of the first lost service to a check, and returns its losses as a clause; "" if it has none.
+// explainLosses adds the journal of the first lost service to a check, and what is behind its lost sites. It returns the losses as a
+// clause; "" if there are none.
 func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, check *baseline.Check) string {
 	if len(check.Lost) == 0 {
 		return ""
@@ -191,6 +215,9 @@ func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, ch
 		for _, line := range lines[max(0, len(lines)-maxLines):] {
 			check.Journal = append(check.Journal, printed.Printable(line, maxLength))
 		}
+	}
+	if slices.ContainsFunc(check.LostServices(), baseline.IsSite) {
+		check.Backends = w.lookBehindSites(ctx, r, host).Backends(check.Lost)
 	}
 	return roll.LostClause("on "+host, check.Lost)
 }

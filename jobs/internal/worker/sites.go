@@ -55,8 +55,9 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 		ro.sitesAwaited[h.name] = true
 		if h.beside = ro.lastAtWork(h); len(h.beside) == 0 || !ro.halted.Load() { // A turn that has failed explains the loss.
 			found := baseline.Check{Lost: h.lost, Beside: h.beside}
-			patience := ro.comparisonOf(h.host).Step.Patience
-			open = append(open, &siteWait{h, baseline.WatchSites(h.baseline.Sites, roll.RulesOf(ro.run.Cluster), patience, found)})
+			watch := ro.watchBetweenTurns(h.host, h.baseline).OfSites(h.baseline.Sites, found)
+			watch.MayRestart = watch.MayRestart && len(h.beside) > 0
+			open = append(open, &siteWait{h, watch})
 		}
 	}
 	if len(open) == 0 {
@@ -72,7 +73,10 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 			err = ro.failOutsideTurns(ctx, h.checkedHost)
 		}
 	}
-	return true, cmp.Or(err, ro.remark(ctx, ""))
+	if err = cmp.Or(err, ro.remark(ctx, "")); err != nil {
+		return true, err
+	}
+	return true, ro.awaitProbations(ctx)
 }
 
 // askSites takes one look for each wait, and sleeps until the next is due. It returns the waits that go on.
@@ -93,12 +97,32 @@ func (ro *rolling) askSites(ctx context.Context, open []*siteWait) (left []*site
 		if baseline.OnlySites(h.watch.Check.Lost) { // A host that doesn't answer keeps the losses that it had.
 			h.lost = h.watch.Check.Lost
 		}
-		if next.Wait > 0 {
+		isRestarted, unsent := ro.restartBetweenTurns(ctx, h, next)
+		switch err = errors.Join(err, unsent); {
+		case isRestarted: // The probation follows these sites, and the next check any others.
+			delete(ro.sitesAwaited, h.name)
+		case next.Wait > 0:
 			left, pause = append(left, h), next.Wait
-		} else if len(h.watch.Check.Lost) > 0 {
+		case len(h.watch.Check.Lost) > 0:
 			err = errors.Join(err, ro.failOutsideTurns(ctx, h.checkedHost))
 		}
 	}
 	sleep(waiting, pause)
 	return left, cmp.Or(err, ctx.Err(), ro.noteAttendance(ctx), ro.w.refresh(ctx, ro.run))
+}
+
+// restartBetweenTurns restarts the services behind a host's lost sites, if its watch asks for that. It reports whether it has.
+func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next baseline.Next) (isRestarted bool, err error) {
+	if len(next.LostSites) == 0 || ro.halted.Load() {
+		return false, nil
+	}
+	due := h.watch.RestartsFor(next, h.name, ro.w.lookBehindSites(ctx, ro.run, h.name), 0)
+	if open, err := ro.isOpen(ctx); !open || err != nil || len(due) == 0 {
+		return false, err
+	}
+	if err := ro.recordRevivals(ctx, due); err != nil {
+		return false, err
+	}
+	ro.w.ask(ctx, ro.run, h.name, baseline.RenewCommand(baseline.Revived(due)...)) // The probation shows what came of it.
+	return true, nil
 }

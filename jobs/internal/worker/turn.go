@@ -26,7 +26,7 @@ func (ro *rolling) startTurn(ctx context.Context, host int) {
 	l.run.Plan = &plan
 	l.run.Cluster.Suspects.Restarts = ro.failedRestartsFor(h.Name)
 	l.survived = ro.survived
-	l.revived = revivedOn(h.Name, ro.revivals())
+	l.revived = ro.revivalsOn(h.Name)
 	l.turnsAtWork = &ro.turnsAtWork
 	name := h.Name
 	ro.turnsAtWork.Store(name, turn.Others)
@@ -44,7 +44,7 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) (err error) {
 		switch {
 		case s.Step.Turn.Phase == turn.Others: // The roll has made this check before it started the lane.
 			err = ro.w.putStep(ctx, l.run.ID, s)
-		case comparesAfterFailure(&l.run, i):
+		case comparesAfterFailure(&l.run, l.run.Steps, i):
 			err = ro.runOwnStep(ctx, l, i, ownStep.compare)
 		case l.lost != nil || !isLeft(s, l.run.Skips(i)):
 		case s.Step.Turn.Phase == turn.Pause:

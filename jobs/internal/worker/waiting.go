@@ -43,7 +43,8 @@ func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []chec
 	for _, host := range waiting {
 		name := ro.fleet.Hosts[host].Name
 		if lost := roll.FailedWhileWaiting(ro.run.Cluster, ro.run.Plan.Roll, name, roll.LookOf(byNode[name], name)); len(lost) > 0 {
-			failed = append(failed, checkedHost{name: name, host: host, lost: lost, baseline: baseline.Baseline{Sites: ro.run.Plan.Roll.SitesOn(name)}})
+			sites := baseline.Baseline{Sites: ro.run.Plan.Roll.SitesOn(name)}.BetweenTurns()
+			failed = append(failed, checkedHost{name: name, host: host, lost: lost, baseline: sites})
 		}
 	}
 	return failed

@@ -156,7 +156,7 @@ func TestAlsbotStopsAndCallsAPerson(t *testing.T) {
 		},
 		"a database server": {
 			before: func(m team) { m.addBad("postgresql-15") }, steps: []string{"nginx failed", "openssl failed", "all failed"},
-			web1: "2 1 1 2", says: "postgresql-15 is a database server", button: "Undo on web1",
+			web1: "1 1 1 2", says: "postgresql-15 is a database server", button: "Undo on web1",
 		},
 		"nothing was kept": {
 			before: func(m team) {

@@ -239,7 +239,7 @@ func aPluginNeedsTheBadVersion(s site) {
 	s.Install(app("blog", "1", serves), tool("plugin", "1"), tool("other", "1"))
 	s.Publish(hostbed.Security, app("blog", "2", "exit 1"), plugin, tool("other", "2"))
 
-	s.outcome(s.request("os patch"), "blog and plugin broke blog on web1, and was undone")
+	s.outcome(s.request("os patch"), "An update broke blog on web1, and was undone", "blog and plugin went back together")
 	s.patch("os patch")
 	s.have("plugin", "1", "1")
 	s.have("other", "2", "2")

@@ -21,7 +21,7 @@ func TestAnExtensionOfPHPThatNoLongerLoadsStopsAtTheFirstHost(t *testing.T) {
 	for _, host := range s.Nodes {
 		withNginx(host, shopBehindRedirect...)
 	}
-	s.Publish(hostbed.Security, s.badCart(), s.library("2"))
+	s.Publish(hostbed.Security, s.Cart("2", false), s.library("2"))
 	id := s.request("os patch", `and asks 1 site\. One after`)
 	text := s.ends(id, runs.Failed)
 	s.warns(text, "The site shop.example.com answers 500 on web1, and answered 200 before", "Uncaught Error: no cart at")
@@ -52,7 +52,7 @@ func TestASiteThatAPageOfMaintenanceHidesIsRepairedWithoutAPerson(t *testing.T) 
 	for _, host := range s.Nodes {
 		withApache(host, virtualHost(443, "shop.example.com", apacheTLS+apacheMaintenance+apachePHP+"ErrorLog ${APACHE_LOG_DIR}/shop.log"))
 	}
-	s.Publish(hostbed.Security, s.badCart(), s.library("2"))
+	s.Publish(hostbed.Security, s.Cart("2", false), s.library("2"))
 	s.outcome(s.Approve(s.Ask("os patch")), "php-cart 2 broke shop.example.com on web1, and was undone")
 	s.shopAnswers("200", "200")
 	s.have("php-cart", "1", "1")
@@ -66,12 +66,11 @@ func TestASiteThatAPageOfMaintenanceHidesIsRepairedWithoutAPerson(t *testing.T) 
 	}
 }
 
-// The shop is the default server too, so the request without a name reaches it.
 func TestAnIgnoredSiteStopsNoRoll(t *testing.T) {
 	sweep.Nightly(t)
 	s := newWeb(t, hostbot.Options{Hosts: 1, Cluster: brief})
 	withNginx(s.web1, "server { server_name shop.example.com www.shop.example.com; "+nginxPHP+" }")
-	s.Publish(hostbed.Security, s.badCart())
+	s.Publish(hostbed.Security, s.Cart("2", false))
 	id := s.fails("os patch", "Also affected: www.shop.example.com")
 	s.says(s.End(id).Verdict.Report, "add shop.example.com .*to roll.ignore")
 	for _, entry := range []string{"nginx", "80", "sites", "shop.example.com"} {

@@ -74,7 +74,6 @@ func whichSitesAreAsked(t *testing.T, release string) {
 		`here.example.com "here.example.com" 192.0.2.1 80 204`,
 		fmt.Sprint(`floating.example.com "floating.example.com" 192.0.2.2 80 `, baseline.Away),
 		`www.shop.example.com "www.shop.example.com" 127.0.0.2 80 302`,
-		`shop.example.com "" 127.0.0.1 443 302`,
 		fmt.Sprint(`default "" 127.0.0.2 80 `, baseline.Closed))
 	s.equal(foreseen.UnaskedSites, "closed.example.com.site", "floating.example.com.site", "*.example.org.site", "$(touch??tmp?run).site",
 		"x?127.0.0.1?81?.site")
@@ -88,14 +87,14 @@ func whichSitesAreAsked(t *testing.T, release string) {
 	withNginx(s.web1, "limit_req_zone $binary_remote_addr zone=all:1m rate=1r/s; limit_req zone=all; root /var/www/html;",
 		"index index.nginx-debian.html; server { server_name a.example b.example; }")
 	answers, _ = s.glance()
-	s.equal(answers, `a.example "a.example" 127.0.0.1 80 200`, `b.example "b.example" 127.0.0.1 80 200`, `a.example "" 127.0.0.1 80 200`)
+	s.equal(answers, `a.example "a.example" 127.0.0.1 80 200`, `b.example "b.example" 127.0.0.1 80 200`)
 
 	// One after the other, these requests would outlast the script's own limit, and it would print none.
 	withNginx(s.web1, "server { listen 80; listen 443 ssl; "+nginxTLS+" server_name "+s.web1.Run("seq -f n%g.example 21")+"; }")
 	s.web1.Run("pkill -STOP nginx")
 	answers, foreseen = s.glance()
 	s.web1.Run("pkill -CONT nginx; ! pgrep -x 'perl|https'")
-	if hanging := strings.Count(strings.Join(answers, "\n"), fmt.Sprint(" ", baseline.Hangs)); hanging != 42 || len(foreseen.UnaskedSites) != 21 {
+	if hanging := strings.Count(strings.Join(answers, "\n"), fmt.Sprint(" ", baseline.Hangs)); hanging != 40 || len(foreseen.UnaskedSites) != 21 {
 		t.Errorf("the answers are %q, and the unasked sites %q", answers, foreseen.UnaskedSites)
 	}
 }

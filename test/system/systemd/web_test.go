@@ -38,7 +38,7 @@ func newWeb(t *testing.T, o hostbot.Options) site {
 	t.Helper()
 	o.Containers, o.Systemd = true, suite
 	s := newSiteWith(t, o)
-	s.Install(s.cart("1", "/usr/lib/php/*/calendar.so"))
+	s.Install(s.Cart("1", true))
 	for _, host := range s.Nodes {
 		host.Run(`systemctl disable --now docker.socket docker containerd postgresql rpcbind.socket rpcbind; mkdir /srv/www`)
 		host.Write("/srv/www/index.php", shopInPHP)
@@ -46,18 +46,6 @@ func newWeb(t *testing.T, o hostbot.Options) site {
 	}
 	s.onEach(`cd /etc/php/*/fpm/conf.d; rm ./*; echo extension=/usr/lib/cart.so >cart.ini; systemctl enable --now php8.2-fpm`)
 	return s
-}
-
-// cart returns a version of php-cart, whose extension is a copy of a file. It has no scripts, so only alsbot restarts PHP.
-func (s site) cart(version, file string) hostbed.Package {
-	s.t.Helper()
-	return hostbed.Package{Name: "php-cart", Version: version, Contents: map[string]string{"/usr/lib/cart.so": s.read(s.web1.Run("echo " + file))}}
-}
-
-// badCart returns a version whose extension PHP refuses to load.
-func (s site) badCart() hostbed.Package {
-	s.t.Helper()
-	return s.cart("2", libraryFile)
 }
 
 // selfSigned returns a certificate with its key.

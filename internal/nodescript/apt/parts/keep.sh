@@ -70,7 +70,14 @@ print_deb() {
   printf '!<arch>\n%-16s%-12s%-6s%-6s%-8s%-10s`\n2.0\n' debian-binary 0 0 0 100644 4 && member "$1" "$2" && member "$3" "$4"
 }
 
-# Writes NAME_VERSION.deb. Beside it, the file .list has its paths, and .sums the checksums of the deb and of the package's scripts.
+# Prints "CAPABILITIES PATH" for each file that has got some by setcap. No deb can carry them.
+print_capabilities() {
+  command -v getcap >/dev/null || return 0
+  tr '\n' '\0' <"$work/files" | xargs -0 getcap 2>/dev/null | sed -nE 's/^[.](.*[^= ]) (= )?(cap_[^[]*|=[eip]+)$/\3\t\1/p'
+}
+
+# Writes NAME_VERSION.deb. Beside it, the file .list has its paths, .caps their capabilities, and .sums the checksums of the deb and of
+# the package's scripts.
 keep() {
   result=failed
   [ ! -s "$work/stages" ] || { rm -rf "$work" && mkdir -p "$work/staged"; } || return
@@ -85,15 +92,11 @@ END
   [ $((free - 2 * size)) -ge $reserve ] || { result=full; return; }
   name_files "$1" "$version"
   pack_data || return
+  capabilities=$(print_capabilities)
+  [ -z "$capabilities" ] || printf '%s\n' "$capabilities" >"$dir/$stem.caps" || return
   tar -c -P -f "$work/control.tar" --format=gnu --transform='s,.*/[^/]*\.,./,' -C "$work" ./control ./conffiles $controls &&
     gzip -f "$work/control.tar" && print_deb >"$work/$stem.deb" && sha256sum - $scripts <"$work/$stem.deb" >"$dir/$stem.sums" &&
     mv "$work/$stem.list" "$work/$stem.deb" "$dir/" && result=kept
-}
-
-# Prints "apt:owns UNIT PACKAGE" for the package that has a running service's unit, and "apt:loads UNIT PACKAGE…" for those whose
-# programs or libraries it runs. Afterwards, a service that the update has broken has no process that could tell.
-report_users() {
-  (cd /proc/ && grep -sH '' [0-9]*/cgroup; grep -sHE '^[^ ]+ ..x. [^/]*/' [0-9]*/maps) | awk -f apt/awk/service_packages.awk "$dir/paths" -
 }
 
 # A deb may have files that only root can read.
@@ -107,5 +110,6 @@ for name; do
   [ $result = kept ] || rm -f "$work/data.tar.gz" "$work/$stem.deb"
   echo "apt:keep $name $result"
 done
-[ ! -d /run/systemd/system ] || report_users
+# Afterwards, a service that the update has broken has no process that could tell.
+report_services "$dir/paths"
 rm -rf "$work" "$dir/paths"

@@ -1,12 +1,23 @@
 # Prints a host's units, containers, ports, sockets and mounts, each below a line "host:PART". It changes nothing.
 # An argument is a unit to show even if systemd hasn't loaded it, a file whose package is wanted, or "containers" to ask Docker.
+# +UNIT asks which packages could have disabled that unit. The answer is a line "scripts UNIT PACKAGE…".
 # The argument "active" leaves out the other units that are inactive, which take most of the time. KEY=VALUE is for sites.sh.
+
+# Prints the packages that have the file of the service $1, and those whose maintainer scripts name it and disable something.
+packages_that_manage() {
+  name=${1%.service} name=${name%%@*}
+  dpkg-query -S "*/systemd/system/$name.service" "*/systemd/system/$name@.service" "/etc/init.d/$name" | sed 's/: .*//; s/,//g'
+  find /var/lib/dpkg/info/ \( -name '*inst' -o -name '*rm' \) -print0 | xargs -0 -r grep -lZE 'disable|mask' |
+    xargs -0 -r grep -lE "^([^#]*[^[:alnum:]_#-])?$name([^[:alnum:]_-]|\$)" | sed 's,.*/,,; s/[.][a-z]*$//'
+}
+
 echo host:owners
 asks_docker='' all=--all
 for word; do
   shift
   case $word in
     /*) dpkg-query -S "${word#/usr}" "/usr${word#/usr}" 2>/dev/null ;;
+    +*) printf 'scripts %s %s\n' "${word#+}" "$(packages_that_manage "${word#+}" 2>/dev/null | tr '\n' ' ')" ;;
     *=*) ;;
     active) all='' ;;
     containers) asks_docker=yes ;;

@@ -16,7 +16,10 @@ list_sites() (
   case $*$sites in *listener=* | *site=*) ;; *) echo end; exit ;; esac
 
   # The program travels on the input, because sudo writes its arguments into the log.
-  program() { printf '%s\n' $(cat baseline/perl/servers.pl) $(cat baseline/perl/request.pl) $(cat baseline/perl/sites.pl); }
+  program() {
+    printf '%s\n' $(cat baseline/perl/servers.pl) $(cat baseline/perl/backends.pl)
+    printf '%s\n' $(cat baseline/perl/request.pl) $(cat baseline/perl/sites.pl)
+  }
   set -- timeout 60 perl - "$@" $sites
   program | "$@" 2>/dev/null || [ $? != 77 ] || program | sudo -n "$@" 2>/dev/null || true
 )

@@ -4,7 +4,9 @@ use strict;
 use Fcntl;
 use File::Glob qw(bsd_glob GLOB_ERR GLOB_ERROR GLOB_NOMAGIC);
 
-# A server has names, listens, logs, is_limited, and main. That is a record of the same kind, for the settings outside all servers.
+# A server has names, listens, logs, is_limited, passes, and main. That is a record of the same kind, for the settings outside all servers,
+# and has the pools of upstream servers too. passes has the URLs to which requests go: under "root" those for the path /, under
+# "elsewhere" those that no request for / meets, and under "maybe" the others.
 my @servers;
 # This is true if the user may not read something.
 my $denied;
@@ -47,6 +49,8 @@ sub listen_of {
   return { port => $text =~ /^unix:/ ? 0 : $port, address => lc $address, is_default => $is_default };
 }
 
+sub place_of { return $_[0] eq "/" ? "root" : $_[0] =~ m{^\^?/(?!index)\w} ? "elsewhere" : "maybe" }
+
 sub read_nginx {
   my ($main, $pattern, $depth, @blocks) = @_;
   for my $file (included($main, $pattern, $depth)) {
@@ -57,7 +61,9 @@ sub read_nginx {
       my $owner = $blocks[1] eq "server" ? $main->{open} : $main;
       # The code of Lua has other comments, and only its braces count. No request for / meets a location with a longer path.
       next if $key =~ /_by_lua_block$/ && $text =~ /\G((?:[^{}]++|\{(?1)\})*)\}/gc;
-      $key = "elsewhere" if $key eq "location" && $values[-1] =~ m{^\^?/(?!index)\w};
+      $key = place_of($values[-1]) if $key eq "location";
+      my $place = (grep { $_ eq "elsewhere" } @blocks) ? "elsewhere" : $blocks[-1] eq "root" ? "root" : "maybe";
+      $main->{pool} = $main->{pools}{ $values[0] } = [] if $key eq "upstream" && "@blocks" eq "http";
       if    ($end eq "}")                     { pop @blocks }
       elsif ($end eq "{")                     { push @blocks, $key; begin_server($main) if "@blocks" eq "http server" }
       elsif (@blocks && $blocks[0] ne "http") { next }
@@ -65,8 +71,24 @@ sub read_nginx {
       elsif ($key eq "server_name")           { push @{ $owner->{names} }, map { lc s/^[.]//r } @values }
       elsif ($key eq "listen")                { push @{ $owner->{listens} }, listen_of($values[0], 80, scalar grep /^default/, @values) }
       elsif ($key eq "error_log")             { push @{ $owner->{logs} }, $values[0] }
-      elsif ($key =~ /^limit_(req|conn)$/)    { $owner->{is_limited} ||= !grep { $_ eq "elsewhere" } @blocks }
+      elsif ($key =~ /^limit_(req|conn)$/)    { $owner->{is_limited} ||= $place ne "elsewhere" }
+      elsif ($key =~ /^(proxy|\w+gi|grpc)_pass$/) { push @{ $owner->{passes}{$place} }, $values[0] }
+      elsif ($key eq "server")                { push @{ $main->{pool} }, $values[0] if !grep /^(down|backup)$/, @values }
     }
+  }
+}
+
+sub read_apache_pass {
+  my ($main, $owner, $key, @values) = @_;
+  my $place = $main->{place} || "maybe";
+  if    ($key =~ /^<location(match)?$/)  { $main->{place} = place_of($values[-1]) }
+  elsif ($key =~ m{^</location})         { delete $main->{place} }
+  elsif ($key eq "<proxy")               { $main->{pool} = $main->{pools}{$1} ||= [] if $values[0] =~ m{^balancer://([^/]+)} }
+  elsif ($key eq "balancermember")       { push @{ $main->{pool} }, $values[0] }
+  elsif ($key eq "sethandler")           { push @{ $owner->{passes}{$place} }, $1 if $values[0] =~ /^proxy:(.*)/ }
+  elsif ($key =~ /^proxypass(match)?$/ || $key eq "rewriterule" && $values[2] =~ /[\[,](p|proxy)[\],]/i) {
+    $place = place_of(shift @values) if !$main->{place} || $key eq "rewriterule";
+    push @{ $owner->{passes}{$place} }, $values[0] if $values[0] ne "!";
   }
 }
 
@@ -77,6 +99,7 @@ sub read_apache {
     my ($key, @values) = map { tr/"'//dr } $line =~ /("[^"]*"|[^\s>]+)/g;
     $key = lc $key;
     my $owner = $main->{open} || $main;
+    read_apache_pass($main, $owner, $key, @values);
     if    ($key eq "<virtualhost")         { begin_server($main); $main->{open}{listens} = [map { listen_of($_, "any") } @values] }
     elsif ($key eq "</virtualhost")        { delete $main->{open} }
     elsif ($key =~ /^include(optional)?$/) { read_apache($main, $values[0], $depth + 1) }

@@ -1,21 +1,20 @@
-# Follows servers.pl and request.pl, and asks the host's sites. A request is written NAME,HOST,ADDRESS,PORT. HOST is empty for the
-# request without a name, whose NAME is that of the server which gets it, or "default". These are the arguments:
+# Follows servers.pl, backends.pl and request.pl, and asks the host's sites. A request is written NAME,HOST,ADDRESS,PORT. The request
+# without a name has the NAME "default", and an empty HOST. These are the arguments:
 #
 #   listener=ADDRESS:PORT   A socket that listens, as ss prints it.
 #   site=REQUEST            A request to send.
 #   find=sites              The requests come from the configs instead. Those of site= only get more time.
 #   skip=PATTERN            A name or a port that find= leaves out.
+#   repeat=COUNT            How often to send a request again that has worked, to see whether its site is steady.
 #
 # It prints "site REQUEST ANSWER" for each request, with the further word "limited" after the 503 of a server with a rate limit.
 # The answer is "away" if the address isn't the host's now. "unasked NAME" is a name without a request, and "end" is the last line.
-my %given = map { $_ => [] } qw(listener site find skip);
+# "unsteady NAME" says that a repeated request has failed. With find=, "behind NAME TARGET…" says where a site's config passes its
+# requests, and "targets TARGET…" where the configs point at all.
+my %given = map { $_ => [] } qw(listener site find skip repeat);
 /^(\w+)=(.*)/ and push @{ $given{$1} }, $2 for @ARGV;
 my ($most_names, $most_addresses, $seconds_if_new, $seconds_if_known, $seconds_of_repeats) = (20, 4, 5, 15, 10);
 my @unasked;
-
-# A server can listen on a floating address while another machine has it.
-my $own_addresses;
-sub is_own { return $_[0] =~ /^(127[.]|::1$)/ || ($own_addresses //= qx(ip -o address show)) =~ m{ inet6? \Q$_[0]\E[/ ]} }
 
 sub is_skipped {
   my @forms = map { ($_, "$_.site") } $_[0], $_[0] =~ s/^www[.]//r;
@@ -33,14 +32,24 @@ sub addresses_of {
   return sort { is_own($b) <=> is_own($a) || $a cmp $b } map { $_ eq "::" ? "::1" : $_ } keys %bound;
 }
 
-sub default_name {
+sub default_server {
   my ($address, $port) = @_;
   for my $wanted ($address, "") {
     my @there = grep { grep { $_->{address} eq $wanted } listens_of($_, $port) } @servers or next;
     my @marked = grep { grep { $_->{address} eq $wanted && $_->{is_default} } listens_of($_, $port) } @there;
-    return (plain_names($marked[0] || $there[0]))[0] || "default";
+    return $marked[0] || $there[0];
   }
-  return "default";
+  return;
+}
+
+# A server with a name gets no request without one, because an app may report each of those as an attack.
+sub default_request {
+  my ($address, $port) = @_;
+  my $server = default_server($address, $port) || { names => [] };
+  my ($name) = plain_names($server);
+  return is_skipped($name) ? () : "$name,$name,$address,$port" if $name;
+  my @names = @{ $server->{names} };
+  return is_skipped("default") || @names && !grep({ !/[a-z0-9]/ } @names) ? () : "default,,$address,$port";
 }
 
 # Returns, by name and port, the address at which to ask. The names come too, the first one of each server before all others.
@@ -68,15 +77,12 @@ sub find_requests {
   my %addresses = map { my @all = addresses_of($_); @all ? ($_ => \@all) : () } 443, 80;
   my ($places, @names) = find_names(%addresses);
   push @unasked, splice @names, $most_names;
-  my (@named, @unnamed);
+  my (@named, @defaults);
   for my $port (grep { $addresses{$_} && !is_skipped($_) } 443, 80) {
     push @named, map { "$_,$_,$places->{$_}{$port},$port" } grep { $places->{$_}{$port} } @names;
-    for my $address (splice @{ $addresses{$port} }, 0, $most_addresses) {
-      my $name = default_name($address, $port);
-      push @unnamed, "$name,,$address,$port" if !is_skipped($name);
-    }
+    push @defaults, map { default_request($_, $port) } splice @{ $addresses{$port} }, 0, $most_addresses;
   }
-  return @named, @unnamed;
+  return unique(@named, @defaults);
 }
 
 sub request_of {
@@ -104,6 +110,33 @@ sub is_limited {
 
 sub refused { return grep { $_->{answer} == 429 || is_limited($_) } @_ }
 
+sub print_unsteady {
+  my ($count, $until) = ($given{repeat}[0], time + 5);
+  while (@_ && $count-- > 0 && time < $until) {
+    my @again = map { +{ %$_, seconds => $seconds_if_new, first => $_->{answer} } } @_;
+    ask_all(@again);
+    # A server with a rate limit has said all that it will.
+    @again = grep { !refused($_) } @again;
+    my %is_unsteady = map { $_->{name} => 1 } grep { $_->{answer} !~ /^[23]/ && $_->{answer} ne $_->{first} } @again;
+    print "unsteady $_\n" for keys %is_unsteady;
+    @_ = grep { !$is_unsteady{ $_->{name} } } @again;
+  }
+}
+
+sub print_backends {
+  my %servers_of;
+  for my $request (@_) {
+    my @own = grep { grep { $_ eq $request->{host} } plain_names($_) } @servers;
+    @own = default_server(@$request{qw(address port)}) if !$request->{host};
+    my @in_front = grep { listens_of($_, $request->{port}) } @own;
+    push @{ $servers_of{ $request->{name} } }, @in_front ? @in_front : @own;
+  }
+  for my $name (grep { @{ $servers_of{$_} } } sort keys %servers_of) {
+    print join(" ", "behind", $name, unique(map { targets_behind($name, $_, 0) } unique(@{ $servers_of{$name} }))), "\n";
+  }
+  print join(" ", "targets", all_targets()), "\n";
+}
+
 need_servers() if @{ $given{find} };
 my @requests = map { request_of($_) } @{ $given{find} } ? find_requests() : @{ $given{site} };
 my @due = grep { is_own($_->{address}) } @requests;
@@ -117,5 +150,7 @@ while ((@due = refused(@due)) && time < $until) {
 }
 
 print "site $_->{text} $_->{answer}", is_limited($_) ? " limited\n" : "\n" for @requests;
+print_unsteady(grep { $_->{answer} =~ /^[234]/ && !refused($_) } @requests);
+print_backends(@requests) if @{ $given{find} };
 print "unasked ", substr(tr/!-~/?/cr, 0, 80), "\n" for splice @unasked, 0, 1000;
 print "end\n";
