@@ -11,29 +11,20 @@ import (
 	"alsbot/test/system/hostbot"
 )
 
-// automaticRepair measures how long a bad update takes a service away under `os.on_failure: undo`. The roll has its default waits, and
-// the update comes with all that Debian has today. The service notes each of its starts by the host's clock.
+// automaticRepair measures how long a bad extension of PHP takes a site away under `os.on_failure: undo`. The roll has its default
+// waits, and the extension comes with all updates that Debian has today for a server in use. nginx logs each answer by the host's clock.
 func automaticRepair(b *testing.B, f *figures) {
-	const suite = "bookworm"
-	shop := func(version, command string) hostbed.Package {
-		return hostbed.Package{Name: "shop", Version: version,
-			Postinst: "systemctl daemon-reload; systemctl enable shop; systemctl restart shop || true",
-			Contents: map[string]string{
-				"/usr/lib/shop/serve":                  "date +%s.%N >>/var/shop." + version + "; " + command + "\n",
-				"/usr/lib/systemd/system/shop.service": "[Service]\nExecStart=/bin/sh /usr/lib/shop/serve\n[Install]\nWantedBy=multi-user.target\n",
-			}}
-	}
-	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: suite, Servers: true, Cluster: "os: {on_failure: undo}\n",
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, InUse: true, Cluster: "os: {on_failure: undo}\n",
 		Config: "approval: {effects: [destroy]}"})
 	host := bot.Nodes[0]
-	bot.Install(shop("1", "exec sleep infinity"))
-	updates := host.DebianUpdates(suite)
-	bot.Publish(hostbed.Security, append(updates, shop("2", "exit 1"))...)
-
+	host.Write("/etc/nginx/conf.d/times.conf", "log_format times '$msec $host $status'; access_log /var/log/answers times;")
+	host.Run("systemctl restart nginx")
+	updates := host.DebianUpdates("bookworm")
+	bot.Publish(hostbed.Security, append(updates, bot.Cart("2", false))...)
 	bot.Shown(bot.Ask("os patch"), "outcome of the undo")
-	host.Run("systemctl is-active shop")
-	down, err := strconv.ParseFloat(host.Run(`awk -v lost="$(head -n 1 /var/shop.2)" '{ back = $1 } END { print back - lost }' /var/shop.1`), 64)
+	const program = `$2 == site && $3 == 500 && !lost { lost = $1 } $2 == site && $3 == 200 && lost { print $1 - lost; exit }`
+	down, err := strconv.ParseFloat(host.Run(`awk -v site="$1" "$2" /var/log/answers`, hostbed.Shop, program), 64)
 	must(b, err)
-	what := fmt.Sprintf("from the loss of a service to its return, with `os.on_failure: undo` and %d real updates", len(updates))
-	f.add(what, seconds, down)("three minutes", 180, goal{most: 1})
+	what := fmt.Sprintf("from the loss of a site to its return, with `os.on_failure: undo` and %d real updates", len(updates))
+	f.add(what, seconds, down)("five minutes", 300, goal{most: 1})
 }
