@@ -280,7 +280,7 @@ clusters:
       # Nodes that alsbot patches but never reboots. Write the names of plain hosts, or the IP
       # addresses of ALS nodes. Default: none.
       never_reboot: []
-      # Services that `os patch` doesn't restart when they run old code. alsbot reports them instead.
+      # Services that alsbot restarts neither for old code nor for a lost site. It reports them instead.
       # Write the names of systemd services, or patterns with * and ?. Default: none.
       never_restart: []     # e.g. [postgresql, "redis*"]
       # Whether `os patch` first purges the kernels that apt no longer needs, on each node that gets
