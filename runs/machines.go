@@ -259,14 +259,13 @@ func recordReboots(tx store.Tx, r *Run) (err error) {
 	return err
 }
 
-// recordSwitchedOff takes the services that somebody has switched off during a turn out of the baseline that its host still owes.
-func recordSwitchedOff(tx store.Tx, r *Run) (err error) {
+// reviseBaselines lets what a run's comparisons have found out change the baselines that its failed hosts have to get back.
+func reviseBaselines(tx store.Tx, r *Run) (err error) {
 	for _, s := range r.Steps {
-		off := slices.DeleteFunc(slices.Clone(s.Services.Reported), func(loss baseline.Loss) bool { return loss.Kind != baseline.SwitchedOff })
-		if len(off) > 0 {
+		if s.Step.Turn.Phase == turn.Compare && r.State != Succeeded && len(s.Services.Reported)+len(s.Services.Revivals) > 0 {
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Turn.Node), func(state *machine.State) {
 				if held := state.Left.Baseline; held != nil {
-					state.Left.Baseline = new(held.Without(off))
+					state.Left.Baseline = new(held.AfterFailure(s.Services))
 				}
 			}))
 		}

@@ -119,6 +119,7 @@ func stepsTaken(tx store.Tx, patch Run) (all []repair.Taken, _ error) {
 		if ospatch.IsPatch(step.Request) {
 			t.Packages, t.PutsBack = step.Request.Args, true
 			t.Lost = step.lostNames()
+			t.HasPutBack = !slices.ContainsFunc(t.Hosts, func(host string) bool { return !step.wasFailing(host) })
 		}
 		attempts, traces := step.attempts(), step.traces()
 		for _, host := range t.Hosts {

@@ -33,7 +33,7 @@ func recordSuspects(tx store.Tx, r *Run) (err error) {
 	default:
 		err = errors.Join(recordProofs(tx, r), recordOldCode(tx, r), recordFailures(tx, r))
 	}
-	return errors.Join(err, recordKept(tx, r), recordOldModules(tx, r), recordSwitchedOff(tx, r), closeRepaired(tx, r), adviseRepair(tx, r))
+	return errors.Join(err, recordKept(tx, r), recordOldModules(tx, r), reviseBaselines(tx, r), closeRepaired(tx, r), adviseRepair(tx, r))
 }
 
 // readNodes returns what the verdict has read of each node.

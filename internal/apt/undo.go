@@ -126,7 +126,7 @@ func (f *UndoFacts) take(word, rest string) {
 	case "owns":
 		f.Owners[subject] = prose.Unique(append(f.Owners[subject], fact))
 	case "calls":
-		if name, file, _ := strings.Cut(fact, " "); !isLauncher(file) {
+		if name, file, _ := strings.Cut(fact, " "); !isLauncher(name, file) {
 			f.Owners[subject] = prose.Unique(append(f.Owners[subject], name))
 		}
 	case "extends":
@@ -140,13 +140,13 @@ func (f *UndoFacts) take(word, rest string) {
 	}
 }
 
-// launchers has the programs besides interpreters with which a unit only starts its own.
-var launchers = strings.Fields("sh bash dash env nice ionice flock timeout sleep true sudo su runuser setpriv start-stop-daemon docker podman")
+// launchers has the packages with which a unit only starts its own program.
+var launchers = strings.Fields("bash dash coreutils util-linux util-linux-extra bsdutils sudo dpkg docker.io docker-ce-cli docker-cli podman")
 
-// isLauncher reports whether a file that a service calls says nothing about whose service that is.
-func isLauncher(file string) bool {
+// isLauncher reports whether a package's file that a service calls says nothing about whose service that is.
+func isLauncher(name, file string) bool {
 	isInterpreter := func(l *Language) bool {
 		return slices.Contains(l.interpreters, strings.TrimRight(file, "0123456789."))
 	}
-	return slices.Contains(launchers, file) || slices.ContainsFunc(languages, isInterpreter)
+	return slices.Contains(launchers, name) || slices.ContainsFunc(languages, isInterpreter)
 }

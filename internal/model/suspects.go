@@ -45,7 +45,8 @@ type Undoable struct {
 	Sources []changelog.Source
 	// Victims has the hosts that have failed in the run, and are still out of service.
 	Victims map[string]machine.Blame
-	// Serving has, by host, the web servers of the lost sites, and the services that may be behind those sites.
+	// Serving has, by host, the web servers of the lost sites, and the services that may be behind those sites. It has an entry for each
+	// host whose comparison has found any loss.
 	Serving map[string][]string
 	// Automatic is true if alsbot has requested the undo by itself. It is also set for the patch that puts such an undo's versions back.
 	Automatic bool

@@ -26,6 +26,8 @@ type Baseline struct {
 	// Neighbours has the other Unix sockets in the directories of the services' own. They needn't be back.
 	Neighbours []string `json:"neighbours,omitempty"`
 
+	// NeedsProbation is true if a restart has hidden the loss of a site for a while. An undo restarts too, so a few good looks prove nothing.
+	NeedsProbation bool `json:"needs_probation,omitempty"`
 	// lacksBackend is true if Without has met the loss of a service or a program that used to listen.
 	lacksBackend bool
 }
@@ -113,6 +115,7 @@ func (b *Baseline) Keep(earlier Baseline, now Look) {
 			b.Services = append(b.Services, s)
 		}
 	}
+	b.NeedsProbation = earlier.NeedsProbation
 	b.Units = union(b.Units, earlier.Units)
 	b.Mounts = union(b.Mounts, earlier.Mounts)
 	b.Programs = union(b.Programs, earlier.Programs)

@@ -19,6 +19,8 @@ type Revival struct {
 	Loss Loss   `json:"loss"`
 	// Service is the service behind the site, if the loss is that of a site.
 	Service string `json:"service,omitempty"`
+	// Helped is true once the site has worked after the restart, if only for a while.
+	Helped bool `json:"helped,omitempty"`
 	// Lasted is true once the service or the site has worked for its probation. Until then, the loss counts.
 	Lasted bool `json:"lasted,omitempty"`
 }
@@ -64,4 +66,10 @@ func HadStopped(b *Baseline, started []string) []string {
 	return slices.DeleteFunc(slices.Clone(started), func(name string) bool {
 		return b != nil && slices.ContainsFunc(b.Services, func(s Service) bool { return s.Name == name && s.OnDemand })
 	})
+}
+
+// AfterFailure returns the baseline that a host has to get back after a comparison has failed it.
+func (b Baseline) AfterFailure(c Check) Baseline {
+	b.NeedsProbation = b.NeedsProbation || slices.ContainsFunc(c.Revivals, func(r Revival) bool { return r.Helped && !r.Lasted })
+	return b.Without(slices.DeleteFunc(slices.Clone(c.Reported), func(loss Loss) bool { return loss.Kind != SwitchedOff }))
 }

@@ -71,8 +71,10 @@ func (w *Watch) followSites(l Look, now time.Time) (isInDoubt bool) {
 	isInDoubt = OnlySites(w.Check.Lost) && !isLost
 	switch {
 	case !isInDoubt:
+		memory.doubtSince = time.Time{}
+	case memory.doubtSince.IsZero():
 		memory.doubtSince = now
-	case now.Sub(cmp.Or(memory.doubtSince, w.began)) >= 2*unsteadyLimit: // Several sites take turns to fail, so no look is ever clean.
+	case now.Sub(memory.doubtSince) >= 2*unsteadyLimit: // Several sites take turns to fail, so no look is ever clean.
 		w.Check.Lost, isInDoubt = nil, false
 	}
 	switch {
@@ -185,7 +187,8 @@ func (w *Watch) sitesToAsk() Sites {
 // OfSites returns a watch with the same settings for only some sites. It takes looks from GlanceCommand, and starts no service.
 // found has the losses so far, and Check.Beside.
 func (w *Watch) OfSites(sites Sites, found Check) *Watch {
-	own := &Watch{Rules: w.Rules, Baseline: Baseline{Sites: sites, lacksBackend: w.Baseline.lacksBackend}, Patience: w.Patience, Check: found,
+	only := Baseline{Sites: sites, NeedsProbation: w.Baseline.NeedsProbation, lacksBackend: w.Baseline.lacksBackend}
+	own := &Watch{Rules: w.Rules, Baseline: only, Patience: w.Patience, Check: found,
 		NeverStart: w.NeverStart, MayRestart: w.MayRestart, RestartedBefore: w.RestartedBefore, IsTrial: func([]string) bool { return false }}
 	if slices.ContainsFunc(found.Lost, func(loss Loss) bool { return loss.IsError() && !sites.Named(loss.Name)[0].Unsteady }) {
 		own.sites.looksOwed = looksAfterError

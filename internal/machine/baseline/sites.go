@@ -60,7 +60,7 @@ func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
 
 // BetweenTurns returns the baseline for a host whose turn it isn't. A new 4xx is then more likely somebody's decision than a fault.
 func (b Baseline) BetweenTurns() Baseline {
-	b.Sites = slices.Clone(b.Sites)
+	b.Sites, b.NeedsProbation = slices.Clone(b.Sites), false
 	for i := range b.Sites {
 		b.Sites[i].mayReject = true
 	}

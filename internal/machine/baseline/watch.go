@@ -36,6 +36,8 @@ type Check struct {
 	Restarted []string `json:"restarted,omitempty"`
 	// Observed is true if the services have run for Rules.Observe without a break.
 	Observed bool `json:"observed,omitempty"`
+	// HiddenAreBack is true once the sites that the drain had hidden have passed too.
+	HiddenAreBack bool `json:"hidden_are_back,omitempty"`
 	// Relapsed is true if the host had passed, and a later look has found the losses.
 	Relapsed bool `json:"relapsed,omitempty"`
 	// Beside has the other hosts whose turns were at work when a site was lost. The site may depend on them.
@@ -176,7 +178,7 @@ func (w *Watch) observe(now time.Time) Next {
 	switch {
 	case w.sites.looksOwed > 0:
 		return Next{Wait: time.Second}
-	case len(w.Check.Revivals) > 0:
+	case len(w.Check.Revivals) > 0, w.Baseline.NeedsProbation && len(w.Baseline.Sites) > 0:
 		needed, pause = max(needed, Probation), ProbationPause
 	case !w.sawCrash && !w.IsTrial(w.Check.Restarted):
 		return Next{}
@@ -185,7 +187,7 @@ func (w *Watch) observe(now time.Time) Next {
 	w.Check.Observed = left <= 0
 	w.Check.Revivals = slices.Clone(w.Check.Revivals)
 	for i := range w.Check.Revivals {
-		w.Check.Revivals[i].Lasted = w.Check.Observed
+		w.Check.Revivals[i].Helped, w.Check.Revivals[i].Lasted = true, w.Check.Observed
 	}
 	return Next{Wait: min(max(left, 0), pause)}
 }

@@ -47,11 +47,12 @@ func whySpared(c model.Cluster, n node, packages []changelog.Package) machine.Sp
 // If only a health check has failed, no service is known to work.
 func ofAnotherService(c model.Cluster, n node, packages []changelog.Package) machine.Spare {
 	lost := c.Undoable.Victims[n.listedName].Lost
-	if len(lost) == 0 {
+	serving, hasLosses := c.Undoable.Serving[n.listedName]
+	if len(lost) == 0 && !hasLosses {
 		return machine.Spare{}
 	}
 	var involved baseline.Patterns
-	for _, service := range slices.Concat(lost, c.Undoable.Serving[n.listedName]) {
+	for _, service := range slices.Concat(lost, serving) {
 		for _, unit := range unitsOf(service) {
 			template, _, _ := strings.Cut(unit, "@")
 			involved = append(involved, template)

@@ -35,9 +35,10 @@ type Taken struct {
 	Helped, InVain []string
 	// Cost has the services and sites that it has cost those hosts.
 	Cost []string
-	// PutsBack is true if it was to install the versions of the step before again, and Lost has what was down afterwards.
-	PutsBack bool
-	Lost     []string
+	// PutsBack is true if it was to install the versions of the step before again, and HasPutBack if that has worked. Lost has
+	// what was down afterwards.
+	PutsBack, HasPutBack bool
+	Lost                 []string
 }
 
 // Automatic returns the next step that alsbot may take by itself after a patch. broken has the hosts that the patch has broken.

@@ -99,7 +99,7 @@ func (o Outcome) String() string {
 	}
 	for i, t := range o.Taken {
 		switch back := o.Taken[min(i+1, len(o.Taken)-1)]; {
-		case len(t.Cost) > 0 && back.PutsBack && len(back.Reached) > 0:
+		case len(t.Cost) > 0 && back.HasPutBack:
 			say("The undo of", o.named(t.InVain), "cost", briefly(t.Cost)+", so alsbot has installed that update again")
 			if down := only(t.Cost, back.Lost); len(down) > 0 {
 				say(briefly(down), agree(down, "is", "are"), "still down")

@@ -212,9 +212,12 @@ func addVictim(u *model.Undoable, c model.Cluster, r runs.Run, node, host string
 			blame.Lost = prose.Unique(slices.Concat(blame.Lost, s.Services.LostServices()))
 		}
 	}
-	serving, apps := ospatch.Serving(resultsOfTurn(r, node))
+	results := resultsOfTurn(r, node)
+	serving, apps := ospatch.Serving(results)
 	blame.Lost = prose.Unique(append(blame.Lost, apps...))
-	u.Serving[host] = prose.Unique(append(u.Serving[host], serving...))
+	if slices.ContainsFunc(results, func(r model.Result) bool { return len(r.Services.Lost) > 0 }) {
+		u.Serving[host] = prose.Unique(append(u.Serving[host], serving...))
+	}
 	if hasFailed {
 		u.Victims[host] = blame
 	}

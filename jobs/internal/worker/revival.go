@@ -79,10 +79,10 @@ func (ro *rolling) watchBetweenTurns(host int, b baseline.Baseline) *baseline.Wa
 	return watch
 }
 
-// bystandersAmong returns those of some hosts that wait for their turns, and those that have passed and for which counts is true.
-func (ro *rolling) bystandersAmong(hosts []string, counts func(comparison *runs.StepRecord) bool) (all []bystander) {
+// bystandersAmong returns those of some hosts that the turn of another host may have cost a service or a site.
+func (ro *rolling) bystandersAmong(hosts []string) (all []bystander) {
 	for _, h := range ro.passedAmong(hosts) {
-		if counts(ro.comparisonOf(h.host)) {
+		if ro.othersHaveWorkedAfter(ro.comparisonOf(h.host)) {
 			all = append(all, bystander{h.name, h.host, ro.watchBetweenTurns(h.host, h.baseline)})
 		}
 	}
@@ -109,7 +109,7 @@ func (ro *rolling) othersHaveWorkedAfter(own *runs.StepRecord) bool {
 
 // revivable looks at some hosts, and returns the starts that are due there.
 func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baseline.Revival) {
-	bystanders := ro.bystandersAmong(hosts, ro.othersHaveWorkedAfter)
+	bystanders := ro.bystandersAmong(hosts)
 	var probes []model.Step
 	for _, h := range bystanders {
 		probes = append(probes, h.look())
@@ -190,7 +190,7 @@ func (ro *rolling) probations() (open []*probation) {
 			lost[r.Host] = append(lost[r.Host], r.Loss)
 		}
 	}
-	for _, h := range ro.bystandersAmong(hosts, func(*runs.StepRecord) bool { return true }) {
+	for _, h := range ro.bystandersAmong(hosts) {
 		h.watch = h.watch.OnProbation(lost[h.name])
 		if baseline.OnlySites(lost[h.name]) {
 			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, host: h.host})

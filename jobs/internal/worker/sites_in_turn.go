@@ -67,13 +67,20 @@ func (l *lane) hasJustReturned(i int) bool {
 	return i == last && steps[i].Exit != nil && l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
 }
 
+// owesHiddenSites reports whether a turn that hasn't failed has sites which only a look after its undrain can compare, and lacks that look.
+func owesHiddenSites(steps []runs.StepRecord) bool {
+	before := checkIn(steps, turn.Baseline).Baseline
+	return before != nil && len(before.Hidden()) > 0 && !checkIn(steps, turn.Compare).HiddenAreBack &&
+		!slices.ContainsFunc(steps, runs.StepRecord.Bad)
+}
+
 // compareHiddenSites waits for the sites that the drain has hidden from the comparison, and fails that comparison if one is lost.
-// last is the step before. After a cancel, only an error counts. After a crash of alsbot, the check between turns asks these sites.
+// last is the step before. After a cancel, only an error counts. After a crash of alsbot, the wait begins anew.
 func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.StepRecord) error {
-	before := checkIn(l.run.Steps, turn.Baseline).Baseline
-	if before == nil || len(before.Hidden()) == 0 {
+	if !owesHiddenSites(l.run.Steps) {
 		return nil
 	}
+	before := checkIn(l.run.Steps, turn.Baseline).Baseline
 	compared := &l.run.Steps[inPhase(l.run.Steps, turn.Compare)]
 	host := compared.Step.Node
 	due := before.Without(compared.Services.Reported)
@@ -96,7 +103,8 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, last *runs.S
 			return err
 		}
 	}
-	if len(watch.Check.Revivals) > 0 && waiting.Err() == nil {
+	if waiting.Err() == nil {
+		compared.Services.HiddenAreBack = len(watch.Check.Lost) == 0
 		compared.Services.Revivals = slices.Concat(lasted, watch.Check.Revivals)
 		if err := ro.w.putStep(ctx, l.run.ID, *compared); err != nil {
 			return err

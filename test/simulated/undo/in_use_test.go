@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/apt"
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/model/turn"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -185,6 +186,8 @@ func TestABadUpdateThatARestartHidesReachesOneHost(t *testing.T) {
 		m.Sleep(4 * time.Minute)
 		m.must(m.Web.Sicken("web1", "app", "500"))
 		m.ended(m.finish(m.Run(id)), runs.Failed, "answers 500", "Tried one restart of app on web1")
+		m.Sleep(2 * time.Minute)
+		m.took("app running") // The undo's own restart may hide the fault too.
 		m.Sleep(10 * time.Minute)
 		m.took("app succeeded")
 		m.lacks("web1", "", "app")
@@ -267,5 +270,25 @@ func TestNoVersionIsPutBackThatNobodyHasApproved(t *testing.T) {
 			m.untilFirstUndoIsJudged()
 			m.publish("3", "zlib1g")
 		}, "cost nginx", "nobody has approved zlib1g 3")
+	})
+}
+
+func TestANew4xxBehindTheDrainOutlastsAKill(t *testing.T) {
+	sweep.Nightly(t)
+	playInUse(t, pool, func(m team) {
+		m.harms("app", "2", "404=app")
+		m.publish("2", "app")
+		m.Web.Takes(time.Minute, "touch", "draining")
+		id := m.approved()
+		m.Sleep(30 * time.Second)
+		m.must(m.Web.Sicken("web1", "app", "503"))
+		m.untilRestartOf(id, "app")
+		m.Stop()
+		m.Start()
+		r := m.ended(m.finish(m.Run(id)), runs.Failed, "answers 404 on web1")
+		if !slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Step.Turn.Phase == turn.Undrain && s.Sent }) {
+			t.Error("the drain hasn't hidden the site")
+		}
+		m.lacks("web2", "", "app")
 	})
 }

@@ -88,7 +88,7 @@ func TestABadExtensionAmongAFewUpdatesHoldsNoLibrary(t *testing.T) {
 	sweep.Nightly(t)
 	s := newInUse(t, "")
 	var updates []hostbed.Package
-	for _, name := range []string{"libssl3", "openssl", "libexpat1", "zlib1g", "dovecot-core", "nginx"} {
+	for _, name := range []string{"libssl3", "openssl", "libexpat1", "zlib1g", "dovecot-core", "dovecot-imapd", "nginx"} {
 		updates = append(updates, s.web1.Repack(name, ""))
 	}
 	s.badExtensionAmong(asInitWrites, updates)
@@ -145,7 +145,7 @@ func TestARepairThatAnEarlierReleaseHasBegunGoesOn(t *testing.T) {
 	s := newInUse(t, brief+undoing)
 	s.Become(hostbot.Released(t, "36c3e8ee"))
 	before := s.web1.Working()
-	s.Publish(hostbed.Security, s.Cart("2", false), s.web1.Repack("nginx", ""), s.web1.Repack("dovecot-core", ""))
+	s.Publish(hostbed.Security, s.Cart("2", false), s.web1.Repack("nginx", ""), s.web1.Repack("rsyslog", ""))
 	id := s.request("os patch")
 	s.Await("the first undo", func() bool { return len(s.downgraded()) > 0 })
 	s.Become(hostbot.Program(t))

@@ -103,7 +103,7 @@ func TestWhichServiceIsBehindASite(t *testing.T) {
 		"server { server_name b; location / { try_files $uri @app; } location @app { proxy_pass http://one; } }",
 		"server { server_name c; location / { proxy_pass http://two/; } }",
 		"server { server_name d; set $to 127.0.0.1:8000; location / { proxy_pass http://$to; } }",
-		"server { server_name e; return 204; }",
+		"server { server_name e; location ~ ^/(api|ws)/ { proxy_pass http://one; } location /.well-known/x { proxy_pass http://one; } }",
 		"server { server_name f; location / { proxy_pass http://192.0.2.1:8000; } }",
 		"server { server_name g; location / { proxy_pass http://127.0.0.1:8080$request_uri; } }",
 		"server { listen 8080; "+nginxPHP+" }")

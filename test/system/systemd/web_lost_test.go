@@ -22,7 +22,7 @@ func TestAnExtensionOfPHPThatNoLongerLoadsStopsAtTheFirstHost(t *testing.T) {
 		withNginx(host, shopBehindRedirect...)
 	}
 	s.Publish(hostbed.Security, s.Cart("2", false), s.library("2"))
-	id := s.request("os patch", `and asks 1 site\. One after`)
+	id := s.request("os patch", `and asks 1 site\. If a site fails, alsbot restarts php8.2-fpm once`)
 	text := s.ends(id, runs.Failed)
 	s.warns(text, "The site shop.example.com answers 500 on web1, and answered 200 before", "Uncaught Error: no cart at")
 	s.shopAnswers("500", "200")

@@ -49,7 +49,11 @@ sub listen_of {
   return { port => $text =~ /^unix:/ ? 0 : $port, address => lc $address, is_default => $is_default };
 }
 
-sub place_of { return $_[0] eq "/" ? "root" : $_[0] =~ m{^\^?/(?!index)\w} ? "elsewhere" : "maybe" }
+# A request for / meets no longer path, unless that is the script to which the server rewrites it.
+sub place_of {
+  return "root" if $_[0] eq "/";
+  return $_[0] =~ m{^\^?/(\(([?]:)?)?(\\?[.])?\w} && $_[0] !~ m{^\^?/[^/]*(index|[.]php)} ? "elsewhere" : "maybe";
+}
 
 sub read_nginx {
   my ($main, $pattern, $depth, @blocks) = @_;
@@ -59,7 +63,7 @@ sub read_nginx {
       my $end = $1 or do { push @words, $2 // $3 // $4 // (); next };
       my ($key, @values) = splice @words;
       my $owner = $blocks[1] eq "server" ? $main->{open} : $main;
-      # The code of Lua has other comments, and only its braces count. No request for / meets a location with a longer path.
+      # The code of Lua has other comments, and only its braces count.
       next if $key =~ /_by_lua_block$/ && $text =~ /\G((?:[^{}]++|\{(?1)\})*)\}/gc;
       $key = place_of($values[-1]) if $key eq "location";
       my $place = (grep { $_ eq "elsewhere" } @blocks) ? "elsewhere" : $blocks[-1] eq "root" ? "root" : "maybe";
@@ -85,6 +89,8 @@ sub read_apache_pass {
   elsif ($key =~ m{^</location})         { delete $main->{place} }
   elsif ($key eq "<proxy")               { $main->{pool} = $main->{pools}{$1} ||= [] if $values[0] =~ m{^balancer://([^/]+)} }
   elsif ($key eq "balancermember")       { push @{ $main->{pool} }, $values[0] }
+  elsif ($key eq "wsgiscriptalias")      { $owner->{passes}{root} ||= [] if $values[0] eq "/" }
+  elsif ($key eq "passengerapproot")     { $owner->{passes}{root} ||= [] }
   elsif ($key eq "sethandler")           { push @{ $owner->{passes}{$place} }, $1 if $values[0] =~ /^proxy:(.*)/ }
   elsif ($key =~ /^proxypass(match)?$/ || $key eq "rewriterule" && $values[2] =~ /[\[,](p|proxy)[\],]/i) {
     $place = place_of(shift @values) if !$main->{place} || $key eq "rewriterule";
