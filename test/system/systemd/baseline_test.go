@@ -81,7 +81,7 @@ func TestABrokenNginxStaysInTheBaselineUntilItIsRestarted(t *testing.T) {
 		t.Errorf("after a restart that has failed, the first offer is %q", first)
 	}
 	s.web1.Run("rm /etc/nginx/conf.d/new.conf")
-	s.says(s.patch(restart), "Restarted nginx on web1", "retry "+id)
+	s.says(s.patch(restart), "Restarted nginx on web1", "Retry run "+id)
 	s.green(s.patch("retry "+id), "Restarted nginx on web2")
 	s.onEach("curl -fs http://localhost/")
 	s.green(s.ask("status"))

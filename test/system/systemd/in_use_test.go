@@ -37,7 +37,7 @@ func (s site) stillWork(before []string) {
 
 // downgraded returns the packages that apt has taken back on web1, by apt's own history.
 func (s site) downgraded() []string {
-	return strings.Fields(s.web1.Run(`sed -n 's/^Downgrade: //p' /var/log/apt/history.log |
+	return strings.Fields(s.web1.Run(`sed -n 's/^Downgrade: //p' /var/log/apt/history.log 2>/dev/null |
 		sed 's/:[^ ]* ([^)]*),*//g' | tr ' ' '\n' | sort -u`))
 }
 
