@@ -17,7 +17,8 @@ import (
 )
 
 // This file carries out `os.on_failure: undo`. Each step is a run of `os undo`, or of `os patch` if it puts an undo's versions back.
-// It is created in the transaction that ends the patch or the step before, so a crash neither loses nor repeats one. The patch keeps the list of the steps, and gets their outcome.
+// It is created in the transaction that ends the patch or the step before, so a crash neither loses nor repeats one.
+// The patch keeps the list of the steps, and gets their outcome.
 
 // continueRepair requests the next automatic step after a run that has ended, or records that none follows.
 func continueRepair(tx store.Tx, ended *Run) (err error) {
