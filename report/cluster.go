@@ -170,6 +170,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 		c.Coverage, err = surveystore.Read(tx, cfg, in)
 		routines.note(errors.Join(err, c.readForPeople(tx, in, archives, now)))
 		routines.addOutlook(in, &c)
+		routines.addUnrated(in, &c)
 		all = append(all, c)
 	}
 	return all, routines.err

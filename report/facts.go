@@ -136,6 +136,7 @@ func (c Cluster) withPeoplesFacts(f problem.Facts, h Health) problem.Facts {
 	f.Items = f.Items.Where(func(item machine.Shown) bool { return item.Kind != machine.OldCode || !c.isKnownAway(item.Node) })
 	if c.IsHosts() {
 		f.OS = answering.Updates().facts()
+		f.OS.Unsorted = nil // People get those updates as unrated ones.
 	}
 	f.Doubts, f.Check = h.Doubts(), CheckAgain(c.Name)
 	f.IsAtWork = len(f.Doubts) == 1 && h.AtWork != ""

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"alsbot/config"
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/present/outlook"
 	"alsbot/internal/records/machinestore"
@@ -40,6 +41,26 @@ func (rd *routineReader) addOutlook(in config.Cluster, c *Cluster) {
 	if len(work) > 0 {
 		c.Outlook = outlook.Judge(rd.cluster(in), work, rd.now.In(in.Now().Location()))
 		c.Outlook.Mark(c.Items)
+	}
+}
+
+// addUnrated decides about the unrated updates on the plain hosts that answer. Without such updates, it reads nothing.
+func (rd *routineReader) addUnrated(in config.Cluster, c *Cluster) {
+	reading := c.answering().OS
+	if !c.IsHosts() || reading == nil || reading.Data.OS == nil {
+		return
+	}
+	var nodes []model.OSNode
+	for _, n := range reading.Data.OS.Nodes {
+		n.Fixes.Unrated = slices.DeleteFunc(slices.Clone(n.Fixes.Unrated), func(u machine.Unrated) bool {
+			return rd.isSuspect(model.Software{Name: u.Package, Version: u.Version})
+		})
+		if len(n.Fixes.Unrated) > 0 {
+			nodes = append(nodes, n)
+		}
+	}
+	if len(nodes) > 0 {
+		c.people.Unrated = outlook.JudgeUnrated(rd.cluster(in), nodes, rd.now.In(in.Now().Location()))
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/present/madeup"
 	"alsbot/internal/present/outlook"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/records/problemstore"
 	"alsbot/internal/records/running"
 	"alsbot/internal/text/span"
 	"alsbot/internal/timetable"
@@ -46,6 +47,8 @@ func (rd *routineReader) cluster(in config.Cluster) outlook.Cluster {
 	for _, one := range cases {
 		c.HeldTogether = append(c.HeldTogether, repair.HeldTogether(one)...)
 	}
+	c.Promised, err = problemstore.PromisesOf(rd.tx, in.Name)
+	rd.note(err)
 	in.Windows = rd.cfg.WindowsOf(in.Name)
 	names := outlook.Operations(in.IsHosts())
 	for _, s := range configured.Schedules(rd.cfg, in, names...) {
@@ -120,6 +123,9 @@ func (rd *routineReader) schedule(in config.Cluster, s configured.Schedule) *out
 		return nil
 	}
 	routine := &outlook.Routine{Schedule: s.Name, Request: s.Request, Test: rd.test(in, s.Request), Next: rd.starts(in, s, st, times)}
+	routine.HasOpenRun = slices.ContainsFunc(rd.openRuns(in.Name), func(r runs.Run) bool {
+		return r.By.Source == runs.FromSchedule && r.By.ID == s.Name && !r.At.After(rd.now)
+	})
 	routine.Last = sync.OnceValue(func() outlook.Last { return rd.last(s, st) })
 	routine.Night = func(from time.Time) time.Time {
 		usual, day := times.Next(rd.now).Add(behindBackup), from.In(times.Zone)
@@ -197,7 +203,8 @@ func (rd *routineReader) last(s configured.Schedule, st runs.Schedule) outlook.L
 	}
 	last := outlook.Last{Run: r.ID, Asked: r.Asked, At: r.Slot}
 	switch {
-	case r.State == runs.Rejected: // Somebody has decided that the work can wait.
+	case r.State == runs.Rejected:
+		last.IsRejected = true
 	case slot.Outcome == runs.SlotMissed && s.Ask > 0 && !slot.At.Before(r.Slot):
 		last = outlook.Last{Asked: slot.At.Add(-s.Ask), At: slot.At, Cause: outlook.Missed}
 	case r.State == runs.Succeeded && !r.Asked.Before(st.From):
@@ -264,9 +271,7 @@ func (rd *routineReader) staging(in config.Cluster) *outlook.Staging {
 	}
 	items, err := OpenItems(rd.tx, rd.cfg, in)
 	rd.note(err)
-	s.Nodes, s.Benches, err = running.Benches(rd.tx, in, kind, items)
-	rd.note(err)
-	s.Suspects, err = running.Suspects(rd.tx, in.Name)
+	s.Staging, err = running.StagingOf(rd.tx, in, kind, items)
 	rd.note(err)
 	s.Cluster = rd.cluster(in)
 	return s

@@ -142,6 +142,12 @@ func showUpdates(r *runs.Run, list problem.List, replacesNext bool) {
 		if len(next.Offers) > 0 { // Work on plan gets no button. The command for a fix that can't wait may stay.
 			next = model.Advice{}
 		}
+	case len(needy) == 0 && len(list.Facts.Unrated) > 0:
+		r.Attention = runs.Attention{OnPlan: true, Text: "Nothing needs you yet."}
+		if len(list.At(problem.Noted).All) == 0 {
+			r.Attention.Text = "All is on plan."
+		}
+		next = model.Advice{}
 	case len(needy) > 0 && needy[0].Why != "":
 		r.Attention.Text = "This needs you: " + needy[0].Why + "."
 		next = model.Advice{Text: needy[0].ByHand}

@@ -7,6 +7,8 @@ import (
 	"net/url"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/model"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -19,7 +21,9 @@ func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
 		return
 	}
 	show(out, p.Elsewhere)
-	if p.Command != "" {
+	if grammar.NamedCluster(p.Command) != "" {
+		l.advisor.say(out, model.Advise("To install this on @%s now, type %s.", p.Next, model.Typed(p.Command)).Text)
+	} else if p.Command != "" {
 		l.advisor.say(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
 	}
 }

@@ -35,6 +35,7 @@ type FixReading struct {
 	Pending []Pending
 	// Offered has all updates, each as "NAME VERSION".
 	Offered []string
+	Unrated []Unrated
 }
 
 // Clocks returns a machine's clocks after a reading that began at a time, the oldest first. A newer version restarts no clock.

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"alsbot/internal/machine/baseline"
 )
 
 // This file keeps the times in which a machine wasn't seen working. Those times don't count as a test of its software.
@@ -97,6 +99,8 @@ type Fault struct {
 	First time.Time `json:"first"`
 	// Earlier has the spells before the last one.
 	Earlier Absences `json:"earlier,omitempty"`
+	// Glimpses has the beginnings of those spells of a site that only one check has seen, as during a deploy.
+	Glimpses []time.Time `json:"glimpses,omitempty"`
 	// Needs has the packages that the service belongs to or loads. It counts only if NeedsAreKnown.
 	Needs         []string `json:"needs,omitempty"`
 	NeedsAreKnown bool     `json:"needs_known,omitempty"`
@@ -108,6 +112,24 @@ func (f Fault) Spells() Absences {
 		return Absences{{From: f.First, Until: f.Until}}
 	}
 	return f.Earlier.With(f.Spell)
+}
+
+// Confirmed returns the spells without those that have ended after a single check.
+func (f Fault) Confirmed() Absences {
+	return slices.DeleteFunc(f.Spells(), func(s Spell) bool { return !s.Lasts() && slices.ContainsFunc(f.Glimpses, s.From.Equal) })
+}
+
+// glimpsesAfter returns Glimpses after a check has seen the site fail.
+func (f Fault) glimpsesAfter(at time.Time) (glimpses []time.Time) {
+	for _, s := range f.Earlier {
+		if slices.ContainsFunc(f.Glimpses, s.From.Equal) {
+			glimpses = append(glimpses, s.From)
+		}
+	}
+	if !f.Lasts() {
+		glimpses = append(glimpses, at)
+	}
+	return glimpses
 }
 
 const (
@@ -143,6 +165,9 @@ func (r ServiceReading) faultsAfter(found map[string]trouble, at time.Time) (fau
 		}
 		if !fault.Lasts() && at.Sub(fault.Until) > relapseWithin {
 			fault.First = found[name].first
+		}
+		if baseline.IsSite(name) {
+			fault.Glimpses = fault.glimpsesAfter(at)
 		}
 		fault.Spell = fault.After(true, at).After(!found[name].isOver, at)
 		if known || len(faults) < maxLasting {

@@ -47,6 +47,7 @@ type UpdateList struct {
 	Suspects []string `json:"suspects,omitempty"`
 	// Pending has the updates about which a changelog may still say more. The other fields count them as apt has sorted them.
 	Pending []Pending `json:"pending,omitempty"`
+	Unrated []Unrated `json:"unrated,omitempty"`
 }
 
 // Pending has updates that share a changelog, and that apt has sorted alike.
@@ -72,6 +73,7 @@ func (s *State) SeeUpdates(seen UpdateReading, fixes FixReading) {
 		s.Updates.Offers = was.Offers
 	} else {
 		s.Updates.Offers = was.Offers.After(fixes.Offered, seen.At)
+		s.Updates.Unrated = withClocks(fixes.Unrated, was.Unrated, s.Updates.Offers, seen.At)
 		s.Left.Close(Updates)
 		s.Left.Fixes = Clocks(s.Left.Fixes, fixes, seen.At)
 	}
@@ -97,6 +99,7 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 		fixes := known[p.Span]
 		list.sort(p, fixes)
 		if p.Security || len(fixes.CVEs) > 0 {
+			list.Unrated = slices.DeleteFunc(slices.Clone(list.Unrated), func(u Unrated) bool { return slices.Contains(p.Packages, u.Package) })
 			s.Left.Fixes = withFix(s.Left.Fixes, Fix{Source: changelog.NameOf(p.Span.Source), From: p.Span.From, Held: p.Held,
 				Since: cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read), Dated: !fixes.Since.IsZero(), Rules: fixes.Rules,
 				Packages: strings.Join(p.Packages, " ")})

@@ -126,6 +126,8 @@ type Cluster struct {
 	Covered []string `json:"covered,omitempty"`
 	// History is what the store knows of this operation on this cluster.
 	History History `json:"history"`
+
+	stage *Stage
 }
 
 const clockForm = "2006-01-02 15:04 MST"

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"alsbot/internal/machine/changelog"
 )
 
 // Request is a parsed command.
@@ -168,3 +170,6 @@ func Quote(s string) string {
 	// each double quote in single ones.
 	return `"` + strings.ReplaceAll(s, `"`, `"'"'"`) + `"`
 }
+
+// NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. A CVE ID names none.
+func NamesPackages(r Request) bool { return len(r.Args) > 0 && len(changelog.CVEsAmong(r.Args)) == 0 }

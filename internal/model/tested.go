@@ -234,3 +234,17 @@ func (t *Tested) Time() string {
 	}
 	return prose.Duration(t.For)
 }
+
+// Stage is the place of a cluster on the way that packages take from staging to production.
+type Stage struct {
+	// IsStaging is true if a schedule of another cluster names this one in --tested-on.
+	IsStaging bool
+	// Test has what runs now on the cluster that this one's schedule names in --tested-on. It is nil without such a schedule.
+	Test *Tested
+}
+
+// StageOf returns the stage of a cluster. It is nil for a run whose answer offers no fix to a person.
+func StageOf(c Cluster) *Stage { return c.stage }
+
+// SetStage gives a cluster its stage, which is no part of a record.
+func SetStage(c *Cluster, s *Stage) { c.stage = s }

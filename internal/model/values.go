@@ -93,6 +93,9 @@ func DescribeKind(k Kind) Advice {
 	}
 }
 
+// HowToTypeACVE is the advice after a malformed CVE ID.
+var HowToTypeACVE = Advise("Type the year and a number of at least four digits, as in CVE-2026-1234.")
+
 // CheckValue accepts a value, or refuses it with words for the mistake. name
 // is what the usage calls the value.
 func CheckValue(name string, k Kind, v string) error {
@@ -141,6 +144,9 @@ func CheckForm(name string, k Kind, v string) error {
 	case KindPackageOrCVE:
 		if _, isCVE := changelog.ParseCVE(v); isCVE {
 			return nil
+		}
+		if changelog.IsMistypedCVE(v) && !packagePattern.MatchString(v) {
+			return Refuse(HowToTypeACVE, "%q is a malformed CVE ID", v)
 		}
 		return checkPattern(packagePattern, next, name, "is neither a package's name nor a CVE ID", v)
 	case KindPackage:

@@ -6,7 +6,8 @@ type Promotion struct {
 	// Elsewhere says where the patches or packages of a request are already installed; "" if there is nothing to say. It names only
 	// clusters that everybody may see who sees the run.
 	Elsewhere string `json:"elsewhere,omitempty"`
-	// Command does the same as a successful run, once a cluster is added; "" if there is no cluster for that.
+	// Command does the same as a successful run, once a cluster is added; "" if there is no cluster for that. After a patch of staging,
+	// it has --tested-on, and it may have its cluster already.
 	Command string `json:"command,omitempty"`
 	// Next is a cluster for Command. Only the command line may show it, because the readers of a channel may not see that cluster.
 	Next string `json:"next,omitempty"`

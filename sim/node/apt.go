@@ -137,6 +137,8 @@ func (t *tool) install(all, chosen []Package) int {
 	return 0
 }
 
+const vendorsMirror = "http://packages.acme.example/ubuntu"
+
 // aptCache answers `policy`, `policy NAME…` and `show NAME=VERSION…`. In place of a version, show takes a deb.
 func (t *tool) aptCache(all []Package) int {
 	command, names := t.aptWords()
@@ -147,6 +149,9 @@ func (t *tool) aptCache(all []Package) int {
 		t.say("Package files:\n 100 /var/lib/dpkg/status\n     release a=now\n")
 		for _, pocket := range []string{suite + "-security", suite + "-updates"} {
 			t.say(" 500 %s %s/main amd64 Packages\n     release o=Ubuntu,a=%[2]s,n=%[3]s,l=Ubuntu,c=main,b=amd64\n", mirror, pocket, suite)
+		}
+		if slices.ContainsFunc(all, func(p Package) bool { return p.Vendor }) {
+			t.say(" 500 %s stable/main amd64 Packages\n     release o=Acme,a=stable,n=stable,l=Acme,c=main,b=amd64\n", vendorsMirror)
 		}
 		t.say("Pinned packages:\n")
 	}
@@ -205,7 +210,9 @@ func (t *tool) policy(p Package) {
 		candidate = p.Installed
 	}
 	t.say("%s:\n  Installed: %s\n  Candidate: %s\n  Version table:\n", p.Name, p.Installed, candidate)
-	if p.outdated() {
+	if p.outdated() && p.Vendor {
+		t.say("     %s 500\n        500 %s stable/main amd64 Packages\n", p.Candidate, vendorsMirror)
+	} else if p.outdated() {
 		t.say("     %s 500\n        500 %s %s/main amd64 Packages\n", p.Candidate, mirror, p.pocket())
 	}
 	t.say(" *** %s 100\n        100 /var/lib/dpkg/status\n", p.Installed)

@@ -22,6 +22,8 @@ type Package struct {
 	Reboot    bool   `json:"reboot,omitempty"`   // the node needs a reboot after the candidate is installed
 	// Source is the source package, if that has another name.
 	Source string `json:"source,omitempty"`
+	// Vendor is true if the candidate comes from the archive of the origin Acme, which has no security suite.
+	Vendor bool `json:"vendor,omitempty"`
 	// CVEs has the IDs that the candidate's entry in the changelog names. That entry is Waited days old.
 	CVEs   []string `json:"cves,omitempty"`
 	Waited int      `json:"waited,omitempty"`

@@ -215,3 +215,17 @@ func (m *Team) Heard(from time.Time) (messages []workspace.Message, mails []Mail
 
 // Context returns the context of the team's test.
 func (m *Team) Context() context.Context { return m.t.Context() }
+
+// ReleaseAsVendor publishes the next version of a package in a vendor's archive, with a changelog that names no CVE.
+func (m *Team) ReleaseAsVendor(name string) {
+	for _, host := range hosts {
+		all, err := m.Web.Packages(host)
+		m.Must(err)
+		for i, p := range all {
+			if p.Name == name {
+				all[i] = node.Package{Name: name, Installed: p.Installed, Candidate: p.Candidate + ".1", Vendor: true}
+			}
+		}
+		m.Must(m.Web.SetPackages(host, all))
+	}
+}

@@ -42,6 +42,7 @@ var All = []Trouble{
 	{"uploads", Options{}, 3, put("/var/www/uploads/1.jpg", "picture"), nil},
 	{"paused", Options{}, 1, func(m *Team) { m.Do("schedule pause backup") }, func(m *Team) { m.Do("schedule resume backup") }},
 	{"onplan", onlyPatches, 1, release("curl", ""), nil},
+	{"unrated", onlyPatches, 1, func(m *Team) { m.ReleaseAsVendor("curl") }, nil},
 	{"nginx", onlyPatches, 1,
 		func(m *Team) { m.Must(m.Web.StopService("web1", "nginx")) }, func(m *Team) { m.Must(m.Web.StartService("web1", "nginx")) }},
 	{"crash", onlyPatches, 1, fault("unhealthy@web1", "yes"), fault("unhealthy@web1", "")},

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -8,14 +9,20 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/internal/grammar"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/text/prose"
+	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
-const buttonSame = "Do the same on…"
+const (
+	buttonSame     = "Do the same on…"
+	buttonOnward   = "Install on the next cluster…"
+	buttonOnwardTo = "Install on @%s now"
+)
 
 // elsewhereRoom is the size of the line that says where a request's patches are already installed, in code points.
 const elsewhereRoom = 300
@@ -71,12 +78,29 @@ func addFoldedExtent(card *card, plan model.Plan) {
 	}
 }
 
-// sameButton returns the button that opens the form for doing the same on another cluster, if the run has one.
+// sameButton returns the button for doing the same on another cluster, if the run has one. After a patch of staging, it makes the
+// request. Otherwise it opens a form.
 func sameButton(card *card, r runs.Run) []slack.BlockElement {
 	if card.promotion.Command == "" {
 		return nil
 	}
+	if req, _ := grammar.ParseForAnyKind(card.promotion.Command, jobs.Operations); req.Has(model.FlagTestedOn) {
+		return onwardButton(card, req)
+	}
 	b := button(action.FormPrefix+"-same", action.NoRun+" "+card.promotion.Command, buttonSame, true)
 	b.AccessibilityLabel = "Do the same as run " + r.ID + " on another cluster"
+	return []slack.BlockElement{b}
+}
+
+func onwardButton(card *card, req model.Request) []slack.BlockElement {
+	command, words := card.promotion.Command, buttonOnward
+	if len(command) > maxStepValue {
+		return nil
+	}
+	if req.Cluster != "" {
+		words = fmt.Sprintf(buttonOnwardTo, req.Cluster)
+	}
+	b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: words})
+	b.Style = slack.StylePrimary
 	return []slack.BlockElement{b}
 }

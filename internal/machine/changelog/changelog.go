@@ -23,6 +23,24 @@ func ParseCVE(word string) (id string, ok bool) {
 	return id, cveForm.MatchString(id)
 }
 
+// CVEsAmong returns those of some words that are CVE IDs, in capitals and each once.
+func CVEsAmong(words []string) (ids []string) {
+	for _, word := range words {
+		if id, isCVE := ParseCVE(word); isCVE {
+			ids = append(ids, id)
+		}
+	}
+	return Union(ids)
+}
+
+var cveAttempt = regexp.MustCompile(`(?i)^cve[-_ ]?[0-9]`)
+
+// IsMistypedCVE reports whether a word begins like a CVE ID, and is none. Packages such as cve-bin-tool don't begin like one.
+func IsMistypedCVE(word string) bool {
+	_, isCVE := ParseCVE(word)
+	return !isCVE && cveAttempt.MatchString(word)
+}
+
 // Span is the part of a source package's changelog that lies above an installed version, up to a newer one.
 type Span struct {
 	Release string `json:"release,omitempty"` // Two distributions may use the same versions for different code.

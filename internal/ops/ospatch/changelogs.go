@@ -76,14 +76,19 @@ func (n node) sourceOf(p apt.Package) string { return changelog.NameOf(n.SpanOf(
 
 // withChangelogs returns the node with its updates sorted by what their changelogs name, and with the clocks of its fixes.
 func (n node) withChangelogs(c model.Cluster) node {
+	n.changelogs = c.History.Changelogs
 	n.fixes = machine.FixReading{Stale: n.StaleSources()}
 	for i := range n.Updates {
 		u := &n.Updates[i]
 		fixes := n.fixesOf(c, u.Package)
+		u.Security = u.Security || len(fixes.CVEs) > 0
+		if isUnsorted(*u) && !u.Security {
+			n.fixes.Unrated = append(n.fixes.Unrated, machine.Unrated{Package: u.Name, From: u.Old, Version: u.Version,
+				Source: n.sourceOf(u.Package), Archive: u.Unsorted})
+		}
 		if fixes.IsConclusive() {
 			u.Unsorted = ""
 		}
-		u.Security = u.Security || len(fixes.CVEs) > 0
 		if !c.OS.NoChangelogs && !fixes.IsConclusive() {
 			n.notePending(*u)
 		}
@@ -125,7 +130,8 @@ func wantsSecurityUpdates(r model.Request, c model.Cluster) bool {
 }
 
 // replan returns another read for each node on which apt has left out an update that only its changelog makes a security update,
-// and for each node that has packages to hold back. With --tested-on, that is every node.
+// and for each node that has packages to hold back. With --tested-on, that is every node. With a CVE ID, it is each node for which
+// the fix waits, and the other nodes search their installed changelogs.
 func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	if w, bound := boundWork(c); bound {
 		return narrowAgain(c, w, rs)
@@ -133,14 +139,19 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 	foreseen := roll.Foresee(c, rs)
 	results := resultsOf(rs, stepRead)
 	for _, name := range c.NodeNames() {
-		n := node{Reading: apt.ReadUpdates(results[c.StepNode(name)])}
+		n := node{Reading: apt.ReadUpdates(results[c.StepNode(name)]), changelogs: c.History.Changelogs}
+		ids := cvesOf(r)
+		if len(ids) > 0 && n.Listed && !n.waitsFor(ids[0]) {
+			steps = append(steps, probes(c, stepSearch, []string{name}, apt.SearchCommand(ids[0]))...)
+		}
 		var named []string
 		for _, u := range n.Updates {
 			if wantsSecurityUpdates(r, c) && !u.Security && u.Held == "" && len(n.fixesOf(c, u.Package).CVEs) > 0 {
 				named = append(named, u.Name+"="+u.Version)
 			}
 		}
-		if held := heldPackages(foreseen[name].Hazards); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed {
+		if held := heldPackages(foreseen[name].Hazards); len(named) > 0 || len(held) > 0 || c.Tested != nil && n.Listed ||
+			slices.ContainsFunc(ids, n.waitsFor) {
 			steps = append(steps, planningRead(r, c, name, held, named, &n)...)
 		}
 	}

@@ -28,6 +28,8 @@ var fixCells = map[model.FixState]string{
 func searchSteps(r model.Request, c model.Cluster, names []string) ([]model.Step, error) {
 	id, isCVE := changelog.ParseCVE(r.Arg(0))
 	switch {
+	case changelog.IsMistypedCVE(r.Arg(0)): // "Not installed" would read as if no node were affected.
+		return nil, model.Refuse(model.HowToTypeACVE, "%q is a malformed CVE ID", r.Arg(0))
 	case !isCVE:
 		return nil, nil
 	case c.OS.NoChangelogs:
@@ -106,6 +108,17 @@ func installedAnswer(n node, search apt.Search) fixAnswer {
 		}
 	}
 	return worst
+}
+
+// answersOf sorts the answers of some nodes by their states.
+func answersOf(c model.Cluster, nodes []node, rs model.Results, id string) map[model.FixState][]fixAnswer {
+	searches := resultsOf(rs, stepSearch)
+	answers := map[model.FixState][]fixAnswer{}
+	for _, n := range nodes {
+		answer := answerOf(c, n, apt.ReadSearch(searches[c.StepNode(n.listedName)]), id)
+		answers[answer.State] = append(answers[answer.State], answer)
+	}
+	return answers
 }
 
 // cveStatus puts the answer for each node into a verdict. It returns the summary's sentences, and the rows of the table.

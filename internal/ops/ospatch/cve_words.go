@@ -96,12 +96,12 @@ var askTheTracker = model.Advise("Check your distribution's security tracker.")
 
 // cveAdvice says what to do about the worst answer.
 func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.FixState][]fixAnswer) model.Advice {
-	install := model.Offer("To install, type %s.", command(r, c, "os", "patch"))
 	behind := slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure])
 	installable, _ := updateNames(nodesOf(answers[model.FixUnnamed]), isInstallableFix)
 	switch {
 	case slices.ContainsFunc(answers[model.FixWaiting], func(a fixAnswer) bool { return !a.held }):
-		return install
+		fixesIt := func(n node, u apt.Update) bool { return n.fixesAny([]string{id}, u) }
+		return offerInstall(r, c, nodesOf(answers[model.FixWaiting]), fixesIt, id)
 	case len(answers[model.FixWaiting]) > 0:
 		return model.Offer("To see what the fix waits for, type %s.", command(r, c, "os", "status"))
 	case len(behind) > 0:
@@ -109,7 +109,9 @@ func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.Fi
 	case len(answers[model.FixUnknown]) > 0:
 		return model.Offer("To ask again, type %s.", command(r, c, "os", "status", id))
 	case len(installable) > 0:
-		return install.And(askTheTracker)
+		tracker := askTheTracker
+		tracker.Buttons = &model.Buttons{Text: tracker.Text}
+		return offerInstall(r, c, nodesOf(answers[model.FixUnnamed]), isSecurity).And(tracker)
 	case len(answers[model.FixUnnamed]) > 0:
 		return model.Advise("The fix may not be released yet, or a changelog may leave the ID out.").And(askTheTracker)
 	}

@@ -98,8 +98,8 @@ func checkFresh(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if ended := endedClause(c, nodes); ended != "" {
 		warn("unsupported", ended, model.Advice{})
 	}
-	for _, d := range patchDoubts(r, c, nodes) {
-		warn(d.key, d.clause, d.fix)
+	if clause, fix := failedSourceClause(nodes); clause != "" {
+		warn("unrefreshed", clause, fix)
 	}
 	// The warning is volatile because the changelogs may arrive at any moment, and the plan's versions are what is approved.
 	if unread := unreadClause(c, nodes); unread != "" && wantsSecurityUpdates(r, c) {
@@ -135,7 +135,7 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 		}
 	}
 	if len(packages) == 0 {
-		return name + " isn't installed on " + prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
+		return name + " isn't installed on " + prose.NameOrCount(namesOf(nodes, anyNode), "node"),
 			model.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status"))
 	}
 	meant := r
@@ -147,7 +147,7 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 // checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
 func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, name := range r.Args {
-		if isMisplacedNode(r, c, nodes, name) {
+		if isMisplacedNode(r, c, nodes, name) || !model.NamesPackages(r) {
 			continue
 		}
 		// A node whose installed packages weren't read may have the package.
@@ -174,6 +174,9 @@ func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 
 // asksFor reports whether a request is about one of the node's updates.
 func (n node) asksFor(r model.Request, u apt.Update) bool {
+	if ids := cvesOf(r); len(ids) > 0 {
+		return n.fixesAny(ids, u)
+	}
 	named := slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
 	return named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
 }

@@ -35,14 +35,17 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	}
 	names := w.packageNames(c)
 	v.Account.Result = restartResult(c, p, rs) + rebootResult(p, rs)
-	if len(names) > 0 {
+	if len(installed) > 0 && len(patched) == len(w) && !slices.ContainsFunc(installed, hasChanged) {
+		v.Account.Result = "The updates were already installed on " + prose.NameOrCount(namesOf(installed, anyNode), "node") + ". " +
+			v.Account.Result
+	} else if names = withoutOvertaken(names, w, installed); len(names) > 0 {
 		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
-			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
+			prose.NameOrCount(namesOf(installed, anyNode), "node") + ". " + v.Account.Result
 	} else if len(w) == 0 && len(workOf(p)) > 0 {
 		v.Account.Result = "Nothing was installed"
 	}
 	judgePurges(&v, c, p, rs, after)
-	remarkOnInstalls(&v, w, installed)
+	remarkOnInstalls(&v, c, w, installed)
 	noteInstallations(v.Data.OS, w, installed, after)
 	noteEarlier(v.Data.OS, c.History.Attempted, after)
 	remarkOnOmitted(&v, r, c, p, after)
@@ -54,8 +57,11 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)
 	}
-	for _, d := range patchDoubts(r, c, after) {
-		v.AddRemark(d.clause, d.fix)
+	if clause, fix := failedSourceClause(after); clause != "" {
+		v.AddRemark(clause, fix)
+	}
+	if clause := unratedClause(after); clause != "" && wantsSecurityUpdates(r, c) {
+		v.Account.Remarks = append(v.Account.Remarks, clause)
 	}
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, model.Advice{})
@@ -85,6 +91,22 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	noteVictims(&v, c, p, rs, after)
 	offerUndoBeside(&v, c, p, rs)
 	return v
+}
+
+func hasChanged(during node) bool { return len(during.Changed) > 0 }
+
+// withoutOvertaken leaves out the packages that every node which was to get them has had in a newer version, unless that leaves none.
+func withoutOvertaken(names []string, w work, installed []node) []string {
+	rest := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		hadNewer := func(n node) bool { return n.Newer[name] != "" }
+		return slices.ContainsFunc(installed, hadNewer) && !slices.ContainsFunc(installed, func(n node) bool {
+			return !hadNewer(n) && slices.ContainsFunc(w[n.listedName], func(p apt.Package) bool { return p.Name == name })
+		})
+	})
+	if len(rest) == 0 {
+		return names
+	}
+	return rest
 }
 
 // judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
@@ -203,7 +225,7 @@ func disprove(v *model.Verdict, c model.Cluster, clause string) {
 }
 
 // remarkOnInstalls reports what the installations have met besides the plan. The report has each item, with its nodes.
-func remarkOnInstalls(v *model.Verdict, w work, nodes []node) {
+func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 	var kept, newer, unplanned groups
 	for _, n := range nodes {
 		for _, file := range n.Kept {
@@ -228,7 +250,12 @@ func remarkOnInstalls(v *model.Verdict, w work, nodes []node) {
 		}
 	}
 	remark(unplanned, "Something else has changed packages at the same time")
-	remark(newer, "Newer versions were already installed, and stay")
+	const newerStay = "Newer versions were already installed, and stay"
+	if c.Later && len(newer.texts) > 0 { // A fix that couldn't wait may have overtaken the run.
+		v.Account.Remarks = append(v.Account.Remarks, newerStay+": "+prose.UpToThree(newer.texts))
+	} else {
+		remark(newer, newerStay)
+	}
 	remark(kept, "Local config files were kept. The packages' own are beside them")
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 	if on := namesOf(nodes, func(n node) bool { return n.MarksLost }); len(on) > 0 {

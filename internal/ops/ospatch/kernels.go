@@ -117,7 +117,7 @@ func warnOfUnreadKernels(p *model.Plan, unread []node) {
 		return
 	}
 	clause, fix := unread[0].unknown()
-	on := prose.NameOrCount(namesOf(unread, func(node) bool { return true }), "node")
+	on := prose.NameOrCount(namesOf(unread, anyNode), "node")
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + "kernels", Volatile: true, Fix: fix,
 		Text: "Old kernels stay on " + on + ", because " + clause})
 }

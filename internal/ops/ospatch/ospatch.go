@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/apt"
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/baseline"
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/roll"
 )
@@ -25,6 +26,8 @@ var stepRead = model.StepID{Key: "os", Label: "read the updates"}
 type node struct {
 	apt.Reading
 	listedName string // This is the name in Cluster.Nodes: an IP address on ALS, and the host's name on plain hosts.
+
+	changelogs map[changelog.Span]changelog.Fixes // All nodes share this map.
 
 	fixes  machine.FixReading
 	clocks []machine.Fix // clocks has since when each fix has been waiting, the oldest first.
@@ -83,6 +86,8 @@ func namesOf(nodes []node, holds func(node) bool) (names []string) {
 	}
 	return names
 }
+
+func anyNode(node) bool { return true }
 
 // agree returns the verb for a subject that names one thing, or several.
 func agree(names []string, one, several string) string {

@@ -1,7 +1,9 @@
 package ospatch
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/internal/apt"
@@ -46,7 +48,7 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
 			"If a service can't be restarted safely, the host reboots. " +
 			"alsbot leaves out a restart or a reboot after which a service wouldn't start.\n" +
-			"A version with which a machine has failed is held back, unless you name its package. " +
+			"A version with which a machine has failed is held back, unless you name its package. A CVE ID releases none. " +
 			"Plain hosts keep the old packages, and `os undo` puts those back. " +
 			"With os.on_failure: undo, alsbot does that by itself for a host that the run breaks.\n" +
 			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
@@ -54,8 +56,8 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 			"and each node is healthy. A plain host has its services, containers, ports, firewall and mounts back.",
 		Example: "os patch @prod",
 		Asks:    "Install {what} on {target}",
-		Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackage, Optional: true, Many: true,
-			Help: "update only these packages and their dependencies"}},
+		Params: []model.Param{{Name: "PACKAGE", Kind: model.KindPackageOrCVE, Optional: true, Many: true,
+			Help: "update only these packages and their dependencies; with an ID such as CVE-2026-1234, those whose changelogs name it"}},
 		Flags: slices.Concat([]model.Flag{
 			{Name: flagAll, Help: "install all updates, not only the security updates"},
 			{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
@@ -140,7 +142,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	for _, name := range names {
 		checks = append(checks, planningRead(r, c, name, nil, nil, nil)...)
 	}
-	return checks, nil
+	return checks, refuseCVEs(r, c)
 }
 
 // planningRead asks apt what it would install on a node. held has packages that stay as they are, besides those of os.exclude.
@@ -153,6 +155,8 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 		read = apt.LikeCommand(*c.Like, exclude)
 	case c.Tested != nil && first == nil:
 		read = apt.ReadCommand(apt.PlanAll, exclude)
+	case len(r.Args) > 0 && first != nil:
+		read = apt.ReadCommand(apt.PlanNamed, exclude, first.packagesFor(r)...)
 	case len(r.Args) > 0:
 		read = apt.ReadCommand(apt.PlanNamed, exclude, r.Args...)
 	case r.Has(flagAll):
@@ -184,6 +188,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		delete(w, name)
 	}
 	var restarts []string
+	var nothing string
 	keepsBrief := bound && !lacksOldVersions(*c.Planned) && len(c.HostChanges.All()) == 0
 	foreseen := roll.Foresee(c, rs)
 	if bound {
@@ -216,6 +221,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 		untestedOf(r, c.Tested, nodes).Note(&p, c, installer(r, c))
 		noteHeldBack(&p, c, heldAsSuspect(r, c, nodes))
 		p.Updates = plannedUpdates(c, w, nodes)
+		nothing = explainCVEs(&p, r, c, nodes, w, rs)
 	}
 	if done := model.NewPlan(r, model.Restart); roll.EndIfCompleted(&done, c) {
 		done.OS = p.OS
@@ -231,7 +237,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	if p.FactByKey(roll.FactOrder).Value == "" {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
-		p.Nothing = withSpared(nothingToInstall(r, c, p, nodes), c, p)
+		p.Nothing = withSpared(cmp.Or(nothing, nothingToInstall(r, c, p, nodes)), c, p)
 		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}
@@ -308,5 +314,5 @@ func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []no
 	case r.Has(flagAll):
 		return "apt has no updates to install"
 	}
-	return "apt has no security updates to install"
+	return strings.TrimSuffix("apt has no security updates to install. "+unratedClause(nodes), ". ")
 }

@@ -127,7 +127,7 @@ func rebootAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
 
 // rebootAnyway says how to reboot a node that doesn't ask for it.
 func rebootAnyway(c model.Cluster, n node) model.Advice {
-	return byHand(c, []node{n}, func(node) bool { return true }).
+	return byHand(c, []node{n}, anyNode).
 		Or(model.Advise("To be sure, type %s.", c.Command("os", "reboot", "--all", "--"+model.FlagNode, n.listedName)))
 }
 

@@ -4,36 +4,12 @@ import (
 	"slices"
 
 	"alsbot/internal/apt"
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
 
 // This file has what a node's sources leave in doubt, although its updates could be listed. None of it stops an installation.
-
-// doubt is a reason why a node may lack security updates that alsbot doesn't list.
-type doubt struct {
-	key, clause string
-	fix         model.Advice
-}
-
-// doubtsOf returns the doubts about the nodes that could be read, the worst first.
-func doubtsOf(r model.Request, c model.Cluster, nodes []node) (doubts []doubt) {
-	if clause, fix := failedSourceClause(nodes); clause != "" {
-		doubts = append(doubts, doubt{"unrefreshed", clause, fix})
-	}
-	if clause := unsortedClause(nodes); clause != "" {
-		fix := model.Offer("To install all updates, type %s.", command(r, c, "os", "patch", "--all"))
-		doubts = append(doubts, doubt{"unsorted", clause, fix})
-	}
-	return doubts
-}
-
-// patchDoubts returns the doubts that matter to a request of `os patch`. Only a request for the security updates leaves out an
-// update because of its archive.
-func patchDoubts(r model.Request, c model.Cluster, nodes []node) []doubt {
-	wantsSecurity := wantsSecurityUpdates(r, c)
-	return slices.DeleteFunc(doubtsOf(r, c, nodes), func(d doubt) bool { return d.key == "unsorted" && !wantsSecurity })
-}
 
 // inDoubt reports whether a node may lack security updates that alsbot doesn't list.
 func inDoubt(n node) bool {
@@ -55,16 +31,22 @@ func unsortedArchives(nodes ...node) (archives []string) {
 	return prose.Unique(archives)
 }
 
-// unsortedClause names the updates that may or may not be security updates; "" if there are none.
-func unsortedClause(nodes []node) string {
-	_, on := updateNames(nodes, isUnsorted)
-	if len(on) == 0 {
+// unratedClause names the unrated updates of the nodes that could be read; "" if there are none.
+func unratedClause(nodes []node) string {
+	var sources, archives []string
+	for _, n := range nodes {
+		for _, u := range n.fixes.Unrated {
+			if !isUnknown(n) {
+				sources, archives = append(sources, u.Source), append(archives, u.Archive)
+			}
+		}
+	}
+	if len(sources) == 0 {
 		return ""
 	}
-	archives := unsortedArchives(nodes...)
-	return "The " + agree(archives, "archive ", "archives ") + prose.UpToThree(archives) + agree(archives, " has", " have") +
-		" no security suite, so alsbot can't tell whether " + prose.NameOrCount(on, "node") + agree(on, " lacks", " lack") +
-		" a security fix in " + prose.UpToThree(updateSources(nodes, isUnsorted))
+	sources = prose.Unique(sources)
+	return "The " + agree(sources, "update", "updates") + " of " + prose.Series(sources) + " from " + series(archives) + " " +
+		prose.IsOrAre(len(sources)) + " unrated, and may have security fixes"
 }
 
 // failedSourceClause names the first source that a node couldn't refresh, with all nodes on which it has failed; "" if none has.
@@ -102,17 +84,38 @@ func failedSourceList(nodes []node) string {
 	return sources.section("Sources that couldn't be refreshed", len(nodes))
 }
 
-// withDoubts adds the doubts about the nodes to the verdict of `os status`, and returns their clauses.
+// withDoubts adds to the verdict of `os status` why the nodes may lack further fixes, and returns the clauses.
 func withDoubts(v *model.Verdict, r model.Request, c model.Cluster, nodes []node) (clauses []string) {
-	for _, d := range doubtsOf(r, c, nodes) {
-		// The status of one package says nothing about the updates of the others.
-		if d.key == "unsorted" && r.Arg(0) != "" {
-			continue
-		}
-		clauses = append(clauses, d.clause)
-		v.Concern = true
-		v.Next = v.Next.Or(d.fix)
+	if clause, fix := failedSourceClause(nodes); clause != "" {
+		clauses = append(clauses, clause)
+		v.Next = v.Next.Or(fix)
 	}
+	// The status of one package says nothing about the updates of the others.
+	if clause := unratedClause(nodes); clause != "" && r.Arg(0) == "" {
+		clauses = append(clauses, clause)
+		v.Next = v.Next.Or(offerUnrated(r, c, nodes))
+	}
+	v.Concern = v.Concern || len(clauses) > 0
 	v.Report += failedSourceList(nodes)
 	return clauses
+}
+
+// isUnrated reports whether an update can be installed, comes from another origin than the distribution, and names no CVE.
+func (n node) isUnrated(u apt.Update) bool {
+	return slices.ContainsFunc(n.fixes.Unrated, func(one machine.Unrated) bool { return one.Package == u.Name })
+}
+
+// offerUnrated offers the unrated updates to a person who has asked. The read of a schedule leaves that to the list of problems.
+func offerUnrated(r model.Request, c model.Cluster, nodes []node) model.Advice {
+	if c.Scheduled {
+		return model.Advice{}
+	}
+	var names []string
+	for _, n := range nodes {
+		for _, u := range n.fixes.Unrated {
+			names = append(names, u.Package)
+		}
+	}
+	names = prose.Unique(names)
+	return offerInstall(r, c, nodes, node.isUnrated, names[:min(len(names), maxOffered)]...)
 }

@@ -216,7 +216,7 @@ func waiting(r model.Request, c model.Cluster, nodes []node) (found []string, ne
 	case len(security) > 0:
 		found = append(found, prose.CountIs(len(security), "security update")+" waiting"+onNodes(c, on)+", for "+
 			series(updateSources(nodes, isInstallableFix)))
-		next = model.Offer("To install, type %s.", model.ScheduleOr(c, command(r, c, "os", "patch")))
+		next = offerInstall(r, c, nodes, isSecurity)
 	case len(held) == 0 && len(fine) > 0:
 		found = append(found, "No security updates are waiting on "+prose.NameOrCount(fine, "node"))
 	}
@@ -367,7 +367,9 @@ func packageStatus(r model.Request, c model.Cluster, nodes []node, name string) 
 		}
 	}
 	if len(installable) > 0 {
-		next = model.Offer("To install, type %s.", command(r, c, append([]string{"os", "patch"}, prose.Unique(installable)...)...))
+		isNamed := func(_ node, u apt.Update) bool { return slices.Contains(installable, u.Name) }
+		installable = prose.Unique(installable)
+		next = offerInstall(r, c, nodes, isNamed, installable...)
 	}
 	for _, state := range states.texts[:min(len(states.texts), model.MaxProblems)] {
 		found = append(found, name+" on "+prose.NameOrCount(states.nodes[state], "node")+": "+state)

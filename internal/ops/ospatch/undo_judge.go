@@ -76,7 +76,7 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		}
 	}
 	v.Account.Result = whatWentBack(prose.Unique(returned), prose.Unique(removed)) + " on " +
-		prose.NameOrCount(namesOf(undone, func(node) bool { return true }), "host") + runningAgain(c, p, rs) + ". " + restartResult(c, p, rs)
+		prose.NameOrCount(namesOf(undone, anyNode), "host") + runningAgain(c, p, rs) + ". " + restartResult(c, p, rs)
 	remarkOnUndo(&v, r, c, p, rs, undone, after)
 	v = conclude(v, r, c, p, rs)
 	return withUndone(v, c, p, rs, prose.Unique(gone))

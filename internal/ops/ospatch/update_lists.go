@@ -47,6 +47,8 @@ func updateLists(c model.Cluster, nodes []node, reader audience) string {
 				security.addUpdate(c, n, u, "")
 			case isUnsorted(u):
 				other.addUpdate(c, n, u, " from "+u.Unsorted+": may be a security update")
+			case n.isUnrated(u) && reader == forPeople:
+				other.addUpdate(c, n, u, ": unrated")
 			default:
 				other.addUpdate(c, n, u, "")
 			}

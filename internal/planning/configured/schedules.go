@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/span"
 )
 
 // Schedule is a schedule with its parsed command.
@@ -83,4 +84,19 @@ func IsStaging(cfg *config.Config, c config.Cluster) bool {
 			return tester.Name == c.Name
 		})
 	})
+}
+
+// Tests returns, by cluster, the terms of the first schedule of `os patch` that has --tested-on.
+func Tests(cfg *config.Config) map[string]model.Tested {
+	tests := map[string]model.Tested{}
+	for _, c := range cfg.Clusters {
+		for _, s := range slices.Backward(Schedules(cfg, c, "os patch")) {
+			if staging, isKnown := cfg.Cluster(s.Request.Flag(model.FlagTestedOn)); isKnown && s.Request.Has(model.FlagTestedOn) {
+				t := model.Tested{On: staging.Name, WithUntestable: s.Request.Has(model.FlagWithUntestable)}
+				t.For, _ = span.ParseDuration(s.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
+				tests[c.Name] = t
+			}
+		}
+	}
+	return tests
 }

@@ -42,7 +42,7 @@ type Update struct {
 // Any request may install an unproven version, if it begins with the victim.
 func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s model.Suspects) {
 	isTyped := installs && !c.Scheduled && !c.Unattended
-	s.Unpins = isTyped && len(r.Args) > 0 && !c.History.Rolls.Retry
+	s.Unpins = isTyped && model.NamesPackages(r) && !c.History.Rolls.Retry
 	names := func(version string) bool {
 		return slices.ContainsFunc(r.Args, func(arg string) bool { return bare(arg) == bare(machine.PackageOf(version)) })
 	}
@@ -58,7 +58,7 @@ func Hold(r model.Request, c model.Cluster, all []Update, installs bool) (s mode
 			for _, version := range u.OnVictim() {
 				allowed[version] = allowed[version] || !wasUndoneSince(all, u, version)
 			}
-			s.Unpins = len(r.Args) > 0
+			s.Unpins = model.NamesPackages(r)
 		}
 	}
 	if installs {

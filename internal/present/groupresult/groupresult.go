@@ -206,9 +206,13 @@ func Verdict(r runs.Run) model.Verdict {
 	return v.Truncated()
 }
 
-// nextStep returns the advice of the worst row that has any. After a failure it always includes `retry`.
+// nextStep returns the advice of the worst row that has any. Among rows that are equally bad, a fix that waits comes first.
+// After a failure the advice always includes `retry`.
 func nextStep(r runs.Run, rows []Row) (next model.Advice) {
-	for _, row := range rows {
+	waiting := slices.DeleteFunc(slices.Clone(rows), func(row Row) bool {
+		return row.verdict.Data.CVE == nil || row.verdict.Data.CVE.Counts[model.FixWaiting] == 0
+	})
+	for _, row := range append(waiting, rows...) {
 		if own := row.verdict.Next.Specific(); !own.Empty() && row.State == rows[0].State {
 			next = own.Ended()
 			next.Reword = false

@@ -90,6 +90,8 @@ func (o *Outlook) why(f Fate, alike []Fate) string {
 		return "the waiting versions of " + fixes + " aren't known yet"
 	case Uncovered:
 		return "no schedule installs " + fixes
+	case Slipped:
+		return o.whySlipped(f, namesOf(alike))
 	case PassedOver:
 		return schedule + " has run without installing " + fixes
 	case Untried:
@@ -171,7 +173,7 @@ func (o *Outlook) remedy(f Fate, alike []Fate) (do model.Typed, byHand string) {
 			return do, "Give @" + f.by.Test.Staging.Name + " a host with the same release."
 		}
 		return do, "Add --" + model.FlagWithUntestable + " to schedule " + f.by.Schedule + ", so that such fixes go out too."
-	case TooLate:
+	case TooLate, Slipped:
 		return o.sooner(f)
 	case PassedOver:
 		return f.by.command("run"), model.Advise("Remove the obstacle first. To see it, type %s.", model.Typed("run "+f.by.Last().Run)).Text

@@ -23,6 +23,7 @@ const (
 	Trial                // An unproven version has to be tried on the host that has failed.
 	Reboot               // A host has to reboot.
 	Restart              // Services or roles run old code.
+	Unrated              // A vendor's update, which may be a security update, has to be installed.
 )
 
 // Work is one thing that waits on one node. A patch of ALS has no node.
@@ -33,6 +34,8 @@ type Work struct {
 	Item machine.Kind
 	// Name is a source package or a patch.
 	Name string
+	// From is the installed version of a source package that has a fix.
+	From string
 	// Software has the versions to install, or the names of what has to restart. It is empty if an earlier alsbot has read the node.
 	Software []model.Software
 	Release  string
@@ -55,6 +58,7 @@ const (
 	LeftOut           // That run has gone on without the host.
 	Untestable        // Staging lacks the package.
 	TooLate           // The schedule comes after the work's limit.
+	Slipped           // The fix has missed the day that a report has named.
 	PassedOver        // The last run should have done the work, and hasn't.
 	Untried           // No schedule brings the version to staging.
 	Blocked           // Staging doesn't work.
@@ -83,6 +87,8 @@ type Cluster struct {
 	Routines []*Routine
 	// HeldTogether has the packages that went back together with others, so that it is unknown which is bad.
 	HeldTogether []string
+	// Promised has the times that daily reports have named for the fixes that still wait. See Outlook.Promises.
+	Promised map[string]time.Time
 }
 
 // Outlook has the fates of all work that waits on a cluster.
@@ -105,6 +111,9 @@ func Judge(c Cluster, all []Work, now time.Time) *Outlook {
 			if f.Kind == Held {
 				f.Cause = Uncorrected
 			}
+		}
+		if f.Cause == OnPlan && o.hasSlipped(f) {
+			f.Cause = Slipped
 		}
 		o.Fates = append(o.Fates, f)
 	}

@@ -33,6 +33,8 @@ type Routine struct {
 	AwaitsApproval bool
 	// IsAtWork is true for a request that has started.
 	IsAtWork bool
+	// HasOpenRun is true for a schedule whose run is due, and hasn't ended.
+	HasOpenRun bool
 	// Hosts has the plain hosts that it works on, and is nil for ALS.
 	Hosts map[string]bool
 	// Only has the versions to which a request is bound. It is nil for a schedule.
@@ -59,6 +61,8 @@ type Last struct {
 	LeftOut []string
 	// Excused has the packages and patches that the run has left out for a reason which ends by itself.
 	Excused []string
+	// IsRejected is true if somebody has decided that the work can wait.
+	IsRejected bool
 }
 
 func (r *Routine) installs() bool {
@@ -78,6 +82,8 @@ func (r *Routine) does(w Work) bool {
 	hasAll := !slices.ContainsFunc(w.Software, isLeft) && (takesAll || len(w.Software) > 0)
 	switch operation := r.Request.Operation; {
 	case w.Kind == Excluded, r.Hosts != nil && !r.Hosts[w.Node]:
+		return false
+	case w.Kind == Unrated && takesAll && r.Only == nil && !r.Request.Has("all"):
 		return false
 	case w.Kind == Reboot:
 		return operation == reboot || operation == patchHosts && takesAll && !r.Request.Has("no-reboot")

@@ -24,17 +24,16 @@ type Test struct {
 	forecasts map[question]readiness
 }
 
-// Staging is a cluster that --tested-on names. Benches has an entry for each of Nodes.
+// Staging is a cluster that --tested-on names.
 type Staging struct {
 	Cluster
-	Nodes    []running.Node
-	Benches  []running.Bench
-	Suspects map[string]bool
+	running.Staging
 }
 
 type question struct {
 	model.Software
-	release string
+	release   string
+	isUnrated bool
 }
 
 // readiness says when a routine may install some work. The zero value means at any time.
@@ -61,7 +60,7 @@ func (t *Test) readiness(w Work, now time.Time) (all readiness) {
 		return readiness{obstacle: Unread}
 	}
 	for _, one := range w.Software {
-		r := t.forecast(question{one, w.Release}, now)
+		r := t.forecast(question{one, w.Release, w.Kind == Unrated}, now)
 		if r.isLacking && t.WithUntestable {
 			r = readiness{at: w.Seen.Add(t.For)}
 		}
@@ -138,6 +137,8 @@ func (t *Test) forecastOn(node int, q question, installed model.Software, now ti
 		first := Work{Kind: Fix, Node: n.Name, Software: []model.Software{one}, Release: q.release, Seen: now}
 		if isThere {
 			first.Kind = Reboot
+		} else if q.isUnrated {
+			first.Kind = Unrated
 		}
 		return t.after(t.Staging.fateOf(first, now))
 	}

@@ -73,6 +73,7 @@ func fixesOf(common Work, s machine.State) (all []Work) {
 		}
 		w := common
 		w.Name, w.Since = fix.Source, fix.Since
+		w.From = fix.From
 		w.Seen = time.Time{}
 		for _, name := range strings.Fields(fix.Packages) {
 			if one, isOffered := versions[name]; isOffered {

@@ -50,6 +50,7 @@ type Facts struct {
 type People struct {
 	Sightings []machine.Sighting
 	Outlook   *outlook.Outlook
+	Unrated   []outlook.Vendor
 	Coverage  coverage.Cluster
 	Stored    problemstore.Backups
 	// Vanished has the last backup of each database that its host's last backup hasn't found.
@@ -103,7 +104,7 @@ type Backups struct {
 type OS struct {
 	// Items has the reboots and the security updates that the hosts need.
 	Items openitem.List
-	// Unsupported and Held name hosts, and Unsorted names the archives whose updates may be security updates.
+	// Unsupported and Held name hosts, and Unsorted names for monitoring the archives whose updates may be security updates.
 	Unsupported, Held, Unsorted []string
 }
 

@@ -147,6 +147,32 @@ func (s *search) explainByOutlook(first int) {
 	p.Stage, p.Follows = stage, cause
 }
 
+// findUnrated gives each vendor's archive a problem. What is on plan goes without saying beside updates of the same archive that aren't.
+func findUnrated(s *search) {
+	for _, v := range s.Unrated {
+		what := prose.Series(v.Sources) + " from " + v.Archive
+		has := "has an unrated update"
+		if len(v.Sources) > 1 {
+			has = "have unrated updates"
+		}
+		w := Words{Text: what + " " + has + ", which no schedule installs", Cause: "No changelog names a CVE, but vendors often leave those out."}
+		level := Noted
+		switch {
+		case v.Plan != "" && slices.ContainsFunc(s.Unrated, func(o outlook.Vendor) bool { return o.Archive == v.Archive && o.Plan == "" }):
+			continue
+		case v.Plan != "":
+			level = OnPlan
+			w.Text = what + " " + has + ", which will go out " + v.Plan
+		case v.IsDue:
+			level = NeedsYou
+			w.Text = what + " " + has + " on " + FewNames(v.Hosts) + ", which no schedule has installed in " + prose.Age(s.Now, v.Since)
+			w.Why, w.Next, w.ByHand = "no schedule installs "+what, v.Do, v.ByHand
+		}
+		p := s.add(Unrated, "", v.Archive, w)
+		p.Level, p.Since = level, v.Since
+	}
+}
+
 // supportNotice is how long before the end of a release's support people hear of it.
 const supportNotice = 90 * 24 * time.Hour
 

@@ -39,6 +39,7 @@ const (
 
 	Updates     Kind = "updates"
 	UpdatesHeld Kind = "updates-held"
+	Unrated     Kind = "unrated"
 	Reboot      Kind = "reboot"
 	OldCode     Kind = "old-code"
 	Unsupported Kind = "unsupported"
@@ -167,6 +168,7 @@ func init() {
 
 		Updates:     {word: "updates", level: NeedsYou, rank: RankUpdates, screen: OnUpdates, monitored: "patches"},
 		UpdatesHeld: {word: "held", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "patches"},
+		Unrated:     {word: "unrated", level: NeedsYou, rank: RankRest, screen: OnUpdates, join: joinTexts},
 		Reboot:      {word: "reboot", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "patches", join: joinItems},
 		OldCode:     {word: "old-code", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "old-code", join: joinItems},
 		Unsupported: {word: "release", level: NeedsYou, rank: RankUpdates, screen: OnUpdates, monitored: "patches", join: joinUnsupported},

@@ -99,10 +99,13 @@ func (line *Line) join(l List) {
 	}
 }
 
-// Plain returns a line for what is noted or known. The consequences of what is muted go without saying.
+// Plain returns a line for what is noted or known, and for unrated updates that are on plan. The consequences of what is muted go
+// without saying.
 func (l List) Plain() (lines []string) {
 	const maxText = 240
-	rest := l.At(Noted, Known).Where(func(p Problem) bool { return p.Follows == "" || !l.Facts.Mutes[p.Subject].IsZero() })
+	rest := l.At(OnPlan, Noted, Known).Where(func(p Problem) bool {
+		return (p.Level != OnPlan || p.Kind == Unrated) && (p.Follows == "" || !l.Facts.Mutes[p.Subject].IsZero())
+	})
 	for _, line := range rest.Lines() {
 		lines = append(lines, printed.Within(line.Plainly(l), maxText))
 	}

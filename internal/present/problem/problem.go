@@ -152,7 +152,7 @@ func Alone(f Facts, kind Kind, w Words) List {
 // finders has a function for each family of kinds. Their order is that of problems with the same rank.
 var finders = []func(*search){
 	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns, findBackups,
-	findOldCode, findSilentNode, findWatched, findMaintenance, findUpdates, findReleases, findLosses, findDoubts,
+	findOldCode, findSilentNode, findWatched, findMaintenance, findUpdates, findUnrated, findReleases, findLosses, findDoubts,
 }
 
 // search collects the problems of one cluster.

@@ -28,6 +28,7 @@ var (
 	Nights         = declare("runs.nights")
 	OwnersWaiting  = declare("owners.waiting")
 	Problems       = declare("problems")
+	Promises       = declare("daily.promises")
 	Queues         = declare("line")
 	Readings       = declare("readings")
 	Running        = declare("running")

@@ -52,6 +52,6 @@ func NodeOf(name string, s machine.State) model.OSNode {
 		Security: u.Security, Other: u.Other, Held: u.Held, HeldSecurity: u.HeldSecurity, Unread: u.Unread, Names: first(u.Names),
 		Unsorted: u.Unsorted, Unrefreshed: u.Unrefreshed, SuspectSecurity: u.SuspectSecurity,
 		Reboot:  cmp.Or(model.RebootNeed(s.Reboot.Need), model.RebootNotNeeded),
-		OldCode: first(s.Processes.Old), OldCodeUnknown: s.Processes.Unknown,
+		OldCode: first(s.Processes.Old), OldCodeUnknown: s.Processes.Unknown, Fixes: machine.FixReading{Unrated: u.Unrated},
 	}
 }

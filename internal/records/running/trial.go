@@ -122,9 +122,9 @@ func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
 		switch {
 		case b.State.Services.Ignores(service, b.Ignore):
 		case concerns(service, fault, one):
-			add(service, true, fault.Spells()...)
+			add(service, true, fault.Confirmed()...)
 		case fault.First.After(came):
-			add(service, false, slices.DeleteFunc(fault.Spells(), func(s machine.Spell) bool { return !s.From.After(came) })...)
+			add(service, false, slices.DeleteFunc(fault.Confirmed(), func(s machine.Spell) bool { return !s.From.After(came) })...)
 		}
 	}
 	slices.SortFunc(all, func(a, b setback) int { return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.service, b.service)) })

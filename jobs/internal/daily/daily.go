@@ -20,6 +20,8 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
+	"alsbot/internal/present/outlook"
+	"alsbot/internal/records/problemstore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
@@ -113,6 +115,11 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		r.Verdict = &verdict
 		r.Next = verdict.Next
 		r.Steps = whole
+		for _, c := range day.Clusters {
+			if err := problemstore.PutPromises(tx, c.Name, outlook.Promises(c.Outlook)); err != nil {
+				return err
+			}
+		}
 		return notified.add(tx)
 	})
 	return err

@@ -73,6 +73,9 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if cluster.Core, err = identity.RecordCore(ctx, p.Store, c); err != nil {
 		return cluster, err
 	}
+	if err := p.AddStage(ctx, r.Request, &cluster); err != nil {
+		return cluster, err
+	}
 	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {
 		return cluster, err
 	}

@@ -3,6 +3,7 @@ package promotion
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/als"
@@ -34,6 +35,9 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	if !als.InstallsSoftware(r.Request) || r.Plan == nil {
 		return p, nil
 	}
+	if p, err = f.onward(ctx, r); err != nil || p.Command != "" {
+		return p, err
+	}
 	peers := f.peers(r.Request.Cluster)
 	list := als.SoftwareOf(*r.Plan)
 	_, stopped := r.Plan.Stopped()
@@ -43,6 +47,7 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	case r.Cluster.Tested != nil:
 		if !r.State.Final() || r.Request.Dry {
 			p.Elsewhere, err = f.testedSince(ctx, r.Request.Cluster, *r.Cluster.Tested)
+			p.Elsewhere = strings.TrimSpace(f.shorterTest(r) + " " + p.Elsewhere)
 		}
 	case proved:
 		return f.offer(ctx, r, peers, list)

@@ -80,36 +80,10 @@ func (f Finder) Benches(tx store.Tx, cluster string, kind running.Kind) ([]runni
 
 // AddTrials fills in how the software of the other cluster will stand at a time. Only the nodes that counts accepts can pass a version.
 func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind running.Kind, at time.Time, counts func(node string) bool) error {
-	nodes, benches, err := f.Benches(tx, t.On, kind)
-	suspects, unread := running.Suspects(tx, t.On)
-	t.Partial = len(nodes) == model.MaxWitnesses
-	t.Silent = len(nodes) == 0
-	t.Releases = map[string]model.Trials{}
-	t.Troubles = nil
-	for i, n := range nodes {
-		benches[i].Roles = t.Roles
-		t.Troubles = append(t.Troubles, benches[i].Troubles()...)
-		if _, known := t.Releases[n.Release]; !known {
-			t.Releases[n.Release] = model.Trials{Best: map[model.Software]model.Trial{}, Has: map[string]bool{}}
-		}
-		trials := t.Releases[n.Release]
-		t.Partial = t.Partial || len(n.Stays) == 0
-		if !counts(n.Name) {
-			t.Silent = true
-			continue
-		}
-		t.Known = true
-		for one, stay := range n.Stays {
-			trials.Has[one.Name] = trials.Has[one.Name] || stay.Until.IsZero()
-			trial := benches[i].Try(one, stay, at, t.For)
-			if suspects[one.String()] {
-				trial.Why = model.Harmful
-			}
-			if best, known := trials.Best[one]; !known || trial.IsBetter(best) {
-				trials.Best[one] = trial
-			}
-		}
-	}
+	c, _ := f.Config.Cluster(t.On)
+	items, err := report.OpenItems(tx, f.Config, c)
+	staging, unread := running.StagingOf(tx, c, kind, items)
+	staging.AddTrials(t, at, counts)
 	return errors.Join(err, unread)
 }
 

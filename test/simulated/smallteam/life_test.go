@@ -34,6 +34,8 @@ type fix struct {
 	testedFrom time.Time
 	// requestedFor is the time of an approved request that a button has made for it.
 	requestedFor time.Time
+	// firstNights has, by host, the night that the first green report has promised.
+	firstNights map[string]time.Time
 	// wasNamed is true if a report has needed somebody for it, and has said why.
 	wasNamed bool
 }
@@ -50,6 +52,11 @@ type life struct {
 	bobIsAway bool
 	// afternoons has what will happen, by the day.
 	afternoons map[int][]func()
+	// history has the updates that are yet to be published at their own hours.
+	history []upload
+	// hasNoBackups is true if the config only patches. plainDays is set if production is patched without a test, on "Thu" or on "*".
+	hasNoBackups bool
+	plainDays    string
 }
 
 func newLife(m team, seed uint64, packages ...string) *life {
@@ -76,7 +83,8 @@ func (l *life) on(day int, event func()) { l.afternoons[day] = append(l.afternoo
 
 // publish puts the next version of a package into the archive. A harm, such as "breaks=nginx", makes it a bad one.
 func (l *life) publish(name, harm string) {
-	f := &fix{name: name, version: 2, isBad: harm != "", published: time.Now(), runs: map[string]time.Time{}}
+	f := &fix{name: name, version: 2, isBad: harm != "", published: time.Now(), runs: map[string]time.Time{},
+		firstNights: map[string]time.Time{}}
 	if last := l.newest(name); last != nil {
 		f.version = last.version + 1
 	}
@@ -95,7 +103,8 @@ func (l *life) publish(name, harm string) {
 }
 
 func (l *life) publishPatch() {
-	f := &fix{name: fmt.Sprint("fix-", len(l.fixes)), published: time.Now(), runs: map[string]time.Time{}}
+	f := &fix{name: fmt.Sprint("fix-", len(l.fixes)), published: time.Now(), runs: map[string]time.Time{},
+		firstNights: map[string]time.Time{}}
 	l.must(l.Nodes.Publish(node.Patch{Name: f.name, Description: "A fix.", Severity: "required", Roles: []string{"dea"}}))
 	l.fixes = append(l.fixes, f)
 }

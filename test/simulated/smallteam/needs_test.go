@@ -16,11 +16,18 @@ import (
 func playPatches(t *testing.T, test func(l *life)) {
 	t.Helper()
 	play(t, func(m team) {
-		l := newLife(m, 0, "curl", "nginx", database)
-		l.edits = []string{`\{name: web\d.*?\}, `, "", `(?m)^  - \{name: (backup|rehearsal),.*\n`, ""}
-		l.edit(`(?s)    backup:\n.*?(schedules:)`, "$1")
-		test(l)
+		test(newPatchLife(m, "curl", "nginx", kernel, database))
 	})
+}
+
+func newPatchLife(m team, packages ...string) *life {
+	l := newLife(m, 0, packages...)
+	l.hasNoBackups = true
+	delete(l.joined, "web1")
+	delete(l.joined, "web2")
+	l.edits = []string{`\{name: web\d.*?\}, `, "", `(?m)^  - \{name: (backup|rehearsal),.*\n`, ""}
+	l.edit(`(?s)    backup:\n.*?(schedules:)`, "$1")
+	return l
 }
 
 // morning waits for the report of a day, which has to match a pattern.

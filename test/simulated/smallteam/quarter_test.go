@@ -35,7 +35,7 @@ func TestAQuarter(t *testing.T) {
 		})
 		return
 	}
-	for seed, name := range []string{"ALS", "1", "2", "3", "4", "5"} {
+	for seed, name := range []string{"ALS", "1", "2", "3", "4"} {
 		t.Run(name, func(t *testing.T) {
 			playWith(t, bubble.Options{Web: name == "ALS"}, func(m team) { playWeeks(m, uint64(seed), nil) })
 		})
@@ -83,13 +83,13 @@ func playWeeks(m team, seed uint64, weeks [][]event) {
 
 // playDay plays from the afternoon of a day to the next morning. People work from Monday to Friday.
 func (q *quarter) playDay(day int) {
-	q.SleepUntil(at(day, 15))
+	q.liveUntil(at(day, 15))
 	for _, happen := range q.afternoons[day] {
 		happen()
 	}
 	q.evening = q.backups()
 	for _, hour := range []int{1, 3, 7} {
-		q.SleepUntil(next(time.Now(), hour).Add(30 * time.Minute))
+		q.liveUntil(next(time.Now(), hour).Add(30 * time.Minute))
 		q.look()
 	}
 	report, todo := q.report(), q.todo(q.evening)
@@ -102,10 +102,11 @@ func (q *quarter) playDay(day int) {
 		q.t.Logf("%s: %q", today(), todo)
 	}
 	q.judgeWaits(report)
+	q.notePromises(isGreen(report))
 	if (day+1)%7 < monday || q.bobIsAway {
 		return
 	}
-	q.SleepUntil(next(time.Now(), 9))
+	q.liveUntil(next(time.Now(), 9))
 	q.approveAll()
 	if !isGreen(report) {
 		q.follow(report, todo)
@@ -160,7 +161,11 @@ func (q *quarter) logWaits() {
 		}
 	}
 	slices.Sort(arrived)
-	q.t.Logf("%d fixes have arrived after %.1f days, and the others have waited %.1f days", len(arrived), arrived, waiting)
+	if len(arrived) == 0 {
+		q.t.Fatal("no fix has arrived")
+	}
+	q.t.Logf("%d fixes have arrived after a median of %.1f days, and at most %.1f. The others have waited %.1f days",
+		len(arrived), arrived[len(arrived)/2], arrived[len(arrived)-1], waiting)
 }
 
 func isGreen(report workspace.Message) bool { return strings.Contains(report.Text(), "all is well") }

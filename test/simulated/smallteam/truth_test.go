@@ -76,7 +76,7 @@ func (l *life) look() {
 // readyAt returns when production may get a version. A request is made a day ahead, and has only what was published by then.
 func (l *life) readyAt(f *fix) time.Time {
 	switch {
-	case f.version == 0:
+	case f.version == 0, l.plainDays != "":
 		return f.published
 	case f.name == database:
 		return next(f.published, 6).Add(2 * oneDay)
@@ -95,7 +95,10 @@ func (l *life) promised(f *fix, host string) time.Time {
 		return f.requestedFor
 	}
 	night := next(slices.MaxFunc([]time.Time{l.readyAt(f), f.published.Add(oneDay), l.joined[host].Add(oneDay)}, time.Time.Compare), 3)
-	for night.Weekday() != time.Thursday {
+	if l.plainDays != "" { // Nobody is asked ahead.
+		night = next(f.published, 3)
+	}
+	for night.Weekday() != time.Thursday && l.plainDays != "*" {
 		night = next(night, 3)
 	}
 	return night
@@ -111,7 +114,26 @@ func (l *life) isBehind(f *fix, host string) bool {
 	case offered.isBad:
 		return time.Now().After(deadline)
 	}
-	return time.Now().After(night) || night.After(deadline)
+	first := f.firstNights[host]
+	hasSlipped := !first.IsZero() && time.Now().After(first) && offered.requestedFor.IsZero() && !l.isAsked(night)
+	return time.Now().After(night) || night.After(deadline) || hasSlipped
+}
+
+// isAsked reports whether the weekly request for a night has been made.
+func (l *life) isAsked(night time.Time) bool { return l.plainDays == "" && time.Until(night) < oneDay }
+
+// notePromises remembers the night that a green report names for each fix. A bad version ends the promise.
+func (l *life) notePromises(isGreen bool) {
+	for _, f := range l.fixes {
+		for _, host := range l.needing(f) {
+			offered, first := l.newest(f.name), f.firstNights[host]
+			if offered.isBad {
+				delete(f.firstNights, host)
+			} else if isGreen && first.Before(time.Now()) {
+				f.firstNights[host] = l.promised(offered, host)
+			}
+		}
+	}
 }
 
 // backups returns the files of each host of production.
@@ -133,6 +155,22 @@ func (l *life) todo(evening map[string][]string) (reasons []string) {
 			add("%s is down, or lacks %v", host, lost)
 		}
 	}
+	if !l.hasNoBackups {
+		reasons = append(reasons, l.backupTroubles(evening)...)
+	}
+	for _, f := range l.fixes {
+		for _, host := range l.needing(f) {
+			if l.isBehind(f, host) {
+				add("%s lacks %s %d", host, f.name, f.version)
+			}
+		}
+	}
+	slices.Sort(reasons)
+	return reasons
+}
+
+func (l *life) backupTroubles(evening map[string][]string) (reasons []string) {
+	add := func(format string, args ...any) { reasons = append(reasons, fmt.Sprintf(format, args...)) }
 	copies := l.contents(l.files(l.nas, "alsbot-backup-*")...)
 	for host, files := range l.backups() {
 		fresh := slices.DeleteFunc(slices.Clone(files), func(file string) bool { return slices.Contains(evening[host], file) })
@@ -148,14 +186,6 @@ func (l *life) todo(evening map[string][]string) (reasons []string) {
 	if _, err := os.Stat(l.nas); err != nil {
 		add("the file server is away")
 	}
-	for _, f := range l.fixes {
-		for _, host := range l.needing(f) {
-			if l.isBehind(f, host) {
-				add("%s lacks %s %d", host, f.name, f.version)
-			}
-		}
-	}
-	slices.Sort(reasons)
 	return reasons
 }
 

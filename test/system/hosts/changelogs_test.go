@@ -34,3 +34,23 @@ func TestAnUpdateThatNamesACVEIsASecurityUpdate(t *testing.T) {
 	}
 	s.says(string(list), `web1 +app +1 +2 +16 +CVE-2026-1234\n$`)
 }
+
+// The package that brings a new kernel has a changelog without IDs on Ubuntu. Only the headers' changelog names the hole.
+func TestACVEChoosesTheWholeKernel(t *testing.T) {
+	sweep.Nightly(t)
+	s := newSite(t, 1)
+	headers := func(version, changelog string) hostbed.Package {
+		return hostbed.Package{Name: "linux-libc-dev", Version: version, Fields: []string{"Source: linux"}, Changelog: changelog}
+	}
+	kernel := func(release string) []hostbed.Package {
+		both := hostbed.Kernel(release)
+		both[1].Fields = []string{"Source: linux-meta"}
+		return both
+	}
+	s.Install(append(kernel(newKernel), headers("1", ""))...)
+	entries := hostbed.Entry("linux", "2", hostbed.Security, 1, "Fix CVE-2026-1234.") + hostbed.Entry("linux", "1", hostbed.Main, 90, "First.")
+	s.Publish(hostbed.Security, append(kernel("6.8.0-3"), headers("2", entries), app("2"))...)
+
+	s.patch("os patch CVE-2026-1234")
+	s.hasExactly(s.Nodes[0], map[string]string{"app": "1", "linux-libc-dev": "2", "linux-image-6.8.0-3-generic": "6.8.0-3"})
+}

@@ -85,3 +85,21 @@ func TestAPostinstThatRestartsIntoABrokenRuntime(t *testing.T) {
 		t.Error("shop has restarted on web2")
 	}
 }
+
+// certbot's plugin for nginx starts the program itself, so a renewal in a cron job leaves nginx in the unit of cron.
+func TestAServerThatCronHasStartedIsOldCode(t *testing.T) {
+	sweep.Nightly(t)
+	s := newServers(t, 1, brief)
+	s.web1.Run(`systemctl stop nginx
+		echo '* * * * * root rm /etc/cron.d/renew; /usr/sbin/nginx' >/etc/cron.d/renew
+		until [ -s /run/nginx.pid ]; do sleep 1; done
+		grep -q cron.service "/proc/$(cat /run/nginx.pid)/cgroup"`)
+	s.Publish(hostbed.Security, s.rebuilt("libssl3"))
+
+	const warning = "Old code still runs in nginx on web1: no service owns the process"
+	s.warns(s.patch("os patch"), warning)
+	s.warns(s.ask("os status"), warning)
+
+	s.web1.Run(`nginx -s quit; while [ -e /run/nginx.pid ]; do sleep 0.1; done; systemctl start nginx`)
+	s.green(s.ask("os status"))
+}

@@ -1,6 +1,10 @@
 # Follows processes.awk, and prints the lines that group_processes in oldcode.sh describes. With the variable filtered, only the
 # wanted files count. With list_files, it also prints the replaced files.
 function replaced(path) { if (!filtered || is_wanted(path)) { old[pid] = old[pid] " " word(path); any = 1 } }
+# A server that a login or a cron job has started, as certbot does with nginx, stays in their unit and outlives its restart.
+function is_stray_server(pid, place, unit) {
+  return (pid in listens) && command[pid] !~ /^sshd/ && (place == "sessions" || place == "unit" && unit ~ /^(sshd?|cron|atd)[.]service$/)
+}
 END {
   if (!complete || denied) print "unknown processes"
   if (!any) exit
@@ -15,6 +19,7 @@ END {
       named["user " word(service) " " substr(unit, 6, length(unit) - 13)] = 1
       continue
     }
+    if (is_stray_server(pid, place, unit)) place = "process"
     if (place == "sessions" || place == "containers") { aside[place]++; continue }
     if (place == "manager") print "manager systemd"
     else if (place != "unit") named[place " " word(command[pid])] = 1

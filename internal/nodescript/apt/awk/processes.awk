@@ -34,6 +34,7 @@ file == "maps" { sub(/^[^\/]*/, "", text) }
 file == "exe" { program[pid] = text }
 file == "ns/pid" { space[pid] = text }
 file == "comm" { command[pid] = text }
+file == "listens" { listens[pid] = 1 }
 file == "cmdline" { login[pid] = 1 }
 file == "cgroup" && sub(/^0::/, "", text) { cgroup[pid] = text }
 file == "cgroup" && sub(/^[0-9]+:name=systemd:/, "", text) { legacy[pid] = text }

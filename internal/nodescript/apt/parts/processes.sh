@@ -3,6 +3,7 @@
 
 # Prints what the kernel says about each process, in lines that begin with PID/FILE. Only the directories in which packages install
 # programs count, because some programs unpack a library elsewhere and delete it. The pattern is expanded by root, for hidepid.
+# A process that other hosts can connect to gets the line PID/listens.
 # Unless $1 is "all", it leaves out the details if no process runs a deleted file.
 # This replaces the shell, so call it in a subshell.
 list_processes() {
@@ -17,5 +18,6 @@ list_processes() {
     find [0-9]*/exe [0-9]*/ns/pid -maxdepth 0 -printf "%p:%l\0" 2>/dev/null | tr "\n\0" "?\n"
     grep -sH "" [0-9]*/comm [0-9]*/cgroup self/cgroup
     grep -salE "^sshd[a-z-]*: [^ ]+(@| .priv)" [0-9]*/cmdline
+    ss -Hlntp 2>/dev/null | grep -vE "^([^ ]+ +){3}(127[.]|[[]::1[]])" | grep -o "pid=[0-9]*" | sed -E "s,pid=(.*),\\1/listens:,"
     echo complete' sh "${1-}" 2>&1
 }

@@ -1,0 +1,46 @@
+package ospatch
+
+import (
+	"alsbot/internal/apt"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/hurry"
+)
+
+// This file makes the button with which a read offers the updates that it has found.
+
+// offerInstall offers some updates of the nodes. args has the packages or the CVE ID that choose them, or nothing for all fixes.
+func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(node, apt.Update) bool, args ...string) model.Advice {
+	stage := model.StageOf(c)
+	if stage == nil {
+		install := command(r, c, append([]string{patchName}, args...)...)
+		if len(args) == 0 {
+			install = model.ScheduleOr(c, install)
+		}
+		return model.Offer("To install, type %s.", install)
+	}
+	var updates []hurry.Update
+	seen := map[hurry.Update]bool{}
+	for _, n := range nodes {
+		for _, u := range n.Updates {
+			one := hurry.Update{Software: softwareOf(u.Package), Source: n.sourceOf(u.Package), Release: n.Release.String()}
+			if u.Held == "" && !seen[one] && isWanted(n, u) && !isUnknown(n) {
+				seen[one] = true
+				updates = append(updates, one)
+			}
+		}
+	}
+	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: map[string][]string{}}
+	for _, flag := range []string{model.FlagNode, model.FlagSkip} {
+		if r.Has(flag) {
+			install.Flags[flag] = r.Flags[flag]
+		}
+	}
+	return hurry.Next(install, *stage, updates).Advice()
+}
+
+func isSecurity(_ node, u apt.Update) bool { return u.Security }
+
+// NeedsStage reports whether the answer to a request may offer updates.
+func NeedsStage(r model.Request) bool {
+	return r.Definition == "" && r.Operation == Status.Name || IsPatch(r) && len(cvesOf(r)) > 0
+}

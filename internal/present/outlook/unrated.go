@@ -1,0 +1,85 @@
+package outlook
+
+import (
+	"slices"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/internal/planning/hurry"
+	"alsbot/internal/records/running"
+)
+
+// This file decides about the unrated updates. They stay apart from the fixes, because `os patch` installs them only on request.
+
+// UnratedPatience is how long an unrated update may wait without a plan before it needs a person.
+const UnratedPatience = 30 * 24 * time.Hour
+
+// Vendor has the unrated updates from one archive, either those that are on plan or the others.
+type Vendor struct {
+	Archive        string
+	Sources, Hosts []string
+	// Since is when the first of them began to wait.
+	Since time.Time
+	// Plan says when they go out, as in "on Thursday". It is "" if nothing will install them.
+	Plan string
+	// IsDue is true if they have waited for too long without a plan. Do then installs them, and ByHand says how to get the next ones.
+	IsDue  bool
+	Do     model.Typed
+	ByHand string
+}
+
+// JudgeUnrated decides about the unrated updates of some machines.
+func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor) {
+	type group struct {
+		archive  string
+		isOnPlan bool
+	}
+	var order []group
+	fates := map[group][]Fate{}
+	for _, n := range nodes {
+		for _, u := range n.Fixes.Unrated {
+			f := c.fateOf(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: now,
+				Software: []model.Software{{Name: u.Package, Version: u.Version}}}, now)
+			g := group{u.Archive, f.Cause == OnPlan}
+			if f.Kind == Held {
+				continue
+			}
+			if fates[g] == nil {
+				order = append(order, g)
+			}
+			fates[g] = append(fates[g], f)
+		}
+	}
+	for _, g := range order {
+		v := Vendor{Archive: g.archive, Sources: namesOf(fates[g]), Hosts: nodesOf(fates[g])}
+		v.Since = slices.MinFunc(fates[g], func(a, b Fate) int { return a.Since.Compare(b.Since) }).Since
+		if g.isOnPlan {
+			v.Plan = day(slices.MaxFunc(fates[g], func(a, b Fate) int { return a.At.Compare(b.At) }).At, now)
+		} else if v.IsDue = now.Sub(v.Since) > UnratedPatience; v.IsDue {
+			v.Do, v.ByHand = c.wayFor(fates[g], now)
+		}
+		all = append(all, v)
+	}
+	return all
+}
+
+// wayFor returns the next step for some unrated updates, which keeps their test, and the change of the config that brings later ones.
+func (c Cluster) wayFor(fates []Fate, now time.Time) (do model.Typed, byHand string) {
+	install := model.Request{Operation: patchHosts, Cluster: c.Name}
+	var updates []hurry.Update
+	for _, f := range fates {
+		if one := f.Software[0]; !slices.Contains(install.Args, one.Name) && len(install.Args) < maxNamed {
+			install.Args = append(install.Args, one.Name)
+			updates = append(updates, hurry.Update{Software: one, Source: f.Name, Release: f.Release})
+		}
+	}
+	var stage model.Stage
+	where := "@" + c.Name
+	if i := slices.IndexFunc(c.Routines, func(r *Routine) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
+		test := c.Routines[i].Test
+		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
+		test.Staging.AddTrials(stage.Test, now, running.AnyNode)
+		where = "@" + test.Staging.Name + " and " + where
+	}
+	return hurry.Next(install, stage, updates).Do, "For later updates, schedule `os patch --all` on " + where + "."
+}

@@ -1,0 +1,36 @@
+package planner
+
+import (
+	"context"
+	"time"
+
+	"alsbot/internal/model"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/planning/configured"
+	"alsbot/internal/records/running"
+	"alsbot/jobs/internal/access"
+	"alsbot/store"
+)
+
+// AddStage tells an answer that may offer updates to a person what staging runs. A schedule's answer offers the schedule instead.
+func (p *Planner) AddStage(ctx context.Context, req model.Request, c *model.Cluster) error {
+	if !ospatch.NeedsStage(req) || c.Scheduled {
+		return nil
+	}
+	p.findTests.Do(func() { p.tests = configured.Tests(p.Config) })
+	stage := &model.Stage{}
+	for _, t := range p.tests {
+		stage.IsStaging = stage.IsStaging || t.On == c.Name
+	}
+	model.SetStage(c, stage)
+	usual, isTested := p.tests[c.Name]
+	if !isTested {
+		return nil
+	}
+	staging, _ := p.Config.Cluster(usual.On)
+	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, it is hidden.
+	stage.Test = &model.Tested{On: usual.On, Hidden: len(visible) == 0}
+	return p.Store.View(ctx, func(tx store.Tx) error {
+		return p.Promotions().AddTrials(tx, stage.Test, running.Packages, time.Now(), running.AnyNode)
+	})
+}
