@@ -1,6 +1,3 @@
-// Package ospatch has the operations that list and install the updates of the nodes' operating system, and reboot the nodes.
-//
-// A run's first plan is an upper bound. A later plan may drop versions (narrow.go), and the approval still holds.
 package ospatch
 
 import (

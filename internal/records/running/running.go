@@ -3,6 +3,9 @@
 //
 // That time is computed, and never counted up. The store has when each version came, and each machine's outages and faults. Try derives
 // the rest, for the present or for a run's time.
+//
+// An ALS patch counts only when all nodes that need it have it. If staging doesn't answer at a run's start, the time that was seen until
+// its last answer decides.
 package running
 
 import (
