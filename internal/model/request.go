@@ -173,3 +173,14 @@ func Quote(s string) string {
 
 // NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. A CVE ID names none.
 func NamesPackages(r Request) bool { return len(r.Args) > 0 && len(changelog.CVEsAmong(r.Args)) == 0 }
+
+// FlagsOf returns those of some flags that a request has.
+func FlagsOf(r Request, names ...string) map[string][]string {
+	flags := map[string][]string{}
+	for _, name := range names {
+		if r.Has(name) {
+			flags[name] = r.Flags[name]
+		}
+	}
+	return flags
+}

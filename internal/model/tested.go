@@ -241,6 +241,8 @@ type Stage struct {
 	IsStaging bool
 	// Test has what runs now on the cluster that this one's schedule names in --tested-on. It is nil without such a schedule.
 	Test *Tested
+	// Limits has the flags with which that schedule spares hosts or reboots.
+	Limits map[string][]string
 }
 
 // StageOf returns the stage of a cluster. It is nil for a run whose answer offers no fix to a person.

@@ -13,15 +13,13 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/impact"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
 const (
-	buttonSame     = "Do the same on…"
-	buttonOnward   = "Install on the next cluster…"
-	buttonOnwardTo = "Install on @%s now"
+	buttonSame   = "Do the same on…"
+	buttonOnward = "Install on @%s now"
 )
 
 // elsewhereRoom is the size of the line that says where a request's patches are already installed, in code points.
@@ -78,29 +76,19 @@ func addFoldedExtent(card *card, plan model.Plan) {
 	}
 }
 
-// sameButton returns the button for doing the same on another cluster, if the run has one. After a patch of staging, it makes the
-// request. Otherwise it opens a form.
+// sameButton returns the button for doing the same on another cluster, if the run has one. If that cluster is known, the button makes
+// the request. Otherwise it opens a form.
 func sameButton(card *card, r runs.Run) []slack.BlockElement {
 	if card.promotion.Command == "" {
 		return nil
 	}
-	if req, _ := grammar.ParseForAnyKind(card.promotion.Command, jobs.Operations); req.Has(model.FlagTestedOn) {
-		return onwardButton(card, req)
+	if command := card.promotion.Command; grammar.NamedCluster(command) != "" && len(command) <= maxStepValue {
+		words := fmt.Sprintf(buttonOnward, grammar.NamedCluster(command))
+		b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: words})
+		b.Style = slack.StylePrimary
+		return []slack.BlockElement{b}
 	}
 	b := button(action.FormPrefix+"-same", action.NoRun+" "+card.promotion.Command, buttonSame, true)
 	b.AccessibilityLabel = "Do the same as run " + r.ID + " on another cluster"
-	return []slack.BlockElement{b}
-}
-
-func onwardButton(card *card, req model.Request) []slack.BlockElement {
-	command, words := card.promotion.Command, buttonOnward
-	if len(command) > maxStepValue {
-		return nil
-	}
-	if req.Cluster != "" {
-		words = fmt.Sprintf(buttonOnwardTo, req.Cluster)
-	}
-	b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: words})
-	b.Style = slack.StylePrimary
 	return []slack.BlockElement{b}
 }

@@ -10,14 +10,6 @@ import (
 
 // offerInstall offers some updates of the nodes. args has the packages or the CVE ID that choose them, or nothing for all fixes.
 func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(node, apt.Update) bool, args ...string) model.Advice {
-	stage := model.StageOf(c)
-	if stage == nil {
-		install := command(r, c, append([]string{patchName}, args...)...)
-		if len(args) == 0 {
-			install = model.ScheduleOr(c, install)
-		}
-		return model.Offer("To install, type %s.", install)
-	}
 	var updates []hurry.Update
 	seen := map[hurry.Update]bool{}
 	for _, n := range nodes {
@@ -29,12 +21,15 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 			}
 		}
 	}
-	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: map[string][]string{}}
-	for _, flag := range []string{model.FlagNode, model.FlagSkip} {
-		if r.Has(flag) {
-			install.Flags[flag] = r.Flags[flag]
+	stage := model.StageOf(c)
+	if stage == nil || len(updates) == 0 {
+		install := command(r, c, append([]string{patchName}, args...)...)
+		if len(args) == 0 {
+			install = model.ScheduleOr(c, install)
 		}
+		return model.Offer("To install, type %s.", install)
 	}
+	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: model.FlagsOf(r, model.FlagNode, model.FlagSkip)}
 	return hurry.Next(install, *stage, updates).Advice()
 }
 

@@ -37,7 +37,9 @@ func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Pac
 		limits.Only = append(limits.Only, p.Name)
 	}
 	if len(installed) == 0 { // The turn finishes what an earlier run of the same command has installed.
-		limits.Only = slices.Clone(r.Args)
+		if model.NamesPackages(r) { // With a CVE ID and nothing else, all old code counts.
+			limits.Only = slices.Clone(r.Args)
+		}
 		for _, one := range c.History.Attempted {
 			limits.Only = append(limits.Only, one.Name)
 		}

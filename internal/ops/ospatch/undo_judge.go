@@ -167,7 +167,7 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 	if on := namesOf(undone, func(n node) bool { return n.Undo.Unpinned }); len(on) > 0 {
 		v.AddRemark("The pin couldn't be written on "+prose.NameOrCount(on, "host")+", so unattended-upgrades may bring the update back", model.Advice{})
 	}
-	remarkOnInstalls(v, nil, slices.DeleteFunc(withoutChanges(undone), func(n node) bool { return len(n.Kept) == 0 && !n.MarksLost }))
+	remarkOnInstalls(v, c, nil, slices.DeleteFunc(withoutChanges(undone), func(n node) bool { return len(n.Kept) == 0 && !n.MarksLost }))
 	if names := namesOf(after, needsReboot); len(names) > 0 {
 		v.AddRemark(prose.NameOrCount(names, "host")+agree(names, " needs", " need")+" a reboot", rebootAdvice(r, c, after))
 	}

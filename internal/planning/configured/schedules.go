@@ -86,17 +86,25 @@ func IsStaging(cfg *config.Config, c config.Cluster) bool {
 	})
 }
 
-// Tests returns, by cluster, the terms of the first schedule of `os patch` that has --tested-on.
-func Tests(cfg *config.Config) map[string]model.Tested {
-	tests := map[string]model.Tested{}
+// Stages returns the stage of each cluster. Its Test has only the terms of the first schedule of `os patch` with --tested-on.
+func Stages(cfg *config.Config) map[string]model.Stage {
+	stages := map[string]model.Stage{}
 	for _, c := range cfg.Clusters {
-		for _, s := range slices.Backward(Schedules(cfg, c, "os patch")) {
-			if staging, isKnown := cfg.Cluster(s.Request.Flag(model.FlagTestedOn)); isKnown && s.Request.Has(model.FlagTestedOn) {
-				t := model.Tested{On: staging.Name, WithUntestable: s.Request.Has(model.FlagWithUntestable)}
-				t.For, _ = span.ParseDuration(s.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
-				tests[c.Name] = t
-			}
+		all := Schedules(cfg, c, "os patch")
+		i := slices.IndexFunc(all, func(s Schedule) bool { return s.Request.Has(model.FlagTestedOn) })
+		if i < 0 {
+			continue
 		}
+		r := all[i].Request
+		staging, _ := cfg.Cluster(r.Flag(model.FlagTestedOn))
+		own, other := stages[c.Name], stages[staging.Name]
+		own.Test = &model.Tested{On: staging.Name, WithUntestable: r.Has(model.FlagWithUntestable)}
+		own.Test.For, _ = span.ParseDuration(r.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
+		if len(all) == 1 {                                                // Otherwise another schedule may do the rest.
+			own.Limits = model.FlagsOf(r, model.FlagNode, model.FlagSkip, "no-reboot")
+		}
+		other.IsStaging = true
+		stages[staging.Name], stages[c.Name] = other, own
 	}
-	return tests
+	return stages
 }

@@ -49,9 +49,9 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 	case t == nil:
 		return Step{Do: typed(install), Label: "Install " + what(updates) + " without a test"}
 	case t.Hidden: // No text may describe the state of staging.
-		return Step{Do: typed(Promoted(install, t.On, false)), Label: "Install what has been tested"}
+		return Step{Do: typed(Promoted(install, stage, false)), Label: "Install what has been tested"}
 	}
-	var passed, lacking, broken, due []Update
+	var passed, lacking, broken, idle, due []Update
 	for _, u := range updates {
 		switch t.Trial(u.Release, u.Software).Why {
 		case "":
@@ -60,6 +60,8 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 			lacking = append(lacking, u)
 		case model.Broken:
 			broken = append(broken, u)
+		case model.NotRunning:
+			idle = append(idle, u)
 		case model.Harmful:
 		default:
 			due = append(due, u)
@@ -70,25 +72,32 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 	case len(broken) > 0:
 		return Step{Do: model.Cluster{Name: t.On}.Command("status"),
 			Why: staging + " isn't healthy, so it can't test " + what(broken) + ". Repair " + staging + " first."}
+	case len(idle) > 0: // Only a patch without names makes up a restart or a reboot.
+		return Step{Do: model.Cluster{Name: t.On}.Command(install.Operation), Label: "Finish the patch of " + staging,
+			Why: staging + " has " + what(idle) + ", but needs a restart or a reboot to test it."}
 	case len(due) > 0:
 		step := Step{Do: typed(onStaging(install, t)), Label: "Install " + what(due) + " on " + staging + " first",
 			Why: "If this can't wait, install it on " + staging + " first. alsbot then offers the same for @" + install.Cluster + "."}
+		if choosesHosts(install) {
+			step.Why += " For only some hosts, ask again after the patch of " + staging + "."
+		}
 		if len(lacking) > 0 {
 			step.Why += " " + cantTest(t, lacking)
 		}
 		return step
 	case len(lacking) > 0:
-		return partlyUntested(install, t, passed, lacking)
+		return partlyUntested(install, stage, passed, lacking)
 	case len(passed) > 0:
-		return Step{Do: typed(Promoted(install, t.On, false)), Label: "Install " + what(passed) + " on @" + install.Cluster + " now",
+		return Step{Do: typed(Promoted(install, stage, false)), Label: "Install " + what(passed) + " on @" + install.Cluster + " now",
 			Why: staging + " already runs " + what(passed) + ". If this can't wait, you can end the test early."}
 	}
 	return Step{Why: staging + " has failed with " + what(updates) + "."}
 }
 
 // partlyUntested returns the step for updates of which staging has run all that it has.
-func partlyUntested(install model.Request, t *model.Tested, passed, lacking []Update) Step {
-	step := Step{Do: typed(Promoted(install, t.On, true)), Why: cantTest(t, lacking),
+func partlyUntested(install model.Request, stage model.Stage, passed, lacking []Update) Step {
+	t := stage.Test
+	step := Step{Do: typed(Promoted(install, stage, true)), Why: cantTest(t, lacking),
 		Label: "Install now, with " + packages(lacking) + " untested"}
 	// --with-untestable leaves out a package that staging has on another release.
 	hasOtherRelease := slices.ContainsFunc(lacking, func(u Update) bool { return t.Has(u.Name) })
@@ -108,9 +117,15 @@ func cantTest(t *model.Tested, lacking []Update) string {
 	return "@" + t.On + " lacks " + packages(lacking) + ", so no test is possible."
 }
 
-// Promoted returns a request that installs only what runs on staging, however briefly it has run there.
-func Promoted(install model.Request, staging string, withUntestable bool) model.Request {
-	flags := map[string][]string{model.FlagTestedOn: {staging}}
+// Promoted returns a request that installs only what runs on staging, however briefly it has run there. It spares what the
+// schedule spares, unless the request chooses its hosts itself.
+func Promoted(install model.Request, stage model.Stage, withUntestable bool) model.Request {
+	flags := map[string][]string{model.FlagTestedOn: {stage.Test.On}}
+	maps.Copy(flags, stage.Limits)
+	if choosesHosts(install) {
+		delete(flags, model.FlagNode)
+		delete(flags, model.FlagSkip)
+	}
 	maps.Copy(flags, install.Flags)
 	if withUntestable {
 		flags[model.FlagWithUntestable] = []string{""}
@@ -118,6 +133,8 @@ func Promoted(install model.Request, staging string, withUntestable bool) model.
 	install.Flags = flags
 	return install
 }
+
+func choosesHosts(r model.Request) bool { return r.Has(model.FlagNode) || r.Has(model.FlagSkip) }
 
 // onStaging returns the same request for all of staging. A name that staging lacks would stop it.
 func onStaging(install model.Request, t *model.Tested) model.Request {

@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -14,16 +15,23 @@ func (w Work) key() string { return strings.TrimSpace(w.Name + " " + w.From) }
 
 // Promises returns what has been promised once a daily report has shown an outlook, which may be nil. A promise ends with its fix.
 // A later forecast doesn't move it, unless a request has taken the fix over or somebody has decided that the fix can wait.
-func Promises(o *Outlook) map[string]time.Time {
+// isInDoubt is true if the report couldn't tell which updates wait, and so has named no day.
+func Promises(o *Outlook, isInDoubt bool) map[string]time.Time {
 	promised := map[string]time.Time{}
 	if o == nil {
 		return promised
 	}
-	namesDays := o.IsOnPlan()
 	fixes := o.where(func(f Fate) bool { return f.Kind == Fix && !f.CanWait })
-	for _, f := range fixes {
-		if namesDays && !f.by.AwaitsApproval {
-			promised[f.key()] = latest(promised[f.key()], f.At.UTC())
+	if len(fixes) > 0 && o.IsOnPlan() && !isInDoubt {
+		byTime := func(a, b Fate) int { return a.At.Compare(b.At) }
+		first, last := day(slices.MinFunc(fixes, byTime).At, o.now), slices.MaxFunc(fixes, byTime).At
+		for _, f := range fixes {
+			if day(f.At, o.now) != first { // The report names only the first day and the last.
+				f.At = last
+			}
+			if !f.by.AwaitsApproval {
+				promised[f.key()] = latest(promised[f.key()], f.At.UTC())
+			}
 		}
 	}
 	for _, f := range fixes {

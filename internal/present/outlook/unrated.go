@@ -38,7 +38,7 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (all []Vendor)
 	fates := map[group][]Fate{}
 	for _, n := range nodes {
 		for _, u := range n.Fixes.Unrated {
-			f := c.fateOf(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: now,
+			f := c.fateOf(Work{Kind: Unrated, Node: n.Node, Name: u.Source, Release: n.Release, Since: u.Since, Seen: u.Since,
 				Software: []model.Software{{Name: u.Package, Version: u.Version}}}, now)
 			g := group{u.Archive, f.Cause == OnPlan}
 			if f.Kind == Held {
@@ -74,12 +74,27 @@ func (c Cluster) wayFor(fates []Fate, now time.Time) (do model.Typed, byHand str
 		}
 	}
 	var stage model.Stage
-	where := "@" + c.Name
 	if i := slices.IndexFunc(c.Routines, func(r *Routine) bool { return r.Schedule != "" && r.Test != nil }); i >= 0 {
 		test := c.Routines[i].Test
 		stage.Test = &model.Tested{On: test.Staging.Name, Hidden: test.Hidden}
 		test.Staging.AddTrials(stage.Test, now, running.AnyNode)
-		where = "@" + test.Staging.Name + " and " + where
 	}
-	return hurry.Next(install, stage, updates).Do, "For later updates, schedule `os patch --all` on " + where + "."
+	return hurry.Next(install, stage, updates).Do, c.forLaterUpdates(fates[0], stage)
+}
+
+// forLaterUpdates says what keeps the schedules from installing a vendor's updates.
+func (c Cluster) forLaterUpdates(f Fate, stage model.Stage) string {
+	where := "@" + c.Name
+	switch {
+	case f.Cause == Untestable:
+		return "For later updates, give @" + f.by.Test.Staging.Name + " the package too, or add --" + model.FlagWithUntestable +
+			" to schedule " + f.by.Schedule + "."
+	case f.Cause == Untried:
+		where = "@" + f.by.Test.Staging.Name
+	case f.Cause != Unscheduled:
+		return "For later updates, find out why schedule " + f.by.Schedule + " hasn't installed these."
+	case stage.Test != nil:
+		where = "@" + stage.Test.On + " and " + where
+	}
+	return "For later updates, schedule `os patch --all` on " + where + "."
 }

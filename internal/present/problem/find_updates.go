@@ -155,7 +155,7 @@ func findUnrated(s *search) {
 		if len(v.Sources) > 1 {
 			has = "have unrated updates"
 		}
-		w := Words{Text: what + " " + has + ", which no schedule installs", Cause: "No changelog names a CVE, but vendors often leave those out."}
+		w := Words{Text: what + " " + has + ", which no schedule will install", Cause: "No changelog names a CVE, but vendors often leave those out."}
 		level := Noted
 		switch {
 		case v.Plan != "" && slices.ContainsFunc(s.Unrated, func(o outlook.Vendor) bool { return o.Archive == v.Archive && o.Plan == "" }):
@@ -166,7 +166,8 @@ func findUnrated(s *search) {
 		case v.IsDue:
 			level = NeedsYou
 			w.Text = what + " " + has + " on " + FewNames(v.Hosts) + ", which no schedule has installed in " + prose.Age(s.Now, v.Since)
-			w.Why, w.Next, w.ByHand = "no schedule installs "+what, v.Do, v.ByHand
+			w.Why = "no schedule installs " + what
+			w.Next, w.ByHand = v.Do, v.ByHand
 		}
 		p := s.add(Unrated, "", v.Archive, w)
 		p.Level, p.Since = level, v.Since

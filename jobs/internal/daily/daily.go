@@ -21,6 +21,7 @@ import (
 	"alsbot/internal/planning/openitem"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/present/outlook"
+	"alsbot/internal/present/problem"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/internal/access"
@@ -115,13 +116,17 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		r.Verdict = &verdict
 		r.Next = verdict.Next
 		r.Steps = whole
-		for _, c := range day.Clusters {
-			if err := problemstore.PutPromises(tx, c.Name, outlook.Promises(c.Outlook)); err != nil {
-				return err
-			}
-		}
-		return notified.add(tx)
+		return errors.Join(notePromises(tx, day), notified.add(tx))
 	})
+	return err
+}
+
+// notePromises records the days that a report names for the fixes that wait.
+func notePromises(tx store.Tx, day report.Daily) (err error) {
+	for _, c := range day.Clusters {
+		isInDoubt := c.Outlook != nil && problem.Of(c.Cluster.Health(day.To)).Facts.DoubtsUpdates
+		err = errors.Join(err, problemstore.PutPromises(tx, c.Name, outlook.Promises(c.Outlook, isInDoubt)))
+	}
 	return err
 }
 

@@ -66,8 +66,8 @@ type Planner struct {
 
 	surveys        sync.Map // the result of each cluster's last survey, by the cluster's name
 	patchSchedules sync.Map // a function that finds the schedule which patches a cluster, by the cluster's name
-	findTests      sync.Once
-	tests          map[string]model.Tested // see configured.Tests
+	findStages     sync.Once
+	stages         map[string]model.Stage // see configured.Stages
 }
 
 // OperationOf returns the operation of a stored request, as a kind of cluster has it. It returns a refusal if this version of alsbot or

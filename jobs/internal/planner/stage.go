@@ -17,19 +17,15 @@ func (p *Planner) AddStage(ctx context.Context, req model.Request, c *model.Clus
 	if !ospatch.NeedsStage(req) || c.Scheduled {
 		return nil
 	}
-	p.findTests.Do(func() { p.tests = configured.Tests(p.Config) })
-	stage := &model.Stage{}
-	for _, t := range p.tests {
-		stage.IsStaging = stage.IsStaging || t.On == c.Name
-	}
+	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
+	stage := new(p.stages[c.Name])
 	model.SetStage(c, stage)
-	usual, isTested := p.tests[c.Name]
-	if !isTested {
+	if stage.Test == nil {
 		return nil
 	}
-	staging, _ := p.Config.Cluster(usual.On)
+	staging, _ := p.Config.Cluster(stage.Test.On)
 	visible, _ := p.Rights.SeenByViewersOf(ctx, c.Name, access.Clusters{staging}) // After a failed lookup, it is hidden.
-	stage.Test = &model.Tested{On: usual.On, Hidden: len(visible) == 0}
+	stage.Test = &model.Tested{On: staging.Name, Hidden: len(visible) == 0}
 	return p.Store.View(ctx, func(tx store.Tx) error {
 		return p.Promotions().AddTrials(tx, stage.Test, running.Packages, time.Now(), running.AnyNode)
 	})

@@ -1,13 +1,15 @@
 package promotion
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"alsbot/als"
-	"alsbot/config"
+	"alsbot/internal/machine"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/ospatch"
@@ -15,6 +17,7 @@ import (
 	"alsbot/internal/planning/hurry"
 	"alsbot/internal/planning/omit"
 	"alsbot/internal/records/machinestore"
+	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -24,27 +27,23 @@ import (
 // This file has the second half of the way that package hurry begins: from a patch of staging to the cluster that tests there.
 
 // onward offers what a person has patched on staging for the clusters whose schedules test there. It also does so if staging had all
-// of that already. The command names no cluster if there are several.
+// of that already. The command names no cluster if there are several, or if some readers of the run may not see the only one.
 func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err error) {
 	if !isByHand(r) || !hasWorked(r) {
 		return p, nil
 	}
-	staging := r.Request.Cluster
-	tests := configured.Tests(f.Config)
-	later := slices.DeleteFunc(f.peers(staging), func(c config.Cluster) bool { return tests[c.Name].On != staging })
-	if len(later) == 0 {
-		return p, nil
-	}
-	if later, err = f.Rights.SeenByViewersOf(ctx, staging, later); err != nil {
-		return p, err
-	}
-	var waiting []string
-	err = f.Store.View(ctx, func(tx store.Tx) (err error) {
-		waiting = nil
-		for _, c := range later {
+	stages := configured.Stages(f.Config)
+	var waiting access.Clusters
+	err = f.Store.View(ctx, func(tx store.Tx) error {
+		isHeld, err := namesASuspect(tx, r.Request)
+		for _, c := range f.peers(r.Request.Cluster) {
+			if test := stages[c.Name].Test; isHeld || test == nil || test.On != r.Request.Cluster {
+				continue
+			}
 			lacks, unread := mayLack(tx, c.Name, r)
-			if err = errors.Join(err, unread); lacks {
-				waiting = append(waiting, c.Name)
+			err = errors.Join(err, unread)
+			if lacks {
+				waiting = append(waiting, c)
 			}
 		}
 		return err
@@ -52,16 +51,27 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	if err != nil || len(waiting) == 0 {
 		return p, err
 	}
-	same := model.Request{Operation: r.Request.Operation, Args: r.Request.Args}
-	if r.Request.Has("all") {
-		same.Flags = map[string][]string{"all": r.Request.Flags["all"]}
-	}
-	if len(waiting) == 1 {
-		same.Cluster = waiting[0]
+	same := model.Request{Operation: r.Request.Operation, Args: r.Request.Args, Flags: model.FlagsOf(r.Request, "all")}
+	stage := stages[waiting[0].Name]
+	if visible, _ := f.Rights.SeenByViewersOf(ctx, r.Request.Cluster, waiting); len(waiting) == 1 && len(visible) == 1 {
+		same.Cluster = waiting[0].Name
+	} else {
+		stage.Limits = nil // They name the hosts of one cluster.
 	}
 	// The fix of a CVE is whole only with all packages of its source.
-	withUntestable := tests[waiting[0]].WithUntestable && len(same.Args) == 0 || len(changelog.CVEsAmong(same.Args)) > 0
-	return reply.Promotion{Command: model.Command(hurry.Promoted(same, staging, withUntestable)), Next: waiting[0]}, nil
+	withUntestable := stage.Test.WithUntestable && len(same.Args) == 0 || len(changelog.CVEsAmong(same.Args)) > 0
+	return reply.Promotion{Command: model.Command(hurry.Promoted(same, stage, withUntestable)), Next: waiting[0].Name}, nil
+}
+
+// namesASuspect reports whether a request names a package that is held back anywhere. The same name would release it there.
+func namesASuspect(tx store.Tx, req model.Request) (bool, error) {
+	all, err := machinestore.Suspects(tx)
+	for _, item := range slices.Concat(slices.Collect(maps.Values(all))...) {
+		if slices.ContainsFunc(machine.PackagesOf(item.Subjects), func(name string) bool { return slices.Contains(req.Args, name) }) {
+			return true, err
+		}
+	}
+	return false, err
 }
 
 // isByHand reports whether a person has asked for the newest packages of one cluster.
@@ -95,7 +105,7 @@ func (f Finder) shorterTest(r runs.Run) string {
 	if !ospatch.IsPatch(r.Request) || r.By.Source == runs.FromSchedule {
 		return ""
 	}
-	usual, own := configured.Tests(f.Config)[r.Request.Cluster], r.Cluster.Tested
+	usual, own := cmp.Or(configured.Stages(f.Config)[r.Request.Cluster].Test, &model.Tested{}), r.Cluster.Tested
 	starts := slices.MaxFunc([]time.Time{r.Asked, r.At}, time.Time.Compare)
 	// For readers who may not see staging, only the terms count.
 	hasHadItsTime := !own.Hidden && (own.Since.IsZero() || starts.Sub(own.Since) >= usual.For)

@@ -29,7 +29,7 @@ func (l *life) monitoringIsGood() bool {
 func TestAnUnratedUpdateNeedsSomebodyAfterThirtyDays(t *testing.T) {
 	playPatches(t, func(l *life) {
 		l.publishAsVendor("nginx")
-		l.morning(sunday, "all is well.*Noted: nginx from Acme has an unrated update, which no schedule installs")
+		l.morning(sunday, "all is well.*Noted: nginx from Acme has an unrated update, which no schedule will install")
 		if posted := l.postedSince(at(sunday, 0)); len(posted) != 1 {
 			t.Errorf("the morning should have only a report:\n%s", l.Transcript())
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/runs"
+	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
@@ -178,6 +179,28 @@ func TestNoUrgentWayOverridesAHold(t *testing.T) {
 		for host := range l.joined {
 			l.shows(l.installed(host), "nginx 1")
 		}
+	})
+}
+
+func TestStagingOffersNoPackageThatHasBrokenProduction(t *testing.T) {
+	sweep.Nightly(t)
+	playPatches(t, func(l *life) {
+		l.publish("nginx", "")
+		all, err := l.Web.Packages("db1")
+		l.must(err)
+		bad := &all[slices.IndexFunc(all, func(p node.Package) bool { return p.Name == "nginx" })]
+		bad.Bad = "2"
+		bad.Harm = "breaks=nginx"
+		l.must(l.Web.SetPackages("db1", all))
+		onStaging := l.ask("os patch " + l.idOf("nginx") + " @staging")
+		l.agree(l.press(onStaging, "Install on @production now"), shorterTest)
+		l.Sleep(time.Hour)
+
+		l.shows(l.press(onStaging, "Install on @production now").Text(), "held back")
+		if again := l.ask("os patch nginx @staging"); slices.Contains(again.Buttons(), "Install on @production now") {
+			t.Errorf("this offers the bad version:\n%s", again.Text())
+		}
+		l.productionRuns("nginx", false)
 	})
 }
 
