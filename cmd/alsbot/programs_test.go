@@ -25,7 +25,9 @@ var recordPrograms = flag.Bool("record-programs", false, "write the records of T
 func TestProgramsSeeWhatTheySaw(t *testing.T) {
 	sweep.Slow(t)
 	t.Parallel()
-	for _, trouble := range sweep.Sample(t, sweep.Size{Full: 3}, troubles.All) {
+	// The simulator of 1.5.0 has no vendor's archive.
+	recorded := slices.DeleteFunc(slices.Clone(troubles.All), func(one troubles.Trouble) bool { return one.Name == "unrated" })
+	for _, trouble := range sweep.Sample(t, sweep.Size{Full: 3}, recorded) {
 		t.Run(trouble.Name, func(t *testing.T) {
 			t.Parallel()
 			troubles.Play(t, trouble.Options, func(t *testing.T, m *troubles.Team) {

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/text/dpkglines"
 
 	"alsbot/als"
@@ -173,7 +174,7 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 }
 
 func showNext(out io.Writer, a advisor, r runs.Run) {
-	if next := runview.Of(r).Next; next.Text != "" {
+	if next := ospatch.AdviceOnATerminal(r.Request, runview.Of(r).Next); next.Text != "" {
 		_, _ = io.WriteString(out, "\n")
 		a.advise(out, next)
 	}

@@ -35,7 +35,7 @@ var paths = []workspace.Path{
 		"As Ann in #web, see how the hosts of both clusters are: /als status",
 		"Ask which of them lack the fix for a vulnerability: /als os status CVE-2026-1234",
 		"Patch the staging host, which needs no approval. Press “Patch @web-staging” in the answer: /als os patch",
-		"Press “Break web2” below. Then press “Do the same on…” in the result, choose @web, and request approval.",
+		"Press “Break web2” below. Then press “Install on @web now” in the result.",
 		"As Bob in #web, press “Approve” and confirm. The request becomes the progress.",
 		"The roll stops at web2. Press “Repair web2” below. As Ann, press “Retry”, and approve again as Bob.",
 		"When the roll has ended, ask again: /als os status CVE-2026-1234",

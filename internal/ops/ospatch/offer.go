@@ -21,16 +21,32 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 			}
 		}
 	}
-	stage := model.StageOf(c)
+	direct := command(r, c, append([]string{patchName}, args...)...)
+	if len(args) == 0 {
+		direct = model.ScheduleOr(c, direct)
+	}
+	plain, stage := model.Offer("To install, type %s.", direct), model.StageOf(c)
 	if stage == nil || len(updates) == 0 {
-		install := command(r, c, append([]string{patchName}, args...)...)
-		if len(args) == 0 {
-			install = model.ScheduleOr(c, install)
-		}
-		return model.Offer("To install, type %s.", install)
+		return plain
 	}
 	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: model.FlagsOf(r, model.FlagNode, model.FlagSkip)}
-	return hurry.Next(install, *stage, updates).Advice()
+	way := hurry.Next(install, *stage, updates).Advice()
+	if !stage.IsForCommandLine {
+		return way
+	}
+	// A script may run the offered command, so that stays on its cluster. Only a terminal shows the way through staging.
+	if way.Text != plain.Text {
+		plain.Buttons = &model.Buttons{Text: way.Text}
+	}
+	return plain
+}
+
+// AdviceOnATerminal returns what a person at a terminal reads of the advice of `os status`.
+func AdviceOnATerminal(r model.Request, a model.Advice) model.Advice {
+	if NeedsStage(r) && a.Buttons != nil && len(a.Buttons.Labels) == 0 {
+		return model.Advice{Text: a.Buttons.Text}
+	}
+	return a
 }
 
 func isSecurity(_ node, u apt.Update) bool { return u.Security }

@@ -73,7 +73,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if cluster.Core, err = identity.RecordCore(ctx, p.Store, c); err != nil {
 		return cluster, err
 	}
-	if err := p.AddStage(ctx, r.Request, &cluster); err != nil {
+	if err := p.AddStage(ctx, r, &cluster); err != nil {
 		return cluster, err
 	}
 	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {

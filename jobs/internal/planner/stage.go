@@ -9,16 +9,18 @@ import (
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/records/running"
 	"alsbot/jobs/internal/access"
+	"alsbot/runs"
 	"alsbot/store"
 )
 
 // AddStage tells an answer that may offer updates to a person what staging runs. A schedule's answer offers the schedule instead.
-func (p *Planner) AddStage(ctx context.Context, req model.Request, c *model.Cluster) error {
-	if !ospatch.NeedsStage(req) || c.Scheduled {
+func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) error {
+	if !ospatch.NeedsStage(r.Request) || c.Scheduled {
 		return nil
 	}
 	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
 	stage := new(p.stages[c.Name])
+	stage.IsForCommandLine = r.By.Source == runs.FromLocal
 	model.SetStage(c, stage)
 	if stage.Test == nil {
 		return nil

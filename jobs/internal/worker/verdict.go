@@ -69,7 +69,7 @@ func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs
 		return verdicts.Conclude(op, r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
 	results = append(results, w.Prober.SecondSources(probing, r.Cluster, r.Plan.Steps, results)...)
-	if err := w.Recheck.Planner.AddStage(ctx, r.Request, &r.Cluster); err != nil {
+	if err := w.Recheck.Planner.AddStage(ctx, r, &r.Cluster); err != nil {
 		return model.Verdict{}, ignoreIfDone(ctx, err)
 	}
 	until := time.Now().Add(r.Plan.Patience)

@@ -266,7 +266,7 @@ func TestReportsOfferTheScheduleThatPatches(t *testing.T) {
 		}
 		w.See("✅ 1 security update is waiting.*on plan: 1 fix goes out on Thursday")
 		read := w.Ended(w.Say(scene.Ann, "os status @production").Run, runs.Succeeded)
-		w.See(`security update is waiting.*\[Run weekly now\]`)
+		w.See(`security update is waiting.*\[Install openssl on @production now\]`)
 		w.do(read.Next.Offers[0])
 		w.productionHas("openssl", "2")
 	})
