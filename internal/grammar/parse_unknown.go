@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
@@ -28,6 +29,9 @@ func (p *parser) unknown(words []word) error {
 		if r > 127 {
 			return model.Refuse(model.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
 		}
+	}
+	if changelog.IsMistypedCVE(first) {
+		return model.Refuse(model.HowToTypeACVE, "%q is a malformed CVE ID", first)
 	}
 	// The nearest spelling would mislead: `os revert` is no `os reboot`.
 	if g, found := p.guess(words, Surroundings{}); found && (p.catalogue.IsForHosts() || isAmong(strings.ToLower(first), "os apt apt-get cve")) {

@@ -94,7 +94,7 @@ func DescribeKind(k Kind) Advice {
 }
 
 // HowToTypeACVE is the advice after a malformed CVE ID.
-var HowToTypeACVE = Advise("Type the year and a number of at least four digits, as in CVE-2026-1234.")
+var HowToTypeACVE = Advise("Type the whole ID, as in CVE-2026-1234. Its number has at least four digits.")
 
 // CheckValue accepts a value, or refuses it with words for the mistake. name
 // is what the usage calls the value.

@@ -129,7 +129,7 @@ func offerButton(card *card, r runs.Run, position int, here string) *slack.Butto
 	}
 	n := strconv.Itoa(position)
 	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(card.labelFor(offer), maxButton))
-	if position == 0 && (hasScreen || len(own) > 0 && r.State == runs.Failed) {
+	if position == 0 && (hasScreen || len(own) > 0 && (r.State == runs.Failed || r.Effect == model.Read)) {
 		b.Style = slack.StylePrimary
 	}
 	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))

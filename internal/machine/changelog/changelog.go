@@ -33,9 +33,9 @@ func CVEsAmong(words []string) (ids []string) {
 	return Union(ids)
 }
 
-var cveAttempt = regexp.MustCompile(`(?i)^cve[-_ ]?[0-9]`)
+var cveAttempt = regexp.MustCompile(`(?i)^cve[-_ ]?[0-9]|^(19|20)[0-9]{2}-[0-9]{4,}$`)
 
-// IsMistypedCVE reports whether a word begins like a CVE ID, and is none. Packages such as cve-bin-tool don't begin like one.
+// IsMistypedCVE reports whether a word is meant as a CVE ID, and is none. The name of a package such as cve-bin-tool isn't.
 func IsMistypedCVE(word string) bool {
 	_, isCVE := ParseCVE(word)
 	return !isCVE && cveAttempt.MatchString(word)

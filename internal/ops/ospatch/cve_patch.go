@@ -94,6 +94,9 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 		doubts = append(doubts, "No changelog on "+on(unnamed)+" names "+id+". The flaw may be there all the same")
 	}
 	advice := func() model.Advice {
+		if len(behind)+len(unknown) == 0 { // The person has asked for one fix, and gets no offer of the others.
+			return checkTheID
+		}
 		delete(answers, model.FixWaiting)
 		return cveAdvice(r, c, id, answers)
 	}
@@ -127,4 +130,11 @@ func (n node) waitsFor(id string) bool {
 // LeavesFixInDoubt reports whether a plan warns that the fix of a CVE may not run on some node.
 func LeavesFixInDoubt(p model.Plan) bool {
 	return slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Key == keyFixInDoubt })
+}
+
+// offerProof ends a successful patch for a CVE with the question that proves where its fix runs.
+func offerProof(v *model.Verdict, r model.Request, c model.Cluster) {
+	if ids := cvesOf(r); len(ids) > 0 && v.Outcome == model.Succeeded {
+		v.Next = v.Next.Or(model.Offer("To see where the fix runs, type %s.", command(r, c, Status.Name, ids[0])))
+	}
 }

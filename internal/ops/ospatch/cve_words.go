@@ -92,7 +92,10 @@ func unnamedClauses(c model.Cluster, nodes []node) (clauses []string) {
 	return clauses
 }
 
-var askTheTracker = model.Advise("Check your distribution's security tracker.")
+var (
+	askTheTracker = model.Advise("Check your distribution's security tracker.")
+	checkTheID    = model.Advise("Check the ID in your distribution's security tracker.")
+)
 
 // cveAdvice says what to do about the worst answer.
 func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.FixState][]fixAnswer) model.Advice {
@@ -109,11 +112,11 @@ func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.Fi
 	case len(answers[model.FixUnknown]) > 0:
 		return model.Offer("To ask again, type %s.", command(r, c, "os", "status", id))
 	case len(installable) > 0:
-		tracker := askTheTracker
+		tracker := checkTheID
 		tracker.Buttons = &model.Buttons{Text: tracker.Text}
 		return offerInstall(r, c, nodesOf(answers[model.FixUnnamed]), isSecurity).And(tracker)
 	case len(answers[model.FixUnnamed]) > 0:
-		return model.Advise("The fix may not be released yet, or a changelog may leave the ID out.").And(askTheTracker)
+		return model.Advise("The fix may not be released yet, or a changelog may leave the ID out.").And(checkTheID)
 	}
 	return model.Advice{}
 }

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/planning/hurry"
 	"alsbot/internal/planning/omit"
 	"alsbot/internal/records/machinestore"
+	"alsbot/internal/records/running"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -60,7 +61,24 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	}
 	// The fix of a CVE is whole only with all packages of its source.
 	withUntestable := stage.Test.WithUntestable && len(same.Args) == 0 || len(changelog.CVEsAmong(same.Args)) > 0
-	return reply.Promotion{Command: model.Command(hurry.Promoted(same, stage, withUntestable)), Next: waiting[0].Name}, nil
+	if withUntestable && !same.Has("all") { // The flag would puzzle an approver if it had no effect.
+		withUntestable, err = f.hasUntestableFix(ctx, waiting[0].Name, r.Request.Cluster)
+	}
+	return reply.Promotion{Command: model.Command(hurry.Promoted(same, stage, withUntestable)), Next: waiting[0].Name}, err
+}
+
+// hasUntestableFix reports whether a cluster waits for the fix of a package that staging lacks.
+func (f Finder) hasUntestableFix(ctx context.Context, cluster, staging string) (found bool, err error) {
+	err = f.Store.View(ctx, func(tx store.Tx) error {
+		t := &model.Tested{On: staging}
+		err := f.AddTrials(tx, t, running.Packages, time.Now(), running.AnyNode)
+		states, unread := machinestore.States(tx, cluster)
+		for _, s := range states {
+			found = found || slices.ContainsFunc(s.Updates.Packages, func(name string) bool { return !t.Has(name) })
+		}
+		return errors.Join(err, unread)
+	})
+	return found, err
 }
 
 // namesASuspect reports whether a request names a package that is held back anywhere. The same name would release it there.

@@ -139,7 +139,6 @@ func TestTheFirstButtonOfOSStatusHurriesAFix(t *testing.T) {
 		onStaging := l.press(l.ask("os status @production"), "Install nginx on @staging first")
 		l.agree(l.press(onStaging, "Install on @production now"), shorterTest)
 		l.productionRuns("nginx", true)
-		l.shows(l.ask("os status "+l.idOf("nginx")+" @production").Text(), "the fix runs on db1")
 
 		// Staging has had this one since last night.
 		l.publish("curl", "")
@@ -152,6 +151,7 @@ func TestTheFirstButtonOfOSStatusHurriesAFix(t *testing.T) {
 		request := l.press(l.ask("os status "+l.idOf(database)+" @production"), "Install "+database+" without a test: @staging lacks it")
 		l.agree(request, database+" goes out untested")
 		l.productionRuns(database, true)
+		l.shows(l.press(l.messageOf(l.Runs()[0]), "Check CVE").Text(), "the fix runs on db1")
 
 		l.edit(" --tested-on.*-untestable", "")
 		l.publish("curl", "")
@@ -212,6 +212,8 @@ func TestOSPatchSaysWhyACVEChangesNothing(t *testing.T) {
 		l.ask("os patch " + l.idOf("nginx") + " @staging")
 		before := l.installed("stage1")
 		l.shows(l.Say(scene.Ann, "os patch CVE-2027-1 @staging").Text, "malformed CVE ID.*CVE-2026-1234")
+		l.shows(l.Say(scene.Ann, "CVE-2027-1").Text, "malformed CVE ID")
+		l.shows(l.ask("os status 2027-1000 @staging").Text(), "malformed CVE ID")
 		for args, want := range map[string]string{
 			"cve-2027-1":                     "malformed CVE ID",
 			"CVE-2027-9999":                  "No changelog on stage1 names CVE-2027-9999.*The flaw may be there all the same.*tracker",
