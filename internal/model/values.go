@@ -145,6 +145,9 @@ func CheckForm(name string, k Kind, v string) error {
 		if _, isCVE := changelog.ParseCVE(v); isCVE {
 			return nil
 		}
+		if strings.Contains(v, "=") {
+			return CheckValue(name, KindPackage, v)
+		}
 		if changelog.IsMistypedCVE(v) && !packagePattern.MatchString(v) {
 			return Refuse(HowToTypeACVE, "%q is a malformed CVE ID", v)
 		}

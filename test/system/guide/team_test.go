@@ -240,8 +240,13 @@ var events = map[string]func(*team){
 	"web1 runs the old shop": func(m *team) {
 		m.server("web1").Run(`systemctl is-active shop; dpkg -s shop | grep -x 'Version: 1.4'`)
 	},
-	"a corrected version of shop is published": func(m *team) { m.Publish(hostbed.Security, shop("1.6", serves)) },
-	"somebody deletes /etc/issue on web1":      func(m *team) { m.server("web1").Run("rm /etc/issue") },
+	"a corrected version of shop is published": func(m *team) {
+		m.Publish(hostbed.Security, shop("1.6", serves))
+		for name := range m.servers { // A reader takes longer than the ten minutes for which package lists count as fresh.
+			m.server(name).Run("touch -c -d yesterday /var/cache/alsbot/apt/refreshed")
+		}
+	},
+	"somebody deletes /etc/issue on web1": func(m *team) { m.server("web1").Run("rm /etc/issue") },
 	"somebody drops the table orders": func(m *team) {
 		m.sql("shop", `drop table orders; insert into customers values (201, 'after the backup')`)
 	},

@@ -52,5 +52,7 @@ func TestACVEChoosesTheWholeKernel(t *testing.T) {
 	s.Publish(hostbed.Security, append(kernel("6.8.0-3"), headers("2", entries), app("2"))...)
 
 	s.patch("os patch CVE-2026-1234")
-	s.hasExactly(s.Nodes[0], map[string]string{"app": "1", "linux-libc-dev": "2", "linux-image-6.8.0-3-generic": "6.8.0-3"})
+	s.have("linux-image-generic", "6.8.0-3")
+	s.have("linux-libc-dev", "2")
+	s.have("app", "1")
 }

@@ -23,7 +23,7 @@ func TestAVendorsUpdateIsNeverCalledHarmless(t *testing.T) {
 	if !slices.Equal(hosts[0].Unsorted, []string{"Acme"}) || strings.Contains(text, "No security updates") {
 		t.Errorf("the reading is %+v", hosts[0])
 	}
-	s.says(text, doubt, "os patch linux-image-generic")
+	s.says(text, doubt, "Install linux-image-generic without a test")
 	s.ends(s.Ask("os patch"), runs.Succeeded, doubt)
 
 	s.Publish(hostbed.Security, app("2"))

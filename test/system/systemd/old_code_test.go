@@ -90,11 +90,12 @@ func TestAPostinstThatRestartsIntoABrokenRuntime(t *testing.T) {
 func TestAServerThatCronHasStartedIsOldCode(t *testing.T) {
 	sweep.Nightly(t)
 	s := newServers(t, 1, brief)
+	s.Install(s.library("1"))
 	s.web1.Run(`systemctl stop nginx
-		echo '* * * * * root rm /etc/cron.d/renew; /usr/sbin/nginx' >/etc/cron.d/renew
+		echo "* * * * * root rm /etc/cron.d/renew; LD_PRELOAD=$1 /usr/sbin/nginx" >/etc/cron.d/renew
 		until [ -s /run/nginx.pid ]; do sleep 1; done
-		grep -q cron.service "/proc/$(cat /run/nginx.pid)/cgroup"`)
-	s.Publish(hostbed.Security, s.rebuilt("libssl3"))
+		grep -q cron.service "/proc/$(cat /run/nginx.pid)/cgroup"`, libraryFile)
+	s.Publish(hostbed.Security, s.library("2"))
 
 	const warning = "Old code still runs in nginx on web1: no service owns the process"
 	s.warns(s.patch("os patch"), warning)
