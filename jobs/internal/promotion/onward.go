@@ -34,6 +34,9 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 		return p, nil
 	}
 	stages := configured.Stages(f.Config)
+	if !stages[r.Request.Cluster].IsStaging {
+		return p, nil
+	}
 	var waiting access.Clusters
 	err = f.Store.View(ctx, func(tx store.Tx) error {
 		isHeld, err := namesASuspect(tx, r.Request)

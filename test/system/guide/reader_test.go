@@ -149,7 +149,7 @@ func (r *reader) press(person, label string) error {
 	var found workspace.Message
 	isOffered := r.await(func() bool {
 		for _, m := range r.messages() {
-			if m.TS > found.TS && m.To == "" && slices.Contains(m.Buttons(), label) {
+			if m.TS > found.TS && (m.To == "" || m.To == person) && slices.Contains(m.Buttons(), label) {
 				found = m
 			}
 		}
