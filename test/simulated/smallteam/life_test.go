@@ -34,7 +34,7 @@ type fix struct {
 	testedFrom time.Time
 	// requestedFor is the time of an approved request that a button has made for it.
 	requestedFor time.Time
-	// firstNights has, by host, the night that the first green report has promised.
+	// firstNights has, by host, the night that the first report has promised.
 	firstNights map[string]time.Time
 	// wasNamed is true if a report has needed somebody for it, and has said why.
 	wasNamed bool
@@ -185,6 +185,7 @@ func newHost(l *life, week int) {
 		l.joined[spare] = time.Now()
 		for _, f := range l.fixes { // The new host is a clone, and has never lacked what web1 runs.
 			f.runs[spare] = f.runs["web1"]
+			f.firstNights[spare] = f.firstNights["web1"]
 		}
 		l.edit(`\{name: db1`, "{name: "+spare+", roles: [web]}, $0")
 	})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -102,7 +103,7 @@ func (q *quarter) playDay(day int) {
 		q.t.Logf("%s: %q", today(), todo)
 	}
 	q.judgeWaits(report)
-	q.notePromises(isGreen(report))
+	q.notePromises(namesADay.MatchString(report.Text()))
 	if (day+1)%7 < monday || q.bobIsAway {
 		return
 	}
@@ -112,6 +113,8 @@ func (q *quarter) playDay(day int) {
 		q.follow(report, todo)
 	}
 }
+
+var namesADay = regexp.MustCompile(`(Updates|Patches): \d+ fix(es)? go(es)? out`)
 
 // follow has Ann press the first button of a report that needs her.
 func (q *quarter) follow(report workspace.Message, todo []string) {

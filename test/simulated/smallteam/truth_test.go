@@ -122,14 +122,14 @@ func (l *life) isBehind(f *fix, host string) bool {
 // isAsked reports whether the weekly request for a night has been made.
 func (l *life) isAsked(night time.Time) bool { return l.plainDays == "" && time.Until(night) < oneDay }
 
-// notePromises remembers the night that a green report names for each fix. A bad version ends the promise.
-func (l *life) notePromises(isGreen bool) {
+// notePromises remembers the night that a report names for each fix. A bad version ends the promise.
+func (l *life) notePromises(namesADay bool) {
 	for _, f := range l.fixes {
 		for _, host := range l.needing(f) {
 			offered, first := l.newest(f.name), f.firstNights[host]
 			if offered.isBad {
 				delete(f.firstNights, host)
-			} else if isGreen && first.Before(time.Now()) {
+			} else if namesADay && first.Before(time.Now()) {
 				f.firstNights[host] = l.promised(offered, host)
 			}
 		}
