@@ -82,9 +82,10 @@ func sameButton(card *card, r runs.Run) []slack.BlockElement {
 	if card.promotion.Command == "" {
 		return nil
 	}
-	if command := card.promotion.Command; grammar.NamedCluster(command) != "" && len(command) <= maxStepValue {
+	if command := card.promotion.Command; grammar.NamedCluster(command) != "" && len(r.ID+command) <= maxStepValue {
 		words := fmt.Sprintf(buttonOnward, grammar.NamedCluster(command))
 		b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: words})
+		b.Value = r.ID + " " + command // Like each button of a run, it names that run.
 		b.Style = slack.StylePrimary
 		return []slack.BlockElement{b}
 	}
