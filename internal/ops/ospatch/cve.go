@@ -28,8 +28,6 @@ var fixCells = map[model.FixState]string{
 func searchSteps(r model.Request, c model.Cluster, names []string) ([]model.Step, error) {
 	id, isCVE := changelog.ParseCVE(r.Arg(0))
 	switch {
-	case changelog.IsMistypedCVE(r.Arg(0)): // "Not installed" would read as if no node were affected.
-		return nil, model.Refuse(model.HowToTypeACVE, "%q is a malformed CVE ID", r.Arg(0))
 	case !isCVE:
 		return nil, nil
 	case c.OS.NoChangelogs:

@@ -73,6 +73,11 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		found = append(found, oldCodeClauses(c, nodes)...)
 		v.Report = prose.Table(rows) + packageFixes(c, nodes, r.Arg(0))
 		v.Concern = needsAttention(c, nodes, v.Data.OS)
+		if changelog.IsMistypedCVE(r.Arg(0)) { // "Not installed" alone would read as if no node were affected.
+			found = slices.Insert(found, 0, "`"+r.Arg(0)+"` is a malformed CVE ID, so alsbot has only looked for a package of that name")
+			v.Concern = true
+			v.Next = v.Next.Or(model.HowToTypeACVE)
+		}
 	default:
 		found, v.Next = waiting(r, c, nodes)
 		found = append(found, oldCodeClauses(c, nodes)...)
