@@ -280,6 +280,9 @@ clusters:
       # Nodes that alsbot patches but never reboots. Write the names of plain hosts, or the IP
       # addresses of ALS nodes. Default: none.
       never_reboot: []
+      # Whether alsbot reboots the host that it runs on. That host has the last turn, and reboots when
+      # no other run is at work. alsbot checks it after its own start. Default: false.
+      reboot_self: false
       # Services that alsbot restarts neither for old code nor for a lost site. It reports them instead.
       # Write the names of systemd services, or patterns with * and ?. Default: none.
       never_restart: []     # e.g. [postgresql, "redis*"]

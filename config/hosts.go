@@ -58,6 +58,8 @@ func (c Cluster) Budget() int {
 type OS struct {
 	Exclude     []string `koanf:"exclude"` // Exclude has patterns of package names, as path.Match reads them.
 	NeverReboot []string `koanf:"never_reboot"`
+	// RebootSelf lets alsbot reboot the node that it runs on.
+	RebootSelf bool `koanf:"reboot_self" json:",omitempty"`
 	// NeverRestart has names or patterns of systemd services, with or without ".service".
 	NeverRestart []string `koanf:"never_restart" json:",omitempty"`
 	// RemoveOldKernels lets `os patch` purge a node's old kernels before it installs updates there.
