@@ -57,8 +57,8 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	}
 	r := &run{x: x, t: t, c: c, sink: sink, from: c.Offset, off: c.Offset, sum: sha256.New()}
 	wait := backoff.NewExponentialBackOff()
-	// Even after a day, people see within 5 s that a node is back. One attempt
-	// for all its runs is no burden.
+	// The pause stays short even after a day, so that people soon see that a node
+	// is back. The node's door decides which of these calls really connect.
 	wait.InitialInterval = 1500 * time.Millisecond
 	wait.MaxInterval = 3 * time.Second
 	wait.RandomizationFactor = 0.33
@@ -216,6 +216,14 @@ func (r *run) call(ctx context.Context) (header, error) {
 	ask.line = r.x.scripts.line(verb, r.t, owner, nonce, r.c.ID, args...)
 	if len(ask.line) > maxLine {
 		return header{}, tooLong(r.t, len(ask.line))
+	}
+	if verb == "start" && !r.c.StartBy.IsZero() { // StartBy may pass while the call waits for a connection.
+		if _, _, err := r.x.connection(ctx, r.t, false); err != nil {
+			return header{}, withNode(r.t, err)
+		}
+		if r.tooLate() {
+			return r.call(ctx)
+		}
 	}
 	crashpoint.Point(crashpoint.BeforeSend)
 	s, err := r.x.open(ctx, r.t, poll, ask, callTimeout)
