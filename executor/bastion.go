@@ -59,12 +59,9 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	d := p.doorTo(ep)
 	if len(bastions) == 0 {
-		nc, err := p.tcp(ctx, ep.Addr)
-		if err != nil {
-			return nil, dialError(ep.Addr, "", err)
-		}
-		return nc, nil
+		return d.connect(ctx, ep, "", func() (net.Conn, error) { return p.tcp(ctx, ep.Addr) })
 	}
 	last := bastions[len(bastions)-1]
 	login := last.User + "@" + last.Addr
@@ -76,7 +73,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 		if err != nil {
 			return nil, dialError(ep.Addr, login, err)
 		}
-		nc, err := c.forward(ctx, ep.Addr)
+		nc, err := d.connect(ctx, ep, login, func() (net.Conn, error) { return c.forward(ctx, ep.Addr) })
 		switch {
 		case err == nil:
 			return nc, nil
@@ -84,7 +81,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 			return nil, atBastion(login, slowLoginError(c, err))
 		case warm && !c.alive(): // The connection had died unnoticed.
 		default:
-			return nil, dialError(ep.Addr, login, err)
+			return nil, err
 		}
 	}
 }

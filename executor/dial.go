@@ -22,6 +22,7 @@ const (
 )
 
 // A busy sshd drops new connections at random (MaxStartups). alsbot tries such a connection again, and doubles the pause each time.
+// It stops early if the rate of connections allows no further attempt.
 const (
 	redials          = 4
 	firstRedialPause = 100 * time.Millisecond
@@ -60,11 +61,12 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 	}
 	var client *ssh.Client
 	var nc *activityConn
-	err = p.doorTo(ep).admit(ctx, newVisitor(ep, l, hosts), func() (err error) {
+	d := p.doorTo(ep)
+	err = d.admit(ctx, newVisitor(ep, l, hosts), func() (err error) {
 		pause := firstRedialPause
 		for attempt := 0; ; attempt++ {
 			client, nc, err = p.logIn(ctx, ep, l, hosts)
-			if attempt == redials || !wasDropped(err) {
+			if attempt == redials || !wasDropped(err) || !d.mayConnectNow() {
 				return err
 			}
 			select {
@@ -81,7 +83,7 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 // wasDropped reports whether the server itself, and no bastion before it, closed a connection before it showed its host key.
 func wasDropped(err error) bool {
 	var e *Error
-	return errors.As(err, &e) && e.dropped && e.bastion == ""
+	return errors.As(err, &e) && e.dropped && !e.repeated && e.bastion == ""
 }
 
 // logIn makes one attempt to log in.

@@ -25,6 +25,7 @@ type route struct{ via, addr string }
 // door admits the logins to one sshd.
 type door struct {
 	handshakes chan struct{}
+	connecting chan struct{} // connecting is held by the one connection that is being opened, or is next.
 
 	mu         sync.Mutex
 	accounts   map[account]*accountState
@@ -32,6 +33,12 @@ type door struct {
 	lastLogin  time.Time
 	outage     *Error // outage is the error of the last attempt that found the server unreachable.
 	outageSeen time.Time
+
+	// These fields limit the rate of connections. See door_rate.go.
+	condition condition
+	attempts  []time.Time       // attempts has the recent attempts that a firewall may have counted, the oldest first.
+	endpoints map[endpoint]bool // Each of the endpoints needs a connection of its own.
+	limitSeen time.Time         // limitSeen is when the server last refused a connection as `ufw limit` does.
 }
 
 // account is a user with an identity_file or identities.
@@ -81,14 +88,21 @@ func (p *pool) doorTo(ep endpoint) *door {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	to := route{ep.Via, ep.Addr}
-	if p.doors[to] == nil {
-		p.doors[to] = &door{
+	d := p.doors[to]
+	if d == nil {
+		d = &door{
 			handshakes: make(chan struct{}, handshakesAtOnce),
+			connecting: make(chan struct{}, 1),
+			endpoints:  map[endpoint]bool{},
 			accounts:   map[account]*accountState{},
 			mistrusted: map[string]rejection{},
 		}
+		p.doors[to] = d
 	}
-	return p.doors[to]
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.endpoints[ep] = true
+	return d
 }
 
 // admit calls logIn when the server has room for it. If the outcome is known already, admit returns that error instead.
@@ -160,15 +174,24 @@ func (d *door) record(v visitor, began time.Time, err error) {
 	case err == nil:
 		state.accepted = now
 		d.lastLogin = now
+		d.condition = serverUp
 	case !errors.As(err, &failure), failure.bastion != "": // A bastion's failure is recorded at the bastion's own door.
+	case failure.repeated: // No attempt was made, so nothing new is known.
 	case failure.Kind == Denied && failure.penalized:
 		state.refused = rejection{remembered(failure), now, v.offeredKeys}
 	case failure.Kind == HostKey && failure.penalized:
 		d.mistrusted[v.knownHosts] = rejection{remembered(failure), now, v.trustedKeys}
 	case failure.symptom != "" && d.lastLogin.Before(began):
-		d.outage = failure
-		d.outageSeen = now
+		d.recordOutage(failure)
 	}
+}
+
+// recordOutage notes that an attempt has found the server unreachable. The caller holds d.mu.
+func (d *door) recordOutage(failure *Error) {
+	d.condition = serverDown
+	d.outage = failure
+	d.outageSeen = time.Now()
+	d.limitSeen = time.Time{} // The refusal that looked like a limit may have been the start of this outage.
 }
 
 // remembered returns a failure as it is reported to logins that weren't tried.

@@ -48,11 +48,13 @@ type Error struct {
 
 	dropped   bool // The server closed the connection before it showed its host key.
 	penalized bool // The server counts failed logins against the client's address.
+	repeated  bool // The error is that of an earlier attempt.
 }
 
 const (
 	openingSession = "opening a session"
 	noAnswer       = "doesn't answer"
+	refuses        = "refuses connections"
 	closesEarly    = "closes connections before the login"
 )
 
@@ -132,7 +134,7 @@ func dialError(addr, bastion string, err error) *Error {
 		e.Next = "check clusters.via, and that the bastion may forward there"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		e.Cause = "connection refused"
-		e.symptom = "refuses connections"
+		e.symptom = refuses
 		e.Next = "check that sshd is running there"
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.ECONNABORTED):
 		e.Cause = "the other side reset the connection"

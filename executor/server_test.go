@@ -41,6 +41,8 @@ type server struct {
 
 	loginTakes time.Duration // how long the server answers nothing after it has accepted a key
 
+	forward func(context.Context, string) (net.Conn, error) // makes the server a bastion, which dials with this function
+
 	mu    sync.Mutex
 	conns map[net.Conn]bool
 	hung  chan struct{} // closed with the server
@@ -137,12 +139,37 @@ func (s *server) serve(raw net.Conn) {
 			_ = nch.Reject(ssh.ResourceShortage, "no more sessions\x1b[31m")
 			continue
 		}
+		if nch.ChannelType() == "direct-tcpip" && s.forward != nil {
+			go s.carry(nch)
+			continue
+		}
 		ch, reqs, err := nch.Accept()
 		if err != nil {
 			return
 		}
 		go s.session(conn, ch, reqs)
 	}
+}
+
+// carry joins a channel with a connection from s.forward.
+func (s *server) carry(nch ssh.NewChannel) {
+	far, err := s.forward(context.Background(), "")
+	if err != nil {
+		_ = nch.Reject(ssh.ConnectionFailed, "Connection refused")
+		return
+	}
+	near, requests, err := nch.Accept()
+	if err != nil {
+		_ = far.Close()
+		return
+	}
+	go ssh.DiscardRequests(requests)
+	go func() {
+		_, _ = io.Copy(far, near)
+		_ = far.Close()
+	}()
+	_, _ = io.Copy(near, far)
+	_ = near.Close()
 }
 
 func (s *server) session(conn ssh.Conn, ch ssh.Channel, reqs <-chan *ssh.Request) {
