@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
+
+	"alsbot/internal/keylookup"
 )
 
 // Standing says whether a known_hosts file has a key.
@@ -31,6 +34,12 @@ type HostKeyOf struct {
 	Line        string // Line is the entry for known_hosts, without a newline.
 	// Note says which authority vouches for the key, or why the host's certificate doesn't count.
 	Note string
+}
+
+// keyFamilies has the algorithms of each type of plain host key. A handshake shows only one key, so each type needs a connection.
+var keyFamilies = [][]string{
+	{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521}, {ssh.KeyAlgoED25519},
+	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA},
 }
 
 var errKeySeen = errors.New("the key was shown")
@@ -63,11 +72,15 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf,
 		return []HostKeyOf{{Addr: ep.Addr, Type: cert.Type(), Fingerprint: ssh.FingerprintSHA256(cert.Key), Standing: Trusted,
 			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
 	}
+	families := keyFamilies
+	if keylookup.IsBrief(ctx) {
+		if listed, err := x.listedKeys(ctx, ep, hosts); len(listed) > 0 || err != nil {
+			return listed, err
+		}
+		families = [][]string{slices.Concat(keyFamilies...)}
+	}
 	var last error
-	for _, types := range [][]string{
-		{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521}, {ssh.KeyAlgoED25519},
-		{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA},
-	} {
+	for _, types := range families {
 		raw, err := x.pool.open(ctx, ep)
 		if err != nil {
 			return nil, err
@@ -91,6 +104,30 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf,
 		return nil, last
 	}
 	return keys, nil
+}
+
+// listedKeys returns the plain keys that known_hosts has for a host, after a login has checked the host against them. It returns
+// no keys if the host shows another key.
+func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts) (keys []HostKeyOf, _ error) {
+	usable := slices.Concat(keyFamilies...)
+	for _, key := range hosts.HostKeys(ep.Addr) {
+		// The lookup fails for a key that another line revokes.
+		if standing, _ := hosts.standingOf(ep.Addr, key.PublicKey); standing == Trusted && !key.Cert && slices.Contains(usable, key.Type()) {
+			keys = append(keys, HostKeyOf{Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key.PublicKey), Standing: Trusted,
+				Line: knownhosts.Line([]string{ep.Addr}, key.PublicKey)})
+		}
+	}
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	_, _, err := x.pool.get(ctx, ep)
+	switch kind := kindOf(err); {
+	case err == nil, kind == Denied, kind == Setup: // The caller's own login reports what is wrong with the user's key.
+		return keys, nil
+	case kind == HostKey:
+		return nil, nil
+	}
+	return nil, err
 }
 
 // validCertificate returns the certificate of a host for which known_hosts has an

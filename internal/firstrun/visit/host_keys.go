@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/skeema/knownhosts"
 
 	"alsbot/executor"
+	"alsbot/internal/keylookup"
 	"alsbot/internal/text/shell"
 )
 
@@ -28,12 +30,26 @@ func (v *Visit) copyOf(knownHosts string) (string, error) {
 }
 
 // trust collects the host keys of some targets of one cluster. It asks about the hosts of which no key is known.
+//
+// A firewall may allow only five connections in 30 s, and the later steps of setup need some of them. So a known host gets only the
+// connection of the visit's login, and an unknown host gets one more.
 func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
+	isKnown := make([]bool, len(targets))
+	for i, t := range targets {
+		isKnown[i] = len(executor.OwnKeys(t)) > 0
+	}
+	for i, t := range targets {
+		if !isKnown[i] {
+			if err := appendLines(t.KnownHosts, v.acceptedFor(t)); err != nil {
+				return err
+			}
+		}
+	}
 	chosen := make([][]executor.HostKeyOf, len(targets))
 	err := each(targets, func(i int, t executor.Target) error {
-		offered, err := v.exec.HostKeys(ctx, t)
+		offered, err := v.exec.HostKeys(keylookup.Brief(ctx), t)
 		if err == nil {
-			chosen[i], err = v.choose(offered, len(executor.OwnKeys(t)) > 0)
+			chosen[i], err = v.choose(offered, isKnown[i])
 		}
 		return err
 	})
@@ -47,15 +63,29 @@ func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
 		}
 	}
 	v.Keys = append(v.Keys, keys...)
-	file, err := os.OpenFile(targets[0].KnownHosts, os.O_WRONLY|os.O_APPEND, 0)
+	var lines []string
+	for _, k := range keys {
+		lines = append(lines, k.Line)
+	}
+	v.Accepted = append(v.Accepted, lines...)
+	return appendLines(targets[0].KnownHosts, lines)
+}
+
+// acceptedFor returns the lines of Accepted that have a plain key of a target.
+func (v *Visit) acceptedFor(t executor.Target) []string {
+	prefix := knownhosts.Normalize(t.Addr) + " "
+	return slices.DeleteFunc(slices.Clone(v.Accepted), func(line string) bool { return !strings.HasPrefix(line, prefix) })
+}
+
+func appendLines(path string, lines []string) error {
+	if len(lines) == 0 {
+		return nil
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
 	}
-	for _, k := range keys {
-		v.Accepted = append(v.Accepted, k.Line)
-		_, unwritten := file.WriteString("\n" + k.Line)
-		err = errors.Join(err, unwritten)
-	}
+	_, err = file.WriteString("\n" + strings.Join(lines, "\n"))
 	return errors.Join(err, file.Close())
 }
 
@@ -63,8 +93,7 @@ func (v *Visit) isTrusted(k executor.HostKeyOf) bool {
 	return k.Standing == executor.Trusted || k.Standing == executor.Unknown && slices.Contains(v.Accepted, k.Line)
 }
 
-// choose returns those keys of one host that are trusted, or else one key to ask about. A trusted key doesn't vouch for the others,
-// because each comes from a connection of its own.
+// choose returns those keys of one host that are trusted, or else one key to ask about.
 func (v *Visit) choose(offered []executor.HostKeyOf, isKnown bool) ([]executor.HostKeyOf, error) {
 	if trusted := slices.DeleteFunc(slices.Clone(offered), func(k executor.HostKeyOf) bool { return !v.isTrusted(k) }); len(trusted) > 0 {
 		return trusted, nil
