@@ -61,7 +61,8 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 		item.Rebooting = item.AtWork && machines[item.Node].RebootingIn == item.Run
 		item.Acknowledged = run.Settled != nil && machines[item.Node].Left.Baseline == nil
 		awaitsReboot := item.Kind == machine.NeedsReboot || item.Remedy == machine.ByReboot
-		item.RunsAlsbot = awaitsReboot && ownhost.Has(machines[item.Node].Reboot.BootID)
+		item.RunsAlsbot = awaitsReboot && ownhost.Has(machines[item.Node].Reboot.BootID) &&
+			!configured.SelfReboot(cfg, in).HoldsOn(item.Node) && !byHand(cfg, in, item.Node, item.Item)
 		item.ByHand = item.ByHand || item.RunsAlsbot || byHand(cfg, in, item.Node, item.Item)
 		if run.ID != "" && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
 			item.CatchUp = ""

@@ -56,7 +56,8 @@ type Queue struct {
 	Behind int  // how many runs stand behind it
 	// Ahead has, for a run with --at, the runs that stood ahead of it when it joined, as they are now and in their order.
 	Ahead []runs.Run
-	// Neighbour is a run of another queue that keeps this one from being Free. One of the two restarts a host that the other's roll needs.
+	// Neighbour is a run of another queue that keeps this one from being Free. It reboots the alsbot host, or one of the two restarts
+	// a host that the other's roll needs.
 	Neighbour string
 	// MissedTurn is when the run's turn came, if alsbot was down then.
 	MissedTurn time.Time

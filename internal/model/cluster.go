@@ -57,7 +57,7 @@ type Cluster struct {
 	Sources []source.Source `json:"sources,omitempty"`
 	// Unprotected has the hosts whose backup has failed earlier in the run's night.
 	Unprotected []string `json:"-"`
-	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. A node with that ID must not be rebooted.
+	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. Only os.reboot_self lets a node with that ID reboot.
 	OwnBootID string `json:"own_boot_id,omitempty"`
 	// SystemdBootID counts like OwnBootID. The two differ if alsbot runs in a container.
 	SystemdBootID string `json:"systemd_boot_id,omitempty"`
@@ -127,7 +127,8 @@ type Cluster struct {
 	// History is what the store knows of this operation on this cluster.
 	History History `json:"history"`
 
-	stage *Stage
+	stage      *Stage
+	selfReboot SelfReboot
 }
 
 const clockForm = "2006-01-02 15:04 MST"

@@ -1,4 +1,4 @@
-// Package ownhost recognizes the machine on which alsbot runs by its boot ID, so that alsbot never reboots it.
+// Package ownhost recognizes the machine on which alsbot runs by its boot ID. alsbot reboots it only with os.reboot_self.
 package ownhost
 
 import (

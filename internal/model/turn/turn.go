@@ -80,6 +80,8 @@ type Roll struct {
 	Elsewhere []string `json:"elsewhere,omitempty"`
 	// Alone has the nodes that run steps for the turns of others, such as a load balancer. No other turn is at work beside theirs.
 	Alone []string `json:"alone,omitempty"`
+	// OwnHost is the node that alsbot runs on, if its turn may reboot it. It is among Alone.
+	OwnHost string `json:"own_host,omitempty"`
 	// Command is the request without its hosts, cluster and time. It is the start of the command that catches up on LeftOut.
 	Command string `json:"command,omitempty"`
 
@@ -193,6 +195,7 @@ const (
 	Needless RebootState = "needless" // The node didn't say that it needs a reboot.
 	Spared   RebootState = "spared"   // The node is the alsbot host.
 	Withheld RebootState = "withheld" // A service wouldn't have started again.
+	GaveWay  RebootState = "gave_way" // The node is the alsbot host, and other runs were at work for too long.
 )
 
 var bootLine = regexp.MustCompile(`(?m)^boot=([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\r?$`)

@@ -27,7 +27,8 @@ func rebootOperation(nodeFlags []model.Flag) model.Operation {
 		Survey: true, Overridable: true,
 		Summary: "reboot the nodes that need it, one after the other",
 		Listing: model.Listing{Topic: model.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
-		Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
+		Detail: "alsbot stops at the first failure. It never reboots a node that is listed in os.never_reboot, " +
+			"and it reboots the alsbot host only with os.reboot_self.\n" +
 			"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 		Proof:   "each node has a new boot ID, and is healthy. A plain host has its services, ports and mounts back.",
 		Example: "os reboot @prod",
@@ -138,7 +139,8 @@ func byHand(c model.Cluster, nodes []node, isDue func(node) bool) model.Advice {
 	}
 	names := namesOf(nodes, isDue)
 	if len(names) == 1 {
-		return model.Advise("Reboot %s by hand, because %s.", names[0], roll.WhySpared(c, nodes[slices.IndexFunc(nodes, isDue)].listedName))
+		due := nodes[slices.IndexFunc(nodes, isDue)].listedName
+		return model.Advise("Reboot %s by hand, because %s.", names[0], roll.WhySpared(c, due)).And(roll.AllowSelf(c, due))
 	}
 	return model.Advise("Reboot %s by hand, because alsbot must not reboot them.", prose.NameOrCount(names, "node"))
 }

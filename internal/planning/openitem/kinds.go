@@ -123,6 +123,9 @@ func (l List) wordUnfinished(s *Statement, g group) {
 	}
 }
 
+// runsAlsbot says why a reboot of the alsbot host is left to a person.
+const runsAlsbot = "alsbot runs there, and reboots it only with os.reboot_self: true"
+
 func (l List) wordReboot(s *Statement, g group) {
 	s.Label = "needs a reboot"
 	s.Text = "a reboot is needed on " + g.nodes
@@ -137,7 +140,7 @@ func (l List) wordReboot(s *Statement, g group) {
 		s.Label = "needs a reboot by hand"
 		why := "os.never_reboot leaves that to you"
 		if g.first.RunsAlsbot {
-			why = "alsbot runs there, and leaves that to you"
+			why = runsAlsbot
 		}
 		s.Text += " (" + why + ")"
 		s.ByHand = "Reboot " + g.nodes + " by hand."
@@ -169,7 +172,11 @@ func (l List) wordOldCode(s *Statement, g group) {
 	case g.first.Remedy == machine.ByReboot && !g.first.ByHand:
 		s.next("To reboot", l.command("os", "reboot"))
 	case g.first.Remedy == machine.ByReboot:
-		s.Text += " (alsbot leaves that to you)"
+		why := "alsbot leaves that to you"
+		if g.first.RunsAlsbot {
+			why = runsAlsbot
+		}
+		s.Text += " (" + why + ")"
 		s.ByHand = "Reboot " + g.nodes + " by hand."
 		s.next("After the reboot", l.command("os", "status"))
 	case g.first.Remedy != "":

@@ -102,7 +102,9 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		turns[i].Steps = ownSteps(p, c, byNode[c.StepNode(turns[i].Node)], turns[i])
 	}
 	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
-	turns = withFirst(p, w.First, withLeftNodes(p, c, w, withDelegatesLast(p, c, w.First, turns)))
+	turns = withOwnHostLast(p, c, byNode, withDelegatesLast(p, c, w.First, turns))
+	turns = withFirst(p, w.First, withLeftNodes(p, c, w, turns))
+	noteOwnHost(p, turns)
 	var order []string
 	for i, t := range turns {
 		order = append(order, model.NodeName(t.Node))

@@ -2,6 +2,7 @@ package roll
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/internal/model"
@@ -64,8 +65,7 @@ func Spared(c model.Cluster, rs model.Results, node string) string {
 
 // MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
 func MayReboot(c model.Cluster, node, id string) bool {
-	// A node with the boot ID of the alsbot host is that host. An unknown ID is no reason to spare a node.
-	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID && id != c.SystemdBootID)
+	return !neverReboots(c, node) && (!isOwnHost(c, id) || rebootsSelf(c, node))
 }
 
 // neverReboots reports whether os.never_reboot lists a node, on ALS under any of its addresses.
@@ -108,7 +108,7 @@ func ownSteps(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.
 		return steps
 	}
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: "roll-spared", Subjects: []string{t.Node},
-		Text: model.NodeName(t.Node) + " won't be rebooted, because " + why})
+		Text: model.NodeName(t.Node) + " won't be rebooted, because " + why, Fix: AllowSelf(c, t.Node)})
 	// No probe will ask this node whether it needs a reboot, so the plan itself records that it does.
 	if t.Needed == nil || len(t.Steps) == 0 {
 		p.Roll.Spared = append(p.Roll.Spared, t.Node)
@@ -136,12 +136,16 @@ func NeedingReboot(c model.Cluster, p model.Plan, rs model.Results) (sentences [
 		if noticed || needsUnplanned || sparedByPlan {
 			nodes = append(nodes, node)
 		}
+		if slices.ContainsFunc(byNode[on], func(r model.Result) bool { return r.Reboot.State == turn.GaveWay }) {
+			sentences = append(sentences, model.NodeName(node)+" wasn't rebooted, because alsbot runs on it and other runs were still at work.")
+		}
 	}
 	if len(nodes) > model.MaxProblems {
-		return []string{nodeList(nodes) + " need a reboot by hand, because alsbot must not reboot them."}
+		return append(sentences, nodeList(nodes)+" need a reboot by hand, because alsbot must not reboot them.")
 	}
 	for _, node := range nodes {
-		sentences = append(sentences, model.NodeName(node)+" needs a reboot by hand, because "+WhySpared(c, node)+".")
+		sentence := model.NodeName(node) + " needs a reboot by hand, because " + WhySpared(c, node) + ". " + AllowSelf(c, node).Text
+		sentences = append(sentences, strings.TrimSpace(sentence))
 	}
 	return sentences
 }

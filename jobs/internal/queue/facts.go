@@ -67,7 +67,7 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	if !r.Queued.IsZero() && r.State != runs.Running {
 		f.Queue, queueErr = queueFacts(tx, r)
 		if queueErr == nil && f.Queue.Free {
-			f.Queue.Neighbour, queueErr = q.neighbourAtWork(tx, r)
+			f.Queue.Neighbour, _, queueErr = q.neighbourAtWork(tx, r)
 			f.Queue.Free = f.Queue.Neighbour == ""
 		}
 		if queueErr == nil {

@@ -22,10 +22,14 @@ func (q *Manager) hasDelegates() bool {
 	})
 }
 
-// neighbourAtWork returns a running run that restarts a host which a run's roll needs, or the other way round. It is "" if there is none.
-func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id string, err error) {
+// neighbourAtWork returns a running run that restarts a host which a run's roll needs, or the other way round, or that reboots the
+// alsbot host. id is "" if there is none. why is a clause for people.
+func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id, why string, err error) {
+	if id, _, err := q.RebootingSelf(tx); id != "" || err != nil {
+		return id, "it reboots the alsbot host", err
+	}
 	if r.Plan == nil || !q.hasDelegates() {
-		return "", nil
+		return "", "", nil
 	}
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(other runs.Run) error {
 		if other.Plan != nil && (q.disturbs(other, r) || q.disturbs(r, other)) {
@@ -33,7 +37,7 @@ func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id string, err error
 		}
 		return nil
 	})
-	return id, err
+	return id, "one of the two restarts a host that the other needs", err
 }
 
 // disturbs reports whether a run may restart a host of its own on which the roll of another cluster runs steps.
@@ -57,7 +61,7 @@ func (q *Manager) disturbs(restart, rolling runs.Run) bool {
 
 // WakeNeighbours makes the runs of all queues ask the gate again, if one may have waited for a run of another queue.
 func (q *Manager) WakeNeighbours(ctx context.Context) {
-	if !q.hasDelegates() {
+	if !q.hasDelegates() && !q.mayRebootSelf() {
 		return
 	}
 	for _, c := range q.Config.Clusters {

@@ -174,8 +174,8 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	if others := night.WaitsFor(); others != "" || err != nil {
 		return "waiting for " + others, err
 	}
-	if other, err := q.neighbourAtWork(tx, r); other != "" || err != nil {
-		return "waiting for run " + other + ", because one of the two restarts a host that the other needs", err
+	if other, why, err := q.neighbourAtWork(tx, r); other != "" || err != nil {
+		return "waiting for run " + other + ", because " + why, err
 	}
 	return q.describePosition(tx, r)
 }

@@ -13,6 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/roll"
 	"alsbot/internal/timetable"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -157,6 +158,11 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 			return "", err
 		} else if shared {
 			s.CatchUp = max(s.CatchUp, gate.StartBy)
+		}
+		if id, since, err := sc.Queues.RebootingSelf(tx); err != nil {
+			return "", err
+		} else if id != "" && newest.After(since.Add(-onTime)) { // alsbot's own reboot costs no schedule its run.
+			s.CatchUp = max(s.CatchUp, roll.RebootPatience+gate.StartBy)
 		}
 		if restored, err := runs.RestoredSince(tx, st.Last); err != nil {
 			return "", err

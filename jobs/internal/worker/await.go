@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
 	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 )
@@ -68,6 +69,9 @@ func resume(r *runs.Run) {
 		attended := cmp.Or(s.Watched, s.Started)
 		if s.Step.Turn.Phase == turn.Pause {
 			attended = s.Started.Add(s.Step.Patience)
+		}
+		if i == queue.OwnReboot(*r) { // alsbot is away for as long as its own host may take to return.
+			attended = attended.Add(s.Step.Patience)
 		}
 		s.Late = s.Late || time.Since(attended) > gate.StartBy
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/executor"
+	"alsbot/internal/machine/ownhost"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/planning/roll"
@@ -36,6 +37,7 @@ type reboot struct {
 	step     int // step is the index in r.Steps.
 	recorder *stepRecorder
 
+	isOwn   bool          // This attempt has found that the node is the alsbot host.
 	sent    bool          // The order may have reached the node.
 	running bool          // The order's command ran when alsbot last checked.
 	over    bool          // The order's command has ended, or the node has lost it.
@@ -78,9 +80,15 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
 	trouble, err := b.carryOut(ctx, waiting)
+	if err == nil && ctx.Err() == nil && r.Remark != "" && r.Plan.Roll != nil && r.Plan.Roll.OwnHost == s.Step.Turn.Node {
+		err = w.remark(ctx, r, "")
+	}
 	switch cause := context.Cause(waiting); {
 	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
 		return cmp.Or(err, cause)
+	case b.isOwn && !s.Sent && errors.Is(trouble, driver.ErrCancelled): // The step hasn't begun, so nothing has failed.
+		s.Started = time.Time{}
+		return nil
 	case trouble == nil:
 		return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 	case cause != nil:
@@ -96,14 +104,20 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 	if err := b.w.adoptNeverReboot(ctx, b.r); err != nil {
 		return nil, err
 	}
+	b.w.adoptSelfReboot(b.r)
 	if !s.Sent {
 		from, trouble := b.firstBootID(waiting)
 		if trouble != nil {
 			return trouble, nil
 		}
-		if !roll.MayReboot(b.r.Cluster, s.Step.Node, from) {
+		if !b.mayReboot(from) {
 			s.Reboot.State = turn.Spared
 			return nil, nil
+		}
+		if b.isOwn = ownhost.Has(from); b.isOwn {
+			if trouble, err := b.awaitOthers(ctx, waiting, from); !s.Sent || err != nil {
+				return trouble, err
+			}
 		}
 		s.Reboot = turn.Reboot{State: turn.Ordered, From: from}
 		s.Place = RunsDirID(b.recorder.target)
@@ -210,7 +224,7 @@ func (b *reboot) order(ctx context.Context) {
 	defer cancel()
 	s := b.recorder.rec
 	startBy := b.recorder.startBy()
-	forbidden := !roll.MayReboot(b.r.Cluster, s.Step.Node, s.Reboot.From)
+	forbidden := !b.mayReboot(s.Reboot.From)
 	if forbidden { // After StartBy, the executor revokes an order that hasn't begun, and follows one that has.
 		startBy = time.Unix(1, 0)
 	}
@@ -229,6 +243,9 @@ func (b *reboot) order(ctx context.Context) {
 		b.refusal = b.w.unmet(b.recorder.ctx, *s, exit)
 	case forbidden && (exit.State == executor.NotBegun || exit.State == executor.Revoked):
 		b.refusal = errors.New("the order wasn't sent, because os.never_reboot now lists the node")
+		if !roll.AllowSelf(b.r.Cluster, s.Step.Node).Empty() {
+			b.refusal = errors.New("the order wasn't sent, because os.reboot_self is now off")
+		}
 	case exit.State == executor.NotBegun, exit.State == executor.Revoked:
 		b.refusal = errors.New("the order wasn't sent in time")
 	// These errors mean that the order couldn't be started on the node.

@@ -208,7 +208,7 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 		return nil
 	}
 	clear(ro.checkedAt)
-	if err := ro.remark(ctx, probationRemark(open)); err != nil {
+	if err := ro.w.remark(ctx, ro.run, probationRemark(open)); err != nil {
 		return err
 	}
 	for len(open) > 0 {
@@ -228,7 +228,7 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 			return err
 		}
 	}
-	return ro.remark(ctx, "")
+	return ro.w.remark(ctx, ro.run, "")
 }
 
 // observe takes one look at each probation, and waits for the time of the next. It returns those that haven't ended well, and halts
@@ -319,11 +319,11 @@ func probationRemark(open []*probation) string {
 		prose.Duration(open[0].watch.Observe) + " without a failure"
 }
 
-// remark shows people why the roll waits.
-func (ro *rolling) remark(ctx context.Context, text string) error {
-	defer ro.w.Signal(ro.run.ID)
-	ro.run.Remark = text
-	return ro.w.Ledger.AmendOutline(ctx, ro.run.ID, func(now *runs.Run) {
+// remark shows people why a run waits.
+func (w *Worker) remark(ctx context.Context, r *runs.Run, text string) error {
+	defer w.Signal(r.ID)
+	r.Remark = text
+	return w.Ledger.AmendOutline(ctx, r.ID, func(now *runs.Run) {
 		if !now.State.Final() {
 			now.Remark = text
 		}

@@ -64,7 +64,7 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 		return true, nil
 	}
 	clear(ro.checkedAt)
-	err = ro.remark(ctx, "waiting until "+baseline.Called(open[0].lost[0].Name)+" works again on "+open[0].name)
+	err = ro.w.remark(ctx, ro.run, "waiting until "+baseline.Called(open[0].lost[0].Name)+" works again on "+open[0].name)
 	for len(open) > 0 && err == nil && ro.run.Cancel == nil {
 		open, err = ro.askSites(ctx, open)
 	}
@@ -73,7 +73,7 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 			err = ro.failOutsideTurns(ctx, h.checkedHost)
 		}
 	}
-	if err = cmp.Or(err, ro.remark(ctx, "")); err != nil {
+	if err = cmp.Or(err, ro.w.remark(ctx, ro.run, "")); err != nil {
 		return true, err
 	}
 	return true, ro.awaitProbations(ctx)

@@ -23,6 +23,7 @@ const verifyPause = 3 * time.Second
 
 // judge verifies the effect of a run on the cluster, and ends the run.
 func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation, r runs.Run, ahead *readAhead) error {
+	w.adoptSelfReboot(&r)
 	results, err := w.results(ctx, r)
 	if err != nil {
 		return err
