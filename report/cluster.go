@@ -18,6 +18,8 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
+	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/ospatch"
 	"alsbot/internal/present/outlook"
 	"alsbot/internal/present/problem"
 	"alsbot/internal/present/series"
@@ -116,6 +118,8 @@ type Run struct {
 	After string `json:"after,omitempty"`
 
 	again model.Typed // again runs the run's schedule once more.
+	// ownReboot is a sentence, if the run has succeeded and has rebooted the alsbot host.
+	ownReboot string
 }
 
 // RunOf returns what a report says of a run.
@@ -125,7 +129,27 @@ func RunOf(r runs.Run) Run {
 		again = model.Cluster{Name: r.Request.Cluster}.Command("schedule", "run", r.By.ID)
 	}
 	return Run{again: again, ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
-		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why(), After: r.After}
+		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why(), After: r.After, ownReboot: ownReboot(r)}
+}
+
+func ownReboot(r runs.Run) string {
+	if r.State != runs.Succeeded || r.Plan == nil || r.Plan.Roll == nil || r.Plan.Roll.OwnHost == "" {
+		return ""
+	}
+	var rebooted, patched bool
+	for _, s := range r.Steps {
+		if s.Step.Turn.Node == r.Plan.Roll.OwnHost {
+			rebooted = rebooted || s.Reboot.State == turn.Rebooted
+			patched = patched || ospatch.IsPatch(r.Request) && len(ospatch.ChangedBy(s.Step)) > 0
+		}
+	}
+	switch host := model.NodeName(r.Plan.Roll.OwnHost); {
+	case rebooted && patched:
+		return "alsbot patched and rebooted its own host " + host + "."
+	case rebooted:
+		return "alsbot rebooted its own host " + host + "."
+	}
+	return ""
 }
 
 // Unreviewed holds the runs that somebody started without approval, until an approver has reviewed them. The key is cluster/ID.

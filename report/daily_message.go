@@ -153,6 +153,9 @@ func (d Daily) closingLines(w sectionWriter, clusters []judgedDay) (lines []mode
 	for _, line := range problem.Of(d).Plain() {
 		say("%s.", line)
 	}
+	if i := slices.IndexFunc(d.Runs, func(r Run) bool { return r.ownReboot != "" }); i >= 0 {
+		say("%s", d.Runs[i].ownReboot)
+	}
 	if d.Late > time.Minute {
 		say("This report is %s late.", prose.Duration(d.Late))
 	}
