@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"alsbot/internal/apt"
+	"alsbot/internal/machine/ownhost"
 	"alsbot/sim/node"
 )
 
@@ -95,10 +96,12 @@ func (c *Cluster) inputs(cmd node.Command) (key string, files [][]byte, err erro
 	if cmd.Argv[3] == "apt-changelog" { // A changelog's dates count back from the present.
 		faults["now"] = time.Now().Format(time.DateTime)
 	}
-	if cmd.Argv[3] == glance {
-		if faults["boot ID"], err = c.BootID(cmd.Node); err != nil {
-			return "", nil, err
-		}
+	id, err := c.BootID(cmd.Node)
+	if err != nil {
+		return "", nil, err
+	}
+	if cmd.Argv[3] == glance || ownhost.Has(id) { // alsbot knows its own host by the ID in an answer, so no other node shares those.
+		faults["boot ID"] = id
 	}
 	machine := state.Nodes[cmd.Node]
 	text := fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, faults, machine.Sudo, machine.DiskFree)
