@@ -249,10 +249,12 @@ func TestTheOwnHostIsSpared(t *testing.T) {
 		edits       []string
 		run, report string
 	}{
-		"without the key": {nil, "because alsbot runs on it. To let alsbot reboot it, set os.reboot_self: true", "only with os.reboot_self: true"},
+		"without the key": {nil, "because alsbot runs on it. To let alsbot reboot it, set os.reboot_self: true",
+			"only with os.reboot_self: true"},
 		"by never_reboot": {slices.Concat(withKey, []string{`name: production\n`, "${0}    os: {never_reboot: [web1]}\n"}),
 			"because os.never_reboot lists it. *$", "os.never_reboot leaves that to you"},
-		"by a second name": {slices.Concat(withKey, secondName), "os.reboot_self: true in every cluster that lists it", "only with os.reboot_self"},
+		"by a second name": {slices.Concat(withKey, secondName), "os.reboot_self: true in every cluster that lists it",
+			"only with os.reboot_self"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			play(t, byHand(c.edits, oneHost), func(m *server) {
