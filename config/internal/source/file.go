@@ -2,24 +2,19 @@
 package source
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
-	encoding "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"alsbot/internal/text/plaintext"
 )
 
 // maxFile is far more than a configuration or a secret needs, in bytes.
 const maxFile = 1 << 20
 
-// Read returns the text of a file in UTF-8. It undoes what Windows programs and chats do to a text: it removes a byte-order mark
-// and invisible characters, and replaces unusual blanks.
+// Read returns the text of a file as package plaintext makes it.
 func Read(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -32,19 +27,7 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, _, err := transform.Bytes(encoding.BOMOverride(transform.Nop), raw)
-	if err != nil || !utf8.Valid(text) { // The parser will report the position of the mistake.
-		return text, err
-	}
-	return bytes.Map(func(c rune) rune {
-		switch {
-		case unicode.Is(unicode.Zs, c):
-			return ' '
-		case unicode.Is(unicode.Cf, c) && !unicode.Is(unicode.Join_Control, c):
-			return -1
-		}
-		return c
-	}, text), nil
+	return plaintext.Of(raw)
 }
 
 // InHome returns a file of this host as the shell reads it: ~/ is the home directory of alsbot's
