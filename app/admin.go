@@ -199,6 +199,10 @@ func (ad *admin) local() http.Handler {
 		cores, err := ad.app.cores(r.Context())
 		reply(w, cores, err)
 	})
+	mux.HandleFunc("GET /installation", func(w http.ResponseWriter, r *http.Request) {
+		id, err := runs.Installation(r.Context(), ad.app.store)
+		reply(w, id, err)
+	})
 	mux.HandleFunc("POST /reload", reloading(ad.reload))
 	mux.HandleFunc("GET /snapshot", ad.snapshot)
 	mux.HandleFunc("POST /snapshots", ad.takeSnapshots)

@@ -66,7 +66,11 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 	if err != nil {
 		return err
 	}
-	draft, err := o.draft(cmd, hosts, &firstconfig.SSH{ConfigFile: o.sshConfig})
+	draft := &firstconfig.Draft{}
+	wanted, err := o.wanted(cmd, draft, hosts)
+	if err == nil {
+		err = o.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: o.sshConfig})
+	}
 	if err != nil {
 		return err
 	}
@@ -77,18 +81,13 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 	return nil
 }
 
-// draft asks ssh how to reach the hosts, and prints what can't be taken over.
-func (o initOptions) draft(cmd *cobra.Command, hosts []string, ssh *firstconfig.SSH) (*firstconfig.Draft, error) {
-	var draft firstconfig.Draft
-	wanted, err := o.wanted(cmd, &draft, hosts)
-	if err != nil {
-		return nil, err
-	}
-	err = draft.Add(cmd.Context(), ssh, strings.TrimPrefix(o.name, "@"), wanted)
+// resolve asks ssh how to reach some hosts, and prints what can't be taken over.
+func (o initOptions) resolve(cmd *cobra.Command, draft *firstconfig.Draft, wanted []firstconfig.Wanted, ssh *firstconfig.SSH) error {
+	err := draft.Add(cmd.Context(), ssh, strings.TrimPrefix(o.name, "@"), wanted)
 	for _, note := range draft.Notes() {
 		show(cmd.ErrOrStderr(), "note: "+note+".")
 	}
-	return &draft, err
+	return err
 }
 
 func errExists(path string) error {

@@ -220,7 +220,7 @@ func (c *configFile) loadBy(load func(string, []string) (*config.Config, error))
 	})
 	cfg, err := load(c.path, environ)
 	if errors.Is(err, os.ErrPermission) {
-		err = advised{err, "It belongs to the bot's own user: run this as that user, or as root"}
+		err = advised{err, "It belongs to the bot's own user: run this with sudo, or as that user"}
 	}
 	if err != nil {
 		return nil, usageError{err}

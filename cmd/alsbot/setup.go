@@ -18,24 +18,35 @@ import (
 
 func (c *cli) setup() *cobra.Command {
 	var o initOptions
+	var installsAll bool
 	s := firstrun.Setup{Dialog: &dialog.Dialog{In: os.Stdin, Out: os.Stdout, Show: func(text string) { show(os.Stdout, text) }}}
 	cmd := &cobra.Command{
-		Use: "setup [HOST…]", Short: "set up the service, and take the first backup", Args: cobra.ArbitraryArgs,
+		Use: "setup [HOST…]", Short: "set up the service, or change its hosts and settings", Args: cobra.ArbitraryArgs,
 		Long: "Set up alsbot as a service for the hosts that you reach with ssh. Run this as yourself: it calls sudo when it needs to.\n" +
 			"It looks at the hosts, asks a few questions, and shows its plan before it changes anything.\n" +
-			"A second call does what is left, adds hosts, and changes the answers that you give as flags.\n" +
-			"A config that somebody has edited is never overwritten. docs/reference/setup.md has the details.",
+			"A later call adds the hosts that you name and their new data, and changes what your flags say.\n" +
+			"It edits the config in place, so your own lines and comments stay. docs/reference/setup.md has the details.",
 		Example: `  alsbot setup web1 web2 db1
+  alsbot setup localhost    # for one server, on which alsbot runs too
+  alsbot setup --patch 'Tue 03:00'
+  alsbot setup --remove web2
   alsbot setup web1 db1 --no-slack --copies /srv/copies --yes
   alsbot setup --als helion@10.0.0.10`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if cmd.Flags().Changed("config") && c.path != systemConfig {
 				return usageError{advised{errors.New("setup writes only " + systemConfig), "For another file, use `alsbot init`"}}
 			}
+			draft := &firstconfig.Draft{}
 			if len(args) > 0 || o.inventory != "" || o.core != "" {
-				if s.Draft, err = o.draft(cmd, args, &firstconfig.SSH{ConfigFile: o.sshConfig, IsForOneLogin: true}); err != nil {
+				if s.Wanted, err = o.wanted(cmd, draft, args); err != nil {
 					return usageError{err}
 				}
+			}
+			s.Resolve = func(wanted []firstconfig.Wanted) (*firstconfig.Draft, error) {
+				return draft, o.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: o.sshConfig, IsForOneLogin: true})
+			}
+			if cmd.Flags().Changed("all") {
+				s.All = &installsAll
 			}
 			s.Cluster = strings.TrimPrefix(o.name, "@")
 			err = s.Run(cmd.Context())
@@ -47,13 +58,19 @@ func (c *cli) setup() *cobra.Command {
 	flags.StringVar(&s.Copies, "copies", "", "keep copies of the backups in this `directory`, or in s3://BUCKET/PREFIX")
 	flags.StringVar(&s.Patch, "patch", "", "patch at this `time`: a cron line, 'Thu 03:00', or never")
 	flags.StringSliceVar(&s.Staging, "staging", nil, "these `hosts` try each update first, and get no backups")
-	flags.StringSliceVar(&s.Ignore, "ignore", nil, "these paths or `databases` need no backup")
+	flags.StringSliceVar(&s.Ignore, "ignore", nil, "these `names` of paths, databases or containers need no backup")
 	flags.StringSliceVar(&s.Paths, "paths", nil, "also back up these `[HOST:]PATH`s, such as /home")
 	flags.StringVar(&s.Zone, "zone", "", "the time `zone` of the schedules, if not that of this machine")
 	flags.BoolVar(&s.NoSlack, "no-slack", false, "work without Slack, and without approvals")
 	flags.BoolVar(&s.Slack, "slack", false, "connect Slack, also after an earlier --no-slack")
 	flags.StringVar(&s.Mail, "mail", "", "send failures and the daily report to this `address`")
 	flags.StringVar(&s.SMTP, "smtp", "", "send mail through this `[LOGIN@]HOST:PORT`, if not localhost:25")
+	flags.StringVar(&s.MailFrom, "mail-from", "", "send mail from this `address`, if not your own")
+	flags.BoolVar(&installsAll, "all", false, "patch with all updates, also those of vendors. --all=false goes back to security updates")
+	flags.StringVar(&s.Ping, "ping", "", "let the backup's schedule ping the monitor at this `URL`. With -, setup asks for it")
+	flags.BoolVar(&s.Encrypt, "encrypt", false, "encrypt new copies and snapshots")
+	flags.BoolVar(&s.NewKey, "new-key", false, "replace the service's SSH key on all hosts")
+	flags.StringSliceVar(&s.Remove, "remove", nil, "retire these `hosts`, with commas between them. Their backups stay")
 	flags.BoolVar(&s.AcceptsHostKeys, "accept-host-keys", false, "trust the keys of the hosts that your ssh doesn't know yet")
 	flags.BoolVar(&s.TakesDefaults, "yes", false, "take the default of each question, and confirm the plan")
 	return cmd

@@ -1,7 +1,8 @@
-// Package firstrun is `alsbot setup`, which leads from the installed package to the first verified copy.
+// Package firstrun is `alsbot setup`, which leads from the installed package to the first verified copy, and makes the later changes.
 //
-// It runs as the person who can reach the servers. Package visit uses that login, and package service does what needs root.
-// Nothing changes before the person has confirmed the plan. After that, every step can be repeated, so a second call does what is left.
+// It runs as the person who can reach the servers. Package visit uses that login, package service does what needs root, and package change
+// edits the config. Nothing changes before the person has confirmed the plan. After that, every step can be repeated, so a second call does
+// what is left.
 package firstrun
 
 import (
@@ -10,25 +11,24 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"alsbot/config"
-	"alsbot/executor"
+	"alsbot/internal/firstrun/change"
 	"alsbot/internal/firstrun/dialog"
 	"alsbot/internal/firstrun/service"
 	"alsbot/internal/firstrun/visit"
+	"alsbot/internal/machine"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/text/prose"
-	"alsbot/jobs"
 )
 
-// Flags are the answers from the command line. An empty one is asked, or keeps the answer of an earlier call.
+// Flags are the answers from the command line. The first call asks for the empty ones, and a later call leaves those as they are.
 type Flags struct {
-	Cluster, Copies, Patch, Zone, Mail, SMTP string
-	Staging, Ignore, Paths                   []string
-	Slack, NoSlack, AcceptsHostKeys          bool
+	Cluster, Copies, Patch, Zone, Mail, SMTP, MailFrom, Ping string
+	Staging, Ignore, Paths, Remove                           []string
+	Slack, NoSlack, AcceptsHostKeys, NewKey, Encrypt         bool
+	All                                                      *bool
 }
 
 // InputError is a wrong or missing flag.
@@ -40,16 +40,22 @@ func (e InputError) Unwrap() error { return e.error }
 type Setup struct {
 	Flags
 	*dialog.Dialog
-	// Draft has the servers that the call names. It is nil if there are none.
-	Draft *firstconfig.Draft
+	// Wanted has the servers that the call names. Resolve asks the person's ssh how to reach some of them.
+	Wanted  []firstconfig.Wanted
+	Resolve func([]firstconfig.Wanted) (*firstconfig.Draft, error)
 	// HasBegun is true from the first change on.
 	HasBegun bool
 
 	state   service.State
 	visit   visit.Visit
-	answers firstconfig.Answers
-	secrets map[firstconfig.SecretFile]string
+	wishes  change.Wishes
+	preview service.Preview
 	place   service.Place
+	// keys has the new private key for each file that --new-key replaces.
+	keys map[string]string
+	// archive is the file with those keys, which the person has saved elsewhere.
+	archive      string
+	hasTriedMail bool
 }
 
 // Run sets alsbot up.
@@ -59,7 +65,8 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	}
 	defer os.RemoveAll(s.visit.Scratch) //nolint:errcheck // The directory has no secret.
 	defer s.visit.Close()
-	for _, step := range []func(context.Context) error{s.checkFlags, service.CanRun, s.recall, s.look, s.ask, s.confirm, s.install, s.start} {
+	for _, step := range []func(context.Context) error{s.takeFlags, service.CanRun, s.recall, s.look, s.nameThisMachine, s.ask,
+		s.install, s.start} {
 		if err := step(ctx); err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
@@ -72,94 +79,51 @@ func (s *Setup) recall(ctx context.Context) (err error) {
 	if s.state, err = service.ReadState.Run(ctx, struct{}{}); err != nil {
 		return err
 	}
-	s.secrets = map[firstconfig.SecretFile]string{}
-	if s.state.Answers != nil {
-		s.answers = *s.state.Answers
+	if !s.isFirst() {
+		return s.checkRemoval()
 	}
-	switch {
-	case s.state.IsEdited:
-		return s.keepConfig()
-	case s.Draft == nil && len(s.answers.Servers) == 0:
-		return InputError{errors.New("no host is named. Name them as you do for ssh: `alsbot setup web1 db1`. Or use --inventory or --als")}
+	if len(s.Wanted) == 0 {
+		return InputError{errors.New("no host is named. Name them as you do for ssh: `alsbot setup web1 db1`. " +
+			"For this machine alone, run `alsbot setup localhost`. Or use --inventory or --als")}
+	}
+	s.wishes.NewKey = false // The first key is new anyway.
+	s.wishes.Zone = cmp.Or(s.wishes.Zone, ownZone())
+	return nil
+}
+
+// checkRemoval refuses `--remove web1 web2`, which would retire one host and keep the other.
+func (s *Setup) checkRemoval() error {
+	for _, w := range s.Wanted {
+		name := firstconfig.NameOf(w.Host)
+		if len(s.Remove) > 0 && slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == name }) {
+			return ofFlag("remove", fmt.Errorf("%s is named as a host to keep. To retire several hosts, put commas between them: --remove %s",
+				name, strings.Join(prose.Unique(append(s.wishes.Remove, name)), ",")))
+		}
 	}
 	return nil
 }
 
-// keepConfig refuses the servers that an edited config lacks, because they would get a key that nothing uses.
-func (s *Setup) keepConfig() error {
-	s.Show("Somebody has edited " + firstconfig.ConfigFile + ", so it stays as it is.")
-	if s.Copies+s.Patch+s.Zone+s.Mail+s.SMTP != "" || len(s.Staging)+len(s.Ignore)+len(s.Paths) > 0 || s.Slack || s.NoSlack {
-		return InputError{errors.New("flags can't change an edited config. Make the change in that file, and run this with only the hosts")}
-	}
-	if s.Draft == nil {
-		return nil
-	}
-	for _, server := range slices.Concat(s.Draft.Servers()...) {
-		if slices.Contains(s.state.Machines, server.ID()) {
-			continue
-		}
-		entry := "`" + server.Entry() + "` to the hosts of a cluster"
-		if server.IsCore {
-			entry = "a cluster with `core: " + server.Address + "`"
-		}
-		return fmt.Errorf("that config doesn't reach %s with %s and %s. Add %s, and run this again",
-			server.Name, firstconfig.KeyFile, firstconfig.KnownHostsFile, entry)
-	}
-	return nil
-}
+func (s *Setup) isFirst() bool { return s.state.Config == nil }
 
-func (s *Setup) look(ctx context.Context) error {
-	if s.Draft == nil {
-		return nil
-	}
-	s.Show("Looking at your servers. That changes nothing.")
-	s.visit.Accepted, s.visit.Earlier = s.state.KnownHosts, s.answers
-	s.visit.Accept = func(keys []executor.HostKeyOf) error { return s.acceptHostKeys(ctx, keys) }
-	if err := s.visit.Look(ctx, s.Draft); err != nil {
-		return err
-	}
-	for i := range s.visit.Servers {
-		s.visit.Servers[i].Cluster = s.Cluster
-	}
-	return s.answers.Add(s.visit.Servers)
-}
+// present returns the overview of the config before this call. That of the first call is empty.
+func (s *Setup) present() change.Overview { return *cmp.Or(s.state.Config, &change.Overview{}) }
 
-func (s *Setup) acceptHostKeys(ctx context.Context, keys []executor.HostKeyOf) error {
-	s.Say("Your ssh doesn't know these host keys:")
-	for _, k := range keys {
-		s.Show("  " + k.Addr + "  " + k.Fingerprint)
+// try changes the wishes, unless the config can't follow.
+func (s *Setup) try(ctx context.Context, edit func(*change.Wishes)) error {
+	wishes := s.wishes
+	edit(&wishes)
+	preview, err := service.Plan.Run(ctx, wishes)
+	if errors.As(err, new(service.RefusedError)) {
+		return InputError{err}
 	}
-	if s.AcceptsHostKeys {
-		s.Show("They are accepted, because of --accept-host-keys.")
-		return nil
-	}
-	s.Show("On a host's console, this prints its keys:\n  cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -")
-	if isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Do they match?", Default: "no"}); isYes || err != nil {
-		return err
-	}
-	return errors.New("setup logs in to no host with an unknown key. If the keys match, add --accept-host-keys")
-}
-
-// checkConfig loads the config that the answers would give.
-func (s *Setup) checkConfig() error {
-	path := filepath.Join(s.visit.Scratch, "config.yaml")
-	if err := os.WriteFile(path, []byte(s.answers.Config()), 0o600); err != nil {
-		return err
-	}
-	cfg, err := config.LoadWithoutSecrets(path, nil)
 	if err == nil {
-		for _, b := range cfg.Broken {
-			err = errors.Join(err, errors.New(b.String()))
-		}
-		for _, p := range jobs.CheckCommands(cfg) {
-			err = errors.Join(err, errors.New(p.Text))
-		}
+		s.wishes = wishes
+		s.preview = preview
 	}
-	if err != nil {
-		return InputError{errors.New("the answers give no valid config: " + strings.ReplaceAll(err.Error(), path, "config.yaml"))}
-	}
-	return nil
+	return err
 }
+
+func (s *Setup) plan(ctx context.Context) error { return s.try(ctx, func(*change.Wishes) {}) }
 
 func (s *Setup) confirm(ctx context.Context) error {
 	s.showPlan()
@@ -176,27 +140,78 @@ func (s *Setup) confirm(ctx context.Context) error {
 	return err
 }
 
-// install writes the config last, so that the service never has a host that it can't log in to.
+// install makes the change. If somebody edits the config in the meantime, it plans again on top of that edit.
 func (s *Setup) install(ctx context.Context) error {
-	s.HasBegun = true
-	answers := &s.answers
-	if s.state.IsEdited {
-		answers = nil
+	for {
+		for _, step := range []func(context.Context) error{s.plan, s.makeKeys, s.confirm} {
+			if err := step(ctx); err != nil {
+				return err
+			}
+		}
+		s.HasBegun = true
+		if isDone, err := s.carryOut(ctx); isDone || err != nil {
+			return err
+		}
+		s.Say("Somebody has edited " + firstconfig.ConfigFile + " in the meantime. That edit stays, and this is the new plan.")
 	}
-	key, err := service.Prepare.Run(ctx, service.Preparation{Answers: answers, Secrets: s.secrets, MakesDirectory: s.makesDirectory()})
+}
+
+// carryOut gives the service its logins before its config names them. Only the first config goes ahead, so that no answer is lost.
+func (s *Setup) carryOut(ctx context.Context) (isDone bool, err error) {
+	public, err := service.Prepare.Run(ctx, s.preparation())
 	if err != nil {
-		return err
+		return false, err
 	}
-	const byHand = "Add this line to the login's authorized_keys there:\n  "
+	in := service.Installation{Wishes: s.wishes, Base: s.preview.Base, Keys: s.keys, OwesTestMail: s.owesTestMail()}
+	for _, l := range s.visit.Nodes {
+		in.Authorized = append(in.Authorized, machine.IDOf(l.Addr, l.Via))
+	}
+	if err := s.haveKeysSaved(ctx, in); err != nil {
+		return false, err
+	}
+	if s.isFirst() {
+		if isDone, err = service.Install.Run(ctx, in); !isDone {
+			return false, err
+		}
+		return true, s.authorize(ctx, public)
+	}
+	if err := s.authorize(ctx, public); err != nil {
+		return false, err
+	}
+	return service.Install.Run(ctx, in)
+}
+
+func (s *Setup) preparation() service.Preparation {
+	p := service.Preparation{HostKeys: s.visit.Keys, Coming: map[string]string{}, Rotations: s.preview.Rotations}
+	if s.makesDirectory() {
+		p.Directory = s.place.Directory
+	}
+	for _, server := range s.wishes.Servers {
+		h, _ := s.preview.Config.Host(server.Server)
+		p.Hosts = append(p.Hosts, h)
+		if server.IsLocal {
+			p.Local = &h
+		}
+	}
+	for file, key := range s.keys {
+		p.Coming[file] = service.PublicKey(key)
+	}
+	return p
+}
+
+func (s *Setup) authorize(ctx context.Context, public map[string]visit.Key) error {
+	keyFor := func(server firstconfig.Server) visit.Key {
+		h, _ := s.preview.Config.Host(server)
+		return public[h.KeyFile]
+	}
 	// A bastion may give its users no shell. If somebody has added the key by hand, the check passes.
-	if err := s.visit.Authorize(ctx, s.visit.Bastions, key); err != nil && ctx.Err() == nil {
-		s.Say(prose.Sentence(err.Error()), byHand+key)
+	if err := s.visit.Authorize(ctx, s.visit.Bastions, keyFor); err != nil && ctx.Err() == nil {
+		s.Say(err.Error())
 	}
-	if err := s.visit.Authorize(ctx, s.visit.Nodes, key); err != nil {
-		return fmt.Errorf("the service's key isn't on every host yet.\n%w\n%s", err, byHand+key)
+	if err := s.visit.Authorize(ctx, s.visit.Nodes, keyFor); err != nil {
+		return fmt.Errorf("the service's key isn't on every host yet.\n%w", err)
 	}
-	_, err = service.Install.Run(ctx, service.Installation{Answers: answers, Replaces: s.state.Config, Keys: s.visit.Keys})
-	return err
+	return nil
 }
 
 func (s *Setup) start(ctx context.Context) error {
@@ -208,8 +223,8 @@ func (s *Setup) start(ctx context.Context) error {
 	if err == nil {
 		s.showOutcome(outcome)
 	}
-	if failure != nil || slices.ContainsFunc(outcome.Backups, func(b service.Backup) bool { return !b.IsComplete() }) {
-		return errors.New("a check or the backup has failed, and the lines above say why")
+	if failure != nil || !outcome.IsComplete() {
+		return errors.New("the config is in place, but a check or the backup has failed. The lines above say why")
 	}
 	if err == nil {
 		s.showFarewell()

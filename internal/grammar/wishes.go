@@ -84,8 +84,8 @@ const (
 // wishes has the more exact wishes first.
 var wishes = []wish{
 	{words: "add remove delete retire decommission rename + " + machines + " " + host, onHosts: "nodes",
-		advice: "No command adds or removes a host, or anything on it. For a new host, run `alsbot setup HOST` on the alsbot host. " +
-			"docs/reference/hosts.md shows how to remove one. To list the hosts, type %s."},
+		advice: "No command adds or removes a host, or anything on it. On the alsbot host, `alsbot setup HOST` adds one, and " +
+			"`alsbot setup --remove HOST` retires one. To list the hosts, type %s."},
 	{words: "dont never + reboot restart patch update upgrade install", onHosts: "schedule list", onALS: "schedule list",
 		advice: "To keep a change from starting, pause its schedule or set a freeze. To see what is planned, type %s."},
 	{words: "who + logged", onHosts: "uptime", onALS: "uptime", advice: "No command lists logins. To count them, type %s."},

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"time"
 
@@ -23,9 +24,14 @@ const (
 	maxOutput  = 1 << 20     // A probe may print this many bytes.
 )
 
+// Execer runs a command that only reads, as executor.Executor does.
+type Execer interface {
+	Exec(ctx context.Context, t executor.Target, argv []string, out io.Writer) (status int, err error)
+}
+
 // Reader runs read-only commands on the nodes of one cluster.
 type Reader struct {
-	Exec    *executor.Executor
+	Exec    Execer
 	Cluster config.Cluster
 }
 

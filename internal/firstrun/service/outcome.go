@@ -83,3 +83,8 @@ func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (all []Backup,
 	}
 	return all, nil
 }
+
+// IsComplete reports whether each backup is.
+func (o Outcome) IsComplete() bool {
+	return !slices.ContainsFunc(o.Backups, func(b Backup) bool { return !b.IsComplete() })
+}

@@ -12,10 +12,12 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/als"
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/internal/firstrun/change"
 	"alsbot/internal/gate/followup"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/configured"
@@ -59,8 +61,12 @@ func (root Root) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	in, err := readInstalled(ctx)
+	if err != nil {
+		return err
+	}
 	root.Show("\nChecking everything as the service's user.")
-	failure := root.check(ctx)
+	failure := root.check(ctx, in)
 	if failure != nil && !errors.Is(failure, ErrShown) {
 		return failure
 	}
@@ -72,9 +78,15 @@ func (root Root) start(ctx context.Context) error {
 		}
 	}
 	root.Show("The service runs, and starts at each boot.")
+	notes, err := root.finish(ctx, failure == nil)
+	if errors.Is(err, ErrShown) {
+		failure = err
+	} else if err != nil {
+		return err
+	}
 	bot := root.Connect(cfg)
 	for _, cl := range withBackups(cfg) {
-		if err := root.backUp(ctx, bot, cl); errors.Is(err, ErrShown) {
+		if err := root.backUp(ctx, bot, cl, notes.lastChange(cl)); errors.Is(err, ErrShown) {
 			failure = err
 		} else if err != nil {
 			return err
@@ -92,44 +104,67 @@ func (root Root) start(ctx context.Context) error {
 	return failure
 }
 
-// check runs `alsbot check` as the service would see it, and shows the test messages and what isn't in order.
-func (root Root) check(ctx context.Context) error {
+// finish does what had to wait until the service runs with the new config.
+func (root Root) finish(ctx context.Context, hasPassedCheck bool) (notes record, err error) {
+	err = alone(ctx, func(_ account, in installed) error {
+		cfg, err := Load() // Another setup may have changed the config, and with it the keys that are in use.
+		if err != nil {
+			return err
+		}
+		notes = in.record
+		notes.OwesTestMail = notes.OwesTestMail && !hasPassedCheck
+		err = errors.Join(notes.noteDemands(cfg), root.retireAll(ctx, cfg, &notes), root.revokeUnused(ctx, cfg, &notes))
+		return errors.Join(err, notes.save())
+	})
+	return notes, err
+}
+
+// checked is the result of `alsbot check`.
+type checked struct {
+	Checks []app.Checked
+	Error  string
+	isGood bool
+}
+
+// checkAsService runs `alsbot check` on a file as the service would see it.
+func checkAsService(ctx context.Context, file string, flags ...string) (found checked, err error) {
 	program, err := os.Executable()
 	if err != nil {
-		return err
+		return found, err
 	}
-	cmd := exec.CommandContext(ctx, "runuser", "-u", Name, "--", program, "check", "--connect", "--notify", "--json",
-		"--config", firstconfig.ConfigFile)
+	cmd := exec.CommandContext(ctx, "runuser", append([]string{"-u", Name, "--", program, "check", "--json", "--config", file}, flags...)...)
 	cmd.Env = append(environment(), "PATH="+os.Getenv("PATH"))
 	output, failure := cmd.CombinedOutput()
-	var found struct {
-		Checks []app.Checked
-		Error  string
-	}
 	if err := json.Unmarshal(output, &found); err != nil || ctx.Err() != nil {
-		return fmt.Errorf("`alsbot check` has failed: %w%s", cmp.Or(failure, ctx.Err(), err), printed.LastLine(output))
+		return found, fmt.Errorf("`alsbot check` has failed: %w%s", cmp.Or(failure, ctx.Err(), err), printed.LastLine(output))
 	}
-	state, err := readState(ctx, struct{}{})
+	found.isGood = failure == nil
+	return found, nil
+}
+
+// check shows what isn't in order, and the test messages.
+func (root Root) check(ctx context.Context, in installed) error {
+	found, err := checkAsService(ctx, firstconfig.ConfigFile, "--connect", fmt.Sprint("--notify=", in.OwesTestMail))
 	if err != nil {
 		return err
 	}
 	var lines strings.Builder
 	for _, c := range found.Checks {
-		if c.Result == "bad" && !state.IsEdited && c.What == "notify "+firstconfig.MailTarget {
-			c.Text += ". To use another server, run `alsbot setup --smtp LOGIN@HOST:PORT`"
+		if c.Result == "bad" && c.What == "notify "+change.MailTarget {
+			c.Text += ". To use another server or sender, run `alsbot setup --smtp LOGIN@HOST:PORT --mail-from ADDRESS`"
 		}
-		if c.Result == "bad" || strings.HasPrefix(c.What, "notify ") || c.Result == "warn" && (state.IsEdited || !isSettled(c)) {
+		if c.Result == "bad" || strings.HasPrefix(c.What, "notify ") || c.Result == "warn" && !isSettled(c) {
 			app.PrintChecks(&lines)(c)
 		}
 	}
 	root.Show(lines.String() + found.Error)
-	if failure != nil {
+	if !found.isGood {
 		return ErrShown
 	}
 	return nil
 }
 
-// isSettled reports whether setup has dealt with the subject of a warning about its own config. It has posted in the channel, and it ends
+// isSettled reports whether setup has dealt with the subject of a warning. It has posted in the channel, and it ends
 // with its own advice on mail and on schedules, which needs no editor.
 func isSettled(c app.Checked) bool {
 	return c.What == "notify" || strings.HasPrefix(c.What, "clusters ") || strings.HasPrefix(c.What, "slack channel ")
@@ -141,15 +176,14 @@ func withBackups(cfg *config.Config) []config.Cluster {
 	})
 }
 
-// backUp takes a backup, unless the present config has had a complete one.
-func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster) error {
+// backUp takes a backup, unless there has been a complete one since the config has changed.
+func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed time.Time) error {
 	// An interrupted call may have left a backup at work. If that fails, there is no complete backup.
 	if err := followOpen(ctx, bot, cl); err != nil && !errors.Is(err, ErrShown) {
 		return err
 	}
-	changed, err := lastChange()
-	all, unread := readBackups(ctx, bot, cl)
-	if err := errors.Join(err, unread); err != nil {
+	all, err := readBackups(ctx, bot, cl)
+	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(all, func(b Backup) bool { return !b.IsComplete() || b.At.Before(changed) }) {

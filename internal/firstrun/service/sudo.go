@@ -14,6 +14,8 @@ import (
 
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/internal/firstrun/change"
+	"alsbot/internal/firstrun/visit"
 )
 
 // This file carries the steps from the person's process to one of root. Their arguments and results go through pipes, as JSON.
@@ -27,14 +29,23 @@ const Interrupted = 130
 // Step is something that root does with an argument.
 type Step[In, Out any] string
 
-// These are the steps, in their order. Start comes before the last one.
+// These are the steps, in their order. Start comes before the last one. Prepare is the first that changes anything.
 const (
-	ReadState   Step[struct{}, State]        = "state"
-	Examine     Step[Wish, Place]            = "examine"
-	Prepare     Step[Preparation, string]    = "prepare" // The result is the service's public key.
-	Install     Step[Installation, struct{}] = "install"
-	ReadOutcome Step[struct{}, Outcome]      = "outcome"
+	ReadState   Step[struct{}, State]                   = "state"
+	LookAtKnown Step[[]string, []change.Server]         = "known"
+	LookHere    Step[struct{}, Here]                    = "here"
+	Examine     Step[Wish, Place]                       = "examine"
+	Plan        Step[change.Wishes, Preview]            = "plan"
+	Prepare     Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
+	Pack        Step[Installation, []byte]              = "pack"
+	Install     Step[Installation, bool]                = "install" // The result is false if the config is no longer that of the plan.
+	ReadOutcome Step[struct{}, Outcome]                 = "outcome"
 )
+
+// RefusedError is the failure of a step that root has tried.
+type RefusedError string
+
+func (r RefusedError) Error() string { return string(r) }
 
 // startStep has the terminal in place of the pipes, because it shows the first backup.
 const startStep = "start"
@@ -82,7 +93,7 @@ func (s Step[In, Out]) Run(ctx context.Context, in In) (out Out, err error) {
 		return out, fmt.Errorf("reading the answer through sudo: %w", err)
 	}
 	if r.Failure != "" {
-		return out, errors.New(r.Failure)
+		return out, RefusedError(r.Failure)
 	}
 	return r.Result, nil
 }
@@ -103,10 +114,18 @@ func (root Root) Do(ctx context.Context, step string) error {
 	switch step {
 	case string(ReadState):
 		return ReadState.answer(ctx, readState)
+	case string(LookAtKnown):
+		return LookAtKnown.answer(ctx, lookAtKnown)
+	case string(LookHere):
+		return LookHere.answer(ctx, lookHere)
+	case string(Plan):
+		return Plan.answer(ctx, root.plan)
+	case string(Pack):
+		return Pack.answer(ctx, pack)
 	case string(Examine):
 		return Examine.answer(ctx, examine)
 	case string(Prepare):
-		return Prepare.answer(ctx, prepare)
+		return Prepare.answer(ctx, root.prepare)
 	case string(Install):
 		return Install.answer(ctx, root.install)
 	case startStep:

@@ -112,7 +112,7 @@ func TestTheVisitMakesFewConnections(t *testing.T) {
 			switch err := v.trust(t.Context(), []executor.Target{host}); {
 			case c.failure == "":
 				must(t, err)
-				_ = v.run(t.Context(), host, []string{"true"}) // The server runs no commands.
+				_, _ = Run(t.Context(), v.exec, host, "true") // The server runs no commands.
 				if v.exec.Connections() != 1 {
 					t.Error("the login has failed")
 				}

@@ -2,27 +2,23 @@
 package visit
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
-	"alsbot/internal/machine/coverage"
+	"alsbot/internal/firstrun/change"
 	"alsbot/internal/model"
-	"alsbot/internal/nodescript"
-	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/survey"
-	"alsbot/internal/text/printed"
-	"alsbot/internal/text/shell"
 	"alsbot/jobs"
 )
 
@@ -34,16 +30,22 @@ type Visit struct {
 	Accepted []string
 	Accept   func([]executor.HostKeyOf) error
 
-	// Earlier has the answers of an earlier call. The look for data passes over their copies.
-	Earlier firstconfig.Answers
+	// Present describes the service's config. The look for data passes over what that leaves out.
+	Present change.Overview
 
-	Servers []firstconfig.Server
+	Servers []change.Server
 	// Keys has the host keys that the person trusts.
 	Keys []executor.HostKeyOf
 	// Bastions and Nodes are the logins that the service needs.
-	Bastions, Nodes []executor.Target
+	Bastions, Nodes []Login
 
 	exec *executor.Executor
+}
+
+// Login is a login of the person's, on the way to a server or in its cluster.
+type Login struct {
+	executor.Target
+	For firstconfig.Server
 }
 
 // Close ends the connections.
@@ -65,7 +67,11 @@ func (v *Visit) Look(ctx context.Context, draft *firstconfig.Draft) error {
 		return err
 	}
 	v.exec = executor.New(slog.New(slog.DiscardHandler))
-	for i, servers := range draft.Servers() {
+	for i, named := range draft.Servers() {
+		servers := make([]change.Server, len(named))
+		for k := range named {
+			servers[k].Server = named[k]
+		}
 		err = errors.Join(err, v.cluster(ctx, cfg.Clusters[i], servers))
 		if errors.Is(err, context.Canceled) {
 			break
@@ -75,7 +81,7 @@ func (v *Visit) Look(ctx context.Context, draft *firstconfig.Draft) error {
 	return err
 }
 
-func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []firstconfig.Server) (err error) {
+func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []change.Server) (err error) {
 	if cl.KnownHosts, err = v.copyOf(cl.KnownHosts); err != nil {
 		return err
 	}
@@ -84,95 +90,74 @@ func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []firstc
 	if !cl.IsHosts() {
 		names = []string{model.Core}
 	}
-	targets, err := v.newTargets(cl, model.Cluster{}, names)
+	targets, err := v.newTargets(cl, model.Cluster{}, names, servers)
 	if err != nil {
 		return err
 	}
-	if err := v.passBastions(ctx, targets[0]); err != nil {
+	if err := v.passBastions(ctx, targets[0], servers[0].Server); err != nil {
 		return err
 	}
 	if err := v.trust(ctx, targets); err != nil {
 		return err
 	}
 	if !cl.IsHosts() {
-		return v.nodesOfALS(ctx, r)
+		return v.nodesOfALS(ctx, r, servers)
 	}
-	if err := each(targets, func(i int, t executor.Target) error { return readNeeds(ctx, r, t, &servers[i]) }); err != nil {
-		return err
-	}
-	terms := map[string]coverage.Terms{}
-	for _, name := range names {
-		terms[name] = v.Earlier.Terms(name)
-	}
-	results, _ := r.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, hostbackup.SurveyProbes(names, terms)) // A survey has its own doubt.
-	surveys := hostbackup.ReadSurveys(results)
-	for i, s := range servers {
-		servers[i].Data = surveys[s.Name]
-	}
-	return ctx.Err()
+	return cmp.Or(each(targets, func(i int, _ executor.Target) error {
+		known, _ := v.Present.Host(servers[i].Server)
+		return Inspect(ctx, r, &servers[i], known.Terms)
+	}), ctx.Err())
 }
 
-// newTargets adds nodes to the visit, and returns those that it didn't have.
-func (v *Visit) newTargets(cl config.Cluster, seen model.Cluster, names []string) (added []executor.Target, err error) {
-	for _, name := range names {
+// newTargets adds nodes to the visit, and returns those that it didn't have. servers has one for each name, or their core.
+func (v *Visit) newTargets(cl config.Cluster, seen model.Cluster, names []string, servers []change.Server) ([]executor.Target, error) {
+	var added []executor.Target
+	for i, name := range names {
 		t, err := jobs.Target(cl, seen.Nodes, name)
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(v.Nodes, func(had executor.Target) bool { return had.Addr == t.Addr && had.KnownHosts == t.KnownHosts }) {
+		if !slices.ContainsFunc(v.Nodes, func(had Login) bool { return had.Addr == t.Addr && had.KnownHosts == t.KnownHosts }) {
 			t.Name = name
 			if name == model.Core {
 				t.Name = "the core"
 			}
 			added = append(added, t)
+			v.Nodes = append(v.Nodes, Login{t, servers[min(i, len(servers)-1)].Server})
 		}
 	}
-	v.Nodes = append(v.Nodes, added...)
 	return added, nil
 }
 
-func (v *Visit) passBastions(ctx context.Context, to executor.Target) error {
+func (v *Visit) passBastions(ctx context.Context, to executor.Target, server firstconfig.Server) error {
 	bastions, err := to.Bastions()
 	for _, b := range bastions {
 		if err := v.trust(ctx, []executor.Target{b}); err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(v.Bastions, func(had executor.Target) bool { return had.Name == b.Name && had.Via == b.Via }) {
-			v.Bastions = append(v.Bastions, b)
+		if !slices.ContainsFunc(v.Bastions, func(had Login) bool {
+			return had.Name == b.Name && had.Via == b.Via && had.For.IsCore == server.IsCore
+		}) {
+			v.Bastions = append(v.Bastions, Login{b, server})
 		}
 	}
 	return err
 }
 
 // nodesOfALS logs in to the nodes that a core names.
-func (v *Visit) nodesOfALS(ctx context.Context, r survey.Reader) error {
+func (v *Visit) nodesOfALS(ctx context.Context, r survey.Reader, core []change.Server) error {
 	seen, err := r.Survey(ctx)
 	if err != nil {
-		return explained(v.Nodes[len(v.Nodes)-1], err)
+		return explained(v.Nodes[len(v.Nodes)-1].Target, err)
 	}
-	targets, err := v.newTargets(r.Cluster, seen.Cluster, seen.Cluster.NodeNames())
+	targets, err := v.newTargets(r.Cluster, seen.Cluster, seen.Cluster.NodeNames(), core)
 	if err := errors.Join(err, v.trust(ctx, targets)); err != nil {
 		return err
 	}
-	return each(targets, func(_ int, t executor.Target) error { return v.run(ctx, t, []string{"true"}) })
-}
-
-func readNeeds(ctx context.Context, r survey.Reader, t executor.Target, s *firstconfig.Server) error {
-	has, err := r.Needs(ctx, s.Name)
-	s.IsOwn, s.HasUnattended = has.IsOwn, has.HasUnattended
-	switch {
-	case err != nil:
+	return each(targets, func(_ int, t executor.Target) error {
+		_, err := Run(ctx, v.exec, t, "true")
 		return err
-	case !has.HasAnswered:
-		return fmt.Errorf("the login of %s runs no commands. Its shell has printed %q", t.User, has.Output)
-	case !has.HasRoot:
-		rule := shell.Quote(`"` + t.User + `" ALL=(ALL) NOPASSWD: ALL`)
-		return fmt.Errorf("sudo is missing or asks %s for a password, which the service can't type. Run this there as root:\n  "+
-			"(umask 337; echo %s >>/etc/sudoers.d/zz-alsbot)", t.User, rule)
-	case !has.HasApt:
-		return errors.New("it has no apt, and setup is for Debian and Ubuntu. Leave this host out")
-	}
-	return nil
+	})
 }
 
 // each does something on all targets at once. The error has a line for each failure.
@@ -190,8 +175,10 @@ func explained(t executor.Target, err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.As(err, new(*net.DNSError)):
+		return fmt.Errorf("this machine can't find the name %s. Correct it, or give the host's IP address", t.Name)
 	case isOfSSH && failure.Kind == executor.Unreachable:
-		return fmt.Errorf("%s is unreachable (%s: %s). Start it, or correct its name. You can also add a plain host later",
+		return fmt.Errorf("%s is unreachable (%s: %s). Start it, or correct its name. You can also add it later",
 			t.Name, failure.Doing, failure.Cause)
 	case isOfSSH && (failure.Kind == executor.Denied || failure.Kind == executor.Setup) && os.Getuid() == 0 && os.Getenv("SUDO_USER") != "":
 		return fmt.Errorf("%s: %s. Under sudo, setup has only root's SSH keys, so run it without sudo", t.Name, failure.Cause)
@@ -202,29 +189,20 @@ func explained(t executor.Target, err error) error {
 	return fmt.Errorf("%s: %w", t.Name, err)
 }
 
-func (v *Visit) run(ctx context.Context, t executor.Target, argv []string) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	var out lastWrite
-	status, err := v.exec.Exec(ctx, t, model.Step{Argv: argv}.Command(), &out)
-	if err == nil && status != 0 {
-		err = fmt.Errorf("the command has ended with status %d%s", status, printed.LastLine(out))
+// Authorize lets the service log in wherever some of the visit's logins lead. keyFor returns its public key. It can be repeated.
+func (v *Visit) Authorize(ctx context.Context, logins []Login, keyFor func(firstconfig.Server) Key) error {
+	var targets []executor.Target
+	for _, l := range logins {
+		targets = append(targets, l.Target)
 	}
-	return err
-}
-
-// lastWrite keeps the end of an output.
-type lastWrite []byte
-
-func (l *lastWrite) Write(p []byte) (int, error) {
-	all := append(*l, p...)
-	*l = bytes.Clone(all[max(0, len(all)-1024):])
-	return len(p), nil
-}
-
-var authorizeScript = nodescript.Load("host/authorize.sh")
-
-// Authorize lets a public key log in to some of the visit's targets. It can be repeated.
-func (v *Visit) Authorize(ctx context.Context, targets []executor.Target, key string) error {
-	return each(targets, func(_ int, t executor.Target) error { return v.run(ctx, t, authorizeScript.Command(key)) })
+	return each(targets, func(i int, t executor.Target) error {
+		key := keyFor(logins[i].For)
+		if key.Public == "" { // The config has the service use an agent there.
+			return nil
+		}
+		if _, err := Run(ctx, v.exec, t, key.Authorize()...); err != nil {
+			return fmt.Errorf("%w\nYou can add this line to authorized_keys of %s there:\n  %s", err, t.User, key.Public)
+		}
+		return nil
+	})
 }

@@ -1,5 +1,5 @@
-// Package firstconfig writes the configs of `alsbot init` and `alsbot setup`. It takes over what ssh knows about some hosts, and what
-// an Ansible inventory says about how to reach them. It connects to no host.
+// Package firstconfig writes the config of `alsbot init`, and finds the servers for `alsbot setup`. It takes over what ssh knows about
+// some hosts, and what an Ansible inventory says about how to reach them. It connects to no host.
 package firstconfig
 
 import (

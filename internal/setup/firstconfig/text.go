@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+
+	"alsbot/internal/setup/yamledit"
 )
 
 // This file writes the draft as YAML with comments.
@@ -67,15 +67,15 @@ const schedules = `
 
 // Text returns the config.
 func (d *Draft) Text(own Places) []byte {
-	text := fmt.Appendf(nil, beginning, quoted(own.Store), quoted(own.Socket))
+	text := fmt.Appendf(nil, beginning, yamledit.Scalar(own.Store), yamledit.Scalar(own.Socket))
 	for _, c := range d.clusters {
 		text = append(text, c.text()...)
 	}
 	first := d.clusters[0]
 	if first.isALS {
-		return fmt.Appendf(text, schedules, "backup", quoted(first.name), "export cluster")
+		return fmt.Appendf(text, schedules, "backup", yamledit.Scalar(first.name), "export cluster")
 	}
-	return fmt.Appendf(text, schedules, "updates", quoted(first.name), "os status")
+	return fmt.Appendf(text, schedules, "updates", yamledit.Scalar(first.name), "os status")
 }
 
 func (c *cluster) text() string {
@@ -83,26 +83,26 @@ func (c *cluster) text() string {
 	key := commonest(c.hosts, func(h *host) string { return h.keys.text() })
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("  - name: %s    # Commands name it as @%s.", quoted(c.name), c.name)
+	line("  - name: %s    # Commands name it as @%s.", yamledit.Scalar(c.name), c.name)
 	if c.isALS {
-		line("    core: %s", quoted(c.hosts[0].address))
-		line("    user: %s    # This user runs kato. For root, add the line \"run_as: helion\".", quoted(login))
+		line("    core: %s", yamledit.Scalar(c.hosts[0].address))
+		line("    user: %s    # This user runs kato. For root, add the line \"run_as: helion\".", yamledit.Scalar(login))
 	} else {
 		line("    kind: hosts")
-		line("    user: %s    # This user needs sudo without a password.", quoted(login))
+		line("    user: %s    # This user needs sudo without a password.", yamledit.Scalar(login))
 	}
 	if key != onlyAgent {
 		line("    %s", key)
 	}
-	line("    known_hosts: %s", quoted(c.knownHosts))
+	line("    known_hosts: %s", yamledit.Scalar(c.knownHosts))
 	if len(c.via) > 0 {
 		line("    via:    # The bastions, the nearest first.")
 	}
 	for _, one := range c.via {
 		if one.keys.text() == key {
-			line("      - %s", quoted(one.host()))
+			line("      - %s", yamledit.Scalar(one.host()))
 		} else {
-			line("      - {host: %s, %s}", quoted(one.host()), one.keys.text())
+			line("      - {host: %s, %s}", yamledit.Scalar(one.host()), one.keys.text())
 		}
 	}
 	if c.isALS {
@@ -112,7 +112,7 @@ func (c *cluster) text() string {
 	for _, h := range c.hosts {
 		line("      - %s", h.text(login, key))
 	}
-	return b.String() + oldKernels + healthCheck + fmt.Sprintf(backupSources, quoted(c.hosts[0].name))
+	return b.String() + oldKernels + healthCheck + fmt.Sprintf(backupSources, yamledit.Scalar(c.hosts[0].name))
 }
 
 // text returns a host's entry, with only what differs from its name and from its cluster.
@@ -127,16 +127,16 @@ func (h *host) text(login, key string) string {
 			keys = append(keys, key+": "+value)
 		}
 	}
-	add("address", quoted(address), address != h.name)
-	add("user", quoted(h.user), h.user != login)
+	add("address", yamledit.Scalar(address), address != h.name)
+	add("user", yamledit.Scalar(h.user), h.user != login)
 	if own := h.keys.text(); own != key {
 		keys = append(keys, own)
 	}
-	add("roles", quotedList(h.roles), len(h.roles) > 0)
+	add("roles", yamledit.List(h.roles...), len(h.roles) > 0)
 	if len(keys) == 0 {
-		return quoted(h.name)
+		return yamledit.Scalar(h.name)
 	}
-	return "{name: " + quoted(h.name) + ", " + strings.Join(keys, ", ") + "}"
+	return "{name: " + yamledit.Scalar(h.name) + ", " + strings.Join(keys, ", ") + "}"
 }
 
 // onlyAgent asks for the keys of the agent, which a cluster gets without any setting.
@@ -145,47 +145,29 @@ const onlyAgent = "identities: {}"
 // text returns the keys as one entry of a map.
 func (k keys) text() string {
 	if k.file != "" {
-		return "identity_file: " + quoted(k.file)
+		return "identity_file: " + yamledit.Scalar(k.file)
 	}
 	if k.identities == nil {
 		return onlyAgent
 	}
 	var parts []string
 	if len(k.identities.Files) > 0 {
-		parts = append(parts, "files: "+quotedList(k.identities.Files))
+		parts = append(parts, "files: "+yamledit.List(k.identities.Files...))
 	}
 	if k.identities.Only {
 		parts = append(parts, "only: true")
 	}
 	if k.identities.Agent != "" {
-		parts = append(parts, "agent: "+quoted(k.identities.Agent))
+		parts = append(parts, "agent: "+yamledit.Scalar(k.identities.Agent))
 	}
 	return "identities: {" + strings.Join(parts, ", ") + "}"
 }
 
-func quotedList(values []string) string {
-	var all []string
-	for _, value := range values {
-		all = append(all, quoted(value))
-	}
-	return "[" + strings.Join(all, ", ") + "]"
-}
-
 // commonest returns the value that most hosts have.
-func commonest(hosts []*host, valueOf func(*host) string) string {
+func commonest[Host any](hosts []Host, valueOf func(Host) string) string {
 	count := map[string]int{}
 	for _, h := range hosts {
 		count[valueOf(h)]++
 	}
-	return valueOf(slices.MaxFunc(hosts, func(a, b *host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) }))
-}
-
-var plain = regexp.MustCompile(`^[A-Za-z0-9/_][A-Za-z0-9/_.@+-]*$`)
-
-// quoted returns a value as YAML reads it back. Go's quoted strings are valid in YAML.
-func quoted(value string) string {
-	if plain.MatchString(value) && !strings.EqualFold(value, "null") {
-		return value
-	}
-	return strconv.Quote(value)
+	return valueOf(slices.MaxFunc(hosts, func(a, b Host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) }))
 }

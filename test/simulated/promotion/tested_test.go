@@ -92,7 +92,7 @@ func configOfTheManual(t *testing.T) bubble.Config {
 		production := regexp.MustCompile(`\{name: web1.*\}`).FindString(parts[2])
 		return strings.NewReplacer("stage1", host("web1"), production, host("web2")+", "+host("web3"),
 			"{postgresql: all, on: db1}, {paths: [/etc]}", "{paths: [/srv/shop]}", "/mnt/nas/alsbot", t.TempDir(),
-			"deploy", b.Web.User, "/etc/alsbot/id_ecdsa", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
+			"deploy", b.Web.User, "/etc/alsbot/id_ed25519", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
 			"C0OPS", scene.Prod).Replace(parts[2] + parts[1])
 	}}
 }

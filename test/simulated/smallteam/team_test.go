@@ -126,7 +126,7 @@ func configOfTheREADME(t *testing.T, nas string, edits ...string) bubble.Config 
 		if b.Nodes != b.Web {
 			clusters = withALS(b, clusters, nas)
 		}
-		return strings.NewReplacer("/etc/alsbot/id_ecdsa", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
+		return strings.NewReplacer("/etc/alsbot/id_ed25519", b.Web.IdentityFile, "/etc/alsbot/known_hosts", b.Web.KnownHosts,
 			"C0OPS", scene.Prod).Replace(clusters + parts[2])
 	}}
 }
