@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/machine/source"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // This file words the finds, and writes the lines of config that cover them.
@@ -73,8 +74,25 @@ func (f Find) Cure() string {
 	return "Dump it with a hook, as " + PageOfDumps + " shows. Then " + ignore
 }
 
+// BySetup names the calls of `alsbot setup` that give the find a source, or leave it out.
+func (f Find) BySetup() string {
+	ignore := "`alsbot setup --ignore " + shell.Quote(f.entries()[0]) + "`"
+	if !f.NeedsNoDecision() {
+		return "If it needs no backup, run " + ignore + " on the alsbot host."
+	}
+	return "On the alsbot host, `alsbot setup " + shell.Join(f.Hosts[:min(len(f.Hosts), fewHosts)]...) + "` adds it, and " +
+		ignore + " leaves it out."
+}
+
+// NeedsNoDecision is false if a source for the find would fail, or may be far too large.
+func (f Find) NeedsNoDecision() bool {
+	return f.Source.Kind != "" && !f.IsShare && !f.IsStopped && !f.IsLocked
+}
+
 // Entry returns what backup.ignore needs to leave out the find, in YAML. Several entries have commas between them.
-func (f Find) Entry() string {
+func (f Find) Entry() string { return strings.Join(each(f.entries(), scalar), ", ") }
+
+func (f Find) entries() []string {
 	names := f.Databases
 	switch {
 	case f.Kind == Files:
@@ -82,13 +100,13 @@ func (f Find) Entry() string {
 	case len(names) == 0:
 		names = []string{cmp.Or(f.Container, f.Server, f.Product)}
 	}
-	return strings.Join(each(names, func(name string) string {
+	return each(names, func(name string) string {
 		// On another host, the same name may stand for other data.
 		if !path.IsAbs(name) && (len(f.Hosts) == 1 || strings.Contains(name, ":")) {
 			name = f.Hosts[0] + ":" + name
 		}
-		return scalar(literal(name))
-	}), ", ")
+		return literal(name)
+	})
 }
 
 // Names names the first find, and counts the others.

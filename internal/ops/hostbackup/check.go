@@ -79,6 +79,9 @@ func absentPath(c model.Cluster, path string, hosts []string) model.Finding {
 		return slices.Contains(hosts, host) || !slices.ContainsFunc(sourcesOn(c, host), hasPath)
 	})
 	fix := problems["path"].fix
+	if len(hosts) == 1 {
+		fix = ifLost(hosts[0], path)
+	}
 	if len(others) > 0 {
 		fix = model.Advise("If it doesn't belong there, move it to its own entry of backup.sources, with `on: [%s]`.", strings.Join(others, ", "))
 	}

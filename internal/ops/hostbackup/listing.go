@@ -1,6 +1,7 @@
 package hostbackup
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"reflect"
@@ -62,7 +63,8 @@ func listSeries(h host, sources []source.Source, recorded []backups.Archive) *li
 		case !s.Kind.HasServers():
 			l.addPaths(s)
 		case !slices.ContainsFunc(servers, func(one server) bool { return !one.retired }):
-			l.fail(s, s.Named(), obstacle{"no " + s.Kind.Title() + " runs there", model.Advise("Start it, or correct `on` in backup.sources.")})
+			l.fail(s, s.Named(), obstacle{"no " + s.Kind.Title() + " runs there",
+				model.Advise("Start it.").And(ifRetired(h.host, cmp.Or(s.Container, string(s.Kind))))})
 		default:
 			l.addDatabases(s, servers)
 		}
@@ -104,6 +106,9 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 	unknown := obstacle{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
 	for _, one := range servers {
 		one.obstacle.fix = one.obstacle.fix.And(one.offerNeighbours())
+		if one.state == containerAbsent {
+			one.obstacle.fix = one.obstacle.fix.And(ifRetired(l.host.host, s.Container))
+		}
 		hadDatabase := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && one.Includes(p) && s.Covers(p) })
 		switch {
 		case !one.obstacle.isSet():

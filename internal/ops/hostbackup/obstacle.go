@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // obstacle says, as a clause, why something can't be done or has failed, and what to do about that.
@@ -139,7 +140,11 @@ func outcomeOf(work model.SeriesWork, rs model.Results) (map[string]string, obst
 			return nil, obstacleOf(earlier)
 		}
 	}
-	return seen, obstacleOf(res)
+	o := obstacleOf(res)
+	if seen["problem"] == "path" && len(work.Part.Paths) == 1 {
+		o.fix = ifLost(work.Node, work.Part.Paths[0])
+	}
+	return seen, o
 }
 
 // failures collects the series that have failed, so that a message says each cause once.
@@ -221,4 +226,14 @@ func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
 		v.Table = rows
 	}
 	return v.WithSummary()
+}
+
+// ifRetired names the call of setup that takes some data out of a host's sources.
+func ifRetired(host, data string) model.Advice {
+	return model.Advise("If it is gone for good, run %s on the alsbot host.", model.Code("alsbot setup --ignore "+shell.Quote(host+":"+data)))
+}
+
+// ifLost is the advice for a path that a host no longer has.
+func ifLost(host, path string) model.Advice {
+	return model.Advise("If it is lost, restore it.").And(ifRetired(host, path))
 }

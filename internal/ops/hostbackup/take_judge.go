@@ -84,7 +84,7 @@ func lostPaths(a backups.Archive) (lost obstacle) {
 	var clauses []string
 	if absent, ok := a.Notes.Of(source.NoPath); ok {
 		clauses = append(clauses, problems["path"].why+": "+absent.Names())
-		lost.fix = cures[source.NoPath]
+		lost.fix = ifLost(a.Node, absent.Subjects[0])
 	}
 	if emptied, ok := a.Notes.Of(source.Emptied); ok && (!isEmpty(a) || a.Verdict == backups.Verified) {
 		clauses = append(clauses, "a path has become empty: "+emptied.Names())

@@ -89,7 +89,7 @@ func (s *search) findUnprotected() {
 			host = f.Hosts[0]
 		}
 		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Cure(), Next: s.command("backups"),
-			ByHand: "Add it to backup.sources, or to backup.ignore.", IsAlwaysShown: true})
+			ByHand: f.BySetup(), IsAlwaysShown: true})
 		p.Since, p.row = f.Since, f.String()
 		if !f.NeedsYou(cmp.Or(s.Stored.Began, s.Now)) {
 			p.Level = Noted

@@ -18,6 +18,9 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 	for _, f := range c.Finds[:min(len(c.Finds), maxFindRows)] {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: f.String(), Text: "no backup. " + f.Cure()})
 	}
+	if len(c.Finds) > 0 {
+		rows = append(rows, model.Line{Small: true, Text: c.Finds[0].BySetup()})
+	}
 	if more := len(c.Finds) - maxFindRows; more > 0 {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more), Text: "`alsbot check --connect` lists all."})
 	}
