@@ -18,6 +18,10 @@ func (c *checker) people(cfg *config.Config) {
 	for _, w := range approvalWarnings(cfg) {
 		c.say("warn", "approval", "%s", w)
 	}
+	if cfg.HasSlack() && !cfg.AnyApproval() && len(cfg.Approval.Effects) == 0 && len(cfg.Access.Approver) > 0 {
+		c.say("warn", "approval", "approval.effects is empty, so every operator in Slack can patch and restore without approval. "+
+			"If it is left from the time without Slack, remove it")
+	}
 	if names := unheardSchedules(cfg); len(names) > 0 {
 		fix := "Add a target to `notify` that gets the event `failed`, such as " +
 			"`notify: [{name: mail, url: \"smtp://localhost:25/?from=alsbot@example.com&to=you@example.com\"}]`"

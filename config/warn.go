@@ -6,8 +6,10 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"os/user"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"alsbot/internal/machine"
@@ -152,8 +154,26 @@ func (c *Config) warnFile(path string, secrets bool) {
 		c.warnf("%s: others can change it and give themselves access: run chmod go-w %s", path, shell.Names(path))
 	}
 	if info.Mode().Perm()&0o004 != 0 && secrets {
-		c.warnf("%s: everyone on this host can read it, and it has secrets in it: run chmod o-rwx %s", path, shell.Names(path))
+		c.warnf("%s: everyone on this host can read it, and it has secrets in it: run %s", path, closingCommand(path, info))
 	}
+}
+
+// serviceGroup returns the ID of the group that alsbot's package makes for its service, or "".
+func serviceGroup() string {
+	group, err := user.LookupGroup("alsbot")
+	if err != nil {
+		return ""
+	}
+	return group.Gid
+}
+
+// closingCommand returns the command that hides a file from other users. The service reads a file of root's only through its group.
+func closingCommand(path string, info os.FileInfo) string {
+	owner, hasOwner := info.Sys().(*syscall.Stat_t)
+	if group := serviceGroup(); hasOwner && owner.Uid == 0 && group != "" && group != fmt.Sprint(owner.Gid) {
+		return fmt.Sprintf("sudo chgrp alsbot %s && sudo chmod g+r,o-rwx %[1]s", shell.Names(path))
+	}
+	return "chmod o-rwx " + shell.Names(path)
 }
 
 // Maskable is how many characters a secret needs to be masked wherever it is shown: a

@@ -37,6 +37,9 @@ func (c *cli) reload() *cobra.Command {
 				return usageError{errors.New(mistakes)}
 			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), "alsbot reloads its config. Runs continue.")
+			for _, b := range cfg.Broken {
+				show(cmd.ErrOrStderr(), b.Says())
+			}
 			// The bot has accepted the config, so a slow start doesn't change the exit status.
 			if !l.awaitSuccessor(cmd.Context(), old) {
 				show(cmd.ErrOrStderr(), "alsbot doesn't answer yet. Its log says why: `journalctl -u alsbot -n 50`.")
