@@ -19,7 +19,7 @@ scripts:
 overrides:
   deb:
     depends: [ca-certificates, passwd]
-    recommends: [openssh-client] # for ssh-keygen
+    recommends: [openssh-client, sudo] # for alsbot setup
     scripts:
       preinstall: preinstall.sh
       postinstall: postinstall.sh

@@ -6,6 +6,7 @@ case "$1 $2" in
 "configure " | "1 ")
 	echo "alsbot is installed. To try it, run 'alsbot demo' and follow /usr/share/doc/alsbot/docs/tutorial.md."
 	echo "To set it up for servers that you reach with ssh, run 'alsbot setup HOST...' as yourself, without sudo."
+	echo "For this machine alone, run 'alsbot setup localhost'."
 	;;
 esac
 control=systemctl
