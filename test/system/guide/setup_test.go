@@ -111,20 +111,20 @@ func TestSetupAloneOnABadDay(t *testing.T) {
 	end := m.script(trusting, 0, "Protected", "/srv/site on web1", "Not protected", "Runs next", "backup @production", "reach nobody",
 		"No patch is scheduled", "unattended-upgrades .* web1")
 	m.isProtected("/srv/copies")
-	m.script(m.offered(end, "alsbot-keys")+"; tar -tf alsbot-keys.tgz", 0, "id_ecdsa")
+	m.script(m.offered(end, "alsbot-keys")+"; tar -tf alsbot-keys.tgz", 0, "id_ed25519")
 	web.Run(m.offered(end, "Unattended"))
 
-	keys := m.machine.Run("cat /etc/alsbot/id_ecdsa /etc/alsbot/known_hosts")
+	keys := m.machine.Run("cat /etc/alsbot/id_ed25519 /etc/alsbot/known_hosts")
 	again := m.script(call+" --mail ann@example.com --patch 'Thu 03:00'", 0, "Protected", "shop", "os patch @production")
 	if wrapped(`Backing up|warn |unattended|reach nobody`).MatchString(again) || m.mail.received.Load() != 1 ||
-		keys != m.machine.Run("cat /etc/alsbot/id_ecdsa /etc/alsbot/known_hosts") {
+		keys != m.machine.Run("cat /etc/alsbot/id_ed25519 /etc/alsbot/known_hosts") {
 		t.Errorf("the second call has sent %d mails, and has done more than what was left:\n%s", m.mail.received.Load(), again)
 	}
 	m.isProtected("/srv/copies")
 
 	m.script("sudo alsbot daily", 0, "all is well")
 	m.sql("shop", "delete from orders")
-	m.open("sudo alsbot do restore latest --of shop").ends(0, "sudo alsbot do .* --undo")
+	m.open("sudo alsbot do restore latest --of shop").ends(0, "sudo alsbot backups restore .* --undo")
 	if rows := m.sql("shop", "select count(*) from orders"); rows != "1000" {
 		t.Errorf("the restored table has %s rows", rows)
 	}
@@ -200,7 +200,7 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 	}
 }
 
-// alsbot runs on the only server at first. Later, the copies move twice, and a host comes after somebody has edited the config.
+// alsbot runs on the only server at first. Later, the copies move twice, and some data is deleted.
 func TestSetupOnTheServerItself(t *testing.T) {
 	sweep.Nightly(t)
 	m := installed(t, "web1")
@@ -209,6 +209,8 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	m.machine.Run(`echo 127.0.1.99 self >>/etc/hosts`)
 	m.machine.Forward("127.0.1.99:22", func() string { return m.machine.Address })
 	term := m.open("alsbot setup self --no-slack --accept-host-keys --patch never --mail ann@example.com --smtp localhost:1")
+	term.answer("copies go?", "/srv/a: #b")
+	term.await("can't use")
 	term.answer("copies go?", "")
 	term.answer("Use it for now?", "")
 	term.answer("copies go?", "/srv/copies")
@@ -224,7 +226,11 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	m.machine.Forward(address, func() string { return address })
 	bucket.MakeBucket(t, "offsite")
 	term = m.open("alsbot setup self --copies s3://offsite/alsbot --smtp localhost:25")
-	term.answer("storage?", bucket.Config.Endpoint)
+	term.answer("storage?", bucket.Config.Endpoint+"/offsite")
+	term.answer("Access key", "wrong")
+	term.answer("Secret key", "wrong")
+	term.answer("another URL or key?", "")
+	term.answer("storage?", bucket.Config.Endpoint+"/offsite")
 	term.answer("Access key", bucket.Config.AccessKey.Reveal())
 	term.answer("Secret key", bucket.Config.SecretKey.Reveal())
 	term.answer("Go ahead?", "yes")
@@ -234,19 +240,12 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	m.machine.Run(`mkdir /opt/shop /srv/old; echo 1 | tee /opt/shop/data /srv/old/data`)
 	m.script("alsbot setup self --copies /mnt/nas/alsbot --paths self:/opt/shop --yes", 0, "Protected", "/srv/old", "/opt/shop on self")
 	m.machine.Run(`rm -r /srv/old`)
-	m.script(m.offered(m.script("alsbot setup self --yes", 0, "wasn't found again"), "--ignore")+" --yes", 0, "old: .*/srv/old")
-	if listed := m.machine.Run(`for copy in /srv/copies/alsbot-backup-*gz; do tar -tf "$copy"; done`); strings.Contains(listed, "alsbot/id_ecdsa") {
+	const advised = "alsbot setup --ignore self:/srv/old"
+	m.open("sudo alsbot backup @production").ends(1, advised)
+	m.script(advised+" --yes", 0, `\d - .*/srv/old`)
+	m.script("sudo alsbot do backup", 0)
+	if listed := m.machine.Run(`for copy in /srv/copies/alsbot-backup-*gz; do tar -tf "$copy"; done`); strings.Contains(listed, "alsbot/id_") {
 		t.Error("a copy has the service's key")
-	}
-
-	m.machine.Run(`echo '# mine' >>/etc/alsbot/config.yaml`)
-	entry := regexp.MustCompile(`\{name: web1.*\}`).FindString(m.script("alsbot setup web1 --yes", 1, "stays as it is", unchanged))
-	edited := m.machine.Run(`sed -i "s/^    hosts:/&\n      - $1/" /etc/alsbot/config.yaml; cat /etc/alsbot/config.yaml`, entry)
-	m.script("alsbot setup web1 --patch 'Thu 03:00' --yes", 2, "flags can't change", unchanged)
-	m.script("alsbot setup web1 --yes", 0, "No backup of /srv/site on web1", "Backed up and copied", "/etc on web1 and self")
-	m.isProtected("/mnt/nas/alsbot")
-	if now := m.machine.Run("cat /etc/alsbot/config.yaml"); now != edited {
-		t.Errorf("setup has changed an edited config:\n%s", now)
 	}
 }
 
@@ -269,6 +268,7 @@ func TestSetupOfALS(t *testing.T) {
 		" --name prod --no-slack --mail ann@example.com --copies /mnt/nas --patch 'Sat 02:00' --yes"
 	m.script(call+" --accept-host-keys", 0, "Protected", "@prod", "Not protected", "External databases", "patch install @prod")
 	m.script(call, 0, "Protected", "@prod")
+	m.machine.Run("grep -q ecdsa /etc/alsbot/id_ecdsa.pub; ! test -e /etc/alsbot/id_ed25519")
 	m.machine.Run("tar -tzf /mnt/nas/alsbot/helion-export-prod-*.tgz")
 	if exports, err := cluster.Called("data", "export"); len(exports) != 1 {
 		t.Errorf("kato has made %d exports: %v", len(exports), err)

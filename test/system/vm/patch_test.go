@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// site is the cluster @web with its alsbot. alsbot has a third guest, because it never reboots the machine on which it runs.
+// site is the cluster @web with its alsbot. alsbot has a third guest, so that no reboot of a host ends it.
 type site struct {
 	bot
 	web1, web2 *guest
