@@ -111,7 +111,7 @@ func (b *reboot) announce(ctx context.Context, from string) error {
 	s.Reboot = turn.Reboot{State: turn.Ordered, From: from}
 	s.Place = RunsDirID(b.recorder.target)
 	host := model.NodeName(s.Step.Turn.Node)
-	notice := "🔄 alsbot reboots its own host " + host + " now, for run " + b.r.ID +
+	notice := "⏳ alsbot reboots its own host " + host + " now, for run " + b.r.ID +
 		". It is away meanwhile, and checks the host afterwards."
 	stored := false
 	now, err := b.w.Ledger.Transition(ctx, b.r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
