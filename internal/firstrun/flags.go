@@ -153,6 +153,7 @@ func (s *Setup) takePing(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", u.Hostname()) // A proxy may know a name that this machine doesn't.
-	s.wishes.Ping = &change.Ping{URL: answer, IsPrivate: slices.ContainsFunc(addresses, func(ip netip.Addr) bool { return !config.IsPublic(ip) })}
+	isPrivate := slices.ContainsFunc(addresses, func(ip netip.Addr) bool { return !config.IsPublic(ip) })
+	s.wishes.Ping = &change.Ping{URL: answer, IsPrivate: isPrivate}
 	return nil
 }

@@ -98,7 +98,8 @@ func hasTwoKindsOfDay(cron string) bool {
 
 var (
 	// dayAndTime has the weekday, if any, and the time as its groups.
-	dayAndTime = regexp.MustCompile(`(?i)^(?:(?:every|each|on) +)?(?:(mon|tue|wed|thu|fri|sat|sun)(?:s|nes|r|rs|ur)?(?:days?)?|day|daily|night)` +
+	dayAndTime = regexp.MustCompile(`(?i)^(?:(?:every|each|on) +)?` +
+		`(?:(mon|tue|wed|thu|fri|sat|sun)(?:s|nes|r|rs|ur)?(?:days?)?|day|daily|night)` +
 		`[.,]? +(?:at +)?(.+)$`)
 	descriptors = map[string]string{"@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * Sun", "@monthly": "0 0 1 * *",
 		"@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *"}

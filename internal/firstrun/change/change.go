@@ -191,9 +191,9 @@ func (e *editor) byHand() error {
 	}
 	lines := []string{"setup can't make this change safely in " + firstconfig.ConfigFile + ", as happens inside a YAML anchor. " +
 		"Make it by hand, or write the anchor out. Then run this again."}
+	verbs := map[yamledit.Action]string{yamledit.Set: "Set ", yamledit.Append: "Add to ", yamledit.Delete: "Remove "}
 	for _, edit := range e.doc.Refused {
-		lines = append(lines, map[yamledit.Action]string{yamledit.Set: "Set ", yamledit.Append: "Add to ", yamledit.Delete: "Remove "}[edit.Action]+
-			edit.Path.String())
+		lines = append(lines, verbs[edit.Action]+edit.Path.String())
 		for _, value := range edit.Values {
 			if edit.Action == yamledit.Append {
 				value = "- " + strings.ReplaceAll(value, "\n", "\n  ")

@@ -120,7 +120,8 @@ func (e *editor) removeCluster(cl config.Cluster) error {
 		return fmt.Errorf("%s is alsbot's last host, and a config needs one. Add its successor first: `alsbot setup HOST`. "+
 			"To stop using alsbot, see docs/reference/installation.md#remove-alsbot", cl.Hosts[0].Name)
 	}
-	e.Notes = append(e.Notes, "@"+cl.Name+" has no host left, so it goes with its schedules. Its copies stay, but `backups` no longer lists them.")
+	e.Notes = append(e.Notes, "@"+cl.Name+" has no host left, so it goes with its schedules. "+
+		"Its copies stay, but `backups` no longer lists them.")
 	testedOn := regexp.MustCompile(` --tested-on[ =]@?` + regexp.QuoteMeta(cl.Name) + `( |$)`)
 	for i := range slices.Backward(e.doc.List(at("schedules"))) {
 		command := e.doc.Text(at("schedules", i, "command"))

@@ -108,7 +108,8 @@ func TestTheVisitMakesFewConnections(t *testing.T) {
 				Accept: func([]executor.HostKeyOf) error { asked = true; return nil }}
 			defer v.Close()
 			host := executor.Target{Name: "web1", Addr: addr, User: "ann", IdentityFile: identity, KnownHosts: filepath.Join(t.TempDir(), "known")}
-			must(t, os.WriteFile(host.KnownHosts, []byte(strings.Join(append(linesOf("", c.known), linesOf("@revoked ", c.revoked)...), "\n")), 0o600))
+			known := strings.Join(append(linesOf("", c.known), linesOf("@revoked ", c.revoked)...), "\n")
+			must(t, os.WriteFile(host.KnownHosts, []byte(known), 0o600))
 			switch err := v.trust(t.Context(), []executor.Target{host}); {
 			case c.failure == "":
 				must(t, err)

@@ -128,8 +128,8 @@ func TestANewKeyOnABadDay(t *testing.T) {
 
 	// Ctrl-C comes while web2 adds the new key, and then while it removes the old ones.
 	for _, program := range []string{"tail", "mv"} {
-		m.server("web2").Write("/usr/local/bin/"+program, "#!/bin/sh\ncase $* in *authorized_keys*) touch /tmp/held; sleep 600; esac\nexec /usr/bin/"+
-			program+` "$@"`)
+		m.server("web2").Write("/usr/local/bin/"+program,
+			"#!/bin/sh\ncase $* in *authorized_keys*) touch /tmp/held; sleep 600; esac\nexec /usr/bin/"+program+` "$@"`)
 		term = m.newKey("")
 		m.await(program, func() bool { return m.server("web2").Has("/tmp/held") })
 		term.press(ctrlC)
@@ -230,7 +230,8 @@ func TestSetupOfLocalhost(t *testing.T) {
 	m.machine.Run(`echo ann:sesame | chpasswd; echo 'ann ALL=(ALL) ALL' >/etc/sudoers.d/ann`)
 	name := m.machine.Run("hostname -s")
 	term := m.open("sudo -k; alsbot setup localhost")
-	for _, q := range [][2]string{{"password for ann: ", "sesame"}, {"no backup?", "/var/www/cahce"}, {"no backup?", "/var/www/cache on " + name},
+	for _, q := range [][2]string{{"password for ann: ", "sesame"}, {"no backup?", "/var/www/cahce"},
+		{"no backup?", "/var/www/cache on " + name},
 		{"copies go?", "/mnt/nas"}, {"patch?", "0 3 1-7 * Sun"}, {"what you mean?", ""}, {"patch?", "every Sunday at 3am"}, {"Slack now?", "no"},
 		{"mail address?", "ann@example.com"}, {"sends the mail?", "localhost:1"}, {"Which sender", ""}, {"sends the mail?", ""},
 		{"Did it arrive?", "no"}, {"Which sender", "bot@example.org"}, {"Did it arrive?", "yes"}} {
