@@ -310,7 +310,9 @@ clusters:
       #     - {postgresql: all, on: db1}
       #     - {mariadb: [wiki], on: "role:db"}  # The key mysql means the same.
       #     - {postgresql: all, container: shop-db-1, on: web1}  # See docs/reference/containers.md.
-      #     - {paths: [/etc, /var/www], exclude: ["*.log"]}
+      #     - {paths: [/etc]}
+      #     - {paths: [/var/www], skip_shares: true, exclude: ["*.log"]}  # Without mounts of NFS and the like.
+      #     - {compose: all, on: web1}  # The stacks of Docker Compose. See docs/reference/stacks.md.
       sources: []
       # Data that needs no backup, so that alsbot doesn't warn of it: paths, and the names of databases,
       # servers, containers and volumes. HOST: before an entry limits it to that host. This key takes

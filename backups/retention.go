@@ -136,6 +136,7 @@ type Fate struct {
 //     may be the last one from before that,
 //   - an archive that a person named; a name in a schedule's command doesn't count,
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
+//   - the last archive with a folder that the newest one of its series has lost,
 //   - the roles or users that were saved together with a database that stays,
 //   - a suspect archive, for a week and until a later one is verified,
 //   - an adopted archive until alsbot has read it in full, and the newest adopted one of each series for 30 days,
@@ -172,6 +173,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 		}
 	}
 	keepLastAdopted(archives, now, fates)
+	keepLastWithLost(archives, fates)
 	for _, a := range archives {
 		if a.Held && fates[a.Run].Go { // A held archive stays, and has still counted for the other rules.
 			fates[a.Run] = Fate{Why: "needed by an open run, or to repeat or undo the last import"}
@@ -199,6 +201,22 @@ func keepLastAdopted(archives []Archive, now time.Time, fates map[string]Fate) {
 	for _, a := range last {
 		if fates[a.Run].Go && now.Sub(a.AdoptedAt) < adoptedStay {
 			fates[a.Run] = Fate{Why: "the last from before the recovery"}
+		}
+	}
+}
+
+func keepLastWithLost(archives []Archive, fates map[string]Fate) {
+	newest := map[string]Archive{}
+	for _, a := range archives {
+		if a.Source != nil && len(a.Source.Layout.Places) > 0 && a.Verdict == Verified && Older(newest[a.Series()], a) < 0 {
+			newest[a.Series()] = a
+		}
+	}
+	for _, a := range newest {
+		for _, p := range a.Source.Layout.Lost() {
+			if fates[p.Lost.Backup].Go {
+				fates[p.Lost.Backup] = Fate{Why: "the last with " + p.Name()}
+			}
 		}
 	}
 }

@@ -15,21 +15,25 @@ import (
 // defaultSourceDirectory is where hosts keep the backups of their sources, unless backup.directory is set.
 const defaultSourceDirectory = "/var/backups/alsbot"
 
-// Source is one entry of backup.sources. Exactly one of its first four keys is set. Each key also takes one value without a list.
+// Source is one entry of backup.sources. Exactly one of its first five keys is set. Each key also takes one value without a list.
 type Source struct {
 	PostgreSQL []string `koanf:"postgresql"` // The one word "all" stands for all databases.
 	MariaDB    []string `koanf:"mariadb"`
 	MySQL      []string `koanf:"mysql"`
 	Paths      []string `koanf:"paths"`
+	Compose    []string `koanf:"compose" json:",omitempty"` // The one word "all" stands for all projects of Docker Compose.
 	Exclude    []string `koanf:"exclude"`
 	On         []string `koanf:"on"`
 	// Container is the name of the Docker container in which the database server runs.
 	Container string `koanf:"container" json:",omitempty"`
+	// SkipShares keeps the mounts of file servers below the paths out of the archive.
+	SkipShares bool `koanf:"skip_shares" json:",omitempty"`
 }
 
 // byKind returns the names of the keys that are set.
 func (s Source) byKind() map[source.Kind][]string {
-	all := map[source.Kind][]string{source.PostgreSQL: s.PostgreSQL, source.MariaDB: s.MariaDB, source.MySQL: s.MySQL, source.Paths: s.Paths}
+	all := map[source.Kind][]string{source.PostgreSQL: s.PostgreSQL, source.MariaDB: s.MariaDB, source.MySQL: s.MySQL,
+		source.Paths: s.Paths, source.Compose: s.Compose}
 	maps.DeleteFunc(all, func(_ source.Kind, names []string) bool { return len(names) == 0 })
 	return all
 }
@@ -42,9 +46,9 @@ func (s Source) Resolved() source.Source {
 		}
 		return words
 	}
-	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container}
+	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container, SkipShares: s.SkipShares}
 	for kind, names := range s.byKind() {
-		if kind.HasServers() {
+		if kind != source.Paths {
 			one.Kind, one.Names = kind, unlessAll(names)
 			return one
 		}
@@ -78,7 +82,7 @@ func (c Cluster) checkSources(r *report, list string) {
 	for i, s := range c.Backup.Sources {
 		p := at(list, i)
 		if len(s.byKind()) != 1 {
-			r.add(p, "needs exactly one of postgresql, mariadb, mysql and paths: write it like {postgresql: all} or {paths: [/etc]}")
+			r.add(p, "needs exactly one of postgresql, mariadb, mysql, paths and compose: write it like {postgresql: all} or {paths: [/etc]}")
 		}
 		for kind, names := range s.byKind() {
 			if kind.HasServers() {
@@ -86,6 +90,10 @@ func (c Cluster) checkSources(r *report, list string) {
 			}
 		}
 		r.checkContainer(p+".container", s)
+		r.checkStacks(p+".compose", s.Compose)
+		if s.SkipShares && len(s.Paths) == 0 {
+			r.add(p+".skip_shares", "is only for paths: remove it. A stack's shares always stay out")
+		}
 		for k, one := range s.Paths {
 			r.checkSourcePath(at(p+".paths", k), one, c.Backup.Directory)
 		}
@@ -109,12 +117,28 @@ var containerID = form(`^([0-9a-f]{12}|[0-9a-f]{64})$`)
 func (r *report) checkContainer(p string, s Source) {
 	switch {
 	case s.Container == "":
+	case len(s.Compose) > 0:
+		r.add(p, "is only for databases: remove it. A stack's database containers are found each night")
 	case len(s.Paths) > 0:
 		r.add(p, "is only for databases: remove it, and list the volume's path on the host, as `backups` offers it")
 	case !source.IsContainerName(s.Container):
 		r.add(p, "%s isn't the name of a container: write one name as `docker ps` shows it, such as shop-db-1", shown(s.Container))
 	case containerID().MatchString(s.Container):
 		r.doubt(p, "looks like an ID, and alsbot finds a container only by its name: write the name that `docker ps` shows")
+	}
+}
+
+func (r *report) checkStacks(p string, names []string) {
+	if slices.Contains(names, onAll) && len(names) > 1 {
+		r.add(p, "has `all` beside names: write only all, or only the names")
+	}
+	for i, name := range names {
+		switch {
+		case !source.IsContainerName(name):
+			r.add(at(p, i), "%s isn't the name of a project: write all, or names as `docker compose ls` shows them", shown(name))
+		case name != onAll && slices.Contains([]string{onAll, "true", "yes", "1"}, strings.ToLower(name)):
+			r.doubt(at(p, i), "names one project called %s: for all projects, write all", shown(name))
+		}
 	}
 }
 

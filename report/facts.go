@@ -33,7 +33,7 @@ func (c *Cluster) readForPeople(tx store.Tx, in config.Cluster, all []backups.Ar
 	sightings, unsighted := problemstore.SightingsOf(tx, c.Name)
 	stored, unread := problemstore.BackupsOf(tx, c.Name)
 	err = errors.Join(err, unsighted, unread)
-	people.Stored, people.Vanished = stored, series.Vanished(in, all)
+	people.Stored, people.Losses = stored, series.Losses(in, all, stored.Ended)
 	people.Sightings = slices.DeleteFunc(sightings.All, func(s machine.Sighting) bool {
 		return s.Host != "" && c.IsHosts() && !slices.Contains(c.Hosts, s.Host) // The host has left the config.
 	})

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/machine"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
@@ -192,7 +193,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 	changed := map[string]Backup{}
 	if err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b Backup) bool {
 		if b, ok := fn(b); ok {
-			changed[key] = b
+			changed[key] = withoutNeedlessLayout(b)
 		}
 		return true
 	}); err != nil {
@@ -207,6 +208,16 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 		return nil
 	}
 	return backupstore.Index(tx, cluster)
+}
+
+// withoutNeedlessLayout shortens the record of an archive that is gone everywhere. Records outlast their files by months.
+func withoutNeedlessLayout(b Backup) Backup {
+	if b.Source != nil && b.Gone != "" && len(b.Copies) == 0 {
+		part := *b.Source
+		part.Layout = source.Layout{}
+		b.Source = &part
+	}
+	return b
 }
 
 // Backups returns all backups of a cluster, oldest first.

@@ -5,9 +5,9 @@ import (
 	"alsbot/store"
 )
 
-// holdSearched marks the backups in which an open run looks for a file. With `latest`, only its plan names them.
+// holdSearched marks the backups in which an open run looks for a file, or for what is missing. With `latest`, only its plan names them.
 func holdSearched(tx store.Tx, open Run, held map[string]bool) error {
-	if !open.Request.Has(archives.FlagFile) {
+	if !open.Request.Has(archives.FlagFile) && !open.Request.Has(archives.FlagMissing) {
 		return nil
 	}
 	whole, _, err := Get(tx, open.ID) // The plan of a large run is stored apart.
@@ -15,7 +15,9 @@ func holdSearched(tx store.Tx, open Run, held map[string]bool) error {
 		return err
 	}
 	for _, work := range whole.Plan.Series {
-		held[work.Backup] = true
+		if work.Backup != "" {
+			held[work.Backup] = true
+		}
 	}
 	return nil
 }

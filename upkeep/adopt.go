@@ -67,8 +67,12 @@ func adoptOnce(tx store.Tx, cfg *config.Config, c config.Cluster) error {
 	}).All...)
 	return errors.Join(err, unread, oldCopyAlerts.Delete(tx, c.Name), problemstore.UpdateBackups(tx, c.Name, func(b *problemstore.Backups) {
 		b.Began = time.Now().UTC().Round(0)
-		for _, last := range list.Facts.Vanished {
-			b.Ended[last.Series()] = last.Run
+		for _, loss := range list.Facts.Losses {
+			for _, last := range loss.Ended {
+				if last.AdoptedFrom == "" { // The last night before a recovery may lack some copies.
+					b.Ended[last.Series()] = last.Run
+				}
+			}
 		}
 	}))
 }

@@ -11,6 +11,7 @@ import (
 	"alsbot/copies"
 	"alsbot/internal/gate/followup"
 	"alsbot/internal/machine/ownhost"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/present/alert"
@@ -56,7 +57,7 @@ func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 	return false, err
 }
 
-// databasesDir stands for the data of a host's database servers.
+// databasesDir stands for the data of a host's database servers and volumes.
 const databasesDir = "/var/lib"
 
 // noteExposed records whether alsbot's own host is among a cluster's, and has all its copies on a disk with their data.
@@ -78,7 +79,7 @@ func (u *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
 	exposed := ""
 	for _, s := range sources {
 		data := s.Names
-		if s.Kind.HasServers() {
+		if s.Kind != source.Paths {
 			data = []string{databasesDir}
 		}
 		isElsewhere := func(place string) bool {

@@ -166,5 +166,5 @@ func isAboutGoneDatabases(tx store.Tx, cfg *config.Config, in config.Cluster, r 
 		return false
 	}
 	_, list, err := listOf(tx, cfg, in)
-	return err == nil && slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.DatabaseGone })
+	return err == nil && slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.DataGone })
 }

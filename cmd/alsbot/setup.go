@@ -98,7 +98,7 @@ func endOfSetup(out io.Writer, err error, hasBegun bool) error {
 // setupAsRoot is what setup calls through sudo.
 func (c *cli) setupAsRoot() *cobra.Command {
 	return &cobra.Command{
-		Use: service.Subcommand + " STEP", Short: "do one step for setup", Hidden: true, Args: cobra.ExactArgs(1),
+		Use: service.Subcommand + " STEP", Short: "do one step for setup", Hidden: true, Args: cobra.MinimumNArgs(1),
 		Example: "  alsbot setup web1    # calls this command by itself",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := service.Root{Show: func(text string) { show(cmd.OutOrStdout(), text) }, NoteTrust: noteTrust}
@@ -107,7 +107,7 @@ func (c *cli) setupAsRoot() *cobra.Command {
 				l.cfg, l.advisor = cfg, c.advisor()
 				return newService{c, cmd, l}
 			}
-			switch err := root.Do(cmd.Context(), args[0]); {
+			switch err := root.Do(cmd.Context(), args[0], args[1:]...); {
 			case cmd.Context().Err() != nil:
 				return exitError(service.Interrupted)
 			case errors.Is(err, service.ErrShown):

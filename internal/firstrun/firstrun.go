@@ -215,11 +215,24 @@ func (s *Setup) authorize(ctx context.Context, public map[string]visit.Key) erro
 }
 
 func (s *Setup) start(ctx context.Context) error {
-	failure := service.Start(ctx)
+	var known []string
+	for _, server := range s.wishes.Servers {
+		if h, isKnown := s.present().Host(server.Server); isKnown && h.HasBackups() {
+			known = append(known, h.Name)
+		}
+	}
+	failure := service.Start(ctx, known)
 	if errors.Is(failure, context.Canceled) {
 		return failure
 	}
-	outcome, err := service.ReadOutcome.Run(ctx, struct{}{})
+	outcome, err := service.ReadOutcome.Run(ctx, known)
+	if len(outcome.Restores) > 0 {
+		s.offerRestores(outcome.Restores)
+		if failure != nil {
+			return errors.New("the config is in place, but a check has failed. The lines above say why")
+		}
+		return nil
+	}
 	if err == nil {
 		s.showOutcome(outcome)
 	}

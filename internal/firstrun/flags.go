@@ -17,6 +17,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/firstrun/change"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
@@ -96,7 +97,7 @@ var onHost = regexp.MustCompile(`^(.+?)(?: \([^()]*\))? on (\S+)$`)
 
 // words divides an answer at commas, or else at blanks.
 func words(answer string) []string {
-	if !strings.Contains(answer, ",") && !onHost.MatchString(answer) {
+	if !strings.Contains(answer, ",") && !onHost.MatchString(answer) && !source.IsStackPattern(answer) {
 		return strings.Fields(answer)
 	}
 	return strings.Split(answer, ",")

@@ -9,6 +9,8 @@ import (
 	"alsbot/internal/firstrun/change"
 	"alsbot/internal/firstrun/dialog"
 	"alsbot/internal/firstrun/service"
+	"alsbot/internal/machine/coverage"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
@@ -21,6 +23,9 @@ var thisMachine = hostform.Host{Host: "localhost"}
 
 // look uses the service's login for the hosts that the config has, root for this machine, and the person's login for the rest.
 func (s *Setup) look(ctx context.Context) error {
+	if err := s.lookAtNamedData(ctx); err != nil {
+		return err
+	}
 	if len(s.Wanted) == 0 && !slices.ContainsFunc(s.present().Hosts, s.regainsBackups) {
 		return nil
 	}
@@ -45,6 +50,27 @@ func (s *Setup) look(ctx context.Context) error {
 	here, err := service.LookHere.Run(ctx, struct{}{})
 	s.wishes.Servers = append(s.wishes.Servers, here.Server)
 	s.visit.Keys = append(s.visit.Keys, here.HostKeys...)
+	return err
+}
+
+// lookAtNamedData looks at the known hosts on which the sources for --paths or --ignore depend on what is there.
+func (s *Setup) lookAtNamedData(ctx context.Context) error {
+	var names []string
+	for _, h := range s.present().Hosts {
+		isAbout := func(entry string) bool { host, _ := coverage.SplitEntry(entry); return host == "" || host == h.Name }
+		hasStacks := slices.ContainsFunc(h.Terms.Sources, func(one source.Source) bool { return one.Kind == source.Compose })
+		if h.HasBackups() && slices.ContainsFunc(s.wishes.Paths.Adds, isAbout) || hasStacks && slices.ContainsFunc(s.wishes.Ignore.Adds, isAbout) {
+			names = prose.Unique(append(names, h.Name))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	found, err := service.LookAtKnown.Run(ctx, names)
+	s.wishes.Seen = map[string]coverage.Survey{}
+	for _, h := range found {
+		s.wishes.Seen[h.Name] = h.Data
+	}
 	return err
 }
 

@@ -116,7 +116,7 @@ func (s *Setup) gaps() []string {
 	bare := s.hostsWhere(func(h change.Host) bool { return !h.IsCore && !h.IsStaging && !h.HasBackups() })
 	add(len(bare) > 0, "All data on "+prose.NameOrCount(bare, "host")+", for which the config has no source.")
 	add(len(s.preview.Config.Ignore) > 0, "Left out on purpose: "+prose.List(s.preview.Config.Ignore)+".")
-	add(len(s.hostsWhere(change.Host.HasBackups)) > 0, "Other files, such as those in /opt. To add a path:\n  alsbot setup --paths HOST:PATH")
+	add(len(s.hostsWhere(change.Host.HasBackups)) > 0, "Other files, such as those in /home. To add a path:\n  alsbot setup --paths HOST:PATH")
 	add(s.place.IsBesideStore, "alsbot's history, if this machine's disk fails. The copies are on that disk too.")
 	return lines
 }
@@ -134,7 +134,7 @@ func (s *Setup) chores() (lines []string) {
 	add(gone == nil, "The file with the new keys is still here. Once it is on another machine, delete it:", "rm "+shell.Quote(s.archive))
 	add(!s.hasKeysToSave() && (offers || len(s.preview.Lines) > 0 || s.preview.HasSecrets),
 		"Save alsbot's keys and config after each change, and move that file to a safe place on another machine:",
-		"(umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)")
+		saveKeys)
 	add(len(s.besideCopies()) > 0 || s.place.IsBesideStore, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
 	add(!now.HasSlack && !now.HasTarget, "A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
 	add(len(now.Patches) == 0, "No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
@@ -180,6 +180,18 @@ func (s *Setup) addsOwnHostWithoutReboot() bool {
 		return server.IsOwn && !server.MayRebootSelf && !isKnown && !now.RebootsSelf
 	})
 }
+
+// offerRestores ends a call that has found a host without its data. Only that matters then.
+func (s *Setup) offerRestores(commands []string) {
+	lines := []string{"The service can log in. The host lacks the data of its backups, so setup has taken no new backup.",
+		"It needs its database servers or Docker, but start no application yet. To put the data back:"}
+	for _, command := range commands {
+		lines = append(lines, "  sudo alsbot "+command)
+	}
+	s.Say(append(lines, "If its host key is new, save alsbot's keys again:", "  "+saveKeys)...)
+}
+
+const saveKeys = "(umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)"
 
 func (s *Setup) showFarewell() {
 	done := "alsbot is set up."

@@ -14,8 +14,8 @@ import (
 // This file asks the questions of the first call. Each answer is tried at once, so a wrong one loses no other.
 
 func (s *Setup) ask(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{s.takeMail, s.takeCopies, s.plan, s.askStaging, s.askIgnore, s.askCopies, s.askPatch,
-		s.takeLateFlags, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
+	for _, step := range []func(context.Context) error{s.takeMail, s.takeCopies, s.plan, s.askStaging, s.askIgnore, s.askMerge, s.askCopies,
+		s.askPatch, s.takeLateFlags, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -58,4 +58,17 @@ func (s *Setup) askIgnore(ctx context.Context) error {
 	return s.Ask(ctx, q, func(answer string) error {
 		return s.try(ctx, func(w *change.Wishes) { w.Ignore = namesOf(words(answer)) })
 	})
+}
+
+func (s *Setup) askMerge(ctx context.Context) error {
+	if len(s.preview.Mergeable) == 0 {
+		return nil
+	}
+	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Merge them? (yes or no)", Default: "yes",
+		About: "These sources name single things, so a new site has no backup, and a deleted one fails the night:\n- " +
+			strings.Join(s.preview.Mergeable, "\n- ") + "\nalsbot can take /var/www, /srv and the stacks whole instead. The older backups stay."})
+	if !isYes || err != nil {
+		return err
+	}
+	return s.try(ctx, func(w *change.Wishes) { w.Merges = true })
 }

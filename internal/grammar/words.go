@@ -141,7 +141,8 @@ func split(text string) ([]word, error) {
 		return nil, model.Refuse(model.Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
 	}
 	var s splitter
-	for _, r := range withoutBold(unmarked(text)) {
+	runes := []rune(withoutBold(unmarked(text)))
+	for i, r := range runes {
 		r = plainBlank(r)
 		if r == '`' {
 			r = 'ˋ' // This looks like a backtick, but doesn't start code in a message that repeats the word.
@@ -150,7 +151,7 @@ func split(text string) ([]word, error) {
 			return nil, model.Refuse(model.Advise("Type the command on one line, without it."),
 				"%s can't be part of a command", prose.DescribeRune(r))
 		}
-		s.take(r)
+		s.take(r, runes[i+1:])
 	}
 	if s.quotes != "" {
 		return nil, model.Refuse(model.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.quotes)[0])
@@ -178,12 +179,17 @@ type splitter struct {
 	quoted    bool   // the present word began in quotes
 	quotes    string // the kind of quotes that are open, or ""
 	hasQuotes bool   // the present word contains quotes
+	isNested  bool   // a pair of curly quotes is open inside the quotes
 }
 
 // take adds the next character of a command: it opens or closes quotes, ends the present word, or becomes part of that word.
-func (s *splitter) take(r rune) {
+// Inside quotes, a pair of curly ones belongs to the word, as in the name of a file. rest has the characters that follow.
+func (s *splitter) take(r rune, rest []rune) {
 	kind := quotesOf(r)
 	switch {
+	case s.quotes == model.DoubleQuotes && kind == s.quotes && (s.isNested || opensPair(r, rest)):
+		s.isNested = !s.isNested
+		s.text.WriteRune('"')
 	case s.quotes != "" && kind == s.quotes:
 		s.quotes = ""
 	case s.quotes == "" && kind != "":
@@ -197,6 +203,12 @@ func (s *splitter) take(r rune) {
 		s.inWord = true
 		s.text.WriteRune(straightQuote(r))
 	}
+}
+
+// opensPair reports whether a character begins a quotation that a curly quote ends, before another quote ends the word.
+func opensPair(r rune, rest []rune) bool {
+	later := slices.DeleteFunc(slices.Clone(rest), func(other rune) bool { return quotesOf(other) != model.DoubleQuotes })
+	return (r == '“' || r == '„') && len(later) >= 2 && later[0] != '"' && !unicode.IsSpace(rest[0]) && rest[0] != '\''
 }
 
 // end completes the present word, if there is one.

@@ -99,9 +99,14 @@ type SeriesWork struct {
 	// A new backup is suspect if it has less than MinSize bytes, or if it is empty although HasData is set.
 	MinSize int64 `json:"min_size,omitempty"`
 	HasData bool  `json:"has_data,omitempty"`
+	// Earlier has what a new archive is compared with, place by place. Notes has what the plan itself leaves out of that archive.
+	Earlier *source.Earlier `json:"earlier,omitempty"`
+	Notes   source.Notes    `json:"notes,omitempty"`
 	// Obstacle says, as a clause, why the plan has no step for the series. Fix says what to do about that.
 	Obstacle string `json:"obstacle,omitempty"`
 	Fix      Advice `json:"mend,omitzero"`
+	// IsSkipped is true if that obstacle is no fault.
+	IsSkipped bool `json:"is_skipped,omitempty"`
 }
 
 // Target is how alsbot reaches a node and what it runs there, as the config

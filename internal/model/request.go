@@ -154,21 +154,23 @@ func RestoreDashes(s string) string {
 	return "--" + rest
 }
 
+var doubleQuote = regexp.MustCompile("[" + DoubleQuotes + "]")
+
 // Quote writes a word so that the parser reads it back unchanged.
 func Quote(s string) string {
 	if s != "" && !strings.ContainsAny(s, " \t"+marks+DoubleQuotes+SingleQuotes) && !strings.ContainsAny(s[:1], "-@") &&
 		RestoreDashes(s) == s {
 		return s
 	}
-	if !strings.Contains(s, `"`) {
+	if !strings.ContainsAny(s, DoubleQuotes) {
 		return `"` + s + `"`
 	}
-	if !strings.Contains(s, `'`) {
+	if !strings.ContainsAny(s, SingleQuotes) {
 		return `'` + s + `'`
 	}
 	// It has both kinds of quotes: quote the pieces between double quotes, and
 	// each double quote in single ones.
-	return `"` + strings.ReplaceAll(s, `"`, `"'"'"`) + `"`
+	return `"` + doubleQuote.ReplaceAllString(s, `"'$0'"`) + `"`
 }
 
 // NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. A CVE ID names none.

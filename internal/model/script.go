@@ -38,7 +38,8 @@ var (
 	// valueScripts are the scripts that are steps of plans and print key=value lines. A script that prints a log must not be here.
 	valueScripts = []string{"reboot-needed", "alsbot-boot-id", "alsbot-look", "alsbot-prepare", "alsbot-settle", "alsbot-keep",
 		"alsbot-put", "alsbot-same", "alsbot-read", "alsbot-file", "alsbot-backups", "alsbot-prune", "alsbot-report", "alsbot-agents",
-		"alsbot-newrelic", "alsbot-quota", "alsbot-storage", "alsbot-data", "alsbot-source"}
+		"alsbot-newrelic", "alsbot-quota", "alsbot-storage", "alsbot-data", "alsbot-source",
+		"alsbot-missing-unpack", "alsbot-missing-put"}
 )
 
 // MarkerTest returns a function that recognizes the lines which the step prints for alsbot, and which people aren't shown. The

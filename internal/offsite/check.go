@@ -124,13 +124,38 @@ func (r Record) fields() []field {
 
 // IsPart reports whether a part is one that a backup can have.
 func IsPart(p source.Part) bool {
+	if !isLayout(p.Layout) || p.Stack != "" && !source.IsContainerName(p.Stack) {
+		return false
+	}
 	if !p.Kind.HasServers() {
-		return p.Kind == source.Paths && len(p.Paths) > 0 && all(p.Paths, IsPath) && p.Server+p.Database == "" && !p.Accounts
+		isKind := p.Kind == source.Paths && p.Stack == "" || p.Kind == source.Compose && p.Stack != ""
+		return isKind && len(p.Paths) > 0 && all(p.Paths, IsPath) && p.Server+p.Database == "" && !p.Accounts
 	}
 	const longest = 256
 	isName := len(p.Database) <= longest && !strings.ContainsRune(p.Database, 0)
 	isServer := serverForm.MatchString(p.Server) || source.IsContainerName(p.Container())
 	return len(p.Paths) == 0 && isServer && isName && p.Accounts == (p.Database == "")
+}
+
+// isLayout checks what a restore passes to a host. Messages quote the paths of a layout, so those may have any character.
+func isLayout(l source.Layout) bool {
+	var names []string
+	for _, p := range l.Places {
+		if v := p.Volume; v != nil {
+			names = append(names, v.Name, v.Stack, v.Key)
+		}
+		names = append(names, p.Container, p.Service)
+		if !path.IsAbs(p.Path) || path.Clean(p.Path) != p.Path || p.Path == "/" || p.Lost != nil && !idForm.MatchString(p.Lost.Backup) {
+			return false
+		}
+	}
+	for _, s := range l.Project.Servers {
+		names = append(names, s.Container, s.Service)
+		if s.IsArchived && !path.IsAbs(s.Directory) {
+			return false
+		}
+	}
+	return all(names, func(name string) bool { return name == "" || source.IsContainerName(name) })
 }
 
 // IsPath reports whether a text is a clean, absolute path that a message can show.

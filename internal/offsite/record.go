@@ -112,7 +112,7 @@ func (b Backup) Archive() backups.Archive {
 		Path: b.Path, File: b.Step, Source: b.Source, Files: b.Files, Unpacked: b.Unpacked, Notes: b.Gaps.Gaps(),
 		Core: b.Core, Version: b.Kato, Services: b.Services, Unsorted: b.Unsorted}
 	if b.Source != nil {
-		a.File = b.Source.Name()
+		a.File, a.Notes = b.Source.Name(), a.Notes.WithLosses(b.Source.Layout)
 	}
 	return a
 }

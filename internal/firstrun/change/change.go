@@ -53,6 +53,8 @@ type Result struct {
 	Notes []string
 	// Proposed names the data that gets a source, and Left has a sentence for each thing that doesn't.
 	Proposed, Left []string
+	// Mergeable names the sources of the wished hosts that a root or a stack would have.
+	Mergeable []string
 }
 
 const (
@@ -87,13 +89,15 @@ type editor struct {
 	// added has the names of the clusters that are new, and servers the wished servers by the names that the config has for them.
 	added   []string
 	servers map[string]Server
+	// kept has the exclusions of each host's merged sources.
+	kept map[string][]string
 }
 
 var at = yamledit.At
 
 // Apply returns the installation that some wishes make of the present one. It writes no file of the service.
 func Apply(p Present, w Wishes) (Result, error) {
-	e := &editor{Wishes: w, present: p, servers: map[string]Server{}}
+	e := &editor{Wishes: w, present: p, servers: map[string]Server{}, kept: map[string][]string{}}
 	e.Result = Result{Config: &config.Config{}, Secrets: map[string]string{}, NamedPaths: p.NamedPaths}
 	var err error
 	if p.Text != "" {

@@ -147,16 +147,18 @@ func TestACallChangesOnlyTheLinesThatItAsksFor(t *testing.T) {
 		want string
 	}{
 		"a host with known data": {Wishes{Servers: []Server{server("web3", site)}}, `>- {name: web3, roles: [web]}
-<- {paths: [/srv/site], on: [web1, web2]}
->- {paths: [/srv/site], on: [web1, web2, web3]}`},
+<- {paths: [/srv], skip_shares: true, on: [web1, web2]}
+>- {paths: [/srv], skip_shares: true, on: [web1, web2, web3]}`},
 		"a database that is only stopped": {Wishes{Servers: []Server{server("db1")}}, ``},
-		"data that has vanished on one host": {Wishes{Ignore: Names{Adds: []string{"web2:/srv/site"}}}, `<- {paths: [/srv/site], on: [web1, web2]}
->- {paths: [/srv/site], on: [web1]}
+		"data that has vanished on one host": {Wishes{Ignore: Names{Adds: []string{"web2:/srv/site"}}},
+			`<- {paths: [/srv], skip_shares: true, on: [web1, web2]}
+>- {paths: [/srv], skip_shares: true, on: [web1]}
+>- {paths: [/srv], skip_shares: true, exclude: [/srv/site], on: web2}
 >ignore: ["web2:/srv/site"]`},
 		"a database and a subfolder": {Wishes{Ignore: Names{Adds: []string{"shop", "/srv/site/cache"}}}, `<- {postgresql: all, on: db1}
-<- {paths: [/srv/site], on: [web1, web2]}
+<- {paths: [/srv], skip_shares: true, on: [web1, web2]}
 >- {postgresql: all, on: db1, exclude: [shop]}
->- {paths: [/srv/site], on: [web1, web2], exclude: [/srv/site/cache]}
+>- {paths: [/srv], skip_shares: true, on: [web1, web2], exclude: [/srv/site/cache]}
 >ignore: [shop, /srv/site/cache]`},
 		"no named paths": {Wishes{Paths: Names{Clears: true}}, `<- {paths: [/opt/shop], on: web1}`},
 		"a host leaves": {Wishes{Remove: []string{"db1"}}, `<- {name: db1, roles: [db]}
@@ -193,12 +195,12 @@ func TestWithYesAnEditedConfigGetsNoSourceForAKnownHost(t *testing.T) {
 	p := present(t, readme(t))
 	p.IsEdited = true
 	w := Wishes{Servers: []Server{server("web1", site), server("web3", site)}, IsUnattended: true}
-	if r := applied(t, p, w); !strings.Contains(r.Text, "{paths: [/srv/site], on: web3}") ||
+	if r := applied(t, p, w); !strings.Contains(r.Text, "{paths: [/srv], skip_shares: true, on: web3}") ||
 		!strings.Contains(fmt.Sprint(r.Left), "alsbot setup web1") {
 		t.Errorf("%s\n%s", r.Left, r.Text)
 	}
 	w.IsUnattended = false
-	if r := applied(t, p, w); !strings.Contains(r.Text, "{paths: [/srv/site], on: [web1, web3]}") || len(r.Left) > 0 {
+	if r := applied(t, p, w); !strings.Contains(r.Text, "{paths: [/srv], skip_shares: true, on: [web1, web3]}") || len(r.Left) > 0 {
 		t.Errorf("%s\n%s", r.Left, r.Text)
 	}
 }

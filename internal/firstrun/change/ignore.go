@@ -55,6 +55,9 @@ func (e *editor) ignoreEntry(entry string) error {
 		}
 		isContainer := slices.ContainsFunc(cl.Backup.Sources, func(s config.Source) bool { return s.Container == pattern })
 		e.reviseSources(cl, host, func(s source.Source) (source.Source, bool) {
+			if s.Kind == source.Compose {
+				return e.withoutInStacks(s, hostsOf(cl, s), host, pattern)
+			}
 			if isContainer {
 				return s, s.Container != pattern
 			}
@@ -62,6 +65,24 @@ func (e *editor) ignoreEntry(entry string) error {
 		})
 	}
 	return e.reload()
+}
+
+// withoutInStacks is withoutData for a source of stacks on some hosts. only is the host that the pattern is for, or "".
+func (e *editor) withoutInStacks(s source.Source, hosts []string, only, pattern string) (_ source.Source, isLeft bool) {
+	if len(s.Names) > 0 && source.IsStackPattern(pattern) {
+		s.Names = slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return matches(pattern, source.StackName(name)) })
+		return s, len(s.Names) > 0
+	}
+	for _, host := range slices.DeleteFunc(hosts, func(host string) bool { return only != "" && host != only }) {
+		s.Exclude = prose.Unique(slices.Concat(s.Exclude, coverage.ExcludedFromStacks(e.dataOf(host), pattern)))
+		_, named := coverage.Compare(host, e.dataOf(host), coverage.Terms{Ignore: []string{pattern}})
+		for _, item := range named {
+			if s.HasStack(item.Stack) && (item.Path == "" || item.Target != "") {
+				e.Notes = prose.Unique(append(e.Notes, item.Name()+" keeps its backup, because it belongs to the "+source.StackName(item.Stack)+"."))
+			}
+		}
+	}
+	return s, true
 }
 
 // mayMatch is false for an entry that is certainly a mistake: setup has looked at all hosts that it applies to, and it names nothing there.
@@ -161,7 +182,7 @@ func (e *editor) clearIgnored() error {
 			s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), func(excluded string) bool {
 				return slices.ContainsFunc(cl.Backup.Ignore, func(entry string) bool {
 					_, pattern := coverage.SplitEntry(entry)
-					return pattern == excluded
+					return pattern == excluded || s.Kind == source.Compose && strings.HasSuffix(excluded, "/volumes/"+pattern+"/_data")
 				})
 			})
 			return s, true

@@ -32,6 +32,14 @@ func (e *editor) wished(cl config.Cluster, h config.Host) (s Server, isWished bo
 	return s, isWished && s.ID() == idOf(cl, h)
 }
 
+// dataOf returns what this call has seen of a host's data. That is nothing if it hasn't looked.
+func (e *editor) dataOf(host string) coverage.Survey {
+	if s, isWished := e.servers[host]; isWished {
+		return s.Data
+	}
+	return e.Seen[host]
+}
+
 // ownHosts returns the names that a cluster has for the alsbot host.
 func (e *editor) ownHosts(cl config.Cluster) []string {
 	return slices.DeleteFunc(cl.HostNames(), func(name string) bool {
@@ -57,7 +65,7 @@ func (e *editor) sourceList(cl config.Cluster) yamledit.Path {
 }
 
 func (e *editor) addSources() error {
-	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.ignore, e.addFinds, e.excludeOwnFiles} {
+	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.ignore, e.merge, e.addFinds, e.fitDisks, e.excludeOwnFiles} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -84,6 +92,9 @@ func (e *editor) addFinds() error {
 		for _, f := range e.finds(cl, named, isAskedFor).Finds {
 			if f.NeedsNoDecision() {
 				f.Source.On = f.Hosts
+				for _, host := range f.Hosts {
+					f.Source.Exclude = e.withKept(f.Source, host, f.Source.Exclude)
+				}
 				found = append(found, f.Source)
 				e.Proposed = append(e.Proposed, f.String())
 			}
@@ -102,6 +113,9 @@ func (e *editor) namedSources(cl config.Cluster) (sources []source.Source) {
 		lacking := withoutPath(cl, wanted, name)
 		if len(lacking) < len(wanted) {
 			s.On = lacking
+		}
+		for _, one := range lacking { // An archive of a server's files would be torn, and a restore would bring them back.
+			s.Exclude = prose.Unique(append(s.Exclude, e.dataOf(one).Below(name, e.dataOf(one).Live)...))
 		}
 		if len(lacking) > 0 {
 			sources = append(sources, s)

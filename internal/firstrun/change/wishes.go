@@ -2,6 +2,7 @@ package change
 
 import (
 	"alsbot/internal/machine/coverage"
+	"alsbot/internal/planning/capacity"
 	"alsbot/internal/setup/firstconfig"
 )
 
@@ -13,6 +14,10 @@ type Wishes struct {
 	Remove  []string
 
 	Staging, Ignore, Paths Names
+	// Seen has the data of the known hosts that Ignore or Paths are about. Those hosts get no other source by that.
+	Seen map[string]coverage.Survey
+	// Merges replaces the single sources of Result.Mergeable by those that follow the server.
+	Merges bool
 
 	Copies string
 	Bucket *Bucket
@@ -40,7 +45,8 @@ type Wishes struct {
 // Server is a server with what a look has found there.
 type Server struct {
 	firstconfig.Server
-	Data coverage.Survey
+	Data  coverage.Survey
+	Scale capacity.Scale
 	// IsOwn is true for the alsbot host. IsLocal is true if setup has looked at it without SSH, and gives the service its login as root.
 	IsOwn, IsLocal bool
 	// MayRebootSelf is true for the host that was named as localhost.

@@ -25,9 +25,9 @@ type Preview struct {
 	Base   string
 	Lines  []change.Line
 	Config change.Overview
-	// Notes, Proposed, Left and Rotations are those of change.Result.
-	Notes, Proposed, Left []string
-	Rotations             []change.Rotation
+	// Notes, Proposed, Left, Mergeable and Rotations are those of change.Result.
+	Notes, Proposed, Left, Mergeable []string
+	Rotations                        []change.Rotation
 	// Leaving names the hosts to retire, and MissingKeys the SSH keys that the service doesn't have yet.
 	Leaving, MissingKeys []string
 	HasSecrets, Encrypts bool
@@ -66,7 +66,8 @@ func (root Root) plan(ctx context.Context, w change.Wishes) (p Preview, err erro
 		return p, err
 	}
 	p = Preview{Base: digest(in.raw), Lines: r.Difference(in.Text), Config: change.Describe(r.Config, in.IsOwn), Notes: r.Notes,
-		Proposed: r.Proposed, Left: r.Left, Rotations: r.Rotations, HasSecrets: len(r.Secrets) > 0, Encrypts: r.Secrets[firstconfig.OfAge] != ""}
+		Proposed: r.Proposed, Left: r.Left, Mergeable: r.Mergeable, Rotations: r.Rotations, HasSecrets: len(r.Secrets) > 0,
+		Encrypts: r.Secrets[firstconfig.OfAge] != ""}
 	for _, l := range r.Leaving {
 		p.Leaving = prose.Unique(append(p.Leaving, l.Name))
 	}

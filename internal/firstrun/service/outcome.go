@@ -19,6 +19,8 @@ type Outcome struct {
 	Backups []Backup
 	// Next has each schedule, the earliest first.
 	Next []Scheduled
+	// Restores has a command for each host of the call that lacks all its data.
+	Restores []string
 }
 
 // Backup is the newest backup of one thing.
@@ -40,7 +42,7 @@ type Scheduled struct {
 	Asks             bool
 }
 
-func (root Root) readOutcome(ctx context.Context, _ struct{}) (o Outcome, err error) {
+func (root Root) readOutcome(ctx context.Context, known []string) (o Outcome, err error) {
 	cfg, err := Load()
 	if err != nil {
 		return o, err
@@ -50,7 +52,11 @@ func (root Root) readOutcome(ctx context.Context, _ struct{}) (o Outcome, err er
 		if err != nil {
 			return o, err
 		}
-		o.Backups = append(o.Backups, found...)
+		restores, err := rebuiltAmong(ctx, root.Connect(cfg), cl, known)
+		if err != nil {
+			return o, err
+		}
+		o.Backups, o.Restores = append(o.Backups, found...), append(o.Restores, restores...)
 	}
 	for _, s := range cfg.Schedules {
 		if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil { // The check has reported a wrong line.

@@ -56,7 +56,7 @@ func CanRun(ctx context.Context) error {
 }
 
 // start goes on after a failed check, so that a wrong mail server doesn't keep the hosts without a backup.
-func (root Root) start(ctx context.Context) error {
+func (root Root) start(ctx context.Context, known []string) error {
 	cfg, err := Load()
 	if err != nil {
 		return err
@@ -86,7 +86,11 @@ func (root Root) start(ctx context.Context) error {
 	}
 	bot := root.Connect(cfg)
 	for _, cl := range withBackups(cfg) {
-		if err := root.backUp(ctx, bot, cl, notes.lastChange(cl)); errors.Is(err, ErrShown) {
+		restores, err := rebuiltAmong(ctx, bot, cl, known)
+		if err == nil && len(restores) == 0 {
+			err = root.backUp(ctx, bot, cl, notes.lastChange(cl))
+		}
+		if errors.Is(err, ErrShown) {
 			failure = err
 		} else if err != nil {
 			return err

@@ -39,7 +39,7 @@ const (
 	Prepare     Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
 	Pack        Step[Installation, []byte]              = "pack"
 	Install     Step[Installation, bool]                = "install" // The result is false if the config is no longer that of the plan.
-	ReadOutcome Step[struct{}, Outcome]                 = "outcome"
+	ReadOutcome Step[[]string, Outcome]                 = "outcome"
 )
 
 // RefusedError is the failure of a step that root has tried.
@@ -56,12 +56,12 @@ type reply[Out any] struct {
 }
 
 // asRoot runs a step in this program, through sudo unless the caller is root.
-func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer) error {
+func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer, args ...string) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	argv := []string{program, Subcommand, step}
+	argv := append([]string{program, Subcommand, step}, args...)
 	if os.Getuid() != 0 {
 		argv = append([]string{"sudo", "--"}, argv...)
 	}
@@ -99,7 +99,10 @@ func (s Step[In, Out]) Run(ctx context.Context, in In) (out Out, err error) {
 }
 
 // Start checks the config, starts the service, and takes the first backup. It prints its own errors.
-func Start(ctx context.Context) error { return asRoot(ctx, startStep, os.Stdin, os.Stdout) }
+// known has the hosts of the call that the config had before. A cluster gets no backup while one of those lacks its data.
+func Start(ctx context.Context, known []string) error {
+	return asRoot(ctx, startStep, os.Stdin, os.Stdout, known...)
+}
 
 // Root does the steps. Its functions are those of the command line.
 type Root struct {
@@ -110,7 +113,7 @@ type Root struct {
 }
 
 // Do does one step for the process that has started this one.
-func (root Root) Do(ctx context.Context, step string) error {
+func (root Root) Do(ctx context.Context, step string, args ...string) error {
 	switch step {
 	case string(ReadState):
 		return ReadState.answer(ctx, readState)
@@ -129,7 +132,7 @@ func (root Root) Do(ctx context.Context, step string) error {
 	case string(Install):
 		return Install.answer(ctx, root.install)
 	case startStep:
-		return root.start(ctx)
+		return root.start(ctx, args)
 	case string(ReadOutcome):
 		return ReadOutcome.answer(ctx, root.readOutcome)
 	}

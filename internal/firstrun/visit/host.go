@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"alsbot/executor"
@@ -14,6 +15,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/ops/hostbackup"
+	"alsbot/internal/planning/capacity"
 	"alsbot/internal/survey"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -42,6 +44,14 @@ func Inspect(ctx context.Context, r survey.Reader, s *change.Server, terms cover
 	probes := hostbackup.SurveyProbes([]string{s.Name}, map[string]coverage.Terms{s.Name: terms})
 	results, _ := r.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, probes) // A survey has its own doubt.
 	s.Data = hostbackup.ReadSurveys(results)[s.Name]
+	paths := slices.Clone(s.Data.Live)
+	for _, item := range s.Data.Items {
+		if item.Path != "" && !item.IsShare {
+			paths = append(paths, item.Path)
+		}
+	}
+	scale, _, _ := r.Read(ctx, nil, capacity.ScaleProbe(s.Name, paths)) // Without figures, setup keeps the default directory.
+	s.Scale = capacity.ReadScale(scale, paths)
 	// If apt can't list its archives, setup only lacks the offer of --all.
 	policy, _, _ := r.Read(ctx, nil, model.Step{Node: s.Name, Argv: []string{"env", "LC_ALL=C", "apt-cache", "policy"}})
 	s.Vendors = vendorsIn(string(policy))

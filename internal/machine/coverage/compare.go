@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -19,14 +20,15 @@ type Find struct {
 	// Source would back the data up. It has no kind if no source can.
 	Source source.Source
 	// Since is when the newest part of the data was found. It is zero for data that the last survey hasn't counted as a find.
-	Since time.Time
+	Since       time.Time
+	hasDatabase bool // The find is a stack with a running database server.
 }
 
 // newFor is how long a find needs a person, unless it is a database.
 const newFor = 24 * time.Hour
 
 // IsLasting reports whether the find needs a person until the config covers it.
-func (f Find) IsLasting() bool { return f.Kind == Database && !f.IsStopped }
+func (f Find) IsLasting() bool { return f.Kind == Database && !f.IsStopped || f.hasDatabase }
 
 // NeedsYou reports whether somebody has to decide about the find.
 func (f Find) NeedsYou(now time.Time) bool {
@@ -52,13 +54,28 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 		case saved:
 		}
 	}
-	finds = c.joinFiles(joinDatabases(finds))
+	finds = c.joinFiles(joinDatabases(joinStacks(finds)))
 	for i := range finds {
 		finds[i].Hosts = []string{host}
 		finds[i].Source = c.sourceFor(finds[i], leftOut)
 		finds[i].Source.On = finds[i].Hosts
 	}
 	return finds, leftOut
+}
+
+// Archived returns the files of a host that the archives of its sources have.
+func Archived(s Survey, t Terms) []Item {
+	c := comparison{s, t}
+	return slices.DeleteFunc(slices.Clone(s.Items), func(i Item) bool {
+		return i.Path == "" || i.IsShare || c.needsNoArchive(c.Real(i.Path)) || c.fateOf(i) != saved
+	})
+}
+
+// ExcludedFromStacks returns the patterns with which a source of stacks leaves out what a pattern of backup.ignore names.
+func ExcludedFromStacks(s Survey, pattern string) []string {
+	t := Terms{Ignore: []string{pattern}}
+	_, leftOut := Compare("", s, t)
+	return comparison{s, t}.ignoredInStacks(leftOut)
 }
 
 type comparison struct {
@@ -85,6 +102,8 @@ func (c comparison) fateOf(item Item) fate {
 	}
 	for _, s := range c.Sources {
 		switch {
+		case s.Kind == source.Compose:
+			best = max(best, c.fateInStack(s, item))
 		case !s.Kind.HasServers():
 			best = max(best, c.fateInArchive(s, item))
 		case item.Kind != Database, item.Container != s.Container, item.Database == "" && len(s.Names) > 0:
@@ -104,13 +123,18 @@ func (c comparison) needsNoArchive(real string) bool {
 }
 
 func (c comparison) ignores(pattern string, item Item) bool {
-	names := []string{item.Database, item.Server, item.Container, item.Volume}
+	names := []string{item.Database, item.Server, item.Container, item.Volume, item.Service}
 	if path.IsAbs(pattern) {
 		names = slices.Concat(upwards(item.Server), upwards(item.Path), upwards(c.Real(item.Path)))
 	}
 	product := source.Kind(strings.ToLower(pattern))
-	return string(product) == item.Product || product.HasServers() && product.StandsFor(item.part().Kind) ||
+	return namesStack(pattern, item.Stack) || string(product) == item.Product || product.HasServers() && product.StandsFor(item.part().Kind) ||
 		slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) || name == c.Real(pattern) })
+}
+
+// namesStack reports whether a pattern of backup.ignore stands for a whole stack.
+func namesStack(pattern, stack string) bool {
+	return stack != "" && source.IsStackPattern(pattern) && matches(pattern, source.StackName(stack))
 }
 
 // fateInArchive compares real paths, because an archive has only the link if a link is below one of its paths.
@@ -122,7 +146,44 @@ func (c comparison) fateInArchive(s source.Source, item Item) fate {
 	if s.ExcludedBy(real) != "" || real != item.Path && s.ExcludedBy(item.Path) != "" {
 		return waived
 	}
+	if s.SkipShares && item.IsShare {
+		return lacking
+	}
 	return saved
+}
+
+// fateInStack leaves the databases of a container to the source that names it.
+func (c comparison) fateInStack(s source.Source, item Item) fate {
+	isNamed := func(other source.Source) bool { return other.Container == item.Container }
+	switch {
+	case item.Kind == Database && slices.ContainsFunc(c.Sources, isNamed):
+		return lacking
+	case s.HasStack(item.Stack) && (item.Path == "" || s.ExcludedBy(c.Real(item.Path)) == ""):
+		return saved
+	case item.Stack != "" && (len(s.Names) == 0 || slices.Contains(s.Names, item.Stack)):
+		return waived
+	}
+	return lacking
+}
+
+// joinStacks makes one find of all that a stack has. The databases that a source of their container leaves out stay apart.
+func joinStacks(all []Find) (joined []Find) {
+	stacks := map[string]int{}
+	for _, f := range all {
+		if f.Stack == "" || f.Database != "" {
+			f.Stack = ""
+			joined = append(joined, f)
+			continue
+		}
+		if _, isKnown := stacks[f.Stack]; !isKnown {
+			stacks[f.Stack] = len(joined)
+			joined = append(joined, Find{Item: Item{Kind: Stack, Stack: f.Stack}, Since: f.Since})
+		}
+		whole := &joined[stacks[f.Stack]]
+		whole.include(f.Since)
+		whole.hasDatabase = whole.hasDatabase || f.IsLasting()
+	}
+	return joined
 }
 
 // joinDatabases makes one find of the databases of each server.
@@ -193,28 +254,74 @@ func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 			case other.Server != item.Server: // A source can't exclude a server.
 				return source.Source{Kind: s.Kind, Names: f.Databases}
 			default:
-				s.Exclude = append(s.Exclude, literal(other.Database))
+				s.Exclude = append(s.Exclude, source.Literal(other.Database))
 			}
 		}
+	case item.Kind == Stack:
+		s = source.Source{Kind: source.Compose, Exclude: c.ignoredInStacks(leftOut)}
 	case item.Path != "" && !item.IsEmpty:
-		s = source.Source{Kind: source.Paths, Names: []string{item.Path}}
-		// Paths has patterns too, and leftOut has what those match.
-		others := slices.DeleteFunc(c.Paths(), func(name string) bool { return strings.ContainsAny(name, "*?") })
-		others = append(others, c.Live...)
-		for _, other := range leftOut {
-			others = append(others, other.Path)
-		}
-		for _, other := range c.Items {
-			if other.IsShare && !item.IsShare {
-				others = append(others, other.Path)
-			}
-		}
-		for _, other := range others {
-			if rest, isBelow := strings.CutPrefix(c.Real(other), c.Real(item.Path)+"/"); isBelow {
-				s.Exclude = append(s.Exclude, literal(item.Path+"/"+rest))
-			}
-		}
+		s = c.archiveFor(item, leftOut)
 	}
 	s.Exclude = prose.Unique(s.Exclude)
 	return s
+}
+
+// RootOf returns the root whose archive would have a path, or "".
+func (s Survey) RootOf(name string) string {
+	for _, root := range Roots {
+		isShare := slices.ContainsFunc(s.Items, func(i Item) bool { return i.IsShare && source.IsWithin(s.Real(name), s.Real(i.Path)) })
+		if source.IsWithin(s.Real(name), s.Real(root)) && !isShare {
+			return root
+		}
+	}
+	return ""
+}
+
+// archiveFor returns the source of paths for an item. It takes a root whole, so that a new site has a backup from its first night.
+func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
+	root := c.RootOf(item.Path)
+	if slices.ContainsFunc(c.Own, func(own string) bool { return source.IsWithin(root, own) }) { // The copies lie directly in the root.
+		root = ""
+	}
+	top := cmp.Or(root, item.Path)
+	s := source.Source{Kind: source.Paths, Names: []string{top}, SkipShares: root != ""}
+	// Paths has patterns too, and leftOut has what those match.
+	others := slices.DeleteFunc(c.Paths(), func(name string) bool { return strings.ContainsAny(name, "*?") })
+	for _, other := range leftOut {
+		others = append(others, other.Path)
+	}
+	for _, other := range c.Items {
+		if other.IsShare && !item.IsShare && !s.SkipShares {
+			others = append(others, other.Path)
+		}
+	}
+	s.Exclude = c.Below(top, append(others, c.Live...))
+	return s
+}
+
+// Below returns the patterns of exclude for those of some paths that are below a directory.
+func (s Survey) Below(top string, paths []string) (patterns []string) {
+	for _, other := range paths {
+		if rest, isBelow := strings.CutPrefix(s.Real(other), s.Real(top)+"/"); isBelow {
+			patterns = append(patterns, source.Literal(top+"/"+rest))
+		}
+	}
+	return patterns
+}
+
+// ignoredInStacks returns the patterns of exclude for the stacks, and for their files, that backup.ignore names.
+func (c comparison) ignoredInStacks(leftOut []Item) (patterns []string) {
+	for _, item := range leftOut {
+		isWhole := slices.ContainsFunc(c.Ignore, func(pattern string) bool { return namesStack(pattern, item.Stack) })
+		if item.Stack != "" && !isWhole && item.Path != "" && item.Target == "" {
+			patterns = append(patterns, source.Literal(c.Real(item.Path)))
+		}
+	}
+	for _, pattern := range c.Ignore {
+		isInStack := func(i Item) bool { return i.Stack != "" && source.IsWithin(pattern, i.Path) }
+		if source.IsStackPattern(pattern) || slices.ContainsFunc(c.Items, isInStack) {
+			patterns = append(patterns, pattern)
+		}
+	}
+	return patterns
 }

@@ -49,24 +49,35 @@ func databases(names ...string) (items []coverage.Item) {
 
 func TestWhatIsOffered(t *testing.T) {
 	contained := []coverage.Item{{Kind: coverage.Database, Product: "mariadb", Container: "db"}}
+	stack := []coverage.Item{{Kind: coverage.Database, Product: "mariadb", Container: "db", Stack: "shop"},
+		{Kind: coverage.Files, Path: "/srv/shop", Stack: "shop"}}
 	for _, c := range []struct {
 		items      []coverage.Item
 		keys, want string
 	}{
-		{files("/srv/shop2"), "sources: [{paths: [/srv/shop]}]", "{paths: [/srv/shop2], on: web1}"},
-		{files("/srv/shop"), "sources: [{paths: [/srv], on: web2}]", "{paths: [/srv/shop], on: web1}"},
-		{files("/srv/shop"), "sources: [{paths: [/srv/shop/up]}]", "{paths: [/srv/shop], exclude: [/srv/shop/up], on: web1}"},
-		{files("/srv/shop", "/srv/shop/up"), "", "{paths: [/srv/shop], on: web1}"},
+		{files("/opt/shop2"), "sources: [{paths: [/opt/shop]}]", "{paths: [/opt/shop2], on: web1}"},
+		{files("/opt/shop"), "sources: [{paths: [/opt], on: web2}]", "{paths: [/opt/shop], on: web1}"},
+		{files("/opt/shop"), "sources: [{paths: [/opt/shop/up]}]", "{paths: [/opt/shop], exclude: [/opt/shop/up], on: web1}"},
+		{files("/opt/shop", "/opt/shop/up"), "", "{paths: [/opt/shop], on: web1}"},
 		{files("/srv/shared", "/srv/copies"), "fetch: /srv/copies", ""},
 		{files("/srv/shop"), "fetch: /srv", "{paths: [/srv/shop], on: web1}"},
 		{files("/srv/link"), "sources: [{paths: [/srv]}]", "{paths: [/srv/link], on: web1}"},
 		{files("/srv/link"), "sources: [{paths: [/data]}]", ""},
 		{files("/srv/cache"), "sources: [{paths: [/srv], exclude: [cache]}]", ""},
-		{files("/srv/a", "/srv/b"), `ignore: ["web2:/srv/a", "web1:/srv/b/"]`, "{paths: [/srv/a], on: web1}"},
+		{files("/srv/a", "/srv/b"), `ignore: ["web2:/srv/a", "web1:/srv/b/"]`,
+			"{paths: [/srv], skip_shares: true, exclude: [/srv/b, /srv/shared], on: web1}"},
 		{files("/srv/a", "/srv/b", "/srv/c", "/srv/d", "/srv/e", "/srv/f", "/srv/old1"), `ignore: ["/srv/old*"]`,
-			"{paths: [/srv], exclude: [/srv/shared, /srv/old1], on: web1}"},
+			"{paths: [/srv], skip_shares: true, exclude: [/srv/shared, /srv/old1], on: web1}"},
 		{append(files("/var/www"), coverage.Item{Kind: coverage.Files, Path: "/var/www/nas", IsShare: true}), "",
-			"{paths: [/var/www], exclude: [/var/www/nas], on: web1}, {paths: [/var/www/nas], on: web1}"},
+			"{paths: [/var/www], skip_shares: true, on: web1}, {paths: [/var/www/nas], on: web1}"},
+		{[]coverage.Item{{Kind: coverage.Files, Path: "/var/www/nas", IsShare: true}}, "sources: [{paths: [/var/www], skip_shares: true}]",
+			"{paths: [/var/www/nas], on: web1}"},
+		{stack, "", "{compose: all, on: web1}"},
+		{stack, "sources: [{compose: all}]", ""},
+		{stack, "sources: [{compose: [wiki]}]", "{compose: all, on: web1}"},
+		{stack, `sources: [{compose: all, exclude: "stack s*"}]`, ""},
+		{stack, `ignore: [/srv/shop/cache, "stack test"]`, `{compose: all, exclude: [/srv/shop/cache, "stack test"], on: web1}`},
+		{stack, `ignore: "stack shop"`, ""},
 		{databases("wiki", "shop"), "sources: [{mysql: [wiki]}]", "{mariadb: all, on: web1}"},
 		{databases("wiki", "test"), "sources: [{mysql: all, exclude: [test]}]", ""},
 		{databases("wiki"), "sources: [{postgresql: all}, {paths: [/var/lib/mysql]}]", "{mariadb: all, on: web1}"},

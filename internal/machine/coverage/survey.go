@@ -24,6 +24,7 @@ const (
 	Database Kind = "database" // A source can dump the item: a database, or all those of a server that hasn't listed them.
 	Server   Kind = "server"   // The item is a server that no source can dump.
 	Files    Kind = "files"    // The item is a directory or a file.
+	Stack    Kind = "stack"    // Only a find has this kind. It stands for the items of one stack.
 )
 
 // These products come in addition to the kinds of package source.
@@ -44,6 +45,11 @@ type Item struct {
 	Container string `json:"container,omitempty"`
 	IsGuest   bool   `json:"is_guest,omitempty"`
 	Volume    string `json:"volume,omitempty"`
+	// Target is where the container mounts an anonymous volume. Service is the unit of systemd that works in the directory.
+	Target  string `json:"target,omitempty"`
+	Service string `json:"service,omitempty"`
+	// Stack names the stack of Compose whose backup has the item.
+	Stack string `json:"stack,omitempty"`
 	// Path is set if an archive of that path saves the item. IsEmpty is true if the path has no file yet.
 	Path    string `json:"path,omitempty"`
 	IsEmpty bool   `json:"is_empty,omitempty"`
@@ -56,9 +62,17 @@ type Item struct {
 // key identifies an item from one survey to the next.
 func (i Item) key() string {
 	if i.Kind == Files {
-		return i.Path
+		return cmp.Or(i.anonymous(), i.Path)
 	}
 	return strings.Join([]string{i.Product, i.Server, i.Container, i.Database}, " ")
+}
+
+// anonymous identifies an anonymous volume, whose path changes with its container. It is "" for other items.
+func (i Item) anonymous() string {
+	if i.Target == "" {
+		return ""
+	}
+	return i.Container + ":" + i.Target
 }
 
 func (i Item) part() source.Part {
@@ -98,7 +112,7 @@ func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 		}
 		return since
 	}
-	s.Items = withKnownDatabases(s.Items, earlier.Items)
+	s.Items = withKnownStacks(withKnownDatabases(s.Items, earlier.Items), earlier.Items)
 	if s.Doubt != "" {
 		s = s.with(earlier)
 	}
@@ -138,6 +152,24 @@ func withKnownDatabases(items, earlier []Item) (all []Item) {
 		}
 	}
 	return all
+}
+
+// withKnownStacks leaves the folders of a stack that is down to that stack. Docker knows nothing of them, but their backup goes on.
+func withKnownStacks(items, earlier []Item) []Item {
+	stacks := map[string]string{}
+	for _, old := range earlier {
+		if old.Stack != "" {
+			stacks[cmp.Or(old.Path, old.Server)] = old.Stack
+		}
+	}
+	for i, item := range items {
+		for _, above := range upwards(cmp.Or(item.Path, item.Server)) {
+			if items[i].Stack == "" && item.Container == "" && !item.IsShare {
+				items[i].Stack = stacks[above]
+			}
+		}
+	}
+	return items
 }
 
 // MaxItems is how many items a survey has.

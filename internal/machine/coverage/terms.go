@@ -47,9 +47,7 @@ func (t Terms) IgnoresAll() bool { return slices.Contains(t.Ignore, "*") }
 func (t Terms) Paths() []string {
 	all := slices.Concat(t.Own, t.Ignore)
 	for _, s := range t.Sources {
-		if !s.Kind.HasServers() {
-			all = append(all, s.Names...)
-		}
+		all = append(all, s.Scope().Paths...)
 	}
 	return prose.Unique(slices.DeleteFunc(all, func(name string) bool { return !path.IsAbs(name) }))
 }
@@ -67,6 +65,3 @@ func upwards(name string) (all []string) {
 	}
 	return all
 }
-
-// literal returns the pattern that matches only a name.
-var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace

@@ -26,6 +26,10 @@ func (i Item) Name() string {
 	switch {
 	case i.Kind == Database:
 		return i.part().Name()
+	case i.Kind == Stack:
+		return source.StackName(i.Stack)
+	case i.Target != "":
+		return "the volume at " + source.Quoted(i.Target) + " in " + source.Quoted(i.Container)
 	case i.Kind == Files && i.Volume != "":
 		return "the volume " + source.Quoted(i.Volume)
 	case i.Kind == Files:
@@ -58,6 +62,8 @@ func (f Find) Cure() string {
 		return "Docker is off, so their mounts are unknown. Start it, or " + ignore
 	case f.IsShare:
 		return "It is a share. If nothing else backs it up, " + add + " In either case, " + ignore
+	case f.Target != "":
+		return "It has no name, so a new container gets another one. Give it a name, or " + ignore
 	case f.IsStopped:
 		return "It is stopped. Start it, and " + add
 	case f.IsLocked && f.Container != "":
@@ -86,7 +92,7 @@ func (f Find) BySetup() string {
 
 // NeedsNoDecision is false if a source for the find would fail, or may be far too large.
 func (f Find) NeedsNoDecision() bool {
-	return f.Source.Kind != "" && !f.IsShare && !f.IsStopped && !f.IsLocked
+	return f.Source.Kind != "" && !f.IsShare && f.Target == "" && !f.IsStopped && !f.IsLocked
 }
 
 // Entry returns what backup.ignore needs to leave out the find, in YAML. Several entries have commas between them.
@@ -95,7 +101,9 @@ func (f Find) Entry() string { return strings.Join(each(f.entries(), scalar), ",
 func (f Find) entries() []string {
 	names := f.Databases
 	switch {
-	case f.Kind == Files:
+	case f.Kind == Stack:
+		names = []string{f.Name()}
+	case f.Kind == Files && f.Target == "":
 		names = []string{cmp.Or(f.Volume, f.Path)}
 	case len(names) == 0:
 		names = []string{cmp.Or(f.Container, f.Server, f.Product)}
@@ -105,7 +113,7 @@ func (f Find) entries() []string {
 		if !path.IsAbs(name) && (len(f.Hosts) == 1 || strings.Contains(name, ":")) {
 			name = f.Hosts[0] + ":" + name
 		}
-		return literal(name)
+		return source.Literal(name)
 	})
 }
 
@@ -154,6 +162,9 @@ func Line(s source.Source) string {
 	}
 	if s.Container != "" {
 		line += ", container: " + scalar(s.Container)
+	}
+	if s.SkipShares {
+		line += ", skip_shares: true"
 	}
 	if len(s.Exclude) > 0 {
 		line += ", exclude: " + list(s.Exclude)

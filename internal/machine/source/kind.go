@@ -9,11 +9,13 @@ const (
 	MariaDB    Kind = "mariadb"
 	MySQL      Kind = "mysql"
 	Paths      Kind = "paths"
+	// Compose stands for the stacks of Docker Compose. A part of this kind has the files of one stack.
+	Compose Kind = "compose"
 )
 
 // Traits is all that alsbot knows of a kind of source outside its script.
 type Traits struct {
-	// Script names the kind's folder in internal/nodescript/backup. Kinds with one script stand for each other in the config.
+	// Script names the kind's folder in internal/nodescript/backup. Kinds of servers with one script stand for each other in the config.
 	Script string
 	// Title is the name of the server's product. A kind without a title has no servers and no databases.
 	Title string
@@ -63,7 +65,8 @@ var kinds = map[Kind]Traits{
 		Drop:      "<mysqladmin> drop {from}",
 		Load:      withoutDefiners + " | <mysql> --force {database}",
 	},
-	Paths: {Script: "paths", Unit: "file", Ending: ".tgz"},
+	Paths:   {Script: "paths", Unit: "file", Ending: ".tgz"},
+	Compose: {Script: "paths", Unit: "file", Ending: ".tgz"},
 }
 
 // Traits returns the kind's row of the table. It is empty for an unknown kind.
@@ -76,4 +79,6 @@ func (k Kind) Title() string { return kinds[k].Title }
 func (k Kind) HasServers() bool { return k.Title() != "" }
 
 // StandsFor reports whether a source of this kind backs up a server of another kind.
-func (k Kind) StandsFor(other Kind) bool { return kinds[k].Script == kinds[other].Script }
+func (k Kind) StandsFor(other Kind) bool {
+	return k == other || k.HasServers() && kinds[k].Script == kinds[other].Script
+}

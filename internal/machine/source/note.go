@@ -14,25 +14,32 @@ type NoteKind string
 
 // The notes about a backup.
 const (
-	NoPath      NoteKind = "path"         // A path of the source didn't exist.
-	Emptied     NoteKind = "emptied"      // A path had no files, and an earlier backup has some.
-	Empty       NoteKind = "empty"        // A path had no files, and nothing is wrong with that.
-	MayBeEmpty  NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
-	Live        NoteKind = "live"         // The files of a running database server were read, and no source dumps that server.
-	NoTable     NoteKind = "table"        // The server has a table whose rows the dump lacks.
-	NoRoutine   NoteKind = "routine"      // The login couldn't read a routine, so the dump has none.
-	Torn        NoteKind = "torn"         // A SQLite database has changed while it was read as a file.
-	Stalled     NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
-	Link        NoteKind = "link"         // A link leads to something that no source has.
-	NoAccount   NoteKind = "account"      // An account couldn't be read.
-	Unsurveyed  NoteKind = "unsurveyed"   // The search for links and databases has failed.
-	Uncompared  NoteKind = "uncompared"   // The server's list of tables couldn't be read.
-	Idle        NoteKind = "idle"         // A primary's subscription or source delivered no data.
-	ReadOnly    NoteKind = "read-only"    // The server is read-only, and the subject names what couldn't be read.
-	Behind      NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
-	Changed     NoteKind = "changed"      // A file has changed while it was read.
-	OfExtension NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
-	History     NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
+	NoPath       NoteKind = "path"         // A path of the source didn't exist.
+	Emptied      NoteKind = "emptied"      // A path had no files, and an earlier backup has some.
+	Empty        NoteKind = "empty"        // A path had no files, and nothing is wrong with that.
+	MayBeEmpty   NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
+	Departed     NoteKind = "departed"     // A place that an earlier backup has is gone or empty. The layout has the details.
+	NoFolder     NoteKind = "folder"       // A stack's folder has other data too, so only the files that Compose reads are saved.
+	NoProject    NoteKind = "project"      // A stack's Compose file isn't on the host.
+	Share        NoteKind = "share"        // A share is left out.
+	OfAlsbot     NoteKind = "own"          // A stack has something in a directory of backups or copies, which is left out.
+	OfSystem     NoteKind = "system"       // A stack mounts a socket or one of the system's own directories, which is left out.
+	LossAccepted NoteKind = "accepted"     // The series has ended on purpose. No record has this note: planning adds it.
+	Live         NoteKind = "live"         // The files of a running database server were read, and no source dumps that server.
+	NoTable      NoteKind = "table"        // The server has a table whose rows the dump lacks.
+	NoRoutine    NoteKind = "routine"      // The login couldn't read a routine, so the dump has none.
+	Torn         NoteKind = "torn"         // A SQLite database has changed while it was read as a file.
+	Stalled      NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
+	Link         NoteKind = "link"         // A link leads to something that no source has.
+	NoAccount    NoteKind = "account"      // An account couldn't be read.
+	Unsurveyed   NoteKind = "unsurveyed"   // The search for links and databases has failed.
+	Uncompared   NoteKind = "uncompared"   // The server's list of tables couldn't be read.
+	Idle         NoteKind = "idle"         // A primary's subscription or source delivered no data.
+	ReadOnly     NoteKind = "read-only"    // The server is read-only, and the subject names what couldn't be read.
+	Behind       NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
+	Changed      NoteKind = "changed"      // A file has changed while it was read.
+	OfExtension  NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
+	History      NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
 )
 
 // The notes about a restore or a rehearsal.
@@ -84,6 +91,12 @@ var meanings = []struct {
 	{Idle, Concern, "its server receives no data from %s"},
 	{ReadOnly, Concern, "its data may be old, because its server is read-only, and its %s couldn't be checked"},
 	{Behind, Concern, "it is from a replica that is %s behind"},
+	{NoProject, Remark, "it lacks the Compose file, which the host doesn't have: %s"},
+	{NoFolder, Remark, "it has only the stack's own files and mounts from %s"},
+	{OfAlsbot, Remark, "it lacks all that is in %s, because alsbot keeps its own files there"},
+	{Departed, Detail, "it lacks what earlier backups have: %s"},
+	{Share, Detail, "these shares are left out: %s"},
+	{OfSystem, Detail, "these mounts belong to the host, and are left out: %s"},
 	{Changed, Detail, "these files have changed while they were read: %s"},
 	{OfExtension, Detail, "it lacks the rows of tables that belong to extensions: %s"},
 	{History, Detail, "it lacks the old versions of the rows in %s"},

@@ -1,12 +1,24 @@
 package source
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // AbsentPaths returns the paths that a backup lacks, because they didn't exist or had become empty.
 func (all Notes) AbsentPaths() []string {
 	absent, _ := all.Of(NoPath)
 	emptied, _ := all.Of(Emptied)
 	return slices.Concat(absent.Subjects, emptied.Subjects)
+}
+
+// WithLosses returns a backup's notes with the places that its layout has lost.
+func (all Notes) WithLosses(l Layout) Notes {
+	all = slices.DeleteFunc(slices.Clone(all), func(n Note) bool { return n.Kind == Departed })
+	for _, p := range l.Lost() {
+		all.Add(Departed, cmp.Or(p.Link, p.Path))
+	}
+	return all
 }
 
 // AllowingEmpty returns a backup's notes after somebody has accepted that some paths are empty.

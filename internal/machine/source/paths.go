@@ -24,3 +24,6 @@ func (s Source) ExcludedBy(file string) string {
 	}
 	return ""
 }
+
+// Literal returns the pattern of exclude that matches only a name.
+var Literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace

@@ -1,4 +1,4 @@
-// Package source describes the data of plain hosts that alsbot backs up by itself: databases and paths.
+// Package source describes the data of plain hosts that alsbot backs up by itself: databases, paths and the stacks of Compose.
 package source
 
 import (
@@ -15,13 +15,15 @@ const MaxSeries = 1000
 // Source is one entry of backup.sources.
 type Source struct {
 	Kind Kind `json:"kind"`
-	// Names has databases or paths. It is empty for all databases.
+	// Names has databases, paths or stacks. It is empty for all databases or stacks.
 	Names   []string `json:"names,omitempty"`
 	Exclude []string `json:"exclude,omitempty"`
 	// On has hosts and role:NAME. It is empty for all hosts.
 	On []string `json:"on,omitempty"`
 	// Container is the name of the container in which the server runs. It is empty for the host's own servers.
 	Container string `json:"container,omitempty"`
+	// SkipShares keeps the mounts of file servers out of a source of paths.
+	SkipShares bool `json:"skip_shares,omitempty"`
 }
 
 // IsOn reports whether a host with some roles has the source.
@@ -35,6 +37,8 @@ func (s Source) IsOn(host string, roles []string) bool {
 // Covers reports whether a part belongs to the source.
 func (s Source) Covers(p Part) bool {
 	switch {
+	case s.Kind == Compose:
+		return s.HasStack(p.Stack) || p.Kind == Compose && p.Stack == ""
 	case !s.Kind.StandsFor(p.Kind), s.Container != p.Container():
 		return false
 	case !s.Kind.HasServers():
@@ -49,10 +53,22 @@ func (s Source) Covers(p Part) bool {
 	return !isExcluded && (len(s.Names) == 0 || slices.Contains(s.Names, p.Database))
 }
 
-// Named returns the parts that the config alone tells. They have a server only in a container.
+// Scope returns the part that stands for all data of the source.
+func (s Source) Scope() Part {
+	if s.Kind == Paths {
+		return Part{Kind: Paths, Paths: s.Names}
+	}
+	return Part{Kind: s.Kind, Server: ServerIn(s.Container)}
+}
+
+// Named returns the parts that the config alone tells. They have a server only in a container. A stack may have retired, so only its
+// host can tell of it.
 func (s Source) Named() (parts []Part) {
-	if !s.Kind.HasServers() || len(s.Names) == 0 {
-		return []Part{{Kind: s.Kind, Server: ServerIn(s.Container), Paths: s.Names}}
+	switch {
+	case s.Kind == Compose:
+		return nil
+	case s.Kind == Paths, len(s.Names) == 0:
+		return []Part{s.Scope()}
 	}
 	for _, name := range s.Names {
 		parts = append(parts, Part{Kind: s.Kind, Server: ServerIn(s.Container), Database: name})
@@ -60,20 +76,35 @@ func (s Source) Named() (parts []Part) {
 	return parts
 }
 
-// Part is what one backup file holds: a database, the accounts of a database server, or the paths of a source.
-// A part with none of the three stands for the databases of a server that couldn't be listed.
+// Part is what one backup file holds: a database, the accounts of a database server, the paths of a source, or the files of a stack.
+// A part with none of these stands for the databases of a server, or for the stacks of a host, that couldn't be listed.
 type Part struct {
 	Kind     Kind     `json:"kind"`
 	Server   string   `json:"server,omitempty"` // Server is Debian's name of a PostgreSQL cluster, such as 15/main, or docker/NAME.
 	Database string   `json:"database,omitempty"`
 	Accounts bool     `json:"accounts,omitempty"`
 	Paths    []string `json:"paths,omitempty"`
+	// Stack names the stack to which the part belongs. The paths of a stack may differ from night to night.
+	Stack  string `json:"stack,omitempty"`
+	Layout Layout `json:"layout,omitzero"`
+}
+
+// Lasting returns the part without what may change within its series.
+func (p Part) Lasting() Part {
+	if p.Kind == Compose {
+		return Part{Kind: Compose, Stack: p.Stack}
+	}
+	p.Stack, p.Layout = "", Layout{}
+	return p
 }
 
 // Includes reports whether another part is this one, or belongs to it. What this part leaves empty fits everything,
 // but a part without a server fits no container.
 func (p Part) Includes(other Part) bool {
 	fits := func(own, theirs string) bool { return own == "" || own == theirs }
+	if p.Kind == Compose {
+		return (other.Kind == Compose || other.Stack != "") && fits(p.Stack, other.Stack)
+	}
 	return p.Kind.StandsFor(other.Kind) && fits(p.Server, other.Server) && fits(p.Database, other.Database) &&
 		slices.Equal(p.Paths, other.Paths) && p.Container() == other.Container()
 }
@@ -85,6 +116,10 @@ func (p Part) Name() string {
 		server = p.Kind.Title() + " in " + p.Container()
 	}
 	switch {
+	case p.Kind == Compose && p.Stack == "":
+		return "Compose stacks"
+	case p.Kind == Compose:
+		return StackName(p.Stack)
 	case !p.Kind.HasServers():
 		var paths []string
 		for _, one := range p.Paths {

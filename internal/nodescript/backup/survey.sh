@@ -35,28 +35,7 @@ SQL
 	return 1
 }
 
-# inspect TYPE FORMAT NAME... tolerates what has been removed since it was listed.
-inspect() {
-	[ $# -gt 2 ] || return 0
-	said=$(type=$1 && shift && ask_docker "$type" inspect --format "$@" 2>&1) || case $said in *[Nn]"o such $1"*) ;; *) return 1 ;; esac
-	printf '%s\n' "$said" | sed -n '/^[a-z]*=/p'
-}
-
-list_mounts() {
-	if ! docker_is_on; then
-		for volume in var/lib/docker/volumes/*/_data; do [ ! -d "$volume" ] || say volume "/$volume"; done
-		for container in var/lib/docker/containers/*; do [ ! -d "$container" ] || { say docker off && break; }; done
-		return 0
-	fi
-	volumes=$(ask_docker volume ls -q) && ids=$(ask_docker ps -q && ask_docker ps -qn 300) || return
-	# Other options of a volume may have a password.
-	format='volume={{urlquery .Mountpoint}}{{with .Options}}{{println}}device={{urlquery (index . "device")}}{{end}}'
-	inspect volume "$format" $(echo "$volumes" | grep -vEx '[0-9a-f]{64}') || return
-	format='container={{.Name}} {{.State.Pid}} {{urlquery .Config.Image}}'
-	format=$format'{{range .Mounts}}{{println}}mount={{urlquery .Source}} {{urlquery .Destination}} {{.Type}} {{.RW}}{{end}}'
-	inspect container "$format" $(echo "$ids" | sort -u)
-}
-
+. backup/parts/docker.sh
 facts=$(
 	exec 2>/dev/null
 	(
@@ -69,7 +48,8 @@ facts=$(
 		look
 		look_in_containers mariadb "$@"
 	)
-	list_mounts || say docker silent
+	list_docker || say docker silent
 )
 printf '%s\n' "$facts"
-printf '%s\n' "$facts" | timeout -s KILL 10 perl -e $(cat backup/perl/walk.pl) -e $(cat backup/perl/places.pl) -- "$@"
+printf '%s\n' "$facts" | timeout -s KILL 10 perl -e $(cat backup/perl/walk.pl) \
+	-e $(cat backup/perl/stack_files.pl) -e $(cat backup/perl/services.pl) -e $(cat backup/perl/places.pl) -- "$@"

@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/planning/archives"
 )
 
-// Adopted returns the adopted files that a request may load. Only a rehearsal and a search for a file may still have `latest`.
+// Adopted returns the adopted files that a request may load. A request that takes several backups still has `latest`.
 func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 	isAdopted := func(a backups.Archive) bool { return a.AdoptedFrom != "" }
 	if r.Has(flagUndo) || !slices.ContainsFunc(c.History.Archives, isAdopted) {
@@ -27,6 +27,10 @@ func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 	if searchesAll(r) {
 		all, _, _ := toSearch(r, c) // A request that is refused loads nothing.
 		loaded = forOneRun(all)
+	}
+	if r.Has(flagMissing) {
+		w, _ := wantedOn(r, c) // A request that is refused loads nothing.
+		loaded = w.backups()
 	}
 	for _, a := range loaded {
 		if a.Source != nil && !isAdopted(a) && !r.Has(flagBeside) {

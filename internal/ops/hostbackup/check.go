@@ -20,10 +20,10 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 		var paths []string
 		sources := sourcesOn(c, host)
 		for _, s := range sources {
-			paths = append(paths, s.Named()[0].Paths...)
+			paths = append(paths, s.Scope().Paths...)
 		}
 		if len(sources) > 0 {
-			probes = append(probes, siteOf(c, host).look(scopesOf(sources, ""), "", paths...))
+			probes = append(probes, siteOf(c, host).lookForBackup(c, nil, paths...))
 		}
 	}
 	return probes
@@ -40,7 +40,7 @@ func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model
 		if len(byNode[host]) == 0 {
 			continue
 		}
-		l := listSeries(readHost(c, host, byNode[host]), sourcesOn(c, host), nil)
+		l := listSeries(c, readHost(c, host, byNode[host]), nil)
 		series += len(l.series)
 		for _, work := range l.series {
 			if work.Obstacle != "" {
@@ -74,7 +74,7 @@ func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model
 
 // absentPath says that some hosts lack a path. Its fix keeps the backups of that path on all other hosts.
 func absentPath(c model.Cluster, path string, hosts []string) model.Finding {
-	hasPath := func(s source.Source) bool { return slices.Contains(s.Named()[0].Paths, path) }
+	hasPath := func(s source.Source) bool { return slices.Contains(s.Scope().Paths, path) }
 	others := slices.DeleteFunc(c.NodeNames(), func(host string) bool {
 		return slices.Contains(hosts, host) || !slices.ContainsFunc(sourcesOn(c, host), hasPath)
 	})

@@ -18,10 +18,12 @@ import (
 type containerState string
 
 const (
-	containerOnline containerState = "online"
-	containerAbsent containerState = "absent"
-	dockerOff       containerState = "off"
-	dockerSilent    containerState = "silent"
+	containerOnline  containerState = "online"
+	containerRunning containerState = "running"
+	containerCreated containerState = "created"
+	containerAbsent  containerState = "absent"
+	dockerOff        containerState = "off"
+	dockerSilent     containerState = "silent"
 )
 
 // pageOfContainers has the variables and programs that a container needs.
@@ -75,8 +77,9 @@ func (state containerState) obstacle(server source.Part, refusal string) obstacl
 			return obstacle{"no password of " + it + " works: " + quoted, givePassword(server)}
 		}
 		return obstacle{"the server in " + it + " doesn't answer: " + quoted, readLog}
+	default:
+		return obstacle{it + " is stopped", model.Advise("Run %s there.", docker("start"))}
 	}
-	return obstacle{it + " is stopped", model.Advise("Run %s there.", docker("start"))}
 }
 
 func productsOf(kind source.Kind) string {

@@ -20,15 +20,32 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 	work.HasData = work.Part.Database == "" || slices.ContainsFunc(sourcesOn(c, work.Node), func(s source.Source) bool {
 		return len(s.Names) > 0 && s.Covers(work.Part)
 	})
-	c.History.Sizes = nil
 	earlier := l.earlierBackups(work.Part, orphans)
+	layout := &work.Part.Layout
+	if len(earlier) > 0 && !work.Part.Kind.HasServers() {
+		layout.Accepted = earlier[0].Source.Layout.Accepted
+		if earlier[0].AcceptedBy != "" {
+			layout.Accepted = &source.Accepted{Size: earlier[0].Size, IsEmpty: isEmpty(earlier[0])}
+		}
+	}
+	// An archive that had what another series has now is no measure.
+	earlier = slices.DeleteFunc(earlier, func(a backups.Archive) bool {
+		return slices.ContainsFunc(layout.Apart, func(label string) bool { return !slices.Contains(a.Source.Layout.Apart, label) })
+	})
+	c.History.Sizes = nil
 	for _, a := range earlier[:min(len(earlier), compared)] {
 		work.HasData = !isEmpty(earlier[0])
 		c.History.Sizes = append(c.History.Sizes, a.Size)
-		if a.AcceptedBy != "" { // Sizes from before an accepted backup no longer count.
+		if a.AcceptedBy != "" || a.Source.Layout.BeginsAnew { // Sizes from before such a backup no longer count.
 			break
 		}
 	}
+	// Files may come and go, as in an inbox. So for them, an accepted size stays normal.
+	if accepted := layout.Accepted; accepted != nil {
+		c.History.Sizes = []int64{min(archives.UsualSize(c.History), accepted.Size)}
+		work.HasData = work.HasData && !accepted.IsEmpty
+	}
+	work.HasData = work.HasData && !l.followsServer(work.Part) && len(layout.Apart) == 0
 	work.MinSize = archives.MinSize(c)
 }
 
@@ -97,7 +114,7 @@ func (l *listing) ifEmpty(path string) []string {
 		return []string{"--may-be-empty"}
 	}
 	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool {
-		return slices.Contains(a.Source.Paths, path) && !a.Notes.Has(source.NoPath, path)
+		return a.Source.Kind == source.Paths && slices.Contains(a.Source.Paths, path) && !a.Notes.Has(source.NoPath, path)
 	})
 	switch {
 	case i < 0 || l.verified[i].Notes.Has(source.Empty, path):

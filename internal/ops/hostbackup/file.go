@@ -175,7 +175,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		p.Facts = append(p.Facts, archives.Facts(all[0], c)...)
 	}
 	for _, a := range all {
-		p.Series = append(p.Series, model.SeriesWork{Node: name, Part: *a.Source, Backup: a.Run})
+		p.Series = append(p.Series, model.SeriesWork{Node: name, Part: a.Source.Lasting(), Backup: a.Run})
 	}
 	keep := h.step(stepKeepFile, fileKeepScript, source.Part{}, into)
 	keep.Finishes = true

@@ -57,6 +57,10 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 			after = keeps
 		}
 	case live == "":
+	case seen["sqlite"] != "": // A live database would stay, and a live journal would corrupt the restored one.
+		lead = "The folder has a SQLite database, so stop its program. " + lead
+		command = "sudo mv -T --backup=t " + to + " " + aside + " && " + command
+		after = " That keeps the live folder, with any newer files, as `replaced` in the new directory."
 	case unpacked == "d" && live == "d":
 		lead = "To add the files that the live folder lacks"
 		after = " To overwrite its other files too, write -aT in the place of -anT."

@@ -259,7 +259,7 @@ func linkInTheWay(c model.Cluster, a backups.Archive, file string, seen map[stri
 	o := obstacle{why: "in " + originOf(c, a) + ", " + source.Quoted(link) + " is only a link to " + source.Quoted(target)}
 	saved := savedPaths(a)
 	for _, s := range sourcesOn(c, a.Node) {
-		saved = append(saved, s.Names...)
+		saved = append(saved, s.Scope().Paths...)
 	}
 	if nearest(saved, behind) != "" {
 		o.fix = offerSearch(c, a, behind)

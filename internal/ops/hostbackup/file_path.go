@@ -69,11 +69,15 @@ var lookalikes = map[rune]string{
 	' ': " \u00a0\u2002\u2003\u2007\u2009\u202f\u3000", '"': model.DoubleQuotes, '\'': model.SingleQuotes, 'ˋ': "ˋ`",
 }
 
+// anyQuotes stands in a pattern of locate.pl for quotation marks. The parser takes those for its own, unless others enclose them.
+const anyQuotes = "~"
+
 // spellings returns a pattern of Perl for all names that people would type alike. A Mac writes ä as two characters, and puts a
 // narrow blank into the name of a screenshot.
 func spellings(name string) string {
 	var pattern strings.Builder
 	for _, r := range norm.NFC.String(name) {
+		pattern.WriteString(anyQuotes)
 		forms := prose.Unique(append(strings.Split(lookalikes[r], ""), string(r), norm.NFD.String(string(r))))
 		for i, form := range forms {
 			forms[i] = escapeBytes(form)
@@ -84,6 +88,7 @@ func spellings(name string) string {
 			pattern.WriteString("(?:" + strings.Join(forms, "|") + ")")
 		}
 	}
+	pattern.WriteString(anyQuotes)
 	if !norm.NFC.IsNormalString(name) {
 		pattern.WriteString("|" + escapeBytes(name))
 	}
@@ -107,10 +112,12 @@ func escapeBytes(text string) string {
 func excludedBy(c model.Cluster, host, file string) string {
 	found := ""
 	for _, s := range sourcesOn(c, host) {
-		if s.Kind.HasServers() || nearest(s.Names, file) == "" {
+		if s.Kind != source.Compose && nearest(s.Scope().Paths, file) == "" {
 			continue
 		}
-		if found = s.ExcludedBy(file); found == "" {
+		if pattern := s.ExcludedBy(file); pattern != "" {
+			found = pattern
+		} else if s.Kind == source.Paths {
 			return ""
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"alsbot/backups"
@@ -21,8 +22,10 @@ type host struct {
 	// obstacle is set if nothing can be done on the host.
 	obstacle obstacle
 
+	isOwn   bool // This is the alsbot host.
 	mount   backups.Mount
 	servers []server
+	facts   *facts   // facts has nothing unless the look has asked Docker.
 	absent  []string // absent has the paths that were asked for, and don't exist.
 	// unpackIn is the directory for restored files. room and homeRoom are the bytes that alsbot may write there and in the home.
 	unpackIn       string
@@ -38,6 +41,8 @@ type server struct {
 	// databases has all names, and closed those that accept no connections.
 	databases, closed []string
 	notes             source.Notes // notes has the tables that would break a switch of the database that was asked for.
+	// tables counts the tables of each database, if the look was asked to.
+	tables map[string]int64
 	// version is what the server calls itself, if its kind has an oldest version.
 	version string
 	replication
@@ -52,7 +57,7 @@ type server struct {
 func readHost(c model.Cluster, name string, rs model.Results) host {
 	res, _ := rs.Of(probeLook, name)
 	seen := model.KeyValues(res.Output)
-	h := host{site: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"],
+	h := host{site: siteOf(c, name), mount: archives.ReadMount(seen), unpackIn: seen["local"], facts: readFacts(res),
 		room: prose.ParseBytes(seen["room"]), homeRoom: prose.ParseBytes(seen["homeroom"])}
 	switch {
 	case !res.OK() || res.Cut || seen["complete"] == "" || !path.IsAbs(seen["real"]):
@@ -63,6 +68,7 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 			model.Advise("Give that directory to the user, or set backup.directory to one that alsbot may create.")}
 	}
 	h.dir = seen["real"]
+	h.isOwn = seen["boot"] != "" && (seen["boot"] == c.OwnBootID || seen["boot"] == c.SystemdBootID)
 	for _, line := range printed.Lines(res.Output) {
 		h.read(line)
 	}
@@ -77,7 +83,8 @@ func (h *host) read(line string) {
 	case isAbsent:
 		h.absent = append(h.absent, absent)
 	case m != nil && source.Kind(m[1]).HasServers():
-		s := server{Part: source.Part{Kind: source.Kind(m[1]), Server: m[2]}, retired: m[3] == "retired", room: prose.ParseBytes(m[4])}
+		s := server{Part: source.Part{Kind: source.Kind(m[1]), Server: m[2]}, retired: m[3] == "retired", room: prose.ParseBytes(m[4]),
+			tables: map[string]int64{}}
 		if s.Container() != "" {
 			s.state = containerState(m[3])
 			s.obstacle = s.state.obstacle(s.Part, "")
@@ -101,6 +108,11 @@ func (s *server) read(line string) {
 		}
 	case "login":
 		s.login = readLogin(value)
+	case "tables":
+		encoded, count, _ := strings.Cut(value, " ")
+		if n, err := strconv.ParseInt(count, 10, 64); err == nil {
+			s.tables[fromHex(encoded)] = n
+		}
 	case "socket":
 		s.login.socket = value
 	case "folder":

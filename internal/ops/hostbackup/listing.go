@@ -34,9 +34,11 @@ var ofRestore = regexp.MustCompile(`(^alsbot_loading_|` + keptMark + `|` + besid
 // listing has the series of one host.
 type listing struct {
 	host
-	series   []model.SeriesWork
-	excluded map[string][]string // excluded has the patterns for paths, by the name of their part.
-	remarks  model.Findings
+	series      []model.SeriesWork
+	excluded    map[string][]string // excluded has the patterns for paths, by the name of their part.
+	skipsShares map[string]bool
+	claims      []claim
+	remarks     model.Findings
 	// ofRestores has the databases that restores have left.
 	ofRestores []string
 
@@ -45,8 +47,9 @@ type listing struct {
 }
 
 // listSeries compares a host with its sources and its recorded backups, of which the newest come first.
-func listSeries(h host, sources []source.Source, recorded []backups.Archive) *listing {
-	l := &listing{host: h, excluded: map[string][]string{}}
+func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
+	sources := sourcesOn(c, h.host)
+	l := &listing{host: h, excluded: map[string][]string{}, skipsShares: map[string]bool{}}
 	for _, a := range recorded {
 		if a.Source != nil && a.Verdict == backups.Verified {
 			l.verified = append(l.verified, a)
@@ -58,6 +61,7 @@ func listSeries(h host, sources []source.Source, recorded []backups.Archive) *li
 	l.checkMount(recorded)
 	for _, s := range sources {
 		switch servers := h.serversOf(s.Kind, s.Container); {
+		case s.Kind == source.Compose:
 		case l.obstacle.isSet():
 			l.fail(s, s.Named(), l.obstacle)
 		case !s.Kind.HasServers():
@@ -69,20 +73,39 @@ func listSeries(h host, sources []source.Source, recorded []backups.Archive) *li
 			l.addDatabases(s, servers)
 		}
 	}
+	if hasStacks(sources) {
+		l.addStacks(sources, lastLayouts(recorded), h.ownDirectories(c))
+	}
 	if names := prose.Unique(l.ofRestores); len(names) > 0 {
 		l.remark(findingLeftOut, "Left out: %s on %s (from restores; drop what you no longer need)", prose.UpToThree(names), h.host)
 	}
+	l.remarkOnEnded(sources)
+	return l
+}
+
+// remarkOnEnded names the series of the last backup that the config still wants, and that get no new file.
+func (l *listing) remarkOnEnded(sources []source.Source) {
+	h := l.host
+	var stacks []string
 	for _, part := range l.last {
 		isWanted := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Covers(part) })
 		switch {
-		case part.Database == "" || !isWanted || l.has(part) || l.isClosed(part) || l.hasMoved(part):
+		case !isWanted || l.has(part):
+		case part.Kind == source.Compose && slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() }):
+			stacks = append(stacks, part.Name())
+		case part.Database == "" || l.isClosed(part) || l.hasMoved(part):
+		case part.Stack != "" && !l.has(source.Part{Kind: source.Compose, Stack: part.Stack}):
+		case slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Part.Archives(part.Container()) }):
+			l.remark(findingLeftOut, "The %s on %s has the files of %s in the place of a dump", source.StackName(part.Stack), h.host, part.Container())
 		case slices.ContainsFunc(l.servers, func(s server) bool { return s.retired && s.Includes(part) }):
 			l.remark(findingEnded, "The database %s on %s gets no more backups, because its server is stopped", part.Name(), h.host)
 		default:
 			l.remark(findingEnded, "The database %s no longer exists on %s. Its backups stay", part.Name(), h.host)
 		}
 	}
-	return l
+	if len(stacks) > 0 {
+		l.remark(findingEnded, "Gone from %s: %s. The backups stay", h.host, prose.Series(stacks))
+	}
 }
 
 // checkMount keeps backups off the disk below a filesystem that is no longer mounted.
@@ -96,8 +119,9 @@ func (l *listing) checkMount(recorded []backups.Archive) {
 
 // addPaths adds the paths of a source. If two sources have the same paths, only what both exclude is left out.
 func (l *listing) addPaths(s source.Source) {
-	part := s.Named()[0]
+	part := s.Scope()
 	before, twice := l.excluded[part.Name()]
+	l.skipsShares[part.Name()] = s.SkipShares && (!twice || l.skipsShares[part.Name()])
 	l.excluded[part.Name()] = slices.DeleteFunc(slices.Clone(s.Exclude), func(p string) bool { return twice && !slices.Contains(before, p) })
 	l.add(part, obstacle{})
 }
@@ -162,15 +186,19 @@ func (l *listing) addServer(s source.Source, one server) {
 		}
 	}
 	if isUsed && one.hasAccounts() {
-		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true}, obstacle{})
+		l.add(source.Part{Kind: one.Kind, Server: one.Server, Accounts: true, Stack: one.Stack}, obstacle{})
 	}
 }
 
 // remarkOnLogin says what follows from a login without a superuser's rights. That needs attention on the night on which it begins.
 func (l *listing) remarkOnLogin(one server) {
+	unless := ", unless it is one with --missing"
+	if one.Kind == source.PostgreSQL {
+		unless = ""
+	}
 	l.remarkWith(givePassword(one.Part), findingLimited,
-		"On %s, %s. The backup has what the user %s can read, and a restore needs that password", l.host.host, one.lackOfRights(),
-		source.Quoted(one.login.user))
+		"On %s, %s. The backup has what the user %s can read, and a restore needs that password%s", l.host.host, one.lackOfRights(),
+		source.Quoted(one.login.user), unless)
 	if !one.hasAccounts() && slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Accounts && one.Includes(p) }) {
 		l.remark(findingEnded, "The users of %s on %s get no more backups", one.Name(), l.host.host)
 	}
@@ -184,6 +212,7 @@ func (l *listing) fail(s source.Source, scopes []source.Part, why obstacle) {
 			known = []source.Part{scope}
 		}
 		for _, part := range known {
+			part.Layout = source.Layout{} // A failed backup has no files.
 			l.add(part, why)
 		}
 	}
@@ -191,7 +220,7 @@ func (l *listing) fail(s source.Source, scopes []source.Part, why obstacle) {
 
 // add adds a series, unless another source has done so.
 func (l *listing) add(part source.Part, why obstacle) {
-	if !slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part, part) }) {
+	if !slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Lasting(), part.Lasting()) }) {
 		l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Obstacle: why.why, Fix: why.fix})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
@@ -49,6 +50,8 @@ var problems = map[string]obstacle{
 	"missing":    {"a file is gone", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
 	"altered":    {"a file has changed", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
 	"scratch":    {why: "the throw-away server didn't start"},
+	"volume":     {why: "Docker couldn't create the volume"},
+	"fill":       {why: "it doesn't load"},
 	"search":     {why: "the archive couldn't be searched"},
 	"unpack":     {why: "it couldn't be unpacked"},
 	problemLoad:  {why: "it doesn't load"},
@@ -235,5 +238,9 @@ func ifRetired(host, data string) model.Advice {
 
 // ifLost is the advice for a path that a host no longer has.
 func ifLost(host, path string) model.Advice {
+	if slices.ContainsFunc(coverage.Roots, func(root string) bool { return root != path && source.IsWithin(path, root) }) {
+		return model.Advise("If it is lost, restore it. Otherwise run %s on the alsbot host, which then follows the folder around it.",
+			model.Code("alsbot setup "+shell.Quote(host)))
+	}
 	return model.Advise("If it is lost, restore it.").And(ifRetired(host, path))
 }

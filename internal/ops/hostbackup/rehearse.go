@@ -51,7 +51,7 @@ func Rehearsal() model.Operation {
 func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 	named := r.Flag(flagServer)
 	if r.Arg(0) == model.Latest {
-		hasContainer := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" })
+		hasContainer := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" || s.Kind == source.Compose })
 		if hasContainer && named != "" && !ofCluster.MatchString(named) {
 			return nil, model.Refuse(model.Advise("Leave --server out, or write an ID in the place of latest.").NeedingOtherWords(),
 				"`latest` rehearses each container's backups on its own image")
@@ -63,6 +63,22 @@ func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 			"backup %s is from a container, so it is rehearsed only in one", a.Run)
 	}
 	return lookAtTarget(r, c)
+}
+
+// lookAtSources lists the servers of all series that `latest` stands for.
+func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
+	hosts, err := HostsWithSources(r, c)
+	round := archives.LastRound(c.History.Archives)
+	for _, host := range hosts {
+		scopes := scopesOf(sourcesOn(c, host), r.Flag(flagServer))
+		for _, part := range partsToRehearse(sourcesOn(c, host), host, round) {
+			if part.Stack != "" {
+				scopes = append(scopes, part)
+			}
+		}
+		probes = append(probes, siteOf(c, host).look(scopes, ""))
+	}
+	return probes, err
 }
 
 // emptyServer is the room that a throw-away database server takes with its logs.
@@ -85,7 +101,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		return p, err
 	}
 	t.supply(&p, r, c, rs)
-	p.Series = []model.SeriesWork{{Node: t.site.host, Part: *t.backup.Source, Backup: t.backup.Run}}
+	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
 	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
 	return p, nil
 }
@@ -120,7 +136,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			case c.Scheduled && a.AdoptedFrom+accounts.AdoptedFrom != "":
 				why = obstacle{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
-			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part, Backup: a.Run, Obstacle: why.why, Fix: why.fix})
+			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Obstacle: why.why, Fix: why.fix})
 			if !why.isSet() {
 				part.Server = into.Server
 				steps = append(steps, h.rehearse(part, a, accounts))

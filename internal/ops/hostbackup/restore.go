@@ -20,6 +20,7 @@ const (
 	flagBeside  = archives.FlagBeside
 	flagPartial = "partial"
 	flagFile    = archives.FlagFile
+	flagMissing = archives.FlagMissing
 )
 
 // Restore is `restore` on plain hosts.
@@ -27,7 +28,7 @@ var Restore = model.Operation{
 	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: effectOfRestore,
 	Purpose: model.RestoresBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
-	Summary: "restore one database, or unpack one file or the paths of one source",
+	Summary: "restore a database, a file, an archive, or all that a host lacks",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +
 		"A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
@@ -39,6 +40,7 @@ var Restore = model.Operation{
 		"Paths are unpacked into a new directory, and never over live files.\n" +
 		"--file unpacks only one file or folder, and needs only its room. On the backup's own host, it needs no approval by default. " +
 		"With `latest`, it takes the newest backup that has the path, and --node chooses whose backups are searched.\n" +
+		"`latest --missing` puts back each folder, volume and database of one host that is absent or empty. It overwrites nothing.\n" +
 		"Otherwise, `latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.",
 	Proof:   "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",
 	Example: "backups restore k3v9t2m7xq @web",
@@ -52,6 +54,7 @@ var Restore = model.Operation{
 		{Name: flagBeside, Label: "beside the live database: replace nothing, and get single tables back",
 			Help: "load the database under another name, and replace nothing"},
 		{Name: flagPartial, Label: "partial: leave out what doesn't load", Help: "leave out the objects that don't load, and list them"},
+		{Name: flagMissing, Label: "missing: put back all that the host lacks", Help: "with `latest`, put back all that is absent or empty"},
 		serverFlag,
 		{Name: flagUndo, Kind: model.KindRun, Label: "Restore to undo", Help: "put back the database that this run has replaced with the backup"},
 	},
@@ -60,6 +63,8 @@ var Restore = model.Operation{
 	Judge:  judgeRestore,
 
 	ChooseLatest: chooseLatest,
+	// What --missing has put back is whole, and all else still counts as missing.
+	LeavesPartialChange: func(s model.Step) bool { return !strings.HasPrefix(s.Key, keyOfGap) },
 }
 
 var (
@@ -84,7 +89,7 @@ const findingRepeated = "restore"
 // The same holds in another container.
 func effectOfRestore(r model.Request) model.Effect {
 	mayMove := r.Has(model.FlagNode) || r.Has(flagBeside) && r.Has(flagServer) && !ofCluster.MatchString(r.Flag(flagServer))
-	if searchesAll(r) || isBeside(r) && !mayMove && !r.Has(flagUndo) {
+	if !r.Has(flagMissing) && (searchesAll(r) || isBeside(r) && !mayMove && !r.Has(flagUndo)) {
 		return model.Change
 	}
 	return model.Destroy
@@ -112,6 +117,9 @@ func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bo
 
 // checksOfRestore refuses the flags that make no sense for the request's backup.
 func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
+	if r.Has(flagMissing) {
+		return checksOfMissing(r, c)
+	}
 	if r.Has(flagFile) {
 		return checksOfFile(r, c)
 	}
@@ -167,6 +175,9 @@ func withSuffix(database, suffix string) string {
 }
 
 func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	if r.Has(flagMissing) {
+		return planMissing(r, c, rs)
+	}
 	if r.Has(flagFile) {
 		return planFile(r, c, rs)
 	}
@@ -183,7 +194,7 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if t.checkServer(&p, r, c, rs, other); isStopped(p) {
 		return p, nil
 	}
-	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.part, Backup: t.backup.Run}}
+	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.part.Lasting(), Backup: t.backup.Run}}
 	t.brief(&p, r, c)
 	place := t.part
 	if !place.Kind.HasServers() { // The script for paths takes the new directory where the others take a database.

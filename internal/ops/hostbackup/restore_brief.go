@@ -86,6 +86,9 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}
+	if lost, lacks := a.Notes.Of(source.Departed); lacks {
+		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
+	}
 	for _, n := range a.Notes.AtLeast(source.Concern) {
 		f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{string(n.Kind)},
 			Text: "Backup " + a.Run + ": " + n.String()}

@@ -13,6 +13,9 @@ import (
 
 // judgeRestore says where the new and the old data are. For the old data it trusts only a new list of the databases.
 func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	if r.Has(flagMissing) {
+		return judgeMissing(c, p, rs)
+	}
 	if r.Has(flagFile) {
 		return judgeFile(r, c, p, rs)
 	}

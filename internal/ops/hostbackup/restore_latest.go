@@ -3,7 +3,6 @@ package hostbackup
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
@@ -14,19 +13,20 @@ import (
 // This file says which backup a restore means by `latest`.
 
 // chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
-// A backup that lacks the path which --of names doesn't count. With --file, only the run's search can choose.
+// A backup that lacks the path which --of names doesn't count. With --file, only the run's search can choose, and --missing takes many.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
-	if searchesAll(r) {
+	if searchesAll(r) || r.Has(flagMissing) {
 		return r, nil
 	}
 	name := r.Flag(archives.FlagOf)
 	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
-		return slices.ContainsFunc(a.Notes.AbsentPaths(), func(dir string) bool { return strings.HasPrefix(name+"/", dir+"/") })
+		departed, _ := a.Notes.Of(source.Departed)
+		return a.Source != nil && a.Source.Layout.HasOnlyLosses() || nearest(append(a.Notes.AbsentPaths(), departed.Subjects...), name) != ""
 	})
 	all := slices.DeleteFunc(archives.NewestUsable(c), func(a backups.Archive) bool {
 		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
 	})
-	all = archives.PreferHost(c, archives.Of(all, name), r.Flag(model.FlagNode))
+	all = archives.PreferHost(c, withPath(archives.Of(all, name), name), r.Flag(model.FlagNode))
 	all = preferPresent(r, c, all)
 	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
 	case err != nil:
@@ -65,6 +65,11 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
+}
+
+// withPath leaves out the archives that have left a path to another series.
+func withPath(all []backups.Archive, name string) []backups.Archive {
+	return slices.DeleteFunc(all, func(a backups.Archive) bool { return nearest(a.Source.Layout.Apart, name) != "" })
 }
 
 // hostsToChoose returns the hosts of some backups that differ only in their host. It returns nil if --node can't choose each of them.

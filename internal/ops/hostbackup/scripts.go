@@ -1,4 +1,4 @@
-// Package hostbackup backs up, rehearses and restores the sources of plain hosts: the databases and paths of package source.
+// Package hostbackup backs up, rehearses and restores the sources of plain hosts: the databases, paths and stacks of package source.
 // Each database is a series of its own. The package backup lists, copies and prunes the files.
 //
 // A rehearsal runs the code of a restore: the script's `load` works beside the live data, and only `switch` touches that. The name of the
@@ -47,10 +47,12 @@ type site struct {
 
 func siteOf(c model.Cluster, host string) site { return site{host, c.Name, c.Run, c.BackupDir} }
 
+// tag stands for the host in the names of temporary files. Several hosts may share a directory.
+func (s site) tag() string { return model.DigestOf([]string{s.cluster, s.host})[:8] }
+
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
 func (s site) argv(script nodescript.Script, part source.Part, args ...string) []string {
-	tag := model.DigestOf([]string{s.cluster, s.host})[:8]
-	return script.Command(append([]string{s.dir, tag, s.run, string(part.Kind), part.Server, part.Database}, args...)...)
+	return script.Command(append([]string{s.dir, s.tag(), s.run, string(part.Kind), part.Server, part.Database}, args...)...)
 }
 
 // step returns a step that changes no live data.
@@ -68,6 +70,11 @@ func (s site) act(id model.StepID, a action, part source.Part, args ...string) m
 // look returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
 // unless that is "", and checks that some paths exist.
 func (s site) look(scopes []source.Part, database string, paths ...string) model.Step {
+	return s.lookWith(lookScript, scopes, database, paths)
+}
+
+// lookWith is look for a script that ends like look.sh.
+func (s site) lookWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
 	var folders, containers []string
 	for _, part := range scopes {
 		if part.Container() == "" {
@@ -78,7 +85,7 @@ func (s site) look(scopes []source.Part, database string, paths ...string) model
 	}
 	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
 	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
-	return probeLook.Probe(s.host, s.argv(lookScript, subject, paths...)).Tolerated()
+	return probeLook.Probe(s.host, s.argv(script, subject, args...)).Tolerated()
 }
 
 // containerWord returns the argument with which a script looks into the container of a part.
@@ -102,7 +109,7 @@ func (s site) releases(parts ...source.Part) (steps []model.Step) {
 
 // isSweep reports whether a result is that of a clean-up.
 func isSweep(res model.Result) bool {
-	return res.Key == stepSweep.Key || strings.HasPrefix(res.Key, keyRelease)
+	return strings.HasPrefix(res.Key, stepSweep.Key) || strings.HasPrefix(res.Key, keyRelease)
 }
 
 func (s site) prepare() model.Step { return s.step(stepPrepare, prepareScript, source.Part{}) }
@@ -121,5 +128,5 @@ func (s site) lane(work []model.Step, parts ...source.Part) []model.Step {
 
 // stepOf returns the ID of the step that works on a part.
 func stepOf(verb string, part source.Part) model.StepID {
-	return model.StepID{Key: "source:" + model.DigestOf(part)[:12], Label: verb + " " + part.Name()}
+	return model.StepID{Key: "source:" + model.DigestOf(part.Lasting())[:12], Label: verb + " " + part.Name()}
 }

@@ -3,14 +3,13 @@ package hostbackup
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/machine/coverage"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/text/printed"
@@ -30,18 +29,10 @@ const surveyLimit = 45 * time.Second
 // SurveyProbes returns the probes whose results ReadSurveys reads.
 func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []model.Step) {
 	for _, host := range hosts {
-		var args []string
-		add := func(key string, values []string) {
-			for _, value := range values {
-				args = append(args, key+"="+url.QueryEscape(value))
-			}
-		}
-		add("root", coverage.Roots)
-		add("path", terms[host].Paths())
-		add("process", slices.Sorted(maps.Keys(productOfProcess)))
+		args := slices.Concat(strings.Fields(placeWords("path", terms[host].Paths())), keyed("root", coverage.Roots), []string{"services"})
 		for _, s := range terms[host].Sources { // A login takes time, and matters only if a source leaves out some databases.
 			if s.Container != "" && len(s.Names)+len(s.Exclude) > 0 {
-				args = append(args, containerWord(s.Named()[0]))
+				args = append(args, containerWord(s.Scope()))
 			}
 		}
 		step := probeSurvey.Probe(host, surveyScript.Command(prose.Unique(args)...)).Tolerated()
@@ -65,14 +56,12 @@ func ReadSurveys(rs model.Results) map[string]coverage.Survey {
 }
 
 func readSurvey(res model.Result) coverage.Survey {
-	f := facts{Survey: coverage.Survey{Links: map[string]string{}}, places: map[string]string{}, devices: map[string]string{}}
-	for _, line := range printed.Lines(res.Output) {
-		f.read(line)
-	}
+	f := readFacts(res)
 	f.addServers()
 	f.addContainers()
 	f.addProcesses()
 	f.addFiles()
+	f.addStacks()
 	switch {
 	case res.Unreachable:
 		return coverage.Unreachable
@@ -92,19 +81,46 @@ func readSurvey(res model.Result) coverage.Survey {
 
 const killed = 137
 
-// facts has the lines of survey.sh, and the survey that is made of them.
+// facts has the lines of survey.sh, and the survey that is made of them. A look at a host with stacks prints most of those lines too.
 type facts struct {
 	coverage.Survey
-	host       host
-	stores     []serverStore // stores has an entry for each of the host's servers.
-	processes  []process
-	docker     containerState
-	containers []container
-	volumes    []string
-	devices    map[string]string // devices has the directory that a volume stands for, if it has one.
-	places     map[string]string // places has "data", "share" or "empty" for each path that the script has judged.
-	marked     []process         // marked has the data directories that the script knows by the names of their files.
-	isComplete bool
+	dockerFacts
+	host      host
+	stores    []serverStore // stores has an entry for each of the host's servers.
+	processes []process
+	projects  map[string]source.Project // projects has the files of each stack.
+	services  map[string]string         // services has the unit that works in a directory.
+	places    map[string]placeState     // places has the state of each path that the script has judged.
+	marked    []process                 // marked has the data directories that the script knows by the names of their files.
+	// isPlaced is true if a look has judged all places, and isComplete if the whole script has ended.
+	isPlaced, isComplete bool
+}
+
+// placeState is what places.pl says of a path. An empty one has no data of its own, and a special one is a socket or a device.
+type placeState string
+
+const (
+	placeData    placeState = "data"
+	placeShare   placeState = "share"
+	placeEmpty   placeState = "empty"
+	placeSpecial placeState = "special"
+)
+
+func readFacts(res model.Result) *facts {
+	f := &facts{Survey: coverage.Survey{Links: map[string]string{}}, dockerFacts: dockerFacts{networks: map[string]string{}},
+		places: map[string]placeState{}, projects: map[string]source.Project{}, services: map[string]string{}}
+	for _, line := range printed.Lines(res.Output) {
+		f.read(line)
+	}
+	return f
+}
+
+// decodedWords returns the first words of a line's value. The Perl programs and Docker encode them as in the query of a URL.
+func decodedWords(value string) (words [6]string) {
+	for i, word := range strings.SplitN(value, " ", len(words)) {
+		words[i], _ = url.QueryUnescape(strings.TrimSpace(word)) // Only the lines that host.read takes aren't encoded.
+	}
+	return words
 }
 
 // serverStore is where a server keeps its data.
@@ -118,21 +134,11 @@ type serverStore struct {
 // process is a database server at work. where is "host", "guest", or the name of a container after a slash.
 type process struct{ product, where, directory string }
 
-type container struct {
-	name, image string
-	mounts      []containerMount
-}
-
-type containerMount struct {
-	source, target     string
-	isBind, isWritable bool
-}
-
 func (f *facts) read(line string) {
 	key, value, _ := strings.Cut(line, "=")
-	var words [4]string
-	for i, word := range strings.SplitN(value, " ", len(words)) {
-		words[i], _ = url.QueryUnescape(word) // Only the lines that host.read takes aren't encoded.
+	words := decodedWords(value)
+	if f.readDocker(key, words) {
+		return
 	}
 	store := new(serverStore)
 	if len(f.stores) > 0 {
@@ -145,30 +151,23 @@ func (f *facts) read(line string) {
 		store.hasDatabases = true
 	case "count":
 		store.hasEmptyDefault = value == "0"
-	case "docker":
-		f.docker = containerState(value)
-	case "volume":
-		f.volumes = append(f.volumes, words[0])
-	case "device":
-		if len(f.volumes) > 0 && path.IsAbs(words[0]) && !strings.HasPrefix(words[0], "//") && !ofSystem.MatchString(words[0]) {
-			f.devices[f.volumes[len(f.volumes)-1]] = words[0]
-		}
 	case "store":
 		f.marked = append(f.marked, process{product: words[1], directory: words[0]})
-	case "container":
-		f.containers = append(f.containers, container{name: strings.TrimPrefix(words[0], "/"), image: words[2]})
-	case "mount":
-		if len(f.containers) > 0 && path.IsAbs(words[0]) {
-			last := &f.containers[len(f.containers)-1]
-			from := cmp.Or(f.devices[words[0]], words[0])
-			last.mounts = append(last.mounts, containerMount{from, words[1], words[2] == "bind", words[3] == "true"})
-		}
+	case "stackfile":
+		p := f.projects[words[0]]
+		files := cmp.Or(map[string]*[]string{"compose": &p.Files, "env": &p.EnvFiles}[words[1]], &p.Further)
+		*files = append(*files, words[2])
+		f.projects[words[0]] = p
+	case "service":
+		f.services[words[1]] = words[0]
+	case "placed":
+		f.isPlaced = true
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
 			f.processes = append(f.processes, process{product, words[1], words[2]})
 		}
 	case "place":
-		f.places[words[0]] = words[2]
+		f.places[words[0]] = placeState(words[2])
 		if words[0] != words[1] {
 			f.Links[words[0]] = words[1]
 		}

@@ -22,6 +22,9 @@ const (
 	mySQL      = string(source.MySQL)
 )
 
+// rehearsalPrefix begins the names of the throw-away containers.
+const rehearsalPrefix = "alsbot-rehearsal-"
+
 var productOfProcess = map[string]string{
 	"postgres": postgreSQL, "postmaster": postgreSQL, "mariadbd": mariaDB, "mysqld": mySQL,
 	"mongod": coverage.MongoDB, "redis-server": coverage.Redis, "valkey-server": coverage.Redis,
@@ -126,7 +129,7 @@ func (f *facts) addContainers() {
 		}
 		for _, p := range servers {
 			switch directories := c.dataOf(p); {
-			case strings.HasPrefix(c.name, "alsbot-rehearsal-"), p.where == "" && !slices.ContainsFunc(directories, f.isUsed):
+			case strings.HasPrefix(c.name, rehearsalPrefix), p.where == "" && !slices.ContainsFunc(directories, f.isUsed):
 			case source.Kind(p.product).HasServers() && isLastingName(c.name) && !tooOld.MatchString(c.image):
 				f.addDatabasesIn(c.name, p, directories)
 			default:
@@ -150,7 +153,7 @@ func (f *facts) addDatabasesIn(container string, p process, directories []string
 }
 
 func (f *facts) hasData(place string) bool {
-	return f.places[place] == "data" || f.places[place] == "share"
+	return f.places[place] == placeData || f.places[place] == placeShare
 }
 
 // isUsed reports whether a place has data or a server's files. A container that only runs a client has neither.
@@ -168,23 +171,32 @@ func (c container) product() string {
 // dataOf returns the directories of the host that have the data of a server in the container.
 func (c container) dataOf(p process) (directories []string) {
 	isKnown := p.directory != "" && p.product != coverage.MongoDB
-	var innermost containerMount
+	if !isKnown {
+		for _, m := range c.mounts {
+			if m.isWritable && c.product() != "" && usualDataTarget.MatchString(m.target) {
+				directories = append(directories, m.source)
+			}
+		}
+		return directories
+	}
+	switch m := c.mountOf(p.directory); {
+	case m.source == "":
+		return nil
+	case c.product() == "": // In the image of an application, the mount may have other data too.
+		return []string{m.source + strings.TrimPrefix(p.directory, m.target)}
+	default:
+		return []string{m.source}
+	}
+}
+
+// mountOf returns the innermost writable mount that has a directory of the container, or the zero value.
+func (c container) mountOf(directory string) (innermost containerMount) {
 	for _, m := range c.mounts {
-		switch {
-		case !m.isWritable:
-		case !isKnown && c.product() != "" && usualDataTarget.MatchString(m.target):
-			directories = append(directories, m.source)
-		case isKnown && source.IsWithin(p.directory, m.target) && len(m.target) > len(innermost.target):
+		if m.isWritable && source.IsWithin(directory, m.target) && len(m.target) > len(innermost.target) {
 			innermost = m
 		}
 	}
-	switch {
-	case innermost.source == "":
-		return directories
-	case c.product() == "": // In the image of an application, the mount may have other data too.
-		return []string{innermost.source + strings.TrimPrefix(p.directory, innermost.target)}
-	}
-	return []string{innermost.source}
+	return innermost
 }
 
 // addProcesses adds the servers that are left. All but MongoDB work in their data directory.
@@ -208,31 +220,64 @@ func (f *facts) addProcesses() {
 	}
 }
 
-// addFiles adds the places with data that are in a root, are a named volume, or are mounted into a container.
+// ofSystemService matches the directories of services whose state a host can do without, or that are found in another way.
+var ofSystemService = regexp.MustCompile(`^/var/lib/(private/)?(` +
+	`alsbot|apt|dpkg|ucf|snapd?|flatpak|PackageKit|unattended-upgrades|update-.*|ubuntu-.*|landscape|cloud|systemd|dbus|polkit-1|fwupd|` +
+	`udisks2|upower|colord|AccountsService|[gl].*dm3?|bluetooth|alsa|boltd|tpm.*|NetworkManager|dhcp(cd5?)?|misc|chrony|ntp(sec)?|` +
+	`unbound|nfs|rpcbind|sss|sudo|logrotate|rsyslog|syslog-ng|fail2ban|crowdsec|clamav|spamassassin|amavis|rspamd|postgrey|postfix|` +
+	`exim4|dovecot|nginx|apache2|php|haproxy|varnish|caddy|munin.*|monit|collectd|netdata|zabbix.*|nagios.*|snmp|smartmontools|vnstat|` +
+	`rasdaemon|irqbalance|tailscale|zerotier-one|waagent|amazon|google|vmware|qemu|filebeat|promtail|alloy|vector|telegraf|puppet|` +
+	`docker|containerd|containers|kubelet|lx[cd].*|incus.*|postgresql|mysql.*|redis|valkey|mongo(db)?)$|` +
+	`^/opt/(containerd|cni|aws|google|microsoft|digitalocean|datadog-.*|puppetlabs|CrowdStrike|Elastic|splunkforwarder)$|^/home/alsbot`)
+
+// addFiles adds the places with data that are in a root, are a volume or a mount of a container, or belong to a stack or a service.
 func (f *facts) addFiles() {
 	users := map[string][]string{}
-	isBound := map[string]bool{}
+	found := map[string]coverage.Item{}
 	for _, c := range f.containers {
+		hasServer := slices.ContainsFunc(f.processes, func(p process) bool { return p.where == "/"+c.name }) || c.product() != ""
 		for _, m := range c.mounts {
 			users[m.source] = append(users[m.source], c.name)
-			isBound[m.source] = isBound[m.source] || m.isBind && (m.isWritable || !source.IsWithin(m.source, "/etc"))
+			switch {
+			case m.isBind && (m.isWritable || !source.IsWithin(m.source, "/etc")):
+				found[m.source] = coverage.Item{}
+			case ofAnonymousVolume.MatchString(m.source) && !hasServer && !strings.HasPrefix(c.name, rehearsalPrefix):
+				found[m.source] = coverage.Item{Target: m.target, Container: c.name}
+			}
 		}
 	}
-	volumeAt := map[string]string{}
-	for _, place := range slices.DeleteFunc(f.volumes, ofAnonymousVolume.MatchString) {
-		volumeAt[cmp.Or(f.devices[place], place)] = path.Base(strings.TrimSuffix(place, "/_data"))
+	for _, s := range f.stacks(nil) {
+		for _, p := range s.places {
+			if p.Container == "" {
+				found[cmp.Or(p.Link, p.Path)] = coverage.Item{}
+			}
+		}
+	}
+	for place, unit := range f.services {
+		if !ofSystemService.MatchString(place) {
+			found[place] = coverage.Item{Service: unit}
+		}
+	}
+	for _, v := range f.volumes {
+		if !ofAnonymousVolume.MatchString(v.own) {
+			found[v.directory] = coverage.Item{Volume: v.Name}
+		}
 	}
 	isTaken := map[string]bool{}
 	for _, item := range f.Items {
 		isTaken[item.Path] = true
 	}
 	for _, place := range slices.Sorted(maps.Keys(f.places)) {
-		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool { return source.IsWithin(place, root) })
-		if !isInRoot && !isBound[place] && volumeAt[place] == "" || ofSystem.MatchString(f.Real(place)) {
+		item, isFound := found[place]
+		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool {
+			return source.IsWithin(place, root) || source.IsWithin(place, f.Real(root))
+		})
+		if !isInRoot && !isFound || ofSystem.MatchString(f.Real(place)) {
 			continue
 		}
-		f.addMarked(place, volumeAt[place])
-		item := coverage.Item{Kind: coverage.Files, Path: place, Volume: volumeAt[place], IsShare: f.places[place] == "share"}
+		f.addMarked(place, item.Volume)
+		item.Kind, item.Path = coverage.Files, place
+		item.IsShare = f.places[place] == placeShare
 		for !isListable(item.Path) {
 			item.Path = path.Dir(item.Path)
 		}
@@ -242,6 +287,23 @@ func (f *facts) addFiles() {
 		if f.hasData(place) && !isTaken[item.Path] {
 			isTaken[item.Path] = true
 			f.Items = append(f.Items, item)
+		}
+	}
+}
+
+// addStacks says of each item whether the backup of a stack would have it. An archive of a running MongoDB is no backup.
+func (f *facts) addStacks() {
+	all := f.stacks(nil)
+	for i, item := range f.Items {
+		c, _ := f.containerOf("", "", item.Container)
+		switch {
+		case item.IsShare:
+		case item.Kind == coverage.Files:
+			f.Items[i].Stack = stackOfPath(all, f.Real(item.Path))
+		case item.Kind == coverage.Database, item.Product == coverage.Redis:
+			f.Items[i].Stack = c.stack
+		case item.Container == "" && !slices.ContainsFunc(f.processes, func(p process) bool { return p.directory == item.Server }):
+			f.Items[i].Stack = stackOfPath(all, item.Server) // The data directory has no server.
 		}
 	}
 }

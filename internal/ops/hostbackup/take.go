@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/roll"
+	"alsbot/internal/text/prose"
 )
 
 // Take is `backup` on plain hosts. It writes one file for each series.
@@ -21,9 +22,10 @@ var Take = model.Operation{
 	Name: archives.TakeSources, Alias: "backup", Also: "dump save", Family: archives.Family, Effect: model.FixedEffect(model.Change),
 	Purpose: model.TakesBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true,
-	Summary: "back up the databases and paths that backup.sources lists",
+	Summary: "back up the databases, paths and stacks that backup.sources lists",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 15, Text: "back up hosts"},
-	Detail: "Each database gets its own file. So do the accounts of each database server, and the paths of each source.\n" +
+	Detail: "Each database gets its own file. So do the accounts of each database server, the paths of each source, " +
+		"and the files of each stack.\n" +
 		"A host writes each file under a temporary name, reads it back in full, and then names it. " +
 		"Hosts work at the same time. One failure doesn't stop the other files, and fails the run.\n" +
 		"The result names what a file lacks, such as a table or the target of a link.\n" +
@@ -33,7 +35,7 @@ var Take = model.Operation{
 	Example: "backups take @web",
 	Asks:    "Back up {target}",
 	Flags:   model.HostsFlags(),
-	Checks:  lookAtSources,
+	Checks:  checksOfTake,
 	Plan:    planTake,
 	Judge:   judgeTake,
 
@@ -75,6 +77,9 @@ func sourcesFact(c model.Cluster) model.Fact {
 		if s.Container != "" {
 			words += " in " + s.Container
 		}
+		if s.SkipShares {
+			words += " without shares"
+		}
 		if len(s.Exclude) > 0 {
 			words += " without " + strings.Join(s.Exclude, " ")
 		}
@@ -98,18 +103,28 @@ func HostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
 	return hosts, err
 }
 
-func lookAtSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
+func checksOfTake(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := HostsWithSources(r, c)
+	recorded := backupsByHost(c)
 	for _, host := range hosts {
-		probes = append(probes, siteOf(c, host).look(scopesOf(sourcesOn(c, host), r.Flag(flagServer)), ""))
+		probes = append(probes, siteOf(c, host).lookForBackup(c, recorded[host]))
 	}
 	return probes, err
+}
+
+// backupsByHost returns the backups of each host, the newest first.
+func backupsByHost(c model.Cluster) map[string][]backups.Archive {
+	recorded := map[string][]backups.Archive{}
+	for _, a := range c.History.Archives {
+		recorded[a.Node] = append(recorded[a.Node], a)
+	}
+	return recorded
 }
 
 // scopesOf is scopesFor for some sources.
 func scopesOf(sources []source.Source, named string) (scopes []source.Part) {
 	for _, s := range sources {
-		scopes = append(scopes, scopesFor(s.Named()[0], named)...)
+		scopes = append(scopes, scopesFor(s.Scope(), named)...)
 	}
 	return scopes
 }
@@ -126,17 +141,17 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	}
 	p.Facts = []model.Fact{sourcesFact(c), {Key: "to", Name: "to", Value: c.BackupDir}}
 	byNode := rs.ByNode()
-	recorded := map[string][]backups.Archive{}
-	for _, a := range c.History.Archives {
-		recorded[a.Node] = append(recorded[a.Node], a)
-	}
+	recorded := backupsByHost(c)
 	orphans := orphansOf(c)
 	for _, name := range hosts {
-		found := listSeries(readHost(c, name, byNode[name]), sourcesOn(c, name), recorded[name])
+		found := listSeries(c, readHost(c, name, byNode[name]), recorded[name])
 		found.addTo(&p, c, orphans)
 	}
 	if len(p.Series) > source.MaxSeries {
 		return p, model.Refuse(divideCluster(c), "this is for %d series, and a cluster may have %d", len(p.Series), source.MaxSeries)
+	}
+	if len(p.Series) == 0 {
+		p.Nothing = "There is no stack to back up on " + prose.NameOrCount(hosts, "host") + "."
 	}
 	warnOfObstacles(&p, "No backup of")
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
@@ -176,19 +191,15 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 		if work.Obstacle != "" {
 			continue
 		}
-		l.expect(&l.series[i], c, orphans)
 		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.run, work.Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}
 		args := []string{l.series[i].Path, strconv.FormatInt(cmp.Or(c.MaxSize, math.MaxInt64), 10)}
-		for _, pattern := range l.excluded[work.Part.Name()] {
-			args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
+		if !work.Part.Kind.HasServers() {
+			args = append(args, l.planFiles(&l.series[i], c)...)
 		}
-		args = append(args, l.otherPaths(work.Part)...)
-		for _, listed := range work.Part.Paths {
-			args = append(append(args, l.ifEmpty(listed)...), listed)
-		}
+		l.expect(&l.series[i], c, orphans)
 		steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
 		parts = append(parts, work.Part)
 	}
@@ -199,23 +210,8 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	p.Findings.Add(l.remarks...)
 }
 
-// otherPaths returns the options that name the paths of the host's other sources. A link to one of those loses nothing.
-func (l *listing) otherPaths(part source.Part) (options []string) {
-	if len(part.Paths) == 0 {
-		return nil
-	}
-	for _, other := range l.series {
-		for _, covered := range other.Part.Paths {
-			if !slices.Contains(part.Paths, covered) {
-				options = append(options, "--also="+covered)
-			}
-		}
-	}
-	return options
-}
-
 // FileName returns the name of the file that a run makes on a host. The digest keeps apart the series that have the same slug.
 func FileName(host, run string, part source.Part) string {
 	const longest = 80
-	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, archives.Slug(part.Name(), longest), model.DigestOf(part), run, part.Ending())
+	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, archives.Slug(part.Name(), longest), model.DigestOf(part.Lasting()), run, part.Ending())
 }

@@ -23,7 +23,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	var bytes int64
 	var dumps []string
 	for _, work := range p.Series {
-		a, seen, why := newBackup(work, byNode[work.Node])
+		a, seen, why := newBackup(work, byNode[work.Node], c)
 		result := backups.Failed
 		if a.Verdict != "" {
 			for _, s := range undumpedServers(p, work, byNode[work.Node]) {
@@ -31,6 +31,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 				dumps = append(dumps, s.cure(work))
 			}
 			result = describe(a, seen)
+			remarkOnLosses(&v, work, a)
 			noted.write(&v, "Backup of "+a.File+" on "+work.Node+": ", slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
 			a.Notes = a.Notes.ForRecord(maxRecorded)
 			v.Archives = append(v.Archives, a)
@@ -69,6 +70,19 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	}
 	noteSweeps(&v, rs)
 	return withTable(v, rows, failed.details()+noted.details.String())
+}
+
+// remarkOnLosses names the places that need a person since tonight. They fail no backup.
+func remarkOnLosses(v *model.Verdict, work model.SeriesWork, a backups.Archive) {
+	var names []string
+	for _, p := range a.Source.Layout.Lost() {
+		if p.Lost.NeedsYou && p.Lost.Backup == work.Earlier.Backup && a.Verdict == backups.Verified {
+			names = append(names, p.Name())
+		}
+	}
+	if len(names) > 0 {
+		v.Account.Remarks = append(v.Account.Remarks, "Gone or empty on "+work.Node+": "+prose.UpToThree(names)+". Older backups have the files")
+	}
 }
 
 // maxRecorded is how many subjects of a note the record of a backup has.
@@ -117,7 +131,7 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 
 // newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
 // fails its series too. Without a file, the record has no verdict.
-func newBackup(work model.SeriesWork, rs model.Results) (backups.Archive, map[string]string, obstacle) {
+func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster) (backups.Archive, map[string]string, obstacle) {
 	seen, why := outcomeOf(work, rs)
 	a, isWhole := recordOf(work, seen)
 	switch {
@@ -128,11 +142,19 @@ func newBackup(work model.SeriesWork, rs model.Results) (backups.Archive, map[st
 	}
 	res, _ := resultOf(work, rs)
 	a.Notes = readNotes(res)
+	for _, n := range work.Notes {
+		for _, subject := range n.Subjects {
+			a.Notes.Add(n.Kind, subject)
+		}
+	}
 	noteListedPaths(&a.Notes, work.Part.Paths, res)
 	readReplication(res.Output).addTo(&a.Notes)
 	if stalled, ok := a.Notes.Of(source.Stalled); ok {
 		a.Verdict = backups.Suspect
 		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), cures[source.Stalled]}
+	}
+	if !work.Part.Kind.HasServers() && describePlaces(&a, work, res.Output, c) {
+		work.MinSize = 0
 	}
 	if why = doubt(work, a); why.isSet() {
 		a.Verdict = backups.Suspect

@@ -1,6 +1,7 @@
 package archives
 
 import (
+	"strconv"
 	"strings"
 
 	"alsbot/backups"
@@ -46,3 +47,20 @@ func SearchStep(a backups.Archive, label, node string, argv []string) model.Step
 
 // IsSearch reports whether a step is one of a search.
 func IsSearch(s model.Step) bool { return strings.HasPrefix(s.Key, searchKey) }
+
+const unpackKey = "unpack:"
+
+// UnpackID returns the ID of one of a plan's steps that unpack a backup.
+func UnpackID(nth int, label string) model.StepID {
+	return model.StepID{Key: unpackKey + strconv.Itoa(nth), Label: label}
+}
+
+// UnpackStep is SearchStep for a command that mostly unpacks what it needs in its first pass. Its end skips no other step.
+func UnpackStep(nth int, a backups.Archive, label, node string, argv []string) model.Step {
+	s := SearchStep(a, label, node, argv)
+	s.Key = UnpackID(nth, label).Key
+	return s
+}
+
+// IsStream reports whether a step reads its archive as a stream.
+func IsStream(s model.Step) bool { return IsSearch(s) || strings.HasPrefix(s.Key, unpackKey) }

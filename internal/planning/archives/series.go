@@ -134,18 +134,29 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimila
 }
 
 // FlagOf chooses series by a name that Of takes. FlagBeside makes a restore load a database under another name.
+// FlagMissing makes it put back all that a host lacks.
 const (
-	FlagOf     = "of"
-	FlagBeside = "beside"
+	FlagMissing = "missing"
+	FlagOf      = "of"
+	FlagBeside  = "beside"
 )
 
-// Of returns those of some files that a name stands for. Files that have exactly that name win over those that only fit it.
+// Of returns those of some files that a name stands for. Files that have exactly that name win over those that only fit it,
+// apart from newer archives that have a path.
 func Of(all []backups.Archive, name string) []backups.Archive {
 	fits := IsOf
-	if slices.ContainsFunc(all, func(a backups.Archive) bool { return IsNamed(a, name) }) {
+	if !path.IsAbs(name) && slices.ContainsFunc(all, func(a backups.Archive) bool { return IsNamed(a, name) }) {
 		fits = IsNamed
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return !fits(a, name) })
+	found := slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return !fits(a, name) })
+	// After a merge of sources, the archives around a path go on where its own have ended.
+	var last time.Time
+	for _, a := range found {
+		if IsNamed(a, name) && a.Taken().After(last) {
+			last = a.Taken()
+		}
+	}
+	return slices.DeleteFunc(found, func(a backups.Archive) bool { return !IsNamed(a, name) && !last.IsZero() && !a.Taken().After(last) })
 }
 
 // IsNamed reports whether a name is that of a file's series, of its database, or of one of its paths. A database in a container

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/text/prose"
@@ -34,7 +35,7 @@ func ReadRoom(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 	form := `^file=(\d+) (helion-export-` + regexp.QuoteMeta(c.Name) + `)-(\d{8}T\d{6}Z)\.tgz$`
 	if c.IsHosts() {
 		form = `^file=(\d+) (` + regexp.QuoteMeta(res.Node) + `-.*-[0-9a-f]{8})-([a-z0-9]{10})\.[a-z.]+$`
-		d.Room -= min(prose.ParseBytes(seen["total"])/10, 5<<30) // The scripts of backups leave this much free.
+		d.Room -= spareOf(prose.ParseBytes(seen["total"]))
 	}
 	files := regexp.MustCompile("(?m)"+form).FindAllStringSubmatch(string(res.Output), -1)
 	isCurrent := map[string]bool{}
@@ -54,7 +55,7 @@ func ReadRoom(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 func WeighProbes(c model.Cluster, host string) (probes []model.Step) {
 	n, _ := c.Node(host)
 	for _, s := range c.Sources {
-		if s.Kind.HasServers() || !s.IsOn(host, n.Roles) {
+		if s.Kind != source.Paths || !s.IsOn(host, n.Roles) {
 			continue
 		}
 		args := []string{"--exclude=" + c.BackupDir}

@@ -37,7 +37,7 @@ func (p Problem) followsFrom(cause Problem) bool {
 	isBackup := (p.Kind == BackupFailed || p.Kind == BackupOverdue) && p.series != nil
 	switch cause.Kind {
 	case HostDown:
-		return p.Kind != HostDown && p.Kind != DatabaseGone
+		return p.Kind != HostDown && p.Kind != DataGone
 	case DiskFull:
 		return cause.hasBackups && isBackup
 	default:

@@ -53,8 +53,8 @@ type People struct {
 	Unrated   []outlook.Vendor
 	Coverage  coverage.Cluster
 	Stored    problemstore.Backups
-	// Vanished has the last backup of each database that its host's last backup hasn't found.
-	Vanished []backups.Archive
+	// Losses has the data that the last backups of the hosts haven't found.
+	Losses []series.Loss
 	// SupportEnds has the last day of updates for the release of each host.
 	SupportEnds map[string]Release
 	// Patched has when alsbot last patched each host.

@@ -3,13 +3,13 @@ package problem
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
-	"alsbot/backups"
 	"alsbot/internal/machine/coverage"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
+	"alsbot/internal/text/prose"
 )
 
 // This file finds the ways in which data could be lost although every backup is good.
@@ -24,33 +24,36 @@ func findLosses(s *search) {
 	}
 }
 
-// SameServer reports whether two backups are of one database server.
-func SameServer(a, b backups.Archive) bool {
-	return a.Node == b.Node && a.Source.Kind == b.Source.Kind && a.Source.Server == b.Source.Server
-}
-
-// findVanished finds the databases that are gone. If the accounts of a server are gone too, the whole server is.
+// findVanished finds the databases, servers, stacks and folders that are gone.
 func (s *search) findVanished() {
-	gone := slices.DeleteFunc(slices.Clone(s.Vanished), func(a backups.Archive) bool { return s.Stored.Ended[a.Series()] == a.Run })
 	if s.Stored.Began.IsZero() { // alsbot hasn't yet noted which series had ended before.
 		return
 	}
-	for _, a := range gone {
-		accept := s.command("backups", "accept", a.Run)
-		w := Words{Also: accept, IsAlwaysShown: true}
-		name := a.Source.Database
+	for _, loss := range s.Losses {
+		a := loss.Of
+		accept := s.command("backups", "accept", loss.ID)
+		w := Words{Also: accept, IsAlwaysShown: true, Next: s.command("backups", "restore", model.Latest, "--missing", "--node", a.Node)}
+		w.ByHand = model.Advise("Restore it while its backups are kept. If it was removed on purpose, type %s.", accept).Text
+		var name string
 		switch {
+		case loss.Places != nil:
+			var names []string
+			for _, p := range loss.Places {
+				names = append(names, p.Name())
+			}
+			name, w.Text = loss.Places[0].Key(), prose.UpToThree(names)+" on "+a.Node+" "+prose.IsOrAre(len(names))+" gone or empty"
+		case a.Source.Kind == source.Compose:
+			name, w.Text = a.File, "the "+a.Series()+" is gone"
 		case a.Source.Accounts:
 			name = strings.TrimSpace(a.Source.Kind.Title() + " " + a.Source.Server)
 			w.Text, w.Next = name+" on "+a.Node+" has stopped or is gone, so its databases get no backup", s.command("backups")
 			w.ByHand = model.Advise("Start that server. If it was retired, type %s.", accept).Text
-		case slices.ContainsFunc(gone, func(other backups.Archive) bool { return other.Source.Accounts && SameServer(a, other) }):
-			continue
 		default:
+			name = a.Source.Database
 			w.Text, w.Next = "the database "+a.Series()+" is gone", s.command("backups", "restore", a.Run)
 			w.ByHand = model.Advise("Restore it while its backups are kept. If it was dropped on purpose, type %s.", accept).Text
 		}
-		s.add(DatabaseGone, a.Node, name, w)
+		s.add(DataGone, a.Node, name, w)
 	}
 }
 

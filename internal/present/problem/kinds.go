@@ -32,7 +32,7 @@ const (
 	Unrestorable    Kind = "unrestorable"
 	RehearsalFailed Kind = "rehearsal-failed"
 	BackupDamaged   Kind = "backup-damaged"
-	DatabaseGone    Kind = "database-gone"
+	DataGone        Kind = "data-gone"
 	NoBackup        Kind = "no-backup"
 	Unsearched      Kind = "unsearched"
 	CopiesExposed   Kind = "copies-exposed"
@@ -159,7 +159,7 @@ func init() {
 		Unrestorable:    {word: "rehearsals", level: NeedsYou, rank: RankRest, screen: OnBackups, over: rehearsed, monitored: "rehearsal"},
 		RehearsalFailed: {word: "rehearsal", level: NeedsYou, rank: RankLoss, screen: OnBackups, telling: ByRun, join: joinRehearsals},
 		BackupDamaged:   {word: "files", level: NeedsYou, rank: RankLoss, screen: OnBackups, telling: ByRun, monitored: "archives"},
-		DatabaseGone: {word: "gone", level: NeedsYou, rank: RankBackup, screen: OnBackups, over: "no database is missing any more",
+		DataGone: {word: "gone", level: NeedsYou, rank: RankBackup, screen: OnBackups, over: "no data is missing any more",
 			join: joinTexts},
 		NoBackup: {word: "no-backup", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the config covers %s now",
 			join: joinFinds},

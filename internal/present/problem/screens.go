@@ -102,7 +102,7 @@ func (l List) MarkBackups(v *model.Verdict) {
 		}
 	}
 	further := l.Where(func(p Problem) bool {
-		return slices.Contains([]Kind{DiskFull, DatabaseGone, RehearsalFailed, CopiesExposed}, p.Kind)
+		return slices.Contains([]Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed}, p.Kind)
 	})
 	lines := further.Lines()
 	for i, line := range lines[:min(len(lines), maxAddedRows)] {

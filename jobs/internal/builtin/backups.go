@@ -21,14 +21,14 @@ import (
 // acceptCommand can't collide with a procedure, because its name begins with that of the command `backups`.
 var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, op: model.Operation{
 	Name:    "backups accept",
-	Summary: "accept a backup that is smaller because the data has shrunk, or the last one of a database that is gone",
+	Summary: "accept a backup that is smaller because the data has shrunk, or the last one of data that is gone",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
 	Detail: "Only an approver can accept a backup, and only if its small size or a path that has become empty is all that is wrong. " +
 		"Without Slack, an operator can.\n" +
 		"The backup then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
-		"A path that has become empty may be empty from then on. The audit log records who accepted the backup.\n" +
-		"For the last backup of a database that has vanished, this says that the database is gone on purpose, and ends that problem.",
+		"For files, that size stays normal, and a path that has become empty may be empty from then on. The audit log records who accepted the backup.\n" +
+		"For the last backup of a database, a stack or a folder that has vanished, this says that the loss is meant, and ends that problem.",
 	Example: "backups accept k3v9t2",
 	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
 }}

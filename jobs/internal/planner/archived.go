@@ -36,7 +36,7 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 			}
 		// A run can do without a tolerated step, unless that searches its only backup.
 		// The transfer itself goes on to the next copy, and then to the original.
-		case s.Load != nil && (!s.Tolerate || archives.IsSearch(s) && len(plan.Series) == 1):
+		case s.Load != nil && (!s.Tolerate || r.Has(archives.FlagMissing) || archives.IsSearch(s) && len(plan.Series) == 1):
 			_, archived = p.avoidArchived(ctx, s.Load.Cluster, s.Load.Copies)
 			if archived == nil {
 				continue

@@ -7,10 +7,12 @@ import (
 
 	"alsbot/backups"
 	"alsbot/copies"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/backup"
 	"alsbot/internal/ops/hostbackup"
 	"alsbot/internal/planning/archives"
+	"alsbot/internal/records/problemstore"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
@@ -78,6 +80,20 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 		return nil
 	})
 	return settled, err
+}
+
+// noteAcceptedLosses marks the last backups of the series that have ended on purpose, so that `restore --missing` skips them.
+func noteAcceptedLosses(tx store.Tx, req model.Request, all []backups.Archive) error {
+	if req.Operation != archives.RestoreSource || !req.Has(archives.FlagMissing) {
+		return nil
+	}
+	stored, err := problemstore.BackupsOf(tx, req.Cluster)
+	for i, a := range all {
+		if stored.Ended[a.Series()] == a.Run {
+			all[i].Notes.Add(source.LossAccepted, a.Run)
+		}
+	}
+	return err
 }
 
 // mayMeanLatestOf reports whether `latest` in a request may stand for the backup of another cluster. A rehearsal needs no --from.

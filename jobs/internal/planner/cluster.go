@@ -113,7 +113,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 			return err
 		}
 		cluster.Changed, err = runs.LastChange(tx, c.Name)
-		return errors.Join(err, runs.AddContinued(tx, r, &cluster.History))
+		return errors.Join(err, noteAcceptedLosses(tx, r.Request, cluster.History.Archives), runs.AddContinued(tx, r, &cluster.History))
 	}); err != nil {
 		return cluster, err
 	}

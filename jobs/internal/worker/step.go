@@ -297,7 +297,7 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 	switch s := recorder.rec.Step; {
 	case s.Copy != nil:
 		return 0, w.Courier.readCopy(ctx, recorder, *s.Copy)
-	case archives.IsSearch(s):
+	case archives.IsStream(s):
 		return w.Courier.search(ctx, recorder, *s.Load)
 	case s.Load != nil:
 		return w.Courier.load(ctx, recorder, *s.Load)

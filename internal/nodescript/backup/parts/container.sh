@@ -102,7 +102,7 @@ look_in_containers() {
 		online)
 			say login "$rights ${stale:--} $login_account $login_variable $login_name"
 			# What a container prints must not pass for a fact about the host, or about another server.
-			look_inside | grep -E -e '^(version|socket|database|folder|refusal|count|note|more)=' \
+			look_inside | grep -E -e '^(version|socket|database|folder|refusal|count|tables|note|more)=' \
 				-e '^(replication|readonly|source|stalled|detail|behind|follower|logged|group|subscription|idle|slot)='
 			;;
 		esac

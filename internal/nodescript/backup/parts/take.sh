@@ -49,6 +49,7 @@ awk -F '\t' 'FILENAME == ARGV[1] { saved[$0]; next } !($1 in saved)' "$temp/save
 
 must directory mv -T -- "$part" "$file"
 sync -- "$dir"
+[ ! -f "$temp/places" ] || cat -- "$temp/places"
 say roomleft "$(room "$dir")"
 say size "$(bytes "$file")"
 say sha256 "$(cut -b 1-64 "$temp/sum")"

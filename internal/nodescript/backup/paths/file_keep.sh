@@ -20,7 +20,9 @@ type=$(type_of "$from") live=$(type_of "$to")
 say type "$type"
 say unpacked "$(hex "$from")"
 as root find "$from" ! -type d -printf '%s\n' | awk '{ size += $1 } END { printf "count=%d\nsize=%.0f\n", NR, size }'
-if [ "$type" = f ] && as root head -c 15 -- "$from" | grep -qx 'SQLite format 3'; then say sqlite yes; fi
+# shellcheck disable=SC2016 # Perl gets its program in quotes.
+as root find "$from" -type f -print0 | as root perl -0 -ne 'chomp; open my $file, "<", $_ or next; read $file, my $head, 16;
+	print "sqlite=yes\n" and last if $head eq "SQLite format 3\0"'
 if [ "$type$live" = ff ] && as root cmp -s -- "$from" "$to"; then say same yes; fi
 
 # If folders above the file are gone too, the topmost of them is the one to copy.

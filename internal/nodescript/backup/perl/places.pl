@@ -1,13 +1,15 @@
-# Prints the processes of database servers, and then a line "place=PATH REAL_PATH data|share|empty" for each place.
+# Prints the processes of database servers, and then a line "place=PATH REAL_PATH data|share|empty|absent|special" for each place.
 # A place is judged without the places below it. The input has the lines of survey.sh, which name some of the places.
 # The arguments are root=PATH, whose entries are places too, path=PATH for one more place, and process=NAME.
+# With the argument "services", the directories of services are places too. With "references", Compose files are read for further files.
 # All paths are encoded as in the query of a URL.
 $| = 1;
-sub decoded { $_[0] =~ tr/+/ /r =~ s/%(\w\w)/chr hex $1/ger }
-sub encoded { $_[0] =~ s{([^\w/.-])}{sprintf "%%%02X", ord $1}ger }
-
 my (@roots, %places, %is_server, %container_with);
-for (@ARGV, <STDIN>) {
+my @facts = <STDIN>;
+my %is_asked = map { $_ => 1 } @ARGV;
+my @of_services = $is_asked{services} ? service_directories() : ();
+$places{$_} = 1 for stack_paths($is_asked{references}, @facts), @of_services;
+for (@ARGV, @facts) {
   next if /^volume=\S*[0-9a-f]{64}/;
   push @roots, decoded($1) if /^root=(\S+)/;
   $places{decoded($1)} = 1 if /^(?:root|path|directory|volume|device|mount)=((?:\/|%2F)\S*)/;
@@ -40,7 +42,10 @@ for my $root (@roots) {
   }
 }
 
-learn_packages(@roots);
+for my $root (map { (resolve($_))[0] } @roots) {
+  $places{$_} = 1 for grep { index($_, "$root/") == 0 and is_share($_) } keys %filesystem;
+}
+learn_packages(@roots, grep m{^/opt/[\w-]+\z}, @of_services) if @roots;
 $places{$_} = [resolve($_)] for keys %places;
 my %is_place = map { $_->[0] => 1 } values %places;
 my @waiting = sort keys %places;
@@ -48,9 +53,10 @@ my $links_left = 200;
 while (defined(my $path = shift @waiting)) {
   my ($real, $is_share) = @{$places{$path}};
   my $state = $is_share ? "share" : $real eq "/" || has_data($real, \%is_place) ? "data" : "empty";
+  $state = !lstat ".$real" ? "absent" : -d _ || -f _ ? "empty" : "special" if $state eq "empty";
   print "place=", encoded($path), " ", encoded($real), " $state\n";
   # A place with data gets a source, whose backup names the links that lead away. Nothing would name those of an empty place.
-  next if $state ne "empty" or !grep { index($path, "$_/") == 0 } @roots;
+  next if $state eq "data" or $is_share or !grep { index($path, "$_/") == 0 } @roots;
   for my $link (map { $path . substr $_, length $real } @links) {
     next if $places{$link} or --$links_left < 0;
     $places{$link} = [resolve($link)];

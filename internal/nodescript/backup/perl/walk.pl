@@ -4,6 +4,9 @@ use strict;
 
 sub lines_of { open my $file, "<", shift or return; chomp(my @lines = <$file>); @lines }
 
+sub decoded { $_[0] =~ tr/+/ /r =~ s/%(\w\w)/chr hex $1/ger }
+sub encoded { $_[0] =~ s{([^\w/.-])}{sprintf "%%%02X", ord $1}ger }
+
 my %filesystem;
 for (lines_of("./proc/self/mountinfo")) {
   my ($point, $type) = /^(?:\S+ ){4}(\S+) .*? - (\S+)/ or next;
@@ -11,6 +14,13 @@ for (lines_of("./proc/self/mountinfo")) {
 }
 sub is_share { ($filesystem{$_[0]} // "") =~ /^(nfs|cifs|smb|fuse($|\.)|autofs|ceph|9p|afs|lustre)/ }
 sub is_volatile { ($filesystem{$_[0]} // "") =~ /^(proc|sysfs|devtmpfs|devpts|squashfs|iso9660)$/ }
+
+# mount_of returns the mount point above a path that has no links.
+sub mount_of {
+  my $path = shift;
+  $path =~ s{/[^/]*\z}{} until $path eq "" or $filesystem{$path};
+  $path || "/";
+}
 
 # resolve returns a path without links, and whether it is on a share.
 sub resolve {

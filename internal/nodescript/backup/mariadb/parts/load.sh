@@ -350,3 +350,20 @@ clean() {
 	drops=$(sql mysql -e "select concat('drop database ', schema_name, ';') from information_schema.schemata where schema_name $ours") &&
 		echo "$drops" | sql mysql && return $tightened
 }
+
+exists() { sql mysql -e "select count(*) from information_schema.schemata where lower(hex(schema_name)) = '$(hex "$name")'"; }
+drop_database() { sql mysql -e "drop database if exists $(quoted "$name")" && rm -f -- "$dir/before-restore-$run.sql"; }
+
+# fill_in_place DUMP loads a dump with the rights of the application's user, who can create no other database. Its objects then belong
+# to that user. A table marks the database until the load is complete. After a failure, the database is empty again.
+fill_in_place() {
+	gzip -t -- "$1" && sql "$name" -e 'create table alsbot_unfinished (n int primary key)' || return
+	{ gzip -dc -- "$1" && echo 'drop table alsbot_unfinished;'; } | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//; /^GRANT /d' |
+		sql "$name" && return
+	{
+		views_of "$name" | sed 's/.*/drop view &;/'
+		tables_of "$name" | grep -v alsbot_unfinished | sed 's/.*/set foreign_key_checks = 0; drop table &;/'
+		echo 'drop table alsbot_unfinished;'
+	} >"$temp/undo.sql" && sql "$name" <"$temp/undo.sql"
+	return 1
+}

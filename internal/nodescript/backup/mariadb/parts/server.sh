@@ -47,6 +47,12 @@ tables_of() { sql "$1" -e "select $(quoting table_name) $own_tables order by tab
 other_databases="from information_schema.schemata
 	where cast(schema_name as binary) not in ('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')"
 
+# count_own_tables counts the tables and views of the database $name. It prints -1 if a load in place has broken off.
+count_own_tables() {
+	sql "$name" -e "select if(sum(table_name = 'alsbot_unfinished'), -1, count(*)) from information_schema.tables
+		where table_schema = database()"
+}
+
 data_dir() { sql mysql -e 'select @@datadir'; }
 
 # dump_database NAME [OPTION...] writes a dump that doesn't choose a database, so loading it can't overwrite another one.

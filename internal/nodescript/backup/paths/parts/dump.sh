@@ -1,5 +1,8 @@
 # The functions that back up files and directories. Their arguments are options, and then the paths.
 # --exclude=PATTERN leaves files out, and --also=PATH says that another source of the host has that path.
+# --skip-shares leaves out the mounts of file servers, and Docker's images.
+# --place=PATH makes a path below the listed ones a place of its own, and
+# --divide=PATH does that for each direct child of a listed path. A stack may lack any of its paths.
 # Each path may have one of the options of check_empty before it.
 # shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl and sh get programs in quotes.
 
@@ -9,11 +12,16 @@ measure() {
 	: >"$temp/patterns"
 	: >"$temp/paths"
 	echo "$dir" >"$temp/covered"
+	: >"$temp/marks"
+	skips_shares=
 	for path; do
 		shift
 		case $path in
 		--exclude=*) printf '%s\n' "${path#*=}" >>"$temp/patterns" ;;
 		--also=*) as root readlink -e -- "${path#*=}" >>"$temp/covered" ;;
+		--place=*) printf '%s\n' "${path#--}" >>"$temp/marks" ;;
+		--divide=*) printf 'divide=%s\n' "$(as root readlink -m -- "${path#*=}")" >>"$temp/marks" ;;
+		--skip-shares) skips_shares=yes ;;
 		*) set -- "$@" "$path" ;;
 		esac
 	done
@@ -25,7 +33,7 @@ measure() {
 		case $path in --*) next=$path && continue ;; esac
 		number=$((number + 1)) option=$next next=
 		[ "$option" != --may-be-empty ] || say listed "may-be-empty $number"
-		real=$(as root readlink -e -- "$path") || { say note "path $path" && absent="$absent $path" && continue; }
+		real=$(as root readlink -e -- "$path") || { [ "$kind" = compose ] || say note "path $path"; absent="$absent $path" && continue; }
 		case $real/ in "$dir"/*) fail inside "$path" ;; esac
 		case $dir in "${real%/}"/*) say around yes ;; esac
 		# tar sees the path that a link leads to, so a pattern has to name that too.
@@ -34,10 +42,29 @@ measure() {
 		done <"$temp/patterns" >>"$temp/excluded"
 		[ ! -s "$temp/excluded" ] || archiver -cvf /dev/null -P --no-recursion -X - "$real" <"$temp/excluded" | grep -q . || fail excluded "$path"
 		printf '%s\n' "$real" | tee -a "$temp/covered" >>"$temp/paths"
-		check_empty "$number" "$real" "$option"
+		say top "$number $(hex "$real")"
+		[ -z "$skips_shares" ] || { exclude_shares "$real" && exclude_images "$real"; }
+		[ "$kind" = compose ] || check_empty "$number" "$real" "$option"
 	done
 	[ -s "$temp/paths" ] || fail path "${absent# }"
 	live_servers
+}
+
+# exclude_shares PATH leaves out the shares below a path. It touches none of them, because a share may hang.
+exclude_shares() {
+	# shellcheck disable=SC2046 # The file's text comes in quotes.
+	perl -e $(cat backup/perl/walk.pl) -e 'print "$_\n" for grep { index($_, "$ARGV[0]/") == 0 and is_share($_) } sort keys %filesystem' \
+		"$1" >"$temp/shares" || fail dump 'the mounts could not be read'
+	sed 's/^/note=share /' "$temp/shares"
+	sed 's/[][*?\\]/\\&/g' "$temp/shares" >>"$temp/excluded"
+}
+
+# exclude_images PATH leaves out Docker's own directory near the top of a path, apart from its volumes.
+exclude_images() {
+	printf '%s\n' "$1" | walk -maxdepth 4 -type d -path '*/image/*' -printf '%h\n' | sort -u | while IFS= read -r image; do
+		as root test -d "${image%/*}/containers" -a -d "${image%/*}/volumes" -a -d "${image%/*}/network/files" </dev/null || continue
+		as root find "${image%/*}" -mindepth 1 -maxdepth 1 ! -name volumes </dev/null
+	done | sed 's/[][*?\\]/\\&/g' >"$temp/images" && cat "$temp/images" >>"$temp/excluded"
 }
 
 # walk EXPRESSION... runs find on what tar will read below the paths of its input.
@@ -64,28 +91,13 @@ check_empty() {
 
 tables() { :; }
 
-# survey walks what tar will read. It notes the links that lead out of all sources, apart from those into the system's own
-# directories. It writes "UID GID PATH" for each SQLite database into $temp/databases. Such a file has whole pages, so few are opened.
+# survey walks what tar will read. It writes the places into $temp/places, and "UID GID PATH" for each SQLite database into $temp/databases.
 survey() {
-	walk -type l -printf 'l %p\0' -o -type f -printf '%s %p\0' <"$temp/paths" | as root perl -MCwd -MFcntl -e '
-		my $covered = join "|", map { quotemeta } split /\n/, shift;
-		my $known = qr{^($covered|/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev|var/lib/sgml-base))(/|$)};
-		$/ = "\0";
-		while (<STDIN>) {
-			next unless /^(l|[1-9]\d*) / and ($1 eq "l" or $1 % 512 == 0);
-			chomp(my $path = substr $_, length($1) + 1);
-			(my $shown = $path) =~ tr/\x00-\x1f/?/;
-			if ($1 eq "l") {
-				my $target = readlink($path) =~ m{^/|\.\.} && Cwd::abs_path($path);
-				print STDERR "note=link $shown -> ", $target =~ tr/\x00-\x1f/?/r, "\n" if $target and $target !~ $known and -e $target;
-			} elsif (sysopen my $file, $path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW) {
-				next unless sysread($file, my $head, 16) == 16;
-				next unless $head eq "SQLite format 3\0";
-				# The lists for tar have one name in a line, and drop the blanks at its end.
-				if ($path ne $shown or $path =~ /\s$/) { print STDERR "note=torn $shown\n" if -s "$path-wal" or -s "$path-journal" }
-				else { print join(" ", (stat $file)[4, 5], $path), "\n" }
-			}
-		}' "$(cat "$temp/covered")" >"$temp/databases" || note unsurveyed perl
+	# shellcheck disable=SC2046 # The files' texts come in quotes.
+	walk -printf '%d %y %s %p\0' <"$temp/paths" | as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/paths/perl/contents.pl) \
+		"$(cat "$temp/covered")" "$(cat "$temp/marks")" "$kind" >"$temp/contents" || note unsurveyed perl
+	sed -n '/^place=/p' "$temp/contents" >"$temp/places"
+	sed -n 's/^sqlite=//p' "$temp/contents" >"$temp/databases"
 }
 
 # This program of root's makes a consistent copy of a SQLite database, below the directory $work/tree.
@@ -149,6 +161,8 @@ dump() {
 			cut -b 2- "$temp/copied" | tr '\n' '\0' | as root tee "$work/copies" >/dev/null || return
 		set -- --anchored --no-wildcards -X "$work/replaced" -C "$work/tree" --null -T "$work/copies"
 	fi
+	# A container knows its users by number. Another host may have other numbers for the same names.
+	[ "$kind" != compose ] || set -- --numeric-owner "$@"
 	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
 	archiver -czf - --sparse --warning=no-file-ignored --anchored --no-wildcards --exclude="$dir" \
 		--no-anchored --wildcards -X - "$@" <"$temp/excluded" 2>"$temp/warnings"

@@ -3,6 +3,8 @@
 my ($out, $listed, $live, $nth, $paths, $rest, $pattern) = @ARGV;
 my %escapes = (a => "\a", b => "\b", f => "\f", n => "\n", r => "\r", t => "\t", v => "\013");
 my $quoted = qr/"((?:[^"\\]++|\\.)*+)"/;
+# Each ~ of the pattern stands for quotation marks, which a command loses when it is typed.
+$pattern =~ s/~/(?:["']|\\xe2\\x80[\\x98-\\x9f])*/g;
 my $wanted = $rest eq "" ? qr/^()/ : qr{^($pattern)(?:/|\z)};
 
 sub unquoted { $_[0] =~ s/\\([0-7]{3}|.)/length $1 > 1 ? chr oct $1 : exists $escapes{$1} ? $escapes{$1} : $1/ger }

@@ -222,3 +222,6 @@ SQL
 			sql template1 >/dev/null || return
 	done
 }
+
+exists() { echo "select count(*) from pg_database where datname = :'name'" | sql template1; }
+drop_database() { echo 'drop database if exists :"name"' | sql template1; }

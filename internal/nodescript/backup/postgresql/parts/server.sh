@@ -70,6 +70,14 @@ from pg_database where datname not in ('template0', 'template1') order by datnam
 SQL
 }
 
+# count_own_tables counts the tables and views of the database $name, without those that an extension has brought.
+count_own_tables() {
+	sql "$name" <<'SQL'
+select count(*) from pg_class c where relkind in ('r', 'p', 'v', 'm', 'f') and relpersistence <> 't' and oid >= 16384
+	and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')
+SQL
+}
+
 look_at_databases() { list databases && { replication </dev/null 2>/dev/null || say replication unread; }; }
 
 look() {

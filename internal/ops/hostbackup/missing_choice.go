@@ -1,0 +1,189 @@
+package hostbackup
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"alsbot/backups"
+	"alsbot/internal/machine/source"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/prose"
+)
+
+// This file says what `restore --missing` looks for, and from which backups. It reads only records.
+
+// wanted has what a host should have.
+type wanted struct {
+	host string
+	// places is sorted by path, and databases has the newest backups first.
+	places    []savedPlace
+	databases []backups.Archive
+	// projects has the stacks by their names. accepted has the last backups of the series whose loss somebody has accepted.
+	projects map[string]source.Project
+	accepted []backups.Archive
+	// stale has the data directories whose files stay in their archives, because dumps are better.
+	stale []string
+}
+
+// savedPlace is a place with the newest backup that has it.
+type savedPlace struct {
+	source.Place
+	backup backups.Archive
+}
+
+// RestoreMissing returns the command that puts back what a host lacks.
+func RestoreMissing(cluster, host string) model.Typed {
+	return model.Typed("restore " + model.Latest + " --node " + host + " --" + flagMissing + " @" + cluster)
+}
+
+// checkMissing refuses the arguments that make no sense beside --missing.
+func checkMissing(r model.Request) error {
+	if r.Arg(0) != model.Latest {
+		return model.Refuse(model.Advise("Write latest in the place of %s.", r.Arg(0)).NeedingOtherWords(),
+			"--missing chooses a backup for each thing, and takes no ID")
+	}
+	for _, flag := range []string{flagFile, archives.FlagOf, flagBeside, flagPartial, flagUndo, flagServer} {
+		if r.Has(flag) {
+			return model.Refuse(model.Advise("Leave out one of the two.").NeedingOtherWords(), "--missing is for a whole host, and --%s isn't", flag)
+		}
+	}
+	return nil
+}
+
+// wantedOn returns what the backups of a request's host have, as far as the config still has a source for it.
+func wantedOn(r model.Request, c model.Cluster) (w wanted, err error) {
+	w = wanted{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
+	if err := cmp.Or(checkMissing(r), c.RequireNode(w.host)); err != nil {
+		return w, err
+	}
+	all := slices.DeleteFunc(archives.Listed(c), func(a backups.Archive) bool {
+		return a.Source == nil || a.Source.Accounts || a.Cluster != c.Name || a.At.After(c.Asked) || !archives.IsUsable(a) ||
+			w.host != "" && a.Node != w.host || !archives.IsConfigured(c, a)
+	})
+	series := map[string][]backups.Archive{}
+	var hosts, names []string
+	for _, a := range all {
+		series[a.File] = append(series[a.File], a)
+		hosts, names = append(hosts, a.Node), append(names, a.File)
+	}
+	switch hosts = slices.Compact(slices.Sorted(slices.Values(hosts))); {
+	case len(hosts) == 0:
+		return w, model.Refuse(archives.SeeBackups(c), "%s has no verified backup of a source in the config", cmp.Or(w.host, "@"+c.Name))
+	case len(hosts) > 1:
+		return w, model.Refuse(chooseHost(r, c, hosts), "--missing is for one host, and %d have backups", len(hosts))
+	}
+	w.host = hosts[0]
+	for _, name := range prose.Unique(names) {
+		w.add(series[name])
+	}
+	for _, stack := range slices.Sorted(maps.Keys(w.projects)) {
+		w.chooseServers(series[source.StackName(stack)][0])
+	}
+	slices.SortStableFunc(w.places, func(a, b savedPlace) int { return cmp.Compare(a.Path, b.Path) })
+	w.places = slices.CompactFunc(w.places, func(a, b savedPlace) bool { return a.Path == b.Path })
+	return w, nil
+}
+
+// add takes the usable backups of one series, the newest first. A place that the newest one has lost comes from an older one.
+func (w *wanted) add(series []backups.Archive) {
+	newest := series[0]
+	_, isAccepted := newest.Notes.Of(source.LossAccepted)
+	switch {
+	case isEmpty(newest) && newest.Source.Kind.HasServers():
+		return
+	case isAccepted:
+		w.accepted = append(w.accepted, newest)
+		return
+	case newest.Source.Kind.HasServers():
+		w.databases = append(w.databases, newest)
+		return
+	case newest.Source.Kind == source.Compose:
+		project := newest.Source.Layout.Project
+		project.IsDown = project.IsDown && len(newest.Source.Layout.Lost()) == 0 // Otherwise its host may have been rebuilt.
+		w.projects[newest.Source.Stack] = project
+	}
+	absent := slices.DeleteFunc(newest.Notes.AbsentPaths(), func(name string) bool { return !slices.Contains(newest.Source.Paths, name) })
+	found := map[string]savedPlace{}
+	for i, a := range series {
+		hasLost := false
+		for _, p := range placesOf(a) {
+			now, _ := newest.Source.Layout.Find(p.Key())
+			isLost := now.Lost != nil || nearest(absent, cmp.Or(p.Link, p.Path)) != ""
+			if had, isFound := found[p.Key()]; p.Lost == nil && (i == 0 || isLost && (!isFound || !had.HasFiles && p.HasFiles)) {
+				found[p.Key()] = savedPlace{p, a}
+				hasLost = i > 0
+			}
+		}
+		for _, p := range placesOf(a) { // A folder without files of its own has gone with the others, and has their owner.
+			if _, isFound := found[p.Key()]; hasLost && !isFound && !p.HasFiles && a.Source.Kind == source.Compose {
+				found[p.Key()] = savedPlace{p, a}
+			}
+		}
+	}
+	w.places = slices.AppendSeq(w.places, maps.Values(found))
+}
+
+// chooseServers ties the dumps of a stack's servers to that stack, also if a source names their container. If the stack's archive has a
+// server's files, either those or the dumps come back. The files win only if they are newer, and were read while the server was stopped.
+func (w *wanted) chooseServers(stack backups.Archive) {
+	_, isTorn := stack.Notes.Of(source.Live)
+	for _, server := range stack.Source.Layout.Project.Servers {
+		isOfServer := func(a backups.Archive) bool { return a.Source.Container() == server.Container }
+		first := slices.IndexFunc(w.databases, isOfServer)
+		switch {
+		case !server.IsArchived || first < 0:
+		case !isTorn && stack.Taken().After(w.databases[first].Taken()):
+			w.databases = slices.DeleteFunc(w.databases, isOfServer)
+		default:
+			w.stale = append(w.stale, server.Directory)
+			for i, p := range w.places {
+				w.places[i].HasFiles = p.HasFiles && !source.IsWithin(p.Path, server.Directory)
+			}
+		}
+		for i, a := range w.databases {
+			if part := *a.Source; part.Container() == server.Container {
+				part.Stack = stack.Source.Stack
+				w.databases[i].Source = &part
+			}
+		}
+	}
+}
+
+// placesOf returns the places of an archive. One of 1.5.0 has only its listed paths.
+func placesOf(a backups.Archive) []source.Place {
+	if len(a.Source.Layout.Places) > 0 {
+		return a.Source.Layout.Places
+	}
+	var places []source.Place
+	for _, listed := range savedPaths(a) {
+		isEmptied := a.Notes.Has(source.Empty, listed) || a.Notes.Has(source.Emptied, listed)
+		places = append(places, source.Place{Path: listed, HasFiles: !isEmptied && !isEmpty(a)})
+	}
+	return places
+}
+
+// backups returns all backups from which something may come.
+func (w wanted) backups() []backups.Archive {
+	all := slices.Clone(w.databases)
+	for _, p := range w.places {
+		if !slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Run == p.backup.Run }) {
+			all = append(all, p.backup)
+		}
+	}
+	return all
+}
+
+// supply returns the supply of the dumps, and of the accounts that may go with them.
+func (w wanted) supply(c model.Cluster) archives.Supply {
+	all := slices.Clone(w.databases)
+	for _, database := range w.databases {
+		for _, accounts := range AccountsOf(c.History.Archives, database) {
+			if !slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Run == accounts.Run }) {
+				all = append(all, accounts)
+			}
+		}
+	}
+	return archives.NewSupply(c, w.host, all...)
+}

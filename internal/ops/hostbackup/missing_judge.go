@@ -1,0 +1,148 @@
+package hostbackup
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/machine/source"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// leftOf returns the part of a verdict that says what a plan of `restore --missing` leaves. Only a refusal makes it fail.
+func leftOf(p model.Plan) model.Verdict {
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	var reasons []obstacle
+	entries := map[string][]model.SeriesWork{}
+	for _, work := range p.Series {
+		if work.Obstacle != "" && entries[work.Obstacle] == nil {
+			reasons = append(reasons, obstacle{work.Obstacle, work.Fix})
+		}
+		entries[work.Obstacle] = append(entries[work.Obstacle], work)
+	}
+	for _, o := range reasons {
+		var names []string
+		for _, work := range entries[o.why] {
+			names = append(names, nameOfGap(work))
+		}
+		switch list := prose.UpToThree(prose.Unique(names)); {
+		case !entries[o.why][0].IsSkipped:
+			v.Outcome, v.Next = model.Failed, v.Next.Or(o.fix)
+			v.Account.Wrong = append(v.Account.Wrong, "No restore of "+list+" on "+p.Series[0].Node+": "+o.why)
+		case o.why == needsContainer:
+			v.Concern = true
+			v.Account.Remarks = slices.Insert(v.Account.Remarks, 0, "Still missing, until their containers exist: "+countGaps(entries[o.why]))
+		case o.why == hasData:
+			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countGaps(entries[o.why]))
+		default:
+			v.Account.Remarks = append(v.Account.Remarks, "Left: "+list+", because "+o.why)
+		}
+	}
+	return v
+}
+
+// judgeMissing says what is back and what is left, with a row for each.
+func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	host := p.Series[0].Node
+	p.Series = slices.Clone(p.Series)
+	rows := [][]string{{"WHAT", "RESULT", "BACKUP"}}
+	var done []model.SeriesWork
+	var used, news []backups.Archive
+	for i, work := range p.Series {
+		result := "left: " + work.Obstacle
+		if work.Backup != "" {
+			a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
+			brought := archives.DeliveryVerdict(c, a, p, rs)
+			news = append(news, brought.Archives...)
+			var why obstacle
+			if result, why = outcomeOfGap(c, i, work, a, brought, rs); why.isSet() {
+				p.Series[i].Obstacle, p.Series[i].Fix = why.why, why.fix
+				result = backups.Failed
+			} else {
+				done, used = append(done, work), append(used, a)
+			}
+		}
+		rows = append(rows, []string{nameOfGap(work), result, work.Backup})
+	}
+	v := leftOf(p)
+	v.Archives, v.News = news, len(news) > 0
+	for _, id := range strings.Fields(p.Noted(notedLost)) {
+		v.Archives = append(v.Archives, backups.Archive{Run: id, Gone: "lost with its host"})
+	}
+	if len(done) > 0 {
+		v.Account.Result = "Put back " + countGaps(done) + " on " + host + ", from " + describeTimes(c, used)
+	}
+	v.Account.Touched = []string{v.Account.Result, "Nothing was overwritten"}
+	switch again := RestoreMissing(c.Name, host); {
+	case v.Outcome == model.Succeeded:
+		v.Next = p.Next
+	case slices.ContainsFunc(p.Series, func(work model.SeriesWork) bool { return work.Backup != "" && work.Obstacle != "" }), p.Next.Empty():
+		v.Next = v.Next.And(model.Advise("To put back the rest, type %s again.", again))
+	default:
+		v.Next = v.Next.And(p.Next)
+	}
+	remarkOnLinks(&v, done)
+	notes := readNotes(rs...)
+	var noted noteWriter
+	noted.write(&v, "", notes)
+	if kept, ok := notes.Of(source.Aside); ok {
+		v.AddRemark("The database "+kept.Names()+" has what was there for a moment", model.Advice{})
+	}
+	repeatWarnings(&v, p)
+	for _, f := range p.Findings {
+		if f.Key == findingLeft {
+			v.Said = append(v.Said, f.Text)
+		}
+	}
+	noteSweeps(&v, rs)
+	return withTable(v, rows, noted.details.String())
+}
+
+// outcomeOfGap returns the result of one entry of a plan, or why it isn't back. brought is the verdict on the transfer of its backup.
+func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) (
+	string, obstacle) {
+	res, ran := rs.Of(stepOfGap(index, ""), work.Node)
+	seen := model.KeyValues(res.Output)
+	unpacked, wasUnpacked := rs.Of(archives.UnpackID(index, ""), work.Node)
+	isTaken := slices.ContainsFunc(printed.Lines(res.Output), func(line string) bool {
+		return strings.HasPrefix(line, "put=") && !strings.HasSuffix(line, " done")
+	})
+	switch {
+	case wasUnpacked && unpacked.Trouble == "" && unpacked.Exit == archives.SearchGoesOn:
+		s := searched{cluster: c}
+		why := s.whyNotSearched(a, model.KeyValues(unpacked.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
+		return "", obstacle{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
+	case wasUnpacked && !unpacked.OK():
+		return "", obstacleOf(unpacked)
+	case !ran:
+		return "", firstFailure(slices.DeleteFunc(slices.Clone(rs), func(other model.Result) bool { return other.Exit == archives.SearchGoesOn }))
+	case !res.OK():
+		why := obstacleOf(res)
+		if _, isBroken := readNotes(res).Of(source.Broken); isBroken {
+			why.fix = model.Advise("To load the rest of it, type %s.", c.Command("restore", a.Run, "--"+flagPartial))
+		}
+		return "", why
+	case isTaken:
+		return "", obstacle{why: "it has got files meanwhile"}
+	case work.Part.Kind.HasServers() && cmp.Or(seen["count"], "0") != "0":
+		return "restored, " + contents(work.Part, seen), obstacle{}
+	case seen["put"] == "":
+		return "", obstacle{why: "nothing was there after it was loaded"}
+	}
+	return "restored", obstacle{}
+}
+
+// remarkOnLinks names the places whose paths in the config were links. An archive has only what such a link has led to.
+func remarkOnLinks(v *model.Verdict, done []model.SeriesWork) {
+	for _, work := range done {
+		for _, p := range work.Part.Layout.Places {
+			if p.Link != "" {
+				v.AddRemark(source.Quoted(p.Link)+" led to "+source.Quoted(p.Path)+", and the files are back there. Check that link", model.Advice{})
+			}
+		}
+	}
+}

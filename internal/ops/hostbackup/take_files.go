@@ -1,0 +1,170 @@
+package hostbackup
+
+import (
+	"cmp"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/machine/coverage"
+	"alsbot/internal/machine/source"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
+	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
+)
+
+// This file plans one archive of files, and compares its places with those of the night before.
+
+// ownDirectories returns where alsbot keeps backups and copies on a host.
+func (h host) ownDirectories(c model.Cluster) []string {
+	own := []string{c.BackupDir}
+	for _, to := range c.CopyTo {
+		if h.isOwn {
+			own = append(own, strings.TrimSuffix(to.Dir, "/"))
+		}
+	}
+	return slices.DeleteFunc(own, func(dir string) bool { return !path.IsAbs(dir) })
+}
+
+// followsServer reports whether a part takes whatever its host has, without shares. No path of such a part has to have files.
+func (l *listing) followsServer(part source.Part) bool {
+	return part.Kind == source.Compose || l.skipsShares[part.Name()]
+}
+
+// planFiles returns the arguments of dump.sh for an archive. It notes in the work what is left to other series.
+func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []string) {
+	part := &work.Part
+	patterns := slices.Clone(l.excluded[part.Name()])
+	apart := l.apartFrom(*part)
+	for _, other := range apart {
+		part.Layout.Apart = append(part.Layout.Apart, other.label())
+		if other.owner.Kind.HasServers() {
+			patterns = append(patterns, source.Literal(other.path)+"/*")
+		} else {
+			patterns = append(patterns, source.Literal(other.path))
+		}
+	}
+	if l.followsServer(*part) {
+		args = append(args, "--skip-shares")
+		for _, dir := range l.ownDirectories(c) {
+			if listed := nearest(part.Paths, dir); listed != "" && listed != dir && dir != c.BackupDir { // The script knows that one.
+				patterns = append(patterns, source.Literal(dir))
+			}
+		}
+	}
+	for _, pattern := range patterns {
+		args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
+	}
+	for _, p := range part.Layout.Places {
+		args = append(args, "--place="+p.Path)
+	}
+	args = append(args, l.otherPaths(*part)...)
+	for _, listed := range part.Paths {
+		if slices.Contains(coverage.Roots, listed) {
+			args = append(args, "--divide="+listed)
+		}
+	}
+	for _, listed := range part.Paths {
+		mayBeHollow := slices.ContainsFunc(apart, func(c claim) bool { return source.IsWithin(c.path, l.facts.Real(listed)) })
+		if !l.followsServer(*part) && !mayBeHollow {
+			args = append(args, l.ifEmpty(listed)...)
+		}
+		args = append(args, listed)
+	}
+	work.Earlier = l.watchedPlaces(*part, source.Source{Exclude: patterns}, apart)
+	return args
+}
+
+// otherPaths returns the options that name the paths of the host's other series. A link to one of those loses nothing.
+func (l *listing) otherPaths(part source.Part) (options []string) {
+	for _, other := range l.series {
+		for _, covered := range other.Part.Paths {
+			if !slices.Contains(part.Paths, covered) {
+				options = append(options, "--also="+covered)
+			}
+		}
+	}
+	return options
+}
+
+// watchedPlaces returns the places of a series' last verified backup that the new one should have too. It returns nil if there are none.
+func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []claim) *source.Earlier {
+	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() })
+	if i < 0 {
+		return nil
+	}
+	last := l.verified[i].Source.Layout
+	places := slices.DeleteFunc(slices.Clone(last.Places), func(p source.Place) bool {
+		_, isPlanned := part.Layout.Find(p.Key())
+		hasLeftStack := part.Kind == source.Compose && !isPlanned && (p.Mount != p.Path || nearest(part.Paths, p.Path) == "")
+		hasMoved := slices.ContainsFunc(apart, func(c claim) bool {
+			return !slices.Contains(last.Apart, c.label()) && source.IsWithin(c.path, p.Path)
+		})
+		return p.Since.IsZero() || hasLeftStack || hasMoved || today.ExcludedBy(p.Path) != ""
+	})
+	if len(places) == 0 {
+		return nil
+	}
+	return &source.Earlier{Backup: l.verified[i].Run, Places: places}
+}
+
+// readPlaces returns the places that take.sh has printed, with what the plan knows of them. divided has the roots whose children are places.
+func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places []source.Place, divided []string) {
+	links := map[string]string{}
+	for _, line := range printed.Lines(output) {
+		key, value, _ := strings.Cut(line, "=")
+		words := strings.Split(value, " ")
+		if n, err := strconv.Atoi(words[0]); key == "top" && len(words) == 2 && err == nil && n >= 1 && n <= len(work.Part.Paths) {
+			links[fromHex(words[1])] = work.Part.Paths[n-1]
+		}
+		name, err := url.QueryUnescape(words[0])
+		if key != "place" || len(words) < 5 || err != nil || !isListable(name) ||
+			slices.ContainsFunc(places, func(p source.Place) bool { return p.Path == name }) {
+			continue
+		}
+		p := source.Place{Path: name}
+		if i := slices.IndexFunc(work.Part.Layout.Places, func(planned source.Place) bool { return planned.Path == name }); i >= 0 {
+			p = work.Part.Layout.Places[i]
+		} else if links[name] != name {
+			p.Link = links[name]
+		}
+		p.IsFile = words[1] == "f" || words[1] == "l"
+		p.HasFiles, p.Bytes = words[2] != "0", prose.ParseBytes(words[3])
+		if p.Mount, _ = url.QueryUnescape(words[4]); p.Mount == "/" { // The script has encoded it.
+			p.Mount = ""
+		}
+		p.Inode = strings.Join(words[5:], "")
+		if p.HasFiles && (work.Part.Kind == source.Compose || nearest(divided, name) != "") {
+			p.Since = c.PlannedAt()
+		}
+		if words[1] == "divided" {
+			divided = append(divided, name)
+		}
+		places = append(places, p)
+	}
+	return places, divided
+}
+
+// describePlaces gives a new archive its layout. It reports whether the loss of whole places explains why the archive is too small.
+func describePlaces(a *backups.Archive, work model.SeriesWork, output []byte, c model.Cluster) (isExplained bool) {
+	layout := work.Part.Layout
+	var divided []string
+	layout.Places, divided = readPlaces(work, output, c)
+	earlier := *cmp.Or(work.Earlier, &source.Earlier{})
+	if work.Part.Kind != source.Compose { // A root with too many children is one place. An absent one fails the series.
+		earlier.Places = slices.DeleteFunc(slices.Clone(earlier.Places), func(p source.Place) bool { return nearest(divided, p.Path) == "" })
+	}
+	if _, isBlind := a.Notes.Of(source.Unsurveyed); isBlind && len(layout.Places) == 0 {
+		earlier.Places = nil
+	}
+	hasShrunk := a.Size < work.MinSize
+	layout, change := layout.After(earlier, c.PlannedAt(), hasShrunk)
+	c.History.Sizes = []int64{change.Before}
+	layout.BeginsAnew = hasShrunk && change.HasDepartures && change.Now >= archives.MinSize(c)
+	a.Source.Layout, a.Notes = layout, a.Notes.WithLosses(layout)
+	return layout.BeginsAnew
+}
