@@ -57,7 +57,7 @@ func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 	s.equal("the files that were read", s.web1.Run("find /var/www /srv /home/blog -name file -newerat 2021-01-01"), "")
 
 	s.Reconfigure(options(1, "sources: ["+onlyConfig+offered+ignore))
-	s.do("backup", runs.Succeeded, "11 of 11 backups verified")
+	s.do("backup", runs.Succeeded, "10 of 10 backups verified")
 	s.Shown(s.Ask("backups"), "none is scheduled")
 	s.equal("the archived files", s.web1.Run(`for one in /var/backups/alsbot/*.tgz; do tar -tf "$one"; done | grep '/file$' | sort`),
 		"home/blog/file\nsrv/a  b: #1+%20/file\nvar/www/gallery/up/file")
@@ -79,7 +79,7 @@ func TestServersThatCantBeAskedAreNamed(t *testing.T) {
 		pg_ctlcluster $(ls /etc/postgresql) main start
 		kill -STOP "$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)"`)
 	offered := s.finds("wiki (MariaDB)", s.mainServer(), "PostgreSQL in /srv/forge/db", "/srv/forge")
-	if !strings.Contains(offered, "{paths: [/srv/forge], exclude: [/srv/forge/db], on: web1}") {
+	if !strings.Contains(offered, "{paths: [/srv], skip_shares: true, exclude: [/srv/forge/db], on: web1}") {
 		t.Errorf("the live database would be archived: %s", offered)
 	}
 }
@@ -114,13 +114,13 @@ func TestTheDataOfContainersIsFoundWithoutWakingDocker(t *testing.T) {
 		docker exec app /bin/touch /anonymous/file
 		for volume in jobs rooms uploads; do echo data >/var/lib/docker/volumes/$volume/_data/file; done
 		until [ -e /srv/stack/db/postmaster.pid ]; do sleep 0.1; done`)
-	servers := []string{"MongoDB in the container chat"}
-	offered := s.finds(append(servers, "PostgreSQL in shop-db-1", "Redis in the container queue", "the volume uploads",
+	withoutSource := []string{"MongoDB in the container chat", "the volume at /anonymous in app"}
+	offered := s.finds(append(withoutSource, "PostgreSQL in shop-db-1", "Redis in the container queue", "the volume uploads",
 		"/opt/media", "/srv/stack")...)
 	s.Reconfigure(config(offered + "]"))
-	s.finds(servers...)
-	s.Reconfigure(config(offered + "], ignore: [mongodb]"))
-	s.do("backup", runs.Succeeded, "7 of 7 backups verified", `/srv/stack +verified, 1 file`)
+	s.finds(withoutSource...)
+	s.Reconfigure(config(offered + "], ignore: [mongodb, 'web1:app']"))
+	s.do("backup", runs.Succeeded, "7 of 7 backups verified", `/srv +verified, 1 file`)
 	s.Shown(s.Ask("backups"), "none is scheduled")
 
 	s.web1.Run("pkill -STOP dockerd")

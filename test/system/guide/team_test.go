@@ -66,8 +66,14 @@ func newTeam(t *testing.T) *team {
 // newTeamOf returns a team with some servers as Debian has installed them, and with further nodes that have no name yet.
 func newTeamOf(t *testing.T, names []string, further ...string) *team {
 	t.Helper()
+	return teamOn(t, hostbed.NewServers, names, further...)
+}
+
+// teamOn is newTeamOf for another kind of node.
+func teamOn(t *testing.T, newBed func(testing.TB, string, ...string) *hostbed.Bed, names []string, further ...string) *team {
+	t.Helper()
 	deb := debOfAlsbot(t)
-	bed := hostbed.NewServers(t, "bookworm", slices.Concat([]string{"ops"}, names, further)...)
+	bed := newBed(t, "bookworm", slices.Concat([]string{"ops"}, names, further)...)
 	m := &team{Bed: bed, t: t, machine: bed.Nodes[0], servers: map[string]*atomic.Pointer[hostbed.Node]{}}
 	for i, name := range names {
 		server := new(atomic.Pointer[hostbed.Node])
