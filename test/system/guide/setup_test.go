@@ -108,7 +108,7 @@ func TestSetupAloneOnABadDay(t *testing.T) {
 	db.Run(`chown root /home/deploy/.ssh/authorized_keys; chmod 644 /home/deploy/.ssh/authorized_keys`)
 	m.script(trusting, 1, "db1: .*Permission denied", unfinished)
 	db.Run(`chown deploy /home/deploy/.ssh/authorized_keys`)
-	end := m.script(trusting, 0, "Protected", "/srv/site on web1", "Not protected", "Runs next", "backup @production", "reach nobody",
+	end := m.script(trusting, 0, "Protected", "/srv on web1", "Not protected", "Runs next", "backup @production", "reach nobody",
 		"No patch is scheduled", "unattended-upgrades .* web1")
 	m.isProtected("/srv/copies")
 	m.script(m.offered(end, "alsbot-keys")+"; tar -tf alsbot-keys.tgz", 0, "id_ed25519")
@@ -237,12 +237,13 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	if text := term.ends(0, "Protected.*/etc on self", "aren't encrypted"); strings.Contains(text, "paths: [/srv/copies") {
 		t.Error("the former copies have become a source")
 	}
-	m.machine.Run(`mkdir /opt/shop /srv/old; echo 1 | tee /opt/shop/data /srv/old/data`)
-	m.script("alsbot setup self --copies /mnt/nas/alsbot --paths self:/opt/shop --yes", 0, "Protected", "/srv/old", "/opt/shop on self")
-	m.machine.Run(`rm -r /srv/old`)
-	const advised = "alsbot setup --ignore self:/srv/old"
+	m.machine.Run(`mkdir /opt/shop /opt/old /srv/new; echo 1 | tee /opt/shop/data /opt/old/data /srv/new/data`)
+	m.script("alsbot setup self --copies /mnt/nas/alsbot --paths self:/opt/shop,self:/opt/old --yes", 0,
+		"Protected", "/srv on self", "/opt/shop on self")
+	m.machine.Run(`rm -r /opt/old`)
+	const advised = "alsbot setup --ignore self:/opt/old"
 	m.open("sudo alsbot backup @production").ends(1, advised)
-	m.script(advised+" --yes", 0, `\d - .*/srv/old`)
+	m.script(advised+" --yes", 0, `\d - .*/opt/old`)
 	m.script("sudo alsbot do backup", 0)
 	if listed := m.machine.Run(`for copy in /srv/copies/alsbot-backup-*gz; do tar -tf "$copy"; done`); strings.Contains(listed, "alsbot/id_") {
 		t.Error("a copy has the service's key")

@@ -57,7 +57,7 @@ func TestSetupServesAnEditedConfigAllYear(t *testing.T) {
 	m := inUse(t, "web2", "web1", "web2")
 	edited := m.machine.Run("cat " + configFile)
 
-	m.script("alsbot setup web1 --yes", 0, `\+ .*name: web1`, "web1 joins @production", "Protected", "/srv/site on web1")
+	m.script("alsbot setup web1 --yes", 0, `\+ .*name: web1`, "web1 joins @production", "Protected", "/srv on web1")
 	if old := m.machine.Run("cat " + configFile + ".old"); old != edited {
 		t.Errorf("the kept config is:\n%s", old)
 	}
@@ -188,7 +188,7 @@ func TestLaterChoicesAndMistakesInTheConfig(t *testing.T) {
 	term := m.open("alsbot setup --encrypt --ping https://127.0.0.1:1/sesame --mail ann@example.com --mail-from bot@example.org")
 	term.answer("Go ahead?", "yes")
 	term.answer(savedIt, "yes")
-	if text := term.ends(0, "Protected", "/srv/site on web1"); strings.Contains(text, "sesame") || m.mail.received.Load() != 1 {
+	if text := term.ends(0, "Protected", "/srv on web1"); strings.Contains(text, "sesame") || m.mail.received.Load() != 1 {
 		t.Errorf("%d mails were sent:\n%s", m.mail.received.Load(), text)
 	}
 	m.machine.Run(`cd /tmp; tar -xf /home/ann/alsbot-keys-*.tgz; cmp etc/alsbot/config.yaml /etc/alsbot/config.yaml
