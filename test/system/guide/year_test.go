@@ -239,13 +239,13 @@ func TestSetupOfLocalhost(t *testing.T) {
 	}
 	term.await("reboot_self: true.*from=bot@example.org.*may reboot this machine")
 	term.answer("Go ahead?", "yes")
-	text := term.ends(0, "Protected.*/var/www/shop on "+name, "Left out on purpose: "+name+":/var/www/cache")
+	text := term.ends(0, "Protected.*/var/www on "+name, "Left out on purpose: "+name+":/var/www/cache")
 	if strings.Contains(text, "This machine gets no") || m.mail.received.Load() != 2 {
 		t.Errorf("%d mails were sent:\n%s", m.mail.received.Load(), text)
 	}
 
 	m.machine.Run(`echo 'ann ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ann; mkdir /var/www/blog; echo 1 >/var/www/blog/index.html`)
-	m.script("alsbot setup localhost --yes", 0, "Protected.*/var/www/blog on "+name)
+	m.script("alsbot setup localhost --yes", 0, "needs no change", "Protected.*/var/www on "+name)
 	m.newKey("").ends(0, "old key is gone")
 	m.script("sudo apt-get purge -y alsbot", 0)
 	m.machine.Run(`! ls /etc/sudoers.d/alsbot-login && ! ls /var/lib/alsbot-login/.ssh`)
