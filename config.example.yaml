@@ -313,7 +313,13 @@ clusters:
       #     - {paths: [/etc]}
       #     - {paths: [/var/www], skip_shares: true, exclude: ["*.log"]}  # Without mounts of NFS and the like.
       #     - {compose: all, on: web1}  # The stacks of Docker Compose. See docs/reference/stacks.md.
+      #     - {paths: [/srv/photos], on: web1, incremental: true}  # A large tree goes to restic.
       sources: []
+      # The repository of the incremental sources. Default: none. See docs/large-trees.md.
+      restic:
+        repository: ""        # e.g. "sftp:box@nas:restic/{HOST}"
+        password: ""          # e.g. file:/etc/alsbot/restic_password
+        env:                  # further variables for restic, such as AWS_ACCESS_KEY_ID
       # Data that needs no backup, so that alsbot doesn't warn of it: paths, and the names of databases,
       # servers, containers and volumes. HOST: before an entry limits it to that host. This key takes
       # nothing out of a backup. Default: none. See docs/reference/unprotected.md.

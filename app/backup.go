@@ -13,6 +13,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
+	"alsbot/internal/planning/archives"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -38,6 +39,9 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 	})
 	if err == nil && found.Run == "" {
 		err = fmt.Errorf("there is no backup %s. To see which there are, type `alsbot do backups`", id)
+	}
+	if err == nil && archives.SnapshotOf(found) != nil {
+		err = fmt.Errorf("backup %s is in restic, and has no archive. %s", id, archives.RestoreByHand(found).Text)
 	}
 	return found, err
 }

@@ -146,6 +146,11 @@ func (a Archive) With(news Archive) Archive {
 			a.Replaced = true
 		}
 	}
+	if found := news.snapshot(); found != nil && a.snapshot() != nil {
+		part := *a.Source
+		part.Snapshot = found
+		a.Source = &part
+	}
 	a.Copies = slices.Clone(a.Copies)
 	for _, c := range news.Copies {
 		i := slices.IndexFunc(a.Copies, func(old Copy) bool { return old.Place == c.Place })
@@ -168,6 +173,9 @@ func (a Archive) With(news Archive) Archive {
 // ReadingTrouble says, as a clause, what a check since a time has found wrong with the archive
 // on its node; "" if nothing.
 func (a Archive) ReadingTrouble(since time.Time) string {
+	if s := a.snapshot(); s != nil && s.State == source.Vanished && !s.Since.Before(since) {
+		return "backup " + a.Run + " is missing in " + s.Repository
+	}
 	if a.Gone != "" || !a.Spoiled() || a.SeenAt.Before(since) {
 		return ""
 	}
@@ -201,7 +209,10 @@ func (a Archive) LeftOut() string {
 // Word returns the one word for the archive's state: the result of the last
 // reading, "unloadable" after a failed rehearsal, or else the verdict.
 func (a Archive) Word() string {
-	if a.Spoiled() {
+	switch s := a.snapshot(); {
+	case s != nil && !placeOf(s).Good():
+		return placeOf(s).Seen
+	case s == nil && a.Spoiled():
 		return a.Seen
 	}
 	if a.Verdict == Verified && a.FailedRehearsal() {

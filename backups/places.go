@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/internal/machine/source"
 )
 
 // A backup has places: first the node that made it, then those of its copies. Each is good, bad or,
@@ -95,8 +96,12 @@ func (c Copy) rank() (n int) {
 	return n
 }
 
-// Places returns where the archive is, or was: first its node.
+// Places returns where the archive is, or was: first its node. The only place of a snapshot is its repository, because its receipts
+// have no data.
 func (a Archive) Places() []Copy {
+	if s := a.snapshot(); s != nil {
+		return []Copy{placeOf(s)}
+	}
 	// The archive is no longer on its node, so only its copies are left.
 	if a.Gone != "" {
 		return a.Copies
@@ -107,6 +112,22 @@ func (a Archive) Places() []Copy {
 		node.SeenAt = a.At
 	}
 	return append([]Copy{node}, a.Copies...)
+}
+
+func (a Archive) snapshot() *source.Snapshot { return source.SnapshotOf(a.Source) }
+
+func placeOf(s *source.Snapshot) Copy {
+	place := Copy{Place: source.RepositoryScheme + s.Repository, Seen: Present, SeenAt: s.Since}
+	switch s.State {
+	case source.Unreachable:
+		place.Away = s.Since
+	case source.Flawed:
+		place.Seen = Damaged
+	case source.Vanished, source.Elsewhere, source.Released:
+		place.Seen = Missing
+	case source.InRepository:
+	}
+	return place
 }
 
 // OnNode reports whether the archive is still on its node unchanged, as far as
@@ -163,7 +184,7 @@ func (a Archive) ButUnseen() string {
 	switch why := a.Unseen(); {
 	case why != "":
 		return ", but alsbot can't see it now: " + why
-	case a.Mount != nil && a.Mount.InMemory() && len(a.GoodCopies()) == 0:
+	case a.Mount != nil && a.Mount.InMemory() && a.snapshot() == nil && len(a.GoodCopies()) == 0:
 		return ", but it is in the memory of " + kato.NodeName(a.Node) + ", and gone after a reboot"
 	}
 	return ""

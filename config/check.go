@@ -56,6 +56,7 @@ func (r *report) check(c *Config) {
 		r.name(p, "clusters", cl.Name)
 		names = append(names, cl.Name)
 		cl.check(r, p)
+		cl.checkIncremental(r, p+".backup", c.S3)
 	}
 	r.checkFormerNames(c.Clusters)
 	r.checkGroups(c, names)

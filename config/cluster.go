@@ -84,6 +84,7 @@ func (b Backup) check(r *report, p string) {
 	}
 	b.Fetch.check(r, p+".fetch")
 	b.checkAge(r, p)
+	b.Restic.check(r, p+".restic")
 	for f, n := range reflect.ValueOf(b.Keep).Fields() {
 		if n.CanInt() && n.Int() < 0 {
 			r.add(p+".keep."+f.Tag.Get("koanf"), "%d is negative: write how many to keep, or 0", n.Int())

@@ -200,6 +200,8 @@ type Backup struct {
 
 	// Sources has the databases and paths that `backup` saves on plain hosts.
 	Sources []Source `koanf:"sources" json:",omitempty"`
+	// Restic has the repository of the incremental sources.
+	Restic Restic `koanf:"restic" json:",omitzero"`
 	// Ignore has patterns of the data that needs no backup.
 	Ignore []string `koanf:"ignore" json:",omitempty"`
 	// KeepOnHost is how many files of each series stay on a node once the older ones have their copies. If it is nil, Keep decides.

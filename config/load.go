@@ -55,6 +55,11 @@ func (r *reader) forgiveMissing(c *Config) {
 	}
 	c.eachSecret(forgive)
 	r.eachSharedSecret(forgive)
+	for key := range r.referred { // A map has no entry for a secret whose file can't be read.
+		if strings.Contains(key, ".restic.env.") {
+			forgive(key, c.Secret(key))
+		}
+	}
 }
 
 // load reads, completes and checks the config. It calls more after its own checks, to add or remove problems.

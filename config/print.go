@@ -31,6 +31,8 @@ func (c *Config) Masked() (string, error) {
 	return MaskURLs(out.String()), nil
 }
 
+var secretsType = reflect.TypeFor[map[string]Secret]()
+
 // written turns a part of the config into a YAML node, with the keys of the config file. It leaves out unset secrets.
 func written(v reflect.Value) (*yaml.Node, error) {
 	n := &yaml.Node{}
@@ -59,7 +61,7 @@ func written(v reflect.Value) (*yaml.Node, error) {
 	}
 	n.Kind = yaml.MappingNode
 	for f, value := range v.Fields() {
-		if f.Tag.Get("koanf") == "-" || value.Type() == secretType && value.IsZero() {
+		if f.Tag.Get("koanf") == "-" || (value.Type() == secretType || value.Type() == secretsType) && value.IsZero() {
 			continue
 		}
 		item, err := written(value)

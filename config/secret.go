@@ -35,7 +35,7 @@ func (c *Config) Secret(path string) Secret {
 			found = s
 		}
 	})
-	return cmp.Or(found, c.taskSecret(path))
+	return cmp.Or(found, c.taskSecret(path), c.resticSecret(path))
 }
 
 // Secrets returns all secrets that are set.
@@ -64,6 +64,10 @@ func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
 			secretsIn(v.Index(i), at(path, i), fn)
+		}
+	case v.Kind() == reflect.Map && v.Type().Elem() == secretType:
+		for key, value := range v.Seq2() {
+			secretsIn(value, join(path, key.String()), fn)
 		}
 	}
 }

@@ -28,6 +28,8 @@ type Source struct {
 	Container string `koanf:"container" json:",omitempty"`
 	// SkipShares keeps the mounts of file servers below the paths out of the archive.
 	SkipShares bool `koanf:"skip_shares" json:",omitempty"`
+	// Incremental sends the files to the repository of backup.restic.
+	Incremental bool `koanf:"incremental" json:",omitempty"`
 }
 
 // byKind returns the names of the keys that are set.
@@ -46,7 +48,8 @@ func (s Source) Resolved() source.Source {
 		}
 		return words
 	}
-	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container, SkipShares: s.SkipShares}
+	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container, SkipShares: s.SkipShares,
+		Incremental: s.Incremental}
 	for kind, names := range s.byKind() {
 		if kind != source.Paths {
 			one.Kind, one.Names = kind, unlessAll(names)
@@ -93,6 +96,9 @@ func (c Cluster) checkSources(r *report, list string) {
 		r.checkStacks(p+".compose", s.Compose)
 		if s.SkipShares && len(s.Paths) == 0 {
 			r.add(p+".skip_shares", "is only for paths: remove it. A stack's shares always stay out")
+		}
+		if s.Incremental && len(s.Paths)+len(s.Compose) == 0 {
+			r.add(p+".incremental", "is only for paths and compose: remove it. A database gets a full dump")
 		}
 		for k, one := range s.Paths {
 			r.checkSourcePath(at(p+".paths", k), one, c.Backup.Directory)

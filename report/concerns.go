@@ -48,7 +48,7 @@ const (
 	Node        = "node"
 	Maintenance = "maintenance"
 	export      = "export"
-	archives    = "archives"
+	damage      = "archives"
 	copies      = "copies"
 	sizes       = "size"
 	duration    = "duration"
@@ -57,7 +57,7 @@ const (
 )
 
 // Recorded lists the kinds of concerns that follow from the store alone, without reading the cluster.
-var Recorded = []string{Drained, Change, export, Backup, copies, sizes, duration, rehearsal, archives, oldCode, Node}
+var Recorded = []string{Drained, Change, export, Backup, copies, sizes, duration, rehearsal, damage, oldCode, Node}
 
 // The other kinds come from the last reading or from a person's action. The hourly watch doesn't follow them.
 const (
@@ -73,7 +73,7 @@ const (
 // Quiet reports whether a run's own message has already reported a concern. Such a concern is posted in the cluster's channel only
 // if it lasts, and its end isn't posted. Missing copies are quiet too, because they have an alert of their own.
 func (c Concern) Quiet() bool {
-	return c.Reported || slices.Contains([]string{Change, export, archives, oldCode, copies}, c.Kind)
+	return c.Reported || slices.Contains([]string{Change, export, damage, oldCode, copies}, c.Kind)
 }
 
 // Watches holds each concern of a cluster until it is solved. The key is cluster/kind.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
@@ -64,7 +65,7 @@ func sumUp(st series.Standing) goodSeries {
 	good := goodSeries{oldest: st.Now}
 	for _, s := range st.Verified() {
 		good.count++
-		good.size = prose.AddSizes(good.size, s.Good.Size)
+		good.size = prose.AddSizes(good.size, archives.DataSize(*s.Good))
 		if s.Good.Taken().Before(good.oldest) {
 			good.oldest = s.Good.Taken()
 		}
@@ -101,7 +102,7 @@ func (w *sectionWriter) backupLine(d Day, headline Concern) string {
 		good = "last good one " + roughAge(w.now, d.Backup.Taken()) + " old"
 	default:
 		b := d.Backup
-		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(b.Size, st.Copies(), d.Places, headline)
+		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(archives.DataSize(*b), st.Copies(), d.Places, headline)
 		if b.Unseen() != "" {
 			good += ", out of reach"
 		}

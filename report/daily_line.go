@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 )
 
@@ -62,9 +63,10 @@ func (d Day) seriesWords(now time.Time) string {
 // goodBackup describes the last good backup: its time, its size, and its copies.
 func (d Day) goodBackup(now time.Time) string {
 	b := d.Backup
-	text := timeWords(b.Taken(), now, "") + ", " + prose.Age(now, b.Taken()) + " old" + b.LeftOut() + ", " + prose.Size(b.Size) + ", verified"
+	text := timeWords(b.Taken(), now, "") + ", " + prose.Age(now, b.Taken()) + " old" + b.LeftOut() + ", " +
+		prose.Size(archives.DataSize(*b)) + ", verified"
 	if !b.Restored.IsZero() {
-		text += ", restored in a rehearsal"
+		text += ", restored in a rehearsal" + archives.WhatWasRead(*b)
 	}
 	text += copiesWords(d.Standing(now).Copies(), d.Places)
 	if b.Unseen() != "" { // alsbot can reach neither the archive nor a copy now.

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -42,7 +43,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	}
 	proof, _ := b.Proof()
 	backup = prose.Age(now, cmp.Or(b.Begun, b.At)) + ", " + string(proof)
-	size = prose.Size(b.Size)
+	size = prose.Size(archives.DataSize(*b))
 	if b.LeftOut() != "" { // The export was told to exclude something.
 		backup += ", partial"
 	}

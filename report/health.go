@@ -197,7 +197,7 @@ func (c Cluster) Health(now time.Time) Health {
 	h := Health{
 		Contact:     part("contact", c.Contact.At, c.contactDoubt(now), Unreachable),
 		Roles:       part("roles", c.Roles.at(), c.doubt(c.Roles, "status", RolesFresh, now), Roles, Drained, service, Change),
-		Backup:      part("backup", backedUp, "", Backup, export, archives, copies, sizes, duration, rehearsal),
+		Backup:      part("backup", backedUp, "", Backup, export, damage, copies, sizes, duration, rehearsal),
 		Patches:     part("patches", c.Patches.at(), c.doubt(c.Patches, "patch status", PatchesFresh, now), Patches, oldCode),
 		Queue:       part("queue", now, "", Lost, Node, other),
 		Freeze:      part("freeze", now, "", Frozen),

@@ -212,7 +212,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 
 // withoutNeedlessLayout shortens the record of an archive that is gone everywhere. Records outlast their files by months.
 func withoutNeedlessLayout(b Backup) Backup {
-	if b.Source != nil && b.Gone != "" && len(b.Copies) == 0 {
+	if b.Source != nil && b.Gone != "" && len(b.Copies) == 0 && !archives.HasSnapshot(b) {
 		part := *b.Source
 		part.Layout = source.Layout{}
 		b.Source = &part
@@ -400,7 +400,7 @@ func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
 	var old []string
 	// A backup is made before it is gone, unless a wrong clock has dated it in the future.
 	err := backupstore.Scan(tx, store.Range{}, backupstore.Outside(limit, time.Now()), func(key string, b Backup) bool {
-		if b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit) {
+		if b.Gone != "" && len(b.Copies) == 0 && !archives.HasSnapshot(b) && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit) {
 			old = append(old, key)
 		}
 		return most == 0 || len(old) < most

@@ -108,7 +108,7 @@ func ownArchives(tx store.Tx, req model.Request, withArchives, earlier bool) (h 
 // superseded it. Beyond maxArchives, a backup that exists and isn't named is only counted in h.Older.
 func listArchive(h *model.History, req model.Request, b Backup, superseded bool) {
 	requested := slices.Contains(req.Args, b.Run)
-	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0)
+	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0 || archives.HasSnapshot(b))
 	recentFailure := b.Verdict == backups.Failed && !superseded
 	hasRoom := len(h.Archives) < maxArchives || (b.File != "" && model.IsHostName(b.Node) && len(h.Archives) < maxHostFiles)
 	switch {

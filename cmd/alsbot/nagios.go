@@ -18,6 +18,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/monitor"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
 	"alsbot/report"
@@ -219,12 +220,15 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 	if w.IsHosts() {
 		where = w.Backup.Place()
 	}
-	if !w.Backup.OnNode() {
+	if s := archives.SnapshotOf(*w.Backup); s != nil {
+		where = "backup " + w.Backup.Run + " in " + s.Repository
+	} else if !w.Backup.OnNode() {
 		where = "backup " + w.Backup.Run + ", of which only copies are left"
 	}
 	return finding{
 		text: fmt.Sprintf("the last verified backup of %s is %s old%s: %s", w.Name, old, w.Backup.LeftOut(), where),
-		perf: fmt.Sprintf("age=%.0fs;%.0f;%.0f;0 size=%dB;;;0", age.Seconds(), w.Limit.Seconds(), 2*w.Limit.Seconds(), w.Backup.Size),
+		perf: fmt.Sprintf("age=%.0fs;%.0f;%.0f;0 size=%dB;;;0", age.Seconds(), w.Limit.Seconds(), 2*w.Limit.Seconds(),
+			archives.DataSize(*w.Backup)),
 	}
 }
 

@@ -68,6 +68,7 @@ func (c *cli) setup() *cobra.Command {
 	flags.StringVar(&s.MailFrom, "mail-from", "", "send mail from this `address`, if not your own")
 	flags.BoolVar(&installsAll, "all", false, "patch with all updates, also those of vendors. --all=false goes back to security updates")
 	flags.StringVar(&s.Ping, "ping", "", "let the backup's schedule ping the monitor at this `URL`. With -, setup asks for it")
+	flags.StringVar(&s.Restic, "restic", "", "back up large trees with restic, into the repository at this `ADDRESS`")
 	flags.BoolVar(&s.Encrypt, "encrypt", false, "encrypt new copies and snapshots")
 	flags.BoolVar(&s.NewKey, "new-key", false, "replace the service's SSH key on all hosts")
 	flags.StringSliceVar(&s.Remove, "remove", nil, "retire these `hosts`, with commas between them. Their backups stay")

@@ -25,10 +25,10 @@ import (
 
 // Flags are the answers from the command line. The first call asks for the empty ones, and a later call leaves those as they are.
 type Flags struct {
-	Cluster, Copies, Patch, Zone, Mail, SMTP, MailFrom, Ping string
-	Staging, Ignore, Paths, Remove                           []string
-	Slack, NoSlack, AcceptsHostKeys, NewKey, Encrypt         bool
-	All                                                      *bool
+	Cluster, Copies, Patch, Zone, Mail, SMTP, MailFrom, Ping, Restic string
+	Staging, Ignore, Paths, Remove                                   []string
+	Slack, NoSlack, AcceptsHostKeys, NewKey, Encrypt                 bool
+	All                                                              *bool
 }
 
 // InputError is a wrong or missing flag.
@@ -66,7 +66,7 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	defer os.RemoveAll(s.visit.Scratch) //nolint:errcheck // The directory has no secret.
 	defer s.visit.Close()
 	for _, step := range []func(context.Context) error{s.takeFlags, service.CanRun, s.recall, s.look, s.nameThisMachine, s.ask,
-		s.install, s.start} {
+		s.install, s.prepareRestic, s.start} {
 		if err := step(ctx); err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}

@@ -41,7 +41,9 @@ func newIdentity() (string, error) {
 	return identity.String(), nil
 }
 
-func (s *Setup) hasKeysToSave() bool { return len(s.keys) > 0 || s.preview.Encrypts }
+func (s *Setup) hasKeysToSave() bool {
+	return len(s.keys) > 0 || s.preview.Encrypts || s.hasNewPassword()
+}
 
 // haveKeysSaved writes the service's files as they will be into an archive, and waits until the person has put that in a safe place.
 func (s *Setup) haveKeysSaved(ctx context.Context, in service.Installation) error {
@@ -60,6 +62,9 @@ func (s *Setup) haveKeysSaved(ctx context.Context, in service.Installation) erro
 	loss := "Without it, alsbot can't log in to your hosts after the loss of this machine."
 	if s.preview.Encrypts {
 		loss = "Without it, nobody can read the encrypted copies after the loss of this machine."
+	}
+	if s.hasNewPassword() {
+		loss = "Without it, nobody can read restic's backups after the loss of this machine."
 	}
 	asking := *s.Dialog
 	asking.TakesDefaults = false

@@ -26,7 +26,7 @@ func (s *Setup) look(ctx context.Context) error {
 	if err := s.lookAtNamedData(ctx); err != nil {
 		return err
 	}
-	if len(s.Wanted) == 0 && !slices.ContainsFunc(s.present().Hosts, s.regainsBackups) {
+	if len(s.Wanted) == 0 && !slices.ContainsFunc(s.present().Hosts, s.needsLook) {
 		return nil
 	}
 	s.Show("Looking at your servers. That changes nothing.")
@@ -74,9 +74,11 @@ func (s *Setup) lookAtNamedData(ctx context.Context) error {
 	return err
 }
 
-// regainsBackups reports whether `--staging none` or `--ignore none` may give a host's data a source, which takes a look at that data.
-func (s *Setup) regainsBackups(h change.Host) bool {
-	return h.IsStaging && s.wishes.Staging.Clears || len(h.Terms.Ignore) > 0 && s.wishes.Ignore.Clears
+// needsLook reports whether a flag depends on a host's data. `--staging none` and `--ignore none` may give it a source, and --restic
+// goes by its size.
+func (s *Setup) needsLook(h change.Host) bool {
+	return h.IsStaging && s.wishes.Staging.Clears || len(h.Terms.Ignore) > 0 && s.wishes.Ignore.Clears ||
+		h.HasBackups() && s.Restic != "" && len(s.Wanted) == 0
 }
 
 // nameThisMachine lets localhost stand for the alsbot host in --staging and --remove too.
@@ -111,7 +113,7 @@ func (s *Setup) lookAtKnown(ctx context.Context) (rest []firstconfig.Wanted, err
 	}
 	var names []string
 	for _, h := range s.present().Hosts {
-		if s.regainsBackups(h) || slices.ContainsFunc(s.Wanted, func(w firstconfig.Wanted) bool { return stands(w, h.Name, h.IsOwn) }) {
+		if s.needsLook(h) || slices.ContainsFunc(s.Wanted, func(w firstconfig.Wanted) bool { return stands(w, h.Name, h.IsOwn) }) {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}

@@ -72,6 +72,9 @@ func (s *Setup) steps() (steps []string) {
 	add(!s.isFirst() && len(s.preview.Lines) > 0, "change the config, and keep the old one as config.yaml.old.")
 	add(len(s.preview.Leaving) > 0, "remove alsbot's key from "+prose.List(s.preview.Leaving)+
 		", with its holds on bad updates and its packages for an undo. The backups stay.")
+	restic := s.resticHosts()
+	add(len(restic.Create) > 0, "install restic on "+prose.List(restic.Create)+", and create the repository unless it exists.")
+	add(len(restic.Install) > 0, "install restic on "+prose.List(restic.Install)+", unless it is there.")
 	add(s.owesTestMail(), "send a test mail.")
 	if s.isFirst() {
 		return append(steps, "check everything, start the service, and take the first backup.")

@@ -15,7 +15,7 @@ import (
 
 func (s *Setup) ask(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{s.takeMail, s.takeCopies, s.plan, s.askStaging, s.askIgnore, s.askMerge, s.askCopies,
-		s.askPatch, s.takeLateFlags, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
+		s.askRestic, s.askPatch, s.takeLateFlags, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
 		if err := step(ctx); err != nil {
 			return err
 		}

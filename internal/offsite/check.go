@@ -124,6 +124,9 @@ func (r Record) fields() []field {
 
 // IsPart reports whether a part is one that a backup can have.
 func IsPart(p source.Part) bool {
+	if s := p.Snapshot; s != nil && (p.Kind.HasServers() || !isSnapshot(*s)) {
+		return false
+	}
 	if !isLayout(p.Layout) || p.Stack != "" && !source.IsContainerName(p.Stack) {
 		return false
 	}
@@ -135,6 +138,12 @@ func IsPart(p source.Part) bool {
 	isName := len(p.Database) <= longest && !strings.ContainsRune(p.Database, 0)
 	isServer := serverForm.MatchString(p.Server) || source.IsContainerName(p.Container())
 	return len(p.Paths) == 0 && isServer && isName && p.Accounts == (p.Database == "")
+}
+
+func isSnapshot(s source.Snapshot) bool {
+	isPortion := func(p string) bool { return slices.Contains([]string{"", "1/1", "1/4", "2/4", "3/4", "4/4"}, p) }
+	return all([]string{s.ID, s.RepositoryID}, model.SHA256Pattern.MatchString) && isText(s.Repository) && s.Bytes >= 0 &&
+		all([]string{string(s.Read), string(s.Flaw)}, isPortion)
 }
 
 // isLayout checks what a restore passes to a host. Messages quote the paths of a layout, so those may have any character.

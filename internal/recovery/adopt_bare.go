@@ -37,6 +37,10 @@ type bareCopy struct {
 func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 	var all []*bareCopy
 	for _, f := range files {
+		if strings.HasSuffix(strings.TrimSuffix(f.name, backups.SealedSuffix), source.ReceiptEnding) {
+			r.noteReceipt(f.place())
+			continue
+		}
 		name, _ := parseCopyName(r.Config, f.name) // sortFiles has found the cluster by this name.
 		all = append(all, &bareCopy{file: f, named: name})
 	}
@@ -75,6 +79,10 @@ func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 		}
 		r.addCopy(g, e, b.archive, b.copy)
 	}
+}
+
+func (r *recovery) noteReceipt(place string) {
+	r.note(strangeFile, "%s is a receipt without its record, so only restic can restore that snapshot", place)
 }
 
 // madeKey is one file of one backup run.

@@ -80,6 +80,8 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 			switch {
 			case e != nil && e.Gone == notFound && e.Size == f.size:
 				g.onNode(e, n, f.name)
+			case e == nil && isBackup && strings.HasSuffix(f.name, source.ReceiptEnding):
+				r.noteReceipt(o.archive.Place())
 			case e == nil && isBackup && !g.places[o.archive.Place()] && !met[keyOf(o.archive)]:
 				met[keyOf(o.archive)] = true
 				unknown = append(unknown, o)

@@ -19,7 +19,7 @@ var (
 		`((?:-[a-z0-9]{10})?\.suspect)?(\.[A-Za-z0-9]{1,16})(?:\.age)?$`)
 	endsInID = regexp.MustCompile(`^(.+)-([a-z0-9]{10})$`)
 	// This is what follows the host in the name of a source's file. The groups are the slug of the series, and the run.
-	sourceName = regexp.MustCompile(`^([a-z0-9_-]*)-[0-9a-f]{8}-([a-z0-9]{10})(?:\.dump|\.sql|\.sql\.gz|\.tgz)$`)
+	sourceName = regexp.MustCompile(`^([a-z0-9_-]*)-[0-9a-f]{8}-([a-z0-9]{10})(?:\.dump|\.sql|\.sql\.gz|\.tgz|\.restic)$`)
 )
 
 // named is what the name of a copy, or of an export, shows.

@@ -25,6 +25,7 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 	var all []*reading
 	if err := st.View(ctx, func(tx store.Tx) error {
 		return backupstore.Records.Scan(tx, store.Range{}, func(_ string, a backups.Archive) bool {
+			a.Source = nil // The files of a snapshot are its receipts, and the next backup looks into its repository.
 			for _, place := range a.Places() {
 				if a.AdoptedFrom != "" && place.Seen != backups.Sound && place.Good() {
 					all = append(all, &reading{of: a, place: place})

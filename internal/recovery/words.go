@@ -103,7 +103,7 @@ func (r *recovery) showAdopted(changed []*entry) {
 		}
 		if e.isGuessed {
 			rows = append(rows, []string{e.Run, e.Cluster, e.Node, cmp.Or(e.File, e.Operation),
-				moment(e.Taken()), prose.Size(e.Size), e.Verdict})
+				moment(e.Taken()), prose.Size(archives.DataSize(e.Archive)), e.Verdict})
 			hasUnknownHost = hasUnknownHost || e.Node == archives.UnknownHost
 			hasSmall = hasSmall || e.OnlySmall
 		}

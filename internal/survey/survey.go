@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"alsbot/als/kato"
@@ -33,6 +34,11 @@ type Execer interface {
 type Reader struct {
 	Exec    Execer
 	Cluster config.Cluster
+}
+
+// feeder is an Execer that can give a command some input.
+type feeder interface {
+	Feed(ctx context.Context, t executor.Target, argv []string, in io.Reader, out io.Writer) (status int, err error)
 }
 
 // Result is what a cluster's core reports about the cluster.
@@ -104,6 +110,11 @@ func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]by
 	ctx, cancel := context.WithTimeout(ctx, max(probeLimit, s.Limit))
 	defer cancel()
 	out := boundedBuffer{left: maxOutput}
+	if exec, canFeed := r.Exec.(feeder); canFeed && s.Secret != "" {
+		secret := (&config.Config{Clusters: []config.Cluster{r.Cluster}}).Secret(s.Secret)
+		status, err := exec.Feed(ctx, t, s.Command(), strings.NewReader(secret.Reveal()+"\n"), &out)
+		return out.Bytes(), status, err
+	}
 	status, err := r.Exec.Exec(ctx, t, s.Command(), &out)
 	return out.Bytes(), status, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"alsbot/config"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/present/series"
 	"alsbot/report"
 	"alsbot/runs"
@@ -245,7 +246,7 @@ func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 	standing := known.Standing(s.now)
 	if last := known.Backup; last != nil {
 		s.gauge(backupAge, s.since(last.At), c.Name)
-		s.gauge(backupSize, float64(last.Size), c.Name)
+		s.gauge(backupSize, float64(archives.DataSize(*last)), c.Name)
 		s.gauge(backupCopies, float64(standing.Copies()), c.Name)
 	}
 	if known.Newest != nil {

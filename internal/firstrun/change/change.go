@@ -32,6 +32,8 @@ type Present struct {
 	NamedPaths []string
 	// Key is the SSH key for a cluster that has none yet. Identity is the service's age identity, or "".
 	Key, Identity string
+	// ResticPassword is the content of setup's file for that password, or "".
+	ResticPassword string
 	// Load reads a text as the service would read its config.
 	Load func(text string) (*config.Config, error)
 	// IsOwn reports whether a target is the alsbot host.
@@ -55,6 +57,8 @@ type Result struct {
 	Proposed, Left []string
 	// Mergeable names the sources of the wished hosts that a root or a stack would have.
 	Mergeable []string
+	// Trees has the sources of files on the wished hosts.
+	Trees []Tree
 }
 
 const (

@@ -93,7 +93,8 @@ func (e *editor) isSingle(s source.Source, seen coverage.Survey) bool {
 	if s.Container != "" {
 		return len(s.Names)+len(s.Exclude) == 0 && isOfStack(func(i coverage.Item) bool { return i.Container == s.Container })
 	}
-	if s.Kind != source.Paths || len(s.Names) != 1 || slices.ContainsFunc(s.Exclude, func(p string) bool { return !path.IsAbs(p) }) {
+	isRelative := func(pattern string) bool { return !path.IsAbs(pattern) }
+	if s.Kind != source.Paths || len(s.Names) != 1 || s.Incremental || slices.ContainsFunc(s.Exclude, isRelative) {
 		return false
 	}
 	name := s.Names[0]

@@ -82,8 +82,28 @@ func sizeOfNight(s Server, t coverage.Terms) (total int64) {
 	for _, live := range s.Data.Live {
 		total += s.Scale.Sizes[live] / dumpRatio
 	}
+	return total + sizeOfFiles(s, t, slices.DeleteFunc(slices.Clone(t.Sources), func(one source.Source) bool { return one.Incremental }))
+}
+
+// sizeOfFiles returns the bytes of the files that some of a host's sources have, without those that they leave to restic.
+func sizeOfFiles(s Server, t coverage.Terms, sources []source.Source) (total int64) {
+	var paths, inRestic []string
+	for _, one := range t.Sources {
+		if one.Incremental && !slices.ContainsFunc(sources, func(own source.Source) bool { return own.Incremental }) {
+			inRestic = append(inRestic, one.Scope().Paths...)
+		}
+	}
+	t.Sources = sources
 	for _, item := range coverage.Archived(s.Data, t) {
-		total += s.Scale.Sizes[item.Path]
+		paths = append(paths, item.Path)
+	}
+	for _, one := range sources {
+		paths = append(paths, one.Scope().Paths...)
+	}
+	for _, name := range prose.Unique(paths) {
+		if !slices.Contains(inRestic, name) {
+			total += s.Scale.Sizes[name]
+		}
 	}
 	return total
 }

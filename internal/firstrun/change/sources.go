@@ -65,7 +65,8 @@ func (e *editor) sourceList(cl config.Cluster) yamledit.Path {
 }
 
 func (e *editor) addSources() error {
-	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.ignore, e.merge, e.addFinds, e.fitDisks, e.excludeOwnFiles} {
+	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.ignore, e.merge, e.addFinds, e.useRestic, e.fitDisks,
+		e.excludeOwnFiles, e.findTrees} {
 		if err := step(); err != nil {
 			return err
 		}

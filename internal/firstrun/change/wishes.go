@@ -19,6 +19,8 @@ type Wishes struct {
 	// Merges replaces the single sources of Result.Mergeable by those that follow the server.
 	Merges bool
 
+	Restic *Restic
+
 	Copies string
 	Bucket *Bucket
 	// Exports has HOST:PATH for each host on whose disk the copies are.

@@ -31,6 +31,9 @@ type Preview struct {
 	// Leaving names the hosts to retire, and MissingKeys the SSH keys that the service doesn't have yet.
 	Leaving, MissingKeys []string
 	HasSecrets, Encrypts bool
+	// Trees is that of change.Result. SetsResticPassword is true if the service gets its first password for restic.
+	Trees              []change.Tree
+	SetsResticPassword bool
 }
 
 // apply returns the result of some wishes. A host that has left the config already needs no change of it.
@@ -67,7 +70,8 @@ func (root Root) plan(ctx context.Context, w change.Wishes) (p Preview, err erro
 	}
 	p = Preview{Base: digest(in.raw), Lines: r.Difference(in.Text), Config: change.Describe(r.Config, in.IsOwn), Notes: r.Notes,
 		Proposed: r.Proposed, Left: r.Left, Mergeable: r.Mergeable, Rotations: r.Rotations, HasSecrets: len(r.Secrets) > 0,
-		Encrypts: r.Secrets[firstconfig.OfAge] != ""}
+		Encrypts: r.Secrets[firstconfig.OfAge] != "", Trees: r.Trees,
+		SetsResticPassword: r.Secrets[firstconfig.OfRestic] != ""}
 	for _, l := range r.Leaving {
 		p.Leaving = prose.Unique(append(p.Leaving, l.Name))
 	}

@@ -81,12 +81,13 @@ type installed struct {
 }
 
 func readInstalled(ctx context.Context) (in installed, err error) {
-	var unreadConfig, unreadKey error
+	var unreadConfig, unreadKey, unreadPassword error
 	in.record, err = readRecord()
 	in.raw, unreadConfig = readIfAny(firstconfig.ConfigFile)
 	in.Identity, unreadKey = readIfAny(firstconfig.OfAge)
+	in.ResticPassword, unreadPassword = readIfAny(firstconfig.OfRestic)
 	text, undecoded := plaintext.Of([]byte(in.raw))
-	if err := errors.Join(err, unreadConfig, unreadKey, undecoded); err != nil {
+	if err := errors.Join(err, unreadConfig, unreadKey, unreadPassword, undecoded); err != nil {
 		return in, err
 	}
 	for _, v := range environment() {

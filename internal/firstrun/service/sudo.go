@@ -31,15 +31,16 @@ type Step[In, Out any] string
 
 // These are the steps, in their order. Start comes before the last one. Prepare is the first that changes anything.
 const (
-	ReadState   Step[struct{}, State]                   = "state"
-	LookAtKnown Step[[]string, []change.Server]         = "known"
-	LookHere    Step[struct{}, Here]                    = "here"
-	Examine     Step[Wish, Place]                       = "examine"
-	Plan        Step[change.Wishes, Preview]            = "plan"
-	Prepare     Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
-	Pack        Step[Installation, []byte]              = "pack"
-	Install     Step[Installation, bool]                = "install" // The result is false if the config is no longer that of the plan.
-	ReadOutcome Step[[]string, Outcome]                 = "outcome"
+	ReadState     Step[struct{}, State]                   = "state"
+	LookAtKnown   Step[[]string, []change.Server]         = "known"
+	LookHere      Step[struct{}, Here]                    = "here"
+	Examine       Step[Wish, Place]                       = "examine"
+	Plan          Step[change.Wishes, Preview]            = "plan"
+	Prepare       Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
+	Pack          Step[Installation, []byte]              = "pack"
+	Install       Step[Installation, bool]                = "install" // The result is false if the config is no longer that of the plan.
+	PrepareRestic Step[ResticHosts, []string]             = "restic"  // The result has a line for each failure.
+	ReadOutcome   Step[[]string, Outcome]                 = "outcome"
 )
 
 // RefusedError is the failure of a step that root has tried.
@@ -131,6 +132,8 @@ func (root Root) Do(ctx context.Context, step string, args ...string) error {
 		return Prepare.answer(ctx, root.prepare)
 	case string(Install):
 		return Install.answer(ctx, root.install)
+	case string(PrepareRestic):
+		return PrepareRestic.answer(ctx, prepareRestic)
 	case startStep:
 		return root.start(ctx, args)
 	case string(ReadOutcome):

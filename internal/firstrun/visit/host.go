@@ -50,6 +50,12 @@ func Inspect(ctx context.Context, r survey.Reader, s *change.Server, terms cover
 			paths = append(paths, item.Path)
 		}
 	}
+	for _, one := range terms.Sources {
+		paths = append(paths, one.Scope().Paths...)
+	}
+	if len(terms.Own) > 0 { // The first is the backup directory.
+		paths = append(paths, terms.Own[0])
+	}
 	scale, _, _ := r.Read(ctx, nil, capacity.ScaleProbe(s.Name, paths)) // Without figures, setup keeps the default directory.
 	s.Scale = capacity.ReadScale(scale, paths)
 	// If apt can't list its archives, setup only lacks the offer of --all.

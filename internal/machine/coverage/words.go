@@ -166,6 +166,9 @@ func Line(s source.Source) string {
 	if s.SkipShares {
 		line += ", skip_shares: true"
 	}
+	if s.Incremental {
+		line += ", incremental: true"
+	}
 	if len(s.Exclude) > 0 {
 		line += ", exclude: " + list(s.Exclude)
 	}

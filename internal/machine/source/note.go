@@ -39,6 +39,8 @@ const (
 	Behind       NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
 	Changed      NoteKind = "changed"      // A file has changed while it was read.
 	OfExtension  NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
+	SameDisk     NoteKind = "same-disk"    // The repository is on the disk of the files that it has.
+	Unread       NoteKind = "unread"       // restic couldn't read a file, which fails the backup.
 	History      NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
 )
 
@@ -88,6 +90,7 @@ var meanings = []struct {
 	{NoAccount, Concern, "it lacks accounts that couldn't be read: %s"},
 	{Unsurveyed, Concern, "its links and databases weren't checked, because %s has failed"},
 	{Uncompared, Concern, "it wasn't compared with the tables of %s, because their list couldn't be read"},
+	{SameDisk, Concern, "its repository would be lost together with %s, because both are on one disk"},
 	{Idle, Concern, "its server receives no data from %s"},
 	{ReadOnly, Concern, "its data may be old, because its server is read-only, and its %s couldn't be checked"},
 	{Behind, Concern, "it is from a replica that is %s behind"},

@@ -24,6 +24,9 @@ type Source struct {
 	Container string `json:"container,omitempty"`
 	// SkipShares keeps the mounts of file servers out of a source of paths.
 	SkipShares bool `json:"skip_shares,omitempty"`
+	// Incremental sends the files to restic. Repository is then the address in the config, without a password.
+	Incremental bool   `json:"incremental,omitempty"`
+	Repository  string `json:"repository,omitempty"`
 }
 
 // IsOn reports whether a host with some roles has the source.
@@ -87,6 +90,8 @@ type Part struct {
 	// Stack names the stack to which the part belongs. The paths of a stack may differ from night to night.
 	Stack  string `json:"stack,omitempty"`
 	Layout Layout `json:"layout,omitzero"`
+	// Snapshot is set if restic has the files. A series may have both archives and snapshots.
+	Snapshot *Snapshot `json:"snapshot,omitempty"`
 }
 
 // Lasting returns the part without what may change within its series.
@@ -95,6 +100,7 @@ func (p Part) Lasting() Part {
 		return Part{Kind: Compose, Stack: p.Stack}
 	}
 	p.Stack, p.Layout = "", Layout{}
+	p.Snapshot = nil
 	return p
 }
 
@@ -146,6 +152,9 @@ func (p Part) Unit() string {
 func (p Part) Ending() string {
 	if p.Accounts {
 		return p.Kind.Traits().AccountsEnding
+	}
+	if p.Snapshot != nil {
+		return ReceiptEnding
 	}
 	return p.Kind.Traits().Ending
 }

@@ -94,6 +94,7 @@ func withConcerns(v model.Verdict, c model.Cluster, all []backups.Archive) model
 		if !a.OnNode() || !a.Away.IsZero() {
 			v.Concern = true
 		}
+		v.Concern = v.Concern || archives.SnapshotOf(a) != nil && (a.Word() != a.Verdict || a.Unseen() != "")
 		if !a.OnNode() {
 			lost = append(lost, a)
 		}
@@ -158,16 +159,18 @@ func backupRow(c model.Cluster, a backups.Archive) []string {
 	if len(places) > 0 {
 		word = archives.Standing(a)
 	}
-	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(a.Size), word, proven, cmp.Or(strings.Join(places, ", "), "NONE"),
-		path.Base(a.Path)}
+	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(archives.DataSize(a)), word, proven,
+		cmp.Or(strings.Join(places, ", "), "NONE"), path.Base(a.Path)}
 }
 
 // placeLegend explains the short names of places in the list.
 func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]string) string {
 	var b strings.Builder
-	var nodes []string
+	var nodes, repositories []string
 	for _, a := range shown {
-		if a.Source != nil && states[a.Run] == backups.Sound {
+		if s := archives.SnapshotOf(a); s != nil {
+			repositories = append(repositories, s.Repository)
+		} else if a.Source != nil && states[a.Run] == backups.Sound {
 			nodes = append(nodes, c.BackupDir+" on the backup's host")
 		} else if a.Gone == "" {
 			nodes = append(nodes, path.Dir(a.Path)+" on "+model.NodeName(a.Node))
@@ -175,6 +178,9 @@ func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]str
 	}
 	if len(nodes) > 0 {
 		fmt.Fprintf(&b, "\n%s: %s\n", archives.OnItsNode, prose.List(prose.Unique(nodes)))
+	}
+	if len(repositories) > 0 {
+		fmt.Fprintf(&b, "%s: %s\n", archives.InRestic, prose.List(prose.Unique(repositories)))
 	}
 	for _, p := range archives.CopyPlaces(c) {
 		if slices.ContainsFunc(shown, func(a backups.Archive) bool { return slices.Contains(archives.PlacesOf(c, a), p.Word) }) {

@@ -80,7 +80,7 @@ func noneFits(r model.Request, c model.Cluster) string {
 
 func fileRow(c model.Cluster, a backups.Archive) model.Line {
 	row := model.Line{Icon: model.IconGood, Head: a.Run}
-	facts := []string{prose.Age(c.Asked, a.Taken()) + " old", prose.Size(a.Size)}
+	facts := []string{prose.Age(c.Asked, a.Taken()) + " old", prose.Size(archives.DataSize(a))}
 	if c.IsHosts() {
 		facts = slices.Insert(facts, 0, a.Series())
 	} else if what := cmp.Or(a.File, partOf(a)); what != "" {
@@ -107,7 +107,7 @@ func fileRow(c model.Cluster, a backups.Archive) model.Line {
 		facts = append(facts, a.Word())
 	}
 	if !a.Restored.IsZero() && !a.FailedRehearsal() {
-		facts = append(facts, "rehearsed "+prose.Age(c.Asked, a.Restored)+" ago")
+		facts = append(facts, "rehearsed "+prose.Age(c.Asked, a.Restored)+" ago"+archives.WhatWasRead(a))
 	}
 	if len(there) > 0 {
 		facts = append(facts, strings.Join(there, " and "))
@@ -132,7 +132,9 @@ func partOf(a backups.Archive) string {
 
 // placeWords says where one file of a backup is, with a preposition.
 func placeWords(c model.Cluster, a backups.Archive, one backups.Copy) string {
-	switch {
+	switch s := archives.SnapshotOf(a); {
+	case s != nil:
+		return "in " + s.Repository
 	case one.Original && c.IsHosts():
 		return "on its host"
 	case one.Original:

@@ -99,6 +99,10 @@ func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Cop
 	if err != nil {
 		return a, nil, err
 	}
+	if s := archives.SnapshotOf(a); s != nil {
+		return a, nil, model.Refuse(model.Advise("To read its data, type %s. By hand, that is %s.", c.Command("backups", "rehearse", a.Run),
+			"`"+string(archives.ResticCommand(s.Repository, "check --read-data"))+"`"), "backup %s is in restic, and its file is only a receipt", a.Run)
+	}
 	one, err := archives.CopyToRead(c, a, r.Flag(flagCopy))
 	return a, one, err
 }

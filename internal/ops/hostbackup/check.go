@@ -25,6 +25,9 @@ func SourceProbes(c model.Cluster) (probes []model.Step) {
 		if len(sources) > 0 {
 			probes = append(probes, siteOf(c, host).lookForBackup(c, nil, paths...))
 		}
+		if r, isUsed := repositoryOn(c, host); isUsed {
+			probes = append(probes, r.probe(c, host))
+		}
 	}
 	return probes
 }
@@ -42,9 +45,13 @@ func SourceFindings(c model.Cluster, rs model.Results) (obstacles, remarks model
 		}
 		l := listSeries(c, readHost(c, host, byNode[host]), nil)
 		series += len(l.series)
+		r, _ := repositoryOn(c, host)
+		opened, _ := byNode[host].Of(probeRepository, host)
 		for _, work := range l.series {
 			if work.Obstacle != "" {
 				failed.add(work, obstacle{work.Obstacle, work.Fix})
+			} else if isIncremental(sourcesOn(c, host), work.Part) && !opened.OK() {
+				failed.add(work, r.obstacleOf(opened))
 			}
 		}
 		for _, path := range prose.Unique(l.absent) {

@@ -21,11 +21,16 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 		return len(s.Names) > 0 && s.Covers(work.Part)
 	})
 	earlier := l.earlierBackups(work.Part, orphans)
+	// An archive is compressed, and the size of a snapshot is that of its files.
+	if last := slices.IndexFunc(earlier, func(a backups.Archive) bool { return archives.SnapshotOf(a) != nil }); work.Part.Snapshot == nil &&
+		last >= 0 {
+		earlier = earlier[:last]
+	}
 	layout := &work.Part.Layout
 	if len(earlier) > 0 && !work.Part.Kind.HasServers() {
 		layout.Accepted = earlier[0].Source.Layout.Accepted
 		if earlier[0].AcceptedBy != "" {
-			layout.Accepted = &source.Accepted{Size: earlier[0].Size, IsEmpty: isEmpty(earlier[0])}
+			layout.Accepted = &source.Accepted{Size: archives.DataSize(earlier[0]), IsEmpty: isEmpty(earlier[0])}
 		}
 	}
 	// An archive that had what another series has now is no measure.
@@ -35,7 +40,7 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 	c.History.Sizes = nil
 	for _, a := range earlier[:min(len(earlier), compared)] {
 		work.HasData = !isEmpty(earlier[0])
-		c.History.Sizes = append(c.History.Sizes, a.Size)
+		c.History.Sizes = append(c.History.Sizes, archives.DataSize(a))
 		if a.AcceptedBy != "" || a.Source.Layout.BeginsAnew { // Sizes from before such a backup no longer count.
 			break
 		}
@@ -108,7 +113,7 @@ func (l *listing) hasMoved(old source.Part) bool {
 	})
 }
 
-// ifEmpty returns the option that tells dump.sh how to judge a path without files. A path that has had none needs no option.
+// ifEmpty returns the option that tells measure.sh how to judge a path without files. A path that has had none needs no option.
 func (l *listing) ifEmpty(path string) []string {
 	if slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.Notes.Has(source.MayBeEmpty, path) }) {
 		return []string{"--may-be-empty"}
@@ -120,6 +125,13 @@ func (l *listing) ifEmpty(path string) []string {
 	case i < 0 || l.verified[i].Notes.Has(source.Empty, path):
 		return nil
 	case l.verified[i].Notes.Has(source.Emptied, path):
+		return []string{"--had-files"}
+	case archives.SnapshotOf(l.verified[i]) != nil:
+		if !slices.ContainsFunc(l.verified[i].Source.Layout.Places, func(p source.Place) bool {
+			return p.HasFiles && (p.Link == path || source.IsWithin(p.Path, path))
+		}) {
+			return nil
+		}
 		return []string{"--had-files"}
 	}
 	// Adopted records and those of 1.4.0 don't note empty paths, so only the archive can tell.

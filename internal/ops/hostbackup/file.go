@@ -90,6 +90,7 @@ func backupsWithPath(r model.Request, c model.Cluster) (all []backups.Archive, h
 	for _, a := range archives.Of(archives.Listed(c), r.Flag(archives.FlagOf)) {
 		switch {
 		case a.Cluster != c.Name || a.Verdict == backups.Failed || a.At.After(c.Asked):
+		case archives.SnapshotOf(a) != nil && a.Source.Snapshot.State == source.Released:
 		case nearest(savedPaths(a), file) == "":
 			saved = append(saved, savedPaths(a)...)
 		case archives.HasLeft(c, a) || host != "" && a.Node != host:
@@ -139,11 +140,11 @@ func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 }
 
 func checksOfFile(r model.Request, c model.Cluster) ([]model.Step, error) {
-	_, host, err := toSearch(r, c)
+	all, host, err := toSearch(r, c)
 	if err != nil {
 		return nil, err
 	}
-	return []model.Step{siteOf(c, host).look([]source.Part{{Kind: source.Paths}}, "")}, nil
+	return append(probesOfRepository(c, host, all[0]), siteOf(c, host).look([]source.Part{{Kind: source.Paths}}, "")), nil
 }
 
 func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
@@ -153,6 +154,10 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		return p, err
 	}
 	h := readHost(c, name, rs)
+	opened, _ := rs.Of(probeRepository, name)
+	if !h.obstacle.isSet() && archives.HasSnapshot(all[0]) && (!opened.OK() || !searchesAll(r)) {
+		h.obstacle = lacks(all[0], c, name, rs)
+	}
 	if h.obstacle.isSet() {
 		p.Findings.StopAt(name, h.obstacle.why, h.obstacle.fix)
 		return p, nil
@@ -199,7 +204,11 @@ func (s site) search(c model.Cluster, all []backups.Archive, file string) (steps
 			onLink = archives.SearchAbsent
 		}
 		label := fmt.Sprintf("search the backup of %s (%d of %d)", c.FormatTime(a.Taken()), i+1, len(all))
-		steps = append(steps, archives.SearchStep(a, label, s.host, s.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)))
+		if archives.SnapshotOf(a) != nil {
+			steps = append(steps, s.searchSnapshot(a, label, file, onLink))
+		} else {
+			steps = append(steps, archives.SearchStep(a, label, s.host, s.argv(fileScript, source.Part{}, searchArgs(a, file, onLink)...)))
+		}
 	}
 	return steps
 }

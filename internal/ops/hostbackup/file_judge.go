@@ -106,7 +106,7 @@ func (s *searched) add(a backups.Archive, res model.Result, spoiled []string) {
 	case seen["full"] != "":
 		s.stop = obstacle{"the disk has too little room. It is in backup " + a.Run, makeRoom}
 	case !res.OK():
-		s.stop = obstacleOf(res)
+		s.stop = obstacleAt(a, res)
 		s.stop.why = "the search has stopped at backup " + a.Run + ": " + s.stop.why
 	case state == archives.SearchLink:
 		s.stop = linkInTheWay(s.cluster, a, s.file, seen)
@@ -130,6 +130,8 @@ func (s *searched) whyNotSearched(a backups.Archive, seen map[string]string, spo
 	switch {
 	case seen["state"] == archives.SearchElsewhere:
 		return ledElsewhere(s.cluster, a, s.file)
+	case seen["state"] == searchForgotten:
+		return obstacle{why: "the repository doesn't have its snapshot"}
 	case seen["locked"] != "":
 		return obstacle{"its copy is encrypted, and alsbot has no key that opens it",
 			model.Advise("Set backup.age_identity of @%s, run %s, and restore again.", a.Cluster, model.Typed("alsbot reload"))}

@@ -73,6 +73,13 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 			l.addDatabases(s, servers)
 		}
 	}
+	for _, s := range sources { // An archive around a large tree leaves that tree to restic.
+		for _, listed := range s.Scope().Paths {
+			if s.Incremental {
+				l.claims = append(l.claims, claim{h.facts.Real(listed), source.Part{Kind: s.Kind, Paths: s.Names, Snapshot: &source.Snapshot{}}})
+			}
+		}
+	}
 	if hasStacks(sources) {
 		l.addStacks(sources, lastLayouts(recorded), h.ownDirectories(c))
 	}
@@ -212,7 +219,7 @@ func (l *listing) fail(s source.Source, scopes []source.Part, why obstacle) {
 			known = []source.Part{scope}
 		}
 		for _, part := range known {
-			part.Layout = source.Layout{} // A failed backup has no files.
+			part.Layout, part.Snapshot = source.Layout{}, nil // A failed backup has no files.
 			l.add(part, why)
 		}
 	}

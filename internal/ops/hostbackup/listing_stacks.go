@@ -241,7 +241,8 @@ func (l *listing) apartFrom(part source.Part) (apart []claim) {
 		isOfServer := c.owner.Kind.HasServers()
 		wouldHideOwn := slices.ContainsFunc(reals, func(real string) bool { return source.IsWithin(real, c.path) })
 		switch {
-		case nearest(reals, c.path) == "", part.Kind == source.Paths && c.owner.Kind == source.Paths:
+		case nearest(reals, c.path) == "":
+		case part.Kind == source.Paths && c.owner.Kind == source.Paths && (c.owner.Snapshot == nil || part.Snapshot != nil):
 		case !wouldHideOwn, isOfServer && part.Kind == source.Compose && slices.Contains(reals, c.path):
 			apart = append(apart, c)
 		}

@@ -48,6 +48,7 @@ func checksOfMissing(r model.Request, c model.Cluster) ([]model.Step, error) {
 	for _, probe := range w.supply(c).Probes() {
 		probes = append(probes, probe.Tolerated())
 	}
+	probes = append(probes, probesOfRepository(c, w.host, w.backups()...)...)
 	return append(probes, archives.Probes(c, probeOwnFiles, w.onHost(c))...), nil
 }
 
@@ -90,6 +91,7 @@ type refill struct {
 	cluster model.Cluster
 	plan    model.Plan
 	spots   spots
+	results model.Results
 	// waits has what each stack needs of Compose before more can come back. isStuck has the stacks that lack something else.
 	waits               map[string]*wait
 	isStuck, isRefilled map[string]bool
@@ -102,7 +104,7 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	}
 	looked, _ := rs.Of(probeLook, w.host)
 	f := &refill{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), spots: readSpots(looked.Output),
-		waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
+		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
 	if f.host.facts.docker == dockerSilent && !f.host.obstacle.isSet() {
 		f.host.obstacle = dockerSilent.obstacle(source.Part{}, "")
 	}
@@ -121,6 +123,11 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	}
 	f.plan.Next = f.adviseCompose()
 	f.noteLostBackups(rs)
+	for _, work := range f.plan.Series {
+		if a, err := archives.Recorded(c, work.Backup); err == nil {
+			warnOfSnapshot(&f.plan, a, a.AdoptedFrom != "" || f.plan.Noted(notedLost) != "")
+		}
+	}
 	f.brief()
 	return f.plan, nil
 }

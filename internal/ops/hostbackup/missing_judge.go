@@ -117,7 +117,7 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 		why := s.whyNotSearched(a, model.KeyValues(unpacked.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
 		return "", obstacle{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
 	case wasUnpacked && !unpacked.OK():
-		return "", obstacleOf(unpacked)
+		return "", obstacleAt(a, unpacked)
 	case !ran:
 		return "", firstFailure(slices.DeleteFunc(slices.Clone(rs), func(other model.Result) bool { return other.Exit == archives.SearchGoesOn }))
 	case !res.OK():

@@ -201,6 +201,8 @@ func (f *refill) obstacleOf(g gap) obstacle {
 		return obstacle{"a folder above it has become a link", f.unpackElsewhere(g)}
 	case min(g.Bytes, unpackedSize(g.backup)) > f.spots.free[g.disk]:
 		return obstacle{"its disk has too little room", makeRoom}
+	case archives.HasSnapshot(g.backup):
+		return lacks(g.backup, f.cluster, f.wanted.host, f.results)
 	}
 	return obstacle{}
 }
@@ -234,33 +236,48 @@ func (f *refill) place(g gap, batches []*batch) []*batch {
 // stepsOf returns the step that unpacks a batch, and the one that puts it in place.
 func (f *refill) stepsOf(b *batch) []model.Step {
 	var places []source.Place
-	var options, members, words []string
+	var words, without []string
 	for _, m := range b.members {
 		places = append(places, m.Place)
-		members = append(members, "--add-file="+m.Path[1:])
 		words = append(words, m.prelude, "put="+url.QueryEscape(m.Path)+":"+url.QueryEscape(m.target))
-		if m.Volume != nil { // A container knows its users by number.
-			options = []string{"--numeric-owner"}
-		}
 	}
 	for _, p := range placesOf(b.backup) {
 		isAround := slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(m.Path, p.Path) })
 		isInside := slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(p.Path, m.Path) })
 		if isInside && !isAround && !slices.Contains(b.keys, p.Path) && p.Lost == nil {
-			options = append(options, "--exclude="+p.Path[1:])
+			without = append(without, p.Path)
 		}
-	}
-	for _, directory := range f.stale {
-		options = append(options, "--wildcards", "--exclude="+source.Literal(directory[1:])+"/*", "--no-wildcards")
 	}
 	entry := f.add(about(b.backup, f.shown(b, places)...), b.backup)
 	stage := path.Join(b.disk, ".alsbot-"+f.host.tag()+"-"+f.cluster.Run+"-"+strconv.Itoa(entry))
 	name := nameOfGap(f.plan.Series[entry])
-	unpack := f.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, stage}, options, members)...)
 	words = append(slices.DeleteFunc(words, func(word string) bool { return word == "" }), keyed("spot", f.paths())...)
 	put := f.host.step(stepOfGap(entry, "put "+name+" in place"), missingPutScript, source.Part{}, append([]string{stage}, words...)...)
 	put.Harmless, put.Finishes = false, true
-	return []model.Step{archives.UnpackStep(entry, b.backup, "unpack "+name, f.wanted.host, unpack), put.Tolerated()}
+	return []model.Step{f.unpack(b, entry, stage, without), put.Tolerated()}
+}
+
+// unpack returns the step that unpacks the members of a batch into a private directory, without some paths below them.
+func (f *refill) unpack(b *batch, entry int, stage string, without []string) model.Step {
+	label := "unpack " + nameOfGap(f.plan.Series[entry])
+	var paths, options, members []string
+	for _, m := range b.members {
+		paths, members = append(paths, m.Path), append(members, "--add-file="+m.Path[1:])
+		if m.Volume != nil { // A container knows its users by number.
+			options = []string{"--numeric-owner"}
+		}
+	}
+	if archives.HasSnapshot(b.backup) {
+		return f.host.unpackPlaces(archives.UnpackID(entry, label), b.backup, stage, paths, without, f.stale)
+	}
+	for _, name := range without {
+		options = append(options, "--exclude="+name[1:])
+	}
+	for _, directory := range f.stale {
+		options = append(options, "--wildcards", "--exclude="+source.Literal(directory[1:])+"/*", "--no-wildcards")
+	}
+	argv := f.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, stage}, options, members)...)
+	return archives.UnpackStep(entry, b.backup, label, f.wanted.host, argv)
 }
 
 // shown returns the places by which people know a batch. A root stands for its children, and a volume without files for nothing.

@@ -58,6 +58,7 @@ var cures = map[source.NoteKind]model.Advice{
 	source.NoRoutine: model.Advise("Give the container the password of root, as %s#passwords shows.", pageOfContainers),
 	source.Torn:      model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
 	source.Link:      model.Advise("To save what the link leads to, add the link to the source's `paths`. Otherwise, add it to its `exclude`."),
+	source.SameDisk:  model.Advise("Move the repository to another machine, and change backup.restic.repository."),
 	source.Stalled:   model.Advise("Repair the replication, or back up the primary."),
 }
 

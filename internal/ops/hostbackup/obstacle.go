@@ -128,7 +128,7 @@ func resultOf(work model.SeriesWork, rs model.Results) (model.Result, bool) {
 }
 
 // outcomeOf returns what the step of a series has printed, or why it has no result. rs has the results of its host.
-func outcomeOf(work model.SeriesWork, rs model.Results) (map[string]string, obstacle) {
+func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[string]string, obstacle) {
 	if work.Obstacle != "" {
 		return nil, obstacle{work.Obstacle, work.Fix}
 	}
@@ -144,6 +144,12 @@ func outcomeOf(work model.SeriesWork, rs model.Results) (map[string]string, obst
 		}
 	}
 	o := obstacleOf(res)
+	if s := work.Part.Snapshot; s != nil {
+		o = repository{c.Name, work.Node, s.Repository}.obstacleOf(res)
+	}
+	if problem := seen["problem"]; (problem == "room" || problem == "size") && work.Path != "" && work.Part.Ending() == ".tgz" {
+		o.fix = o.fix.And(archives.UseRestic(slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Incremental })))
+	}
 	if seen["problem"] == "path" && len(work.Part.Paths) == 1 {
 		o.fix = ifLost(work.Node, work.Part.Paths[0])
 	}

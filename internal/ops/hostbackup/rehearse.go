@@ -23,7 +23,8 @@ func Rehearsal() model.Operation {
 		Summary: "load a backup into a throw-away server or directory, and count what is there",
 		Listing: model.Listing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
 		Detail: "`latest` stands for the last verified backup of every series. A schedule can run it.\n" +
-			"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded.",
+			"The rehearsal runs on the backup's own host. It checks for room first, touches no live data, and removes what it has loaded.\n" +
+			"For an incremental source, restic reads the repository's data: all of it, or above 10 GiB one quarter after the other.",
 		Proof:   "the backup loads without an error. `backups` then shows it as `restored`.",
 		Example: "backups rehearse latest @web",
 		Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
@@ -102,8 +103,23 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	}
 	t.supply(&p, r, c, rs)
 	p.Series = []model.SeriesWork{{Node: t.site.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
+	if s := archives.SnapshotOf(t.backup); s != nil {
+		p.Series[0].Part.Snapshot = s
+		p.Steps = []model.Step{readData(c, t.backup, t.site.host)}
+		return p, requireRepository(c, t.backup, t.site.host)
+	}
 	p.Steps = slices.Concat(t.before, t.lane([]model.Step{t.rehearse(t.part, t.file, t.accounts)}, t.part), t.after)
 	return p, nil
+}
+
+// requireRepository refuses to rehearse a snapshot on a host that doesn't have the keys anyway, because a rehearsal needs no approval.
+func requireRepository(c model.Cluster, a backups.Archive, host string) error {
+	if repositoryOf(a).probe(c, host).Secret != "" {
+		return nil
+	}
+	return model.Refuse(model.Advise("Rehearse it on its own host, or run %s.",
+		archives.ResticCommand(repositoryOf(a).address, "check --read-data")).NeedingOtherWords(),
+		"backup %s is in restic, and %s doesn't get that repository's password", a.Run, host)
 }
 
 func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
@@ -119,6 +135,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 	}
 	round := archives.LastRound(c.History.Archives)
 	byNode := rs.ByNode()
+	var checks []model.Step
 	for _, name := range hosts {
 		h := readHost(c, name, byNode[name])
 		var steps []model.Step
@@ -137,7 +154,12 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 				why = obstacle{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
 			p.Series = append(p.Series, model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Obstacle: why.why, Fix: why.fix})
-			if !why.isSet() {
+			switch s := archives.SnapshotOf(a); {
+			case why.isSet():
+			case s != nil:
+				p.Series[len(p.Series)-1].Part.Snapshot = s
+				checks = append(checks, readData(c, a, name))
+			default:
 				part.Server = into.Server
 				steps = append(steps, h.rehearse(part, a, accounts))
 				parts = append(parts, part)
@@ -147,6 +169,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			p.Steps = append(p.Steps, h.lane(steps, parts...)...)
 		}
 	}
+	p.Steps = withChecks(p.Steps, c, model.UniqueSteps(checks))
 	warnOfObstacles(&p, "No test restore of")
 	return p, nil
 }
@@ -169,32 +192,20 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	var noted noteWriter
 	restored := 0
 	for _, work := range p.Series {
-		seen, why := outcomeOf(work, byNode[work.Node])
 		a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
-		if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
-			why = obstacle{why: "nothing was there after it was loaded"}
+		judge := judgeLoad
+		if work.Part.Snapshot != nil {
+			judge = judgeReading
 		}
-		res, _ := resultOf(work, byNode[work.Node])
-		notes := readNotes(res)
-		_, isBroken := notes.Of(source.Broken)
-		if isBroken && work.Part.Database != "" {
-			why.fix = model.Advise("Repair that in the live database, and take a new backup. To get the rest of this one, type %s.",
-				c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
-		}
-		result := backups.Failed
+		result, why := judge(&v, c, p, work, byNode[work.Node])
 		if why.isSet() {
+			result = backups.Failed
 			failed.add(work, why)
 		} else {
 			restored++
-			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", append(a.Notes.Gaps(), notes...))
-			result = contents(work.Part, seen)
+			res, _ := resultOf(work, byNode[work.Node])
+			noted.write(&v, "Test of "+work.Part.Name()+" on "+work.Node+": ", append(a.Notes.Gaps(), readNotes(res)...))
 			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Restored: c.PlannedAt()})
-		}
-		switch problem := seen["problem"]; {
-		case problem == problemLoad && seen["full"]+seen["container"] == "":
-			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
-		case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
-			v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
 		}
 		rows = append(rows, []string{work.Node, work.Part.Name(), result, work.Backup})
 	}
@@ -205,4 +216,26 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	failed.report(&v, "No test restore of")
 	noteSweeps(&v, rs)
 	return archives.WithSupply(withTable(v, rows, failed.details()+noted.details.String()), c, p, rs)
+}
+
+// judgeLoad returns what a rehearsal has loaded of one file, or why it has failed. It records what is wrong with that file.
+func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.SeriesWork, rs model.Results) (string, obstacle) {
+	seen, why := outcomeOf(c, work, rs)
+	a, _ := archives.Recorded(c, work.Backup) // A series without a backup has an obstacle.
+	if !why.isSet() && (seen["state"] != "restored" || seen["count"] == "" || (seen["count"] == "0" && !isEmpty(a))) {
+		why = obstacle{why: "nothing was there after it was loaded"}
+	}
+	res, _ := resultOf(work, rs)
+	_, isBroken := readNotes(res).Of(source.Broken)
+	if isBroken && work.Part.Database != "" {
+		why.fix = model.Advise("Repair that in the live database, and take a new backup. To get the rest of this one, type %s.",
+			c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
+	}
+	switch problem := seen["problem"]; {
+	case problem == problemLoad && seen["full"]+seen["container"] == "":
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
+	case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
+	}
+	return contents(work.Part, seen), why
 }

@@ -218,7 +218,11 @@ func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		if load, err = t.requirePath(&p, r, c); err != nil {
 			return p, err
 		}
-		load = append(load, call(stepLoad, "load", t.file.Path, t.accounts.Path))
+		if s := archives.SnapshotOf(t.backup); s != nil {
+			load = append(load, t.fromSnapshot(stepLoad, resticUnpackScript, t.backup, s.ID))
+		} else {
+			load = append(load, call(stepLoad, "load", t.file.Path, t.accounts.Path))
+		}
 	}
 	clean := call(stepSweep, "clean").AsCleanup().Tolerated()
 	last := call(stepSwitch, "switch", from, other, besideName(t.part.Database, c.Run))

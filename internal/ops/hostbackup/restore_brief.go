@@ -21,9 +21,10 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	}
 	proof, _ := a.Proof()
 	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
-		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()), prose.Size(a.Size))}
+		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
+			prose.Size(archives.DataSize(a)))}
 	if proof == backups.ProofRestored {
-		p.Brief.Extent += " It has passed a rehearsal."
+		p.Brief.Extent += " It has passed a rehearsal" + archives.WhatWasRead(a) + "."
 	}
 	accounts := "Missing " + t.part.Kind.Traits().Account + "s are created."
 	kept := source.Quoted(keptName(t.part.Database, c.Run))
@@ -83,6 +84,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	}); i >= 0 {
 		better = model.Advise("The newest backup without that fault is %s, of %s.", older[i].Run, c.FormatTime(older[i].Taken()))
 	}
+	warnOfSnapshot(p, a, a.Node != t.site.host || a.Cluster != c.Name || a.AdoptedFrom != "")
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}

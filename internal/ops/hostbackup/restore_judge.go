@@ -33,6 +33,11 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	if !why.isSet() {
 		why = firstFailure(rs)
 	}
+	if loaded, ran := rs.Of(stepLoad, work.Node); ran && !loaded.OK() {
+		if a, _ := archives.Recorded(c, work.Backup); archives.SnapshotOf(a) != nil { // The plan was made from this record.
+			why = obstacleAt(a, loaded)
+		}
+	}
 	v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
 	v.Next = why.fix
 	notes := readNotes(rs...)

@@ -29,6 +29,12 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 	if isBelow {
 		less = offerSearch(c, t.backup, file)
 	}
+	if isBelow && archives.HasSnapshot(t.backup) {
+		return nil, model.Refuse(less, "%s is only a part of %s, and --of would unpack all of it", source.Quoted(file), t.backup.File)
+	}
+	if archives.HasSnapshot(t.backup) {
+		less = less.And(model.Advise("If the files are lost, type %s.", RestoreMissing(t.backup.Cluster, t.backup.Node)))
+	}
 	for i, f := range p.Findings {
 		if f.Key == findingRoom && len(t.part.Paths) > 0 {
 			p.Findings[i].Fix = less.And(f.Fix)

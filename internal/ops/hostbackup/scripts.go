@@ -4,6 +4,7 @@
 // A rehearsal runs the code of a restore: the script's `load` works beside the live data, and only `switch` touches that. The name of the
 // old data has the run's ID, so --undo works after a run whose outcome is unknown. MySQL is a dialect of MariaDB's script. Scripts print
 // typed notes, which package source weighs and words. A container is one more way to reach a server, and has the same scripts.
+// restic is one more way to take an archive: its snapshots belong to the same series, and have the same retention.
 package hostbackup
 
 import (

@@ -28,6 +28,7 @@ var Take = model.Operation{
 		"and the files of each stack.\n" +
 		"A host writes each file under a temporary name, reads it back in full, and then names it. " +
 		"Hosts work at the same time. One failure doesn't stop the other files, and fails the run.\n" +
+		"The files of an incremental source go to restic. The run then checks that repository, and applies retention to it.\n" +
 		"The result names what a file lacks, such as a table or the target of a link.\n" +
 		"A file is suspect if it is much smaller than usual, if it has no tables or files where some are expected, " +
 		"or if it is from a replica that receives no data.",
@@ -79,6 +80,9 @@ func sourcesFact(c model.Cluster) model.Fact {
 		}
 		if s.SkipShares {
 			words += " without shares"
+		}
+		if s.Incremental {
+			words += " to " + s.Repository
 		}
 		if len(s.Exclude) > 0 {
 			words += " without " + strings.Join(s.Exclude, " ")
@@ -143,10 +147,17 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	byNode := rs.ByNode()
 	recorded := backupsByHost(c)
 	orphans := orphansOf(c)
+	var checks []model.Step
 	for _, name := range hosts {
 		found := listSeries(c, readHost(c, name, byNode[name]), recorded[name])
 		found.addTo(&p, c, orphans)
+		taken := slices.DeleteFunc(slices.Clone(found.series), func(work model.SeriesWork) bool { return !takesSnapshot(work) })
+		if r, _ := repositoryOn(c, name); len(taken) > 0 {
+			checks = append(checks, r.tend(c, len(taken)))
+		}
+		warnOfLeftSnapshots(&p, c, name, recorded[name])
 	}
+	p.Steps = withChecks(p.Steps, c, checks)
 	if len(p.Series) > source.MaxSeries {
 		return p, model.Refuse(divideCluster(c), "this is for %d series, and a cluster may have %d", len(p.Series), source.MaxSeries)
 	}
@@ -156,6 +167,10 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	warnOfObstacles(&p, "No backup of")
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	return p, nil
+}
+
+func takesSnapshot(work model.SeriesWork) bool {
+	return work.Part.Snapshot != nil && work.Obstacle == ""
 }
 
 const findingObstacle = "obstacle"
@@ -191,16 +206,24 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 		if work.Obstacle != "" {
 			continue
 		}
-		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.run, work.Part))
+		if r, _ := repositoryOn(c, l.site.host); isIncremental(sourcesOn(c, l.site.host), work.Part) {
+			l.series[i].Part.Snapshot = &source.Snapshot{Repository: r.address}
+		}
+		l.series[i].Path = path.Join(l.dir, FileName(l.site.host, l.run, l.series[i].Part))
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}
-		args := []string{l.series[i].Path, strconv.FormatInt(cmp.Or(c.MaxSize, math.MaxInt64), 10)}
+		var args []string
 		if !work.Part.Kind.HasServers() {
-			args = append(args, l.planFiles(&l.series[i], c)...)
+			args = l.planFiles(&l.series[i], c)
 		}
 		l.expect(&l.series[i], c, orphans)
-		steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
+		if takesSnapshot(l.series[i]) {
+			steps = append(steps, l.takeSnapshot(l.series[i], c, args))
+		} else {
+			args = slices.Insert(args, 0, l.series[i].Path, strconv.FormatInt(cmp.Or(c.MaxSize, math.MaxInt64), 10))
+			steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
+		}
 		parts = append(parts, work.Part)
 	}
 	if len(steps) > 0 {
@@ -208,6 +231,11 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	}
 	p.Series = append(p.Series, l.series...)
 	p.Findings.Add(l.remarks...)
+}
+
+// isIncremental reports whether one of some sources sends the files of a part to restic.
+func isIncremental(sources []source.Source, part source.Part) bool {
+	return !part.Kind.HasServers() && slices.ContainsFunc(sources, func(s source.Source) bool { return s.Incremental && s.Covers(part) })
 }
 
 // FileName returns the name of the file that a run makes on a host. The digest keeps apart the series that have the same slug.

@@ -19,7 +19,7 @@ import (
 
 // This file plans one archive of files, and compares its places with those of the night before.
 
-// ownDirectories returns where alsbot keeps backups and copies on a host.
+// ownDirectories returns where alsbot keeps backups, copies and snapshots on a host.
 func (h host) ownDirectories(c model.Cluster) []string {
 	own := []string{c.BackupDir}
 	for _, to := range c.CopyTo {
@@ -27,6 +27,8 @@ func (h host) ownDirectories(c model.Cluster) []string {
 			own = append(own, strings.TrimSuffix(to.Dir, "/"))
 		}
 	}
+	r, _ := repositoryOn(c, h.host)
+	own = append(own, source.LocalRepository(r.address))
 	return slices.DeleteFunc(own, func(dir string) bool { return !path.IsAbs(dir) })
 }
 
@@ -35,13 +37,13 @@ func (l *listing) followsServer(part source.Part) bool {
 	return part.Kind == source.Compose || l.skipsShares[part.Name()]
 }
 
-// planFiles returns the arguments of dump.sh for an archive. It notes in the work what is left to other series.
+// planFiles returns the arguments of measure.sh for some files. It notes in the work what is left to other series.
 func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []string) {
 	part := &work.Part
 	patterns := slices.Clone(l.excluded[part.Name()])
 	apart := l.apartFrom(*part)
 	for _, other := range apart {
-		part.Layout.Apart = append(part.Layout.Apart, other.label())
+		part.Layout.Apart = prose.Unique(append(part.Layout.Apart, other.label()))
 		if other.owner.Kind.HasServers() {
 			patterns = append(patterns, source.Literal(other.path)+"/*")
 		} else {
@@ -161,7 +163,7 @@ func describePlaces(a *backups.Archive, work model.SeriesWork, output []byte, c 
 	if _, isBlind := a.Notes.Of(source.Unsurveyed); isBlind && len(layout.Places) == 0 {
 		earlier.Places = nil
 	}
-	hasShrunk := a.Size < work.MinSize
+	hasShrunk := archives.DataSize(*a) < work.MinSize
 	layout, change := layout.After(earlier, c.PlannedAt(), hasShrunk)
 	c.History.Sizes = []int64{change.Before}
 	layout.BeginsAnew = hasShrunk && change.HasDepartures && change.Now >= archives.MinSize(c)

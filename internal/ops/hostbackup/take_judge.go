@@ -9,6 +9,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/ids"
 	"alsbot/internal/text/prose"
 )
@@ -22,8 +23,9 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	var hosts []string
 	var bytes int64
 	var dumps []string
+	nights := judgeNights(&v, c, p, rs)
 	for _, work := range p.Series {
-		a, seen, why := newBackup(work, byNode[work.Node], c)
+		a, seen, why := newBackup(work, byNode[work.Node], c, nights[work.Node])
 		result := backups.Failed
 		if a.Verdict != "" {
 			for _, s := range undumpedServers(p, work, byNode[work.Node]) {
@@ -42,8 +44,11 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		case why.isSet():
 			failed.add(work, why)
 		default:
+			if work.Part.Snapshot != nil {
+				nights[work.Node].warnIfUnchecked(&v)
+			}
 			hosts = append(hosts, work.Node)
-			bytes = prose.AddSizes(bytes, a.Size)
+			bytes = prose.AddSizes(bytes, archives.DataSize(a))
 		}
 		rows = append(rows, []string{work.Node, work.Part.Name(), result})
 	}
@@ -130,9 +135,9 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 }
 
 // newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
-// fails its series too. Without a file, the record has no verdict.
-func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster) (backups.Archive, map[string]string, obstacle) {
-	seen, why := outcomeOf(work, rs)
+// fails its series too. Without a file, the record has no verdict. Only a snapshot needs the night of its host.
+func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *night) (backups.Archive, map[string]string, obstacle) {
+	seen, why := outcomeOf(c, work, rs)
 	a, isWhole := recordOf(work, seen)
 	switch {
 	case why.isSet():
@@ -142,9 +147,9 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster) (backup
 	}
 	res, _ := resultOf(work, rs)
 	a.Notes = readNotes(res)
-	for _, n := range work.Notes {
-		for _, subject := range n.Subjects {
-			a.Notes.Add(n.Kind, subject)
+	for _, planned := range work.Notes {
+		for _, subject := range planned.Subjects {
+			a.Notes.Add(planned.Kind, subject)
 		}
 	}
 	noteListedPaths(&a.Notes, work.Part.Paths, res)
@@ -153,12 +158,18 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster) (backup
 		a.Verdict = backups.Suspect
 		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), cures[source.Stalled]}
 	}
+	if work.Part.Snapshot != nil {
+		why = n.complete(&a, seen, c)
+	}
 	if !work.Part.Kind.HasServers() && describePlaces(&a, work, res.Output, c) {
 		work.MinSize = 0
 	}
-	if why = doubt(work, a); why.isSet() {
+	if !why.isSet() {
+		why = doubt(work, a)
+		a.OnlySmall = why.isSet()
+	}
+	if why.isSet() {
 		a.Verdict = backups.Suspect
-		a.OnlySmall = true
 	}
 	return a, seen, why
 }
@@ -169,7 +180,8 @@ func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, b
 	a := backups.Archive{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Path: work.Path, Mount: work.Mount,
 		Size: prose.ParseBytes(seen["size"]), Unpacked: prose.ParseBytes(seen["unpacked"]), SHA256: seen["sha256"], Files: strconv.Itoa(count),
 		Verdict: backups.Verified}
-	return a, err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256)
+	hasSnapshot := model.SHA256Pattern.MatchString(seen["snapshot"]) && model.SHA256Pattern.MatchString(seen["repository"])
+	return a, err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256) && (work.Part.Snapshot == nil || hasSnapshot)
 }
 
 // isEmpty reports whether a backup has no tables, accounts or files.
@@ -181,8 +193,8 @@ func doubt(work model.SeriesWork, a backups.Archive) obstacle {
 	if isEmpty(a) && work.HasData {
 		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", fix}
 	}
-	if least := work.MinSize; a.Size < least {
-		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(a.Size), prose.Size(least)),
+	if size, least := archives.DataSize(a), work.MinSize; size < least {
+		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(least)),
 			fix}
 	}
 	return obstacle{}
@@ -190,7 +202,10 @@ func doubt(work model.SeriesWork, a backups.Archive) obstacle {
 
 // describe returns the result of a new file in a table.
 func describe(a backups.Archive, seen map[string]string) string {
-	words := a.Verdict + ", " + contents(*a.Source, seen) + ", " + prose.Size(a.Size)
+	words := a.Verdict + ", " + contents(*a.Source, seen) + ", " + prose.Size(archives.DataSize(a))
+	if archives.SnapshotOf(a) != nil {
+		words += " in restic"
+	}
 	if changed, ok := a.Notes.Of(source.Changed); ok {
 		words += fmt.Sprintf(", %d changed meanwhile", len(changed.Subjects)+changed.More)
 	}

@@ -92,6 +92,9 @@ func lookAtTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 		return nil, err
 	}
 	probes := []model.Step{siteOf(c, host).look(scopesFor(*a.Source, r.Flag(flagServer)), a.Source.Database)}
+	if archives.HasSnapshot(a) {
+		return append(probes, probesOfRepository(c, host, a)...), nil
+	}
 	if !r.Has(flagUndo) {
 		needed := supplyOf(r, c, a, host)
 		for _, probe := range append(needed.Probes(), needed[1:].OriginProbes(c)...) {
@@ -132,6 +135,14 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 
 // supply plans how the files come to the host. Of the accounts, it takes the best backup that can come.
 func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
+	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
+		p.Facts = append(p.Facts, archives.Facts(a, c)...)
+		p.Findings.Add(archives.Doubts(a)...)
+		if why := lacks(a, c, t.site.host, rs); why.isSet() {
+			p.Findings.StopAt(t.site.host, why.why, why.fix)
+		}
+		return
+	}
 	needed := supplyOf(r, c, t.backup, t.site.host)
 	if i := slices.IndexFunc(needed[1:], func(one archives.Delivery) bool { return one.CanCome(c, rs) }); i >= 0 {
 		needed = archives.Supply{needed[0], needed[1+i]}
@@ -177,6 +188,9 @@ func (t *target) requireRoom(p *model.Plan, what string, needed, room int64) {
 // archive is limited to what gzip can make of its size.
 func unpackedSize(a backups.Archive) int64 {
 	const bestRatio, block = 1100, 4096
+	if archives.SnapshotOf(a) != nil {
+		return a.Unpacked
+	}
 	if files := prose.ParseBytes(a.Files); !a.Source.Kind.HasServers() && a.Unpacked/bestRatio > a.Size+files*block/bestRatio {
 		return a.Size*bestRatio + files*block
 	}

@@ -46,6 +46,9 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 	switch {
 	case a.Path == "":
 		return a, leftNothing(c, a)
+	case HasSnapshot(a):
+	case SnapshotOf(a) != nil:
+		return a, withoutSnapshot(c, a)
 	// Without a good copy, only the original is left. Its node must be on record, and it must be unchanged there.
 	case len(a.GoodCopies()) == 0 && (a.Node == "" || !a.OnNode()):
 		again := model.Advice{}
@@ -173,7 +176,7 @@ func Facts(a backups.Archive, c model.Cluster) []model.Fact {
 
 // AgeNote says how old the backup is.
 func AgeNote(c model.Cluster, a backups.Archive) string {
-	return fmt.Sprintf("The backup is %s old. Its size is %s.", prose.Age(c.PlannedAt(), a.Taken()), prose.Size(a.Size))
+	return fmt.Sprintf("The backup is %s old. Its size is %s.", prose.Age(c.PlannedAt(), a.Taken()), prose.Size(DataSize(a)))
 }
 
 // Doubts returns a warning if the backup was never verified.

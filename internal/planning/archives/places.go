@@ -6,12 +6,16 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
 
 // OnItsNode is the word for the place where the export left an archive.
 const OnItsNode = "node"
+
+// InRestic is the word for the repository of a snapshot.
+const InRestic = "restic"
 
 // These words stand for a directory on the alsbot host. Among plain hosts, "host" would mean one of them. People may type either.
 const (
@@ -59,6 +63,9 @@ func CopyPlaces(c model.Cluster) []Place {
 func PlaceOf(c model.Cluster, one backups.Copy) string {
 	if one.Original {
 		return OnItsNode
+	}
+	if strings.HasPrefix(one.Place, source.RepositoryScheme) {
+		return InRestic
 	}
 	for _, p := range CopyPlaces(c) {
 		if p.Dir == one.Dir() {

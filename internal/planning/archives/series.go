@@ -72,8 +72,11 @@ func NewestGood(c model.Cluster) []backups.Archive { return newestOfSeries(c, ba
 // place would lose data in silence.
 func NewestUsable(c model.Cluster) []backups.Archive { return newestOfSeries(c, IsUsable) }
 
-// IsUsable reports whether a backup is good, apart from its rehearsals.
+// IsUsable reports whether a backup is good, apart from its rehearsals. A damaged repository may still have all of a snapshot.
 func IsUsable(a backups.Archive) bool {
+	if HasSnapshot(a) {
+		return a.Verdict == backups.Verified
+	}
 	a.NotRestored = time.Time{}
 	return a.Good()
 }
@@ -121,12 +124,17 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimila
 			named[word] = word != ""
 		}
 	}
+	usesRestic := map[string]bool{}
 	for _, work := range p.Series {
 		named[work.Backup] = work.Backup != ""
+		usesRestic[work.Node] = usesRestic[work.Node] || work.Part.Snapshot != nil
 	}
 	for i, a := range c.History.Archives {
 		isSimilar := i < newest || named[a.SHA256]
 		if named[a.Run] || named[a.Of] || named[a.Path] || named[a.Leftover] || withSimilar && isSimilar {
+			needed = append(needed, a)
+		} else if s := SnapshotOf(a); s != nil && usesRestic[a.Node] { // The run compares the repository with the records.
+			a.Source, a.Notes = &source.Part{Kind: a.Source.Kind, Snapshot: s}, nil
 			needed = append(needed, a)
 		}
 	}

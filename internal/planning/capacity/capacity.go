@@ -23,6 +23,8 @@ type Series struct {
 	IsRehearsed bool
 	// IsEstimate is true if there is no backup yet, and Size is that of the data.
 	IsEstimate bool
+	// IsTree is true for an archive of files on a plain host, which restic could take instead.
+	IsTree bool
 }
 
 // Disk is the backup directory of a node, or a directory of copies.
@@ -41,11 +43,12 @@ func Findings(b config.Backup, nodes, directories []Disk) (found model.Findings)
 	}
 	onNodes := policy{keep: keep, onHost: b.FilesOnHost()}
 	if short := onNodes.overflows(nodes); len(short) > 0 {
-		found.Warn(onNodes.warning("on", short), cureOfNodes(b, onNodes, short))
+		found.Warn(onNodes.warning("on", short), cureOfNodes(b, onNodes, short).And(offerRestic(b, short)))
 	}
 	inCopies := policy{keep: keep}
 	if short := inCopies.overflows(directories); len(short) > 0 {
-		found.Warn(inCopies.warning("in", short), keepLess(keep, short).Or(model.Advise("Make room there, or choose another backup.fetch.")))
+		found.Warn(inCopies.warning("in", short), keepLess(keep, short).Or(model.Advise("Make room there, or choose another backup.fetch.")).
+			And(offerRestic(b, short)))
 	}
 	return found
 }

@@ -6,6 +6,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 )
 
 // cureOfNodes prefers keep_on_host, which loses no backup. Two files are offered only if a rehearsed or a restored one fits beside them.
@@ -44,4 +45,20 @@ func keepLess(now backups.Keep, short []Disk) model.Advice {
 	}
 	line := fmt.Sprintf("keep: {daily: %d, weekly: %d, monthly: %d}", k.Daily, k.Weekly, k.Monthly)
 	return set(line).And(model.Advise("That removes older backups everywhere. To keep them, make room instead."))
+}
+
+// offerRestic names restic if most of the bytes on the first of some disks are in archives of files.
+func offerRestic(b config.Backup, short []Disk) model.Advice {
+	var surplus int64
+	for _, s := range short[0].Series {
+		if s.IsTree {
+			surplus += s.Size
+		} else {
+			surplus -= s.Size
+		}
+	}
+	if surplus <= 0 {
+		return model.Advice{}
+	}
+	return archives.UseRestic(b.Restic.Repository != "")
 }

@@ -42,7 +42,7 @@ func ReadRoom(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 	for _, m := range files {
 		if m[3] == files[0][3] {
 			isCurrent[m[2]] = true
-			d.Series = append(d.Series, Series{Size: prose.ParseBytes(m[1])})
+			d.Series = append(d.Series, Series{Size: prose.ParseBytes(m[1]), IsTree: c.IsHosts() && strings.HasSuffix(m[0], ".tgz")})
 		}
 		if isCurrent[m[2]] {
 			d.Room += prose.ParseBytes(m[1])
@@ -55,7 +55,7 @@ func ReadRoom(c model.Cluster, res model.Result) (d Disk, isKnown bool) {
 func WeighProbes(c model.Cluster, host string) (probes []model.Step) {
 	n, _ := c.Node(host)
 	for _, s := range c.Sources {
-		if s.Kind != source.Paths || !s.IsOn(host, n.Roles) {
+		if s.Kind != source.Paths || s.Incremental || !s.IsOn(host, n.Roles) {
 			continue
 		}
 		args := []string{"--exclude=" + c.BackupDir}
@@ -69,5 +69,5 @@ func WeighProbes(c model.Cluster, host string) (probes []model.Step) {
 
 // ReadWeight returns the series that one of those probes has measured.
 func ReadWeight(res model.Result) Series {
-	return Series{Size: prose.ParseBytes(model.KeyValues(res.Output)["size"]), IsEstimate: true}
+	return Series{Size: prose.ParseBytes(model.KeyValues(res.Output)["size"]), IsEstimate: true, IsTree: true}
 }

@@ -28,7 +28,7 @@ func NewRound(files, records []backups.Archive) Round {
 // series counts the backups per day over a week, so that neither a weekend nor one extra backup changes the forecast.
 func (r Round) series(file backups.Archive) Series {
 	const week = 7 * day
-	s := Series{Size: file.Size}
+	s := Series{Size: file.Size, IsTree: file.Source != nil && !file.Source.Kind.HasServers()}
 	recent := 0
 	for _, a := range r.earlier[file.Series()] {
 		s.IsRehearsed = s.IsRehearsed || !a.Restored.IsZero()

@@ -117,3 +117,8 @@ func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost
 	}
 	return chosen, 1
 }
+
+// CanFit reports whether a disk has room for its series with the lowest keep_on_host.
+func CanFit(keep backups.Keep, d Disk) bool {
+	return len(policy{keep: keep, onHost: 1}.overflows([]Disk{d})) == 0
+}

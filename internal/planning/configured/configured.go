@@ -55,7 +55,11 @@ func Task(s config.Step, secret string) model.Task {
 // Sources converts a cluster's backup.sources. It sorts the paths, so that their order in the config doesn't begin a new series.
 func Sources(c config.Cluster) (all []source.Source) {
 	for _, s := range c.Backup.Sources {
-		all = append(all, s.Resolved())
+		one := s.Resolved()
+		if one.Incremental {
+			one.Repository = source.WithoutLogin(c.Backup.Restic.Repository)
+		}
+		all = append(all, one)
 	}
 	return all
 }

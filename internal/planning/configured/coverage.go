@@ -19,6 +19,9 @@ func Terms(cfg *config.Config, in config.Cluster) map[string]coverage.Terms {
 		for _, h := range c.Hosts {
 			t := coverage.Terms{Own: own, Ignore: coverage.Patterns(c.Backup.Ignore, h.Name)}
 			t.Sources = slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
+			if dir := source.LocalRepository(source.Source{Repository: c.Backup.Restic.Repository}.RepositoryOn(h.Name)); dir != "" {
+				t.Own = append(slices.Clip(own), dir)
+			}
 			byName[machine.Name{Cluster: c.Name, Node: h.Name}] = t
 		}
 	}

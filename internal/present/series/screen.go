@@ -8,6 +8,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 )
 
@@ -116,15 +117,19 @@ func (st Standing) row(s State) model.Line {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)
 	}
 	add(has(Doubtful), "an older one didn't load in a rehearsal")
-	add(!s.Rehearsed.IsZero() && !has(Doubtful, Unloadable), "rehearsed "+prose.Age(st.Now, s.Rehearsed)+" ago")
+	add(!s.Rehearsed.IsZero() && !has(Doubtful, Unloadable), "rehearsed "+prose.Age(st.Now, s.Rehearsed)+" ago"+s.Extent)
 	row.Text = strings.Join(facts, ", ")
 	return row
 }
 
-// copyWords says how many copies the last good backup of a series has.
+// copyWords says how many copies the last good backup of a series has, or in which repository it is.
 func (st Standing) copyWords(s State) string {
 	copies := s.Copies()
-	switch {
+	switch snapshot := archives.SnapshotOf(*s.Good); {
+	case snapshot != nil && copies < len(s.Locations):
+		return "in " + snapshot.Repository + ", its receipt lacks a copy"
+	case snapshot != nil:
+		return "in " + snapshot.Repository
 	case copies == 0 && len(s.Locations) > 0 && !s.Locations[0].Newest.IsZero():
 		return "no copy since " + prose.Written(s.Locations[0].Newest)
 	case copies == 0:

@@ -38,6 +38,8 @@ type State struct {
 	Unrestorable string `json:"unrestorable,omitempty"`
 	// Rehearsed is when a backup of the series has last passed a rehearsal.
 	Rehearsed time.Time `json:"rehearsed,omitzero"`
+	// Extent follows that time in a sentence, if the rehearsal hasn't read all data.
+	Extent string `json:"extent,omitempty"`
 	// Locations says how the series stands in each location of copies.
 	Locations []Location `json:"locations,omitempty"`
 }
@@ -127,7 +129,7 @@ func stateOf(one backups.Archive, records []backups.Archive) State {
 			s.Unrestorable = ""
 		}
 		if a.Restored.After(s.Rehearsed) {
-			s.Rehearsed = a.Restored
+			s.Rehearsed, s.Extent = a.Restored, archives.WhatWasRead(a)
 		}
 	}
 	return s

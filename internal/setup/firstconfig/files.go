@@ -20,5 +20,6 @@ const (
 	OfPing      = Directory + "/ping_url"
 	OfS3Account = Directory + "/s3_access_key"
 	OfS3        = Directory + "/s3_secret_key"
+	OfRestic    = Directory + "/restic_password"
 	OfAge       = Directory + "/backup.key"
 )

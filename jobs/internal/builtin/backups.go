@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/gate/followup"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -84,7 +85,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			r.Next = model.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
 				model.Typed("backups @"+cluster))
 		}
-		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(b.Size))
+		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(archives.DataSize(b)))
 		if len(emptied.Subjects) > 0 {
 			detail += ", with no files in " + emptied.Names()
 		}
@@ -103,7 +104,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		text += " From now on, " + emptied.Names() + " may be empty on " + b.Node + "."
 	}
 	if b.AcceptedBy != "" {
-		text += " Later backups are compared with its size, " + prose.Size(b.Size) + "."
+		text += " Later backups are compared with its size, " + prose.Size(archives.DataSize(b)) + "."
 	}
 	return reply.Answer{Public: true, Text: text}, nil
 }

@@ -189,7 +189,8 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 	all, err := runs.Backups(tx, cluster)
 	slices.Reverse(all)
 	for _, b := range all {
-		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
+		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(archives.DataSize(b), 0))),
+			b.Operation)
 		if b.File != "" && model.IsHostName(b.Node) {
 			label = fmt.Sprintf("%s, %s: %s", b.At.UTC().Format("2 Jan 15:04 MST"), b.Node, b.File)
 		}

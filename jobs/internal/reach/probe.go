@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -107,7 +108,11 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 	read := func() (err error) {
 		res.Began = time.Now().UTC().Round(0)
 		out := &Tail{Keep: MaxResultSize, Limit: MaxReadSize}
-		res.Exit, err = p.exec.Exec(sctx, t, s.Command(), out)
+		if s.Secret == "" {
+			res.Exit, err = p.exec.Exec(sctx, t, s.Command(), out)
+		} else {
+			res.Exit, err = p.exec.Feed(sctx, t, s.Command(), strings.NewReader(p.cfg.Secret(s.Secret).Reveal()+"\n"), out)
+		}
 		res.Output = out.Bytes()
 		res.Cut = out.Truncated()
 		return err

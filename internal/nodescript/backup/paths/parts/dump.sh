@@ -1,160 +1,12 @@
-# The functions that back up files and directories. Their arguments are options, and then the paths.
-# --exclude=PATTERN leaves files out, and --also=PATH says that another source of the host has that path.
-# --skip-shares leaves out the mounts of file servers, and Docker's images.
-# --place=PATH makes a path below the listed ones a place of its own, and
-# --divide=PATH does that for each direct child of a listed path. A stack may lack any of its paths.
-# Each path may have one of the options of check_empty before it.
-# shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl and sh get programs in quotes.
-
-# measure writes the patterns into the file $temp/excluded, and what the paths lead to into $temp/paths. tar by itself would archive
-# only a link. $temp/covered has the paths of all sources. A path that doesn't exist costs only itself.
-measure() {
-	: >"$temp/patterns"
-	: >"$temp/paths"
-	echo "$dir" >"$temp/covered"
-	: >"$temp/marks"
-	skips_shares=
-	for path; do
-		shift
-		case $path in
-		--exclude=*) printf '%s\n' "${path#*=}" >>"$temp/patterns" ;;
-		--also=*) as root readlink -e -- "${path#*=}" >>"$temp/covered" ;;
-		--place=*) printf '%s\n' "${path#--}" >>"$temp/marks" ;;
-		--divide=*) printf 'divide=%s\n' "$(as root readlink -m -- "${path#*=}")" >>"$temp/marks" ;;
-		--skip-shares) skips_shares=yes ;;
-		*) set -- "$@" "$path" ;;
-		esac
-	done
-	cp -- "$temp/patterns" "$temp/excluded"
-	next=
-	absent=
-	number=0
-	for path; do
-		case $path in --*) next=$path && continue ;; esac
-		number=$((number + 1)) option=$next next=
-		[ "$option" != --may-be-empty ] || say listed "may-be-empty $number"
-		real=$(as root readlink -e -- "$path") || { [ "$kind" = compose ] || say note "path $path"; absent="$absent $path" && continue; }
-		case $real/ in "$dir"/*) fail inside "$path" ;; esac
-		case $dir in "${real%/}"/*) say around yes ;; esac
-		# tar sees the path that a link leads to, so a pattern has to name that too.
-		while IFS= read -r pattern; do
-			case $pattern in "$path"/*) printf '%s\n' "$real${pattern#"$path"}" ;; esac
-		done <"$temp/patterns" >>"$temp/excluded"
-		[ ! -s "$temp/excluded" ] || archiver -cvf /dev/null -P --no-recursion -X - "$real" <"$temp/excluded" | grep -q . || fail excluded "$path"
-		printf '%s\n' "$real" | tee -a "$temp/covered" >>"$temp/paths"
-		say top "$number $(hex "$real")"
-		[ -z "$skips_shares" ] || { exclude_shares "$real" && exclude_images "$real"; }
-		[ "$kind" = compose ] || check_empty "$number" "$real" "$option"
-	done
-	[ -s "$temp/paths" ] || fail path "${absent# }"
-	live_servers
-}
-
-# exclude_shares PATH leaves out the shares below a path. It touches none of them, because a share may hang.
-exclude_shares() {
-	# shellcheck disable=SC2046 # The file's text comes in quotes.
-	perl -e $(cat backup/perl/walk.pl) -e 'print "$_\n" for grep { index($_, "$ARGV[0]/") == 0 and is_share($_) } sort keys %filesystem' \
-		"$1" >"$temp/shares" || fail dump 'the mounts could not be read'
-	sed 's/^/note=share /' "$temp/shares"
-	sed 's/[][*?\\]/\\&/g' "$temp/shares" >>"$temp/excluded"
-}
-
-# exclude_images PATH leaves out Docker's own directory near the top of a path, apart from its volumes.
-exclude_images() {
-	printf '%s\n' "$1" | walk -maxdepth 4 -type d -path '*/image/*' -printf '%h\n' | sort -u | while IFS= read -r image; do
-		as root test -d "${image%/*}/containers" -a -d "${image%/*}/volumes" -a -d "${image%/*}/network/files" </dev/null || continue
-		as root find "${image%/*}" -mindepth 1 -maxdepth 1 ! -name volumes </dev/null
-	done | sed 's/[][*?\\]/\\&/g' >"$temp/images" && cat "$temp/images" >>"$temp/excluded"
-}
-
-# walk EXPRESSION... runs find on what tar will read below the paths of its input.
-walk() (
-	set -- -path "$(printf %s "$dir" | sed 's/[][*?\\]/\\&/g')" ')' -prune -o "$@"
-	while IFS= read -r pattern; do set -- -path "$pattern" -o -path "*/$pattern" -o "$@"; done <"$temp/excluded"
-	set -- -ignore_readdir_race '(' "$@"
-	tac | {
-		while IFS= read -r path; do set -- "$path" "$@"; done
-		as root find "$@" 2>/dev/null
-	}
-)
-
-# check_empty NUMBER PATH OPTION reports a listed path that has nothing but directories. With --had-files, the path has lost its files.
-# With --compare=ARCHIVE it has too, unless that archive shows it empty. With --may-be-empty or no option, nothing is wrong.
-check_empty() {
-	[ -z "$(printf '%s\n' "$2" | walk ! -type d -printf . -quit)" ] || return 0
-	case $3 in
-	--had-files) false ;;
-	--compare=*) [ -f "${3#*=}" ] && ! { tar -tzf - --no-unquote -- "${2#/}" <"${3#*=}" || echo unread; } 2>/dev/null | grep -qv '/$' ;;
-	esac || { say listed "emptied $1" && return; }
-	say listed "empty $1"
-}
+# The functions that write an archive of files and directories, and read it back.
+# shellcheck disable=SC2154 # The files before this one set the variables.
 
 tables() { :; }
 
-# survey walks what tar will read. It writes the places into $temp/places, and "UID GID PATH" for each SQLite database into $temp/databases.
-survey() {
-	# shellcheck disable=SC2046 # The files' texts come in quotes.
-	walk -printf '%d %y %s %p\0' <"$temp/paths" | as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/paths/perl/contents.pl) \
-		"$(cat "$temp/covered")" "$(cat "$temp/marks")" "$kind" >"$temp/contents" || note unsurveyed perl
-	sed -n '/^place=/p' "$temp/contents" >"$temp/places"
-	sed -n 's/^sqlite=//p' "$temp/contents" >"$temp/databases"
-}
-
-# This program of root's makes a consistent copy of a SQLite database, below the directory $work/tree.
-# SQLite runs as the file's owner, so that the files which it creates beside the database belong to that user.
-# An owner who can't reach the file, as in a volume of Docker, gets its directory through a private mount.
-copier='
-	uid=$1 gid=$2 file=$3 work=$4 private=$5
-	as_owner() { setpriv --reuid "$uid" --regid "$gid" --clear-groups env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"; }
-	from=$file copy=$work/copy/database
-	rm -rf -- "$work/copy" && install -d -m 700 -o "$uid" -g "$gid" "$work/copy" && mkdir -p "$work/from" "$work/tree${file%/*}" || exit
-	if ! as_owner test -r "$file"; then
-		[ -n "$private" ] && mount --bind "${file%/*}" "$work/from" && from=$work/from/${file##*/} || exit
-	fi
-	# Outside a transaction, the copy would begin again after each write.
-	if as_owner sh -c "command -v sqlite3"; then
-		as_owner sqlite3 -init /dev/null -readonly -bail -cmd ".timeout 30000" "$from" begin "select count(*) from sqlite_master" ".backup $copy"
-	else
-		as_owner python3 -I -c "import pathlib, sqlite3, sys
-live = sqlite3.connect(pathlib.Path(sys.argv[1]).as_uri() + \"?mode=ro\", uri=True, timeout=30, isolation_level=None)
-live.execute(\"begin\")
-live.execute(\"select count(*) from sqlite_master\").fetchall()
-copy = sqlite3.connect(sys.argv[2])
-live.backup(copy)
-copy.close()" "$from" "$copy"
-	fi || exit
-	# Root must not set the attributes, because the owner can replace both files at any time.
-	as_owner cp --attributes-only --preserve=all -- "$from" "$copy" || exit
-	made=$work/tree$file
-	mv -T -- "$copy" "$made" && [ "$(stat -c %u:%F -- "$made")" = "$uid:regular file" ] || { rm -rf -- "$made"; exit 1; }'
-
-# marks FILE prints what changes when somebody writes to a SQLite database.
-marks() { as root stat -c '%s %y' -- "$1" "$1-wal" "$1-journal" 2>/dev/null | grep -v '^0 ' | cksum; }
-
-# copy_databases lists the databases that it has copied in $temp/copied, and the others with their marks in $temp/uncopied.
-copy_databases() {
-	work=$(as root mktemp -d "/var/backups/.alsbot-$tag-$run-XXXXXX") && as root chmod 711 "$work"
-	private='unshare --mount'
-	as root unshare --mount true 2>/dev/null || private=
-	while IFS=' ' read -r uid gid file; do
-		size=$(as root stat -c %s -- "$file" "$file-wal" 2>/dev/null | awk '{ size += $1 } END { printf "%.0f\n", size }')
-		# shellcheck disable=SC2086 # $private has two words, or none.
-		if [ -n "$work" ] && [ "$(room /var/backups)" -gt "$size" ] &&
-			as root $private sh -c "$copier" copier "$uid" "$gid" "$file" "$work" "$private" >/dev/null 2>&1; then
-			printf '%s\n' "$file" >>"$temp/copied"
-		else
-			printf '%s %s\n' "$(marks "$file")" "$file" >>"$temp/uncopied"
-		fi </dev/null
-	done <"$temp/databases"
-}
-
 # dump writes the archive. A copied database takes the place of the live file. Its journal is left out, because it would corrupt the copy.
 dump() {
-	: >"$temp/copied"
-	: >"$temp/uncopied"
-	work=
 	survey
-	[ ! -s "$temp/databases" ] || copy_databases
+	copy_databases
 	set --
 	if [ -s "$temp/copied" ]; then
 		awk '{ print; print $0 "-wal"; print $0 "-shm"; print $0 "-journal" }' "$temp/copied" | as root tee "$work/replaced" >/dev/null &&
@@ -171,9 +23,7 @@ dump() {
 	[ -z "$work" ] || discard "$work"
 	sed -E '/^tar: Removing leading/d; s/^tar: (.*): (file changed as we read it|File shrank by.*|File removed before.*)$/note=changed \1/' \
 		"$temp/warnings" >&2
-	while IFS=' ' read -r sum size file; do
-		[ "$(marks "$file" </dev/null)" = "$sum $size" ] || note torn "$file"
-	done <"$temp/uncopied"
+	note_torn
 	[ $status -le 1 ]
 }
 

@@ -1,0 +1,20 @@
+# Runs restic with the variables in the one line of its input. They come that way because sudo writes arguments and variables into its log.
+# The first argument is "", or a directory with copies of SQLite databases. Each copy is then mounted over its live file.
+use Fcntl;
+my $work = shift;
+my $variables = <STDIN>;
+open STDIN, "<", "/dev/null";
+if ($work ne "") {
+  open my $list, "<", "$work/copied" or die "$work/copied: $!\n";
+  while (my $live = <$list>) {
+    chomp $live;
+    # The file's owner may have made a link meanwhile, and must not choose what root mounts over. So the mount goes to an open file.
+    my $only_path = 010000000;
+    sysopen my $file, $live, $only_path | O_NOFOLLOW or next;
+    my $opened = "/proc/$$/fd/" . fileno $file;
+    -f $file and readlink($opened) eq $live or next;
+    system("mount", "--no-canonicalize", "--bind", "$work/tree$live", $opened) == 0 or die "the copy of $live couldn't be mounted\n";
+  }
+}
+/^([^=]+)=(.*)/ and $ENV{$1} = $2 for split /[ \n]/, $variables;
+exec "restic", @ARGV or die "restic: $!\n";

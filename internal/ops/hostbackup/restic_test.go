@@ -1,0 +1,187 @@
+package hostbackup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/internal/machine/source"
+	"alsbot/internal/model"
+	"alsbot/internal/planning/archives"
+)
+
+// These tests play the weeks that test/system/databases can't wait for. It runs the same steps with the real restic.
+
+// weeks is a cluster with one incremental source, and the snapshots in its repository.
+type weeks struct {
+	model.Cluster
+	t         *testing.T
+	snapshots []string
+	bytes     int64
+	pruned    []int
+	nights    int
+}
+
+func newWeeks(t *testing.T, bytes int64) *weeks {
+	t.Helper()
+	return &weeks{t: t, bytes: bytes, Cluster: model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}},
+		BackupDir: "/backups", Scheduled: true, Keep: backups.Keep{Daily: 7, Weekly: 4}, Asked: time.Date(2027, 1, 4, 3, 0, 0, 0, time.UTC),
+		Sources: []source.Source{{Kind: source.Paths, Names: []string{"/srv"}, Incremental: true, Repository: "/nas/{HOST}"}}}}
+}
+
+// answer returns what the host prints for some steps.
+func (w *weeks) answer(steps []model.Step) (rs model.Results) {
+	repository := "repository=" + strings.Repeat("a", 64) + "\n"
+	for _, s := range steps {
+		res := s.Result()
+		printed := "real=/backups\ncomplete=yes\n"
+		switch args := s.Argv[len(site{}.argv(resticTendScript, source.Part{})):]; {
+		case s.Key == stepTend.Key:
+			printed = repository + "checked=yes\nsnapshots="
+			for _, id := range w.snapshots {
+				printed += id[:listedLength] + " "
+			}
+			for _, id := range args[4:] {
+				printed += "\nforgotten=" + id
+				w.snapshots = slices.DeleteFunc(w.snapshots, func(other string) bool { return other == id })
+			}
+			if args[3] == "1" {
+				printed += "\npruned=yes"
+				w.pruned = append(w.pruned, w.nights)
+			}
+		case s.Secret != "":
+			id := model.DigestOf(w.Run)
+			w.snapshots = append(w.snapshots, id)
+			printed = fmt.Sprintf("%ssnapshot=%s\ncount=9\nbytes=%d\nsize=200\nsha256=%[2]s\n", repository, id, w.bytes)
+		}
+		res.Output = []byte(printed)
+		rs = append(rs, res)
+	}
+	return rs
+}
+
+// run plays an operation, and records its verdict.
+func (w *weeks) run(op model.Operation, args ...string) model.Verdict {
+	w.t.Helper()
+	r := model.Request{Operation: op.Name, Cluster: w.Name, Args: args}
+	checks, err := op.Checks(r, w.Cluster)
+	p, unplanned := op.Plan(r, w.Cluster, w.answer(checks))
+	if err := cmp.Or(err, unplanned); err != nil {
+		w.t.Fatal(err)
+	}
+	stored := w.Cluster
+	stored.History.Archives = archives.NeededForVerdict(r, w.Cluster, p, false)
+	v := op.Judge(r, stored, p, w.answer(p.Steps))
+	if v.Outcome != model.Succeeded || v.Concern {
+		w.t.Fatalf("night %d: %s", w.nights, v.Summary)
+	}
+	for _, news := range v.Archives {
+		if i := slices.IndexFunc(w.History.Archives, func(a backups.Archive) bool { return a.Run == news.Run }); i >= 0 {
+			w.History.Archives[i] = w.History.Archives[i].With(news)
+			continue
+		}
+		news.Run, news.Of, news.Cluster = w.Run, w.Run, w.Name
+		news.At, news.Scheduled = w.Asked, true
+		w.History.Archives = slices.Insert(w.History.Archives, 0, news)
+	}
+	return v
+}
+
+// night takes a backup, and then removes the receipts that a function chooses.
+func (w *weeks) night(removes func(a backups.Archive, isDropped bool) bool) {
+	w.t.Helper()
+	w.nights++
+	w.Run, w.Asked = fmt.Sprint("run", w.nights), w.Asked.AddDate(0, 0, 1)
+	w.run(Take)
+	fates := backups.Retain(w.Keep, backups.OnNodes(w.History.Archives), w.Asked)
+	for i, a := range w.History.Archives {
+		if removes(a, fates[a.Run].Go) {
+			w.History.Archives[i].Gone = "removed"
+		}
+	}
+}
+
+func byRetention(_ backups.Archive, isDropped bool) bool { return isDropped }
+
+func TestTenWeeksOfSnapshotsFollowRetention(t *testing.T) {
+	w := newWeeks(t, 1<<30)
+	for range 70 {
+		w.night(byRetention)
+		for _, a := range backups.OnNodes(w.History.Archives) {
+			if !slices.Contains(w.snapshots, archives.SnapshotOf(a).ID) || !a.Good() {
+				t.Fatalf("night %d has lost %s, which retention keeps", w.nights, a.Run)
+			}
+		}
+		if kept := len(backups.OnNodes(w.History.Archives)); len(w.snapshots) > kept+2 { // A night may end a day and a week.
+			t.Fatalf("night %d has %d snapshots for %d backups", w.nights, len(w.snapshots), kept)
+		}
+	}
+	if len(w.pruned) < 7 {
+		t.Fatalf("restic has pruned in the nights %v", w.pruned)
+	}
+	for i, night := range w.pruned[1:] {
+		if days := night - w.pruned[i]; days != 7 && days != 8 {
+			t.Errorf("restic has pruned in the nights %v", w.pruned)
+		}
+	}
+}
+
+func TestReceiptsAloneForgetNoSnapshot(t *testing.T) {
+	lost, stuck := newWeeks(t, 1<<30), newWeeks(t, 1<<30)
+	for range 20 {
+		lost.night(func(backups.Archive, bool) bool { return true })
+		stuck.night(func(backups.Archive, bool) bool { return false })
+	}
+	for _, a := range lost.History.Archives[:7] {
+		if !slices.Contains(lost.snapshots, archives.SnapshotOf(a).ID) || !a.Good() {
+			t.Errorf("the loss of its receipt has cost the snapshot of %s", a.Run)
+		}
+	}
+	if len(stuck.snapshots) != 20 {
+		t.Errorf("%d of 20 snapshots are left, although each has a receipt", len(stuck.snapshots))
+	}
+}
+
+func TestNewerArchivesOfTheSeriesTakeThePlaceOfSnapshots(t *testing.T) {
+	w := newWeeks(t, 1<<30)
+	w.night(func(backups.Archive, bool) bool { return true })
+	for range 60 {
+		if len(archives.Dropped(w.Cluster, "web1")) > 0 {
+			break
+		}
+		w.Asked = w.Asked.AddDate(0, 0, 1)
+		a, part := w.History.Archives[0], *w.History.Archives[0].Source
+		a.Run, a.Gone = fmt.Sprint("archive", len(w.History.Archives)), ""
+		a.At, a.Source = w.Asked, &part
+		part.Snapshot = nil
+		w.History.Archives = slices.Insert(w.History.Archives, 0, a)
+	}
+	if newer := len(w.History.Archives) - 1; newer < 7 || newer == 60 {
+		t.Errorf("the snapshot has stayed for %d newer archives", newer)
+	}
+}
+
+func TestARehearsalReadsALargeRepositoryInQuarters(t *testing.T) {
+	for bytes, want := range map[int64]string{10 << 30: "all all all all all", 11 << 30: "1 2 3 4 1"} {
+		w := newWeeks(t, bytes)
+		var read []string
+		for range 5 {
+			for range 30 {
+				w.night(byRetention)
+			}
+			_, words, _ := strings.Cut(w.run(Rehearsal(), model.Latest).Report, "restic has read ")
+			read = append(read, strings.Fields(strings.TrimPrefix(words, "quarter"))[0])
+			if shown := archives.WhatWasRead(w.History.Archives[0]); strings.Contains(shown, "quarter") != (bytes > wholeRead) {
+				t.Errorf("the screens say %q", shown)
+			}
+		}
+		if got := strings.Join(read, " "); got != want {
+			t.Errorf("of %d bytes, the rehearsals have read %s", bytes, got)
+		}
+	}
+}
