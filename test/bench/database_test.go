@@ -24,6 +24,15 @@ func growShop(bytes int) string {
 		done; psql -c 'vacuum freeze' -c checkpoint shop`, bytes)
 }
 
+func peakMemoryOf(b *testing.B, bot *hostbot.Bot) (bytes float64) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", bot.PID()))
+	must(b, err)
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
+	_, err = fmt.Sscan(peak, &bytes)
+	must(b, err)
+	return 1024 * bytes
+}
+
 // backupOfADatabase backs up a real PostgreSQL database of 1 GiB, beside the same commands by hand and beside borgmatic.
 func backupOfADatabase(b *testing.B, f *figures) {
 	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Databases: true, Packages: "borgmatic",
@@ -36,12 +45,7 @@ func backupOfADatabase(b *testing.B, f *figures) {
 	backUp := func() (took, memory float64) {
 		bot.Restart()
 		took = timed(1, func() { bot.Shown(bot.Ask("backup"), "2 of 2 backups verified") })
-		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", bot.PID()))
-		must(b, err)
-		_, peak, _ := strings.Cut(string(status), "VmHWM:")
-		_, err = fmt.Sscan(peak, &memory)
-		must(b, err)
-		return took, 1024 * memory
+		return took, peakMemoryOf(b, bot)
 	}
 	asPostgres("createdb shop")
 	asPostgres(growShop(100 * mib))

@@ -44,7 +44,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"output", output, false}, {"backups", backups, false}, {"database", backupOfADatabase, false},
 		{"container", backupInAContainer, false},
 		{"survey", surveyOfManyFiles, false},
-		{"files", backupOfManyFiles, false}, {"recovery", recovery, false},
+		{"files", backupOfManyFiles, false}, {"restic", nightOfALargeTree, false}, {"recovery", recovery, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
 		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
 		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},
