@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -121,7 +122,8 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 
 // connect checks Slack and all clusters at once, and reports the results in the order of the config.
 func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
-	exec := executor.New(slog.New(slog.DiscardHandler))
+	warnings := connectionWarnings{&sync.Map{}}
+	exec := executor.New(slog.New(warnings))
 	defer exec.Close() //nolint:errcheck // the process ends here
 	results := make([]chan findings, len(cfg.Clusters))
 	for i, cl := range cfg.Clusters {
@@ -137,6 +139,9 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 	}
 	for _, found := range results {
 		c.retell(<-found)
+	}
+	for _, text := range slices.Sorted(warnings.texts) {
+		c.say("warn", "ssh", "%s", text)
 	}
 }
 

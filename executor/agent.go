@@ -50,7 +50,9 @@ func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) 
 	lacks := "has no keys, or is locked"
 	if public != nil && len(signers) > 0 {
 		lacks = "doesn't have this key"
-		signers = slices.DeleteFunc(signers, func(s ssh.Signer) bool { return !sameKey(plainKey(s.PublicKey()), plainKey(public)) })
+		signers = slices.DeleteFunc(signers, func(s ssh.Signer) bool {
+			return !sameKey(plainKey(s.PublicKey()), plainKey(public)) && !certifies(s.PublicKey(), public)
+		})
 	}
 	l.signers = signers
 	if len(signers) > 0 {

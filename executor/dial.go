@@ -116,7 +116,12 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 	var keyShown atomic.Bool
 	checkHost := func(_ string, _ net.Addr, key ssh.PublicKey) error {
 		keyShown.Store(true)
-		return hosts.checkHost(ep.Addr, key)
+		err := hosts.checkHost(ep.Addr, key)
+		if cert, ok := key.(*ssh.Certificate); ok && err == nil && len(cert.ValidPrincipals) == 0 && len(hosts.authorities(ep.Addr)) > 0 {
+			p.log.Warn("its host certificate names no host, so its key could pass for every host of that authority", "node", ep.Addr,
+				"fix", "sign it again with `ssh-keygen -h -n NAME`")
+		}
+		return err
 	}
 	greeted := &greetedConn{Conn: nc}
 	conn, channels, requests, err := ssh.NewClientConn(greeted, ep.Addr, &ssh.ClientConfig{
@@ -182,9 +187,11 @@ func (v serverVersion) lacksEd25519() bool {
 	return v != nil && slices.Compare(v, serverVersion{6, 5}) < 0
 }
 
-// algorithms returns what alsbot offers the endpoint: the library's choice, or
-// everything that the library knows.
+// algorithms returns what alsbot offers the endpoint: the library's choice, and then its safe key exchanges that are slow. With Legacy,
+// it is everything that the library knows.
 func (ep endpoint) algorithms() (c ssh.Config) {
+	c.SetDefaults()
+	c.KeyExchanges = append(c.KeyExchanges, ssh.KeyExchangeDH16SHA512, ssh.KeyExchangeDHGEXSHA256)
 	if ep.Legacy {
 		good, bad := ssh.SupportedAlgorithms(), ssh.InsecureAlgorithms()
 		c.KeyExchanges = append(good.KeyExchanges, bad.KeyExchanges...)

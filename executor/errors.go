@@ -170,6 +170,10 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		e.symptom = closesEarly
 		e.Next = "check that the port is sshd's, and that the node lets this host in " +
 			"(hosts.deny, a firewall, MaxStartups or PerSourcePenalties in its sshd_config)"
+	case errors.As(err, &algo) && algo.What == "host key" && slices.Equal(algo.RequestedAlgorithms, []string{dsaType}):
+		return refuseDSA(ep.Addr, "it has only a DSA host key")
+	case strings.Contains(err.Error(), "unknown key algorithm: "+strconv.Quote(dsaType)):
+		return refuseDSA(ep.Addr, "its host certificate is signed with DSA")
 	case errors.As(err, &algo) && algo.What == "host key" && hosts.HostKeyDB != nil:
 		e.Kind = HostKey
 		if len(hosts.authorities(ep.Addr)) > 0 && len(hosts.keyAlgorithms(ep.Addr)) == 0 {

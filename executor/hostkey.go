@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -60,6 +61,8 @@ func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 	switch {
 	case knownhosts.IsHostKeyChanged(err):
 		e.Cause = fmt.Sprintf("HOST KEY CHANGED: alsbot sent nothing; the host shows %s, which isn't the key in %s", shown, k.path)
+	case knownhosts.IsHostUnknown(err) && k.ofDSA != nil && len(k.ofDSA.HostKeys(addr)) > 0:
+		return refuseDSA(addr, k.path+" has only a DSA key for it")
 	case knownhosts.IsHostUnknown(err) && len(k.unread) > 0:
 		e.Cause = fmt.Sprintf("no readable line of %s names this host: alsbot sent nothing; the host shows %s; unreadable: %s", k.path,
 			shown, k.unreadText())
@@ -93,17 +96,47 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 		return refuse(problem, errCertificate).advised(renew)
 	}
 	host, _, _ := net.SplitHostPort(addr)
-	if !slices.Contains(cert.ValidPrincipals, host) {
-		host = strings.ToLower(host) // ssh compares host names in lower case.
-	}
-	if len(cert.ValidPrincipals) > 0 && !slices.Contains(cert.ValidPrincipals, host) {
-		return refuse(fmt.Sprintf("is for %s, not for %s", principals(cert), host), errCertificate).
+	if len(cert.ValidPrincipals) > 0 && !slices.ContainsFunc(cert.ValidPrincipals, func(name string) bool { return covers(name, host) }) {
+		return refuse(fmt.Sprintf("is for %s, not for %s", principals(cert), strings.ToLower(host)), errCertificate).
 			advised("use one of those names in the config, or " + renew)
 	}
-	if err := new(ssh.CertChecker).CheckCert(host, cert); err != nil {
+	if err := checkSigned(cert); err != nil {
 		return refuse("isn't valid ("+visible(err.Error())+")", errCertificate).advised(renew)
 	}
 	return nil
+}
+
+// covers reports whether a principal of a certificate stands for a host. As for ssh, it may have * and ?, and names are in lower case.
+func covers(principal, host string) bool {
+	isMatch, _ := path.Match(onlyWildcards.Replace(principal), strings.ToLower(host)) // The escaped pattern is valid.
+	return isMatch || principal == host
+}
+
+var onlyWildcards = strings.NewReplacer(`\`, `\\`, `[`, `\[`)
+
+// checkSigned has the library check all of a certificate but its principals. The library refuses one without any. So it gets a copy that
+// has a principal, and an authority that verifies the signature of the original.
+func checkSigned(cert *ssh.Certificate) error {
+	if len(cert.ValidPrincipals) > 0 {
+		return new(ssh.CertChecker).CheckCert(cert.ValidPrincipals[0], cert)
+	}
+	named := *cert
+	named.Signature = nil
+	signed := named.Marshal()
+	const emptySignature = 4 // Only its length is left.
+	named.Signature, named.ValidPrincipals = cert.Signature, []string{"any"}
+	named.SignatureKey = authorityOf{cert.SignatureKey, signed[:len(signed)-emptySignature]}
+	return new(ssh.CertChecker).CheckCert("any", &named)
+}
+
+// authorityOf is the authority of one signed message.
+type authorityOf struct {
+	ssh.PublicKey
+	message []byte
+}
+
+func (a authorityOf) Verify(_ []byte, s *ssh.Signature) error {
+	return a.PublicKey.Verify(a.message, s)
 }
 
 // noAddr stands in for the remote address that the library's callback requires. It matches no line of known_hosts, so only the

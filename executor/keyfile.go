@@ -26,7 +26,7 @@ func readKeyFile(file string) (keyFile, *Error) {
 	if err != nil {
 		return keyFile{}, unreadableKey(file, err)
 	}
-	if public, _, _, _, bad := ssh.ParseAuthorizedKey(text); bad == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
+	if public, bad := parsePublicKey(text); bad == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		return keyFile{public: public, whyAgent: "it is a public key"}, nil
 	}
 	info, err := os.Stat(file)
@@ -40,6 +40,9 @@ func readKeyFile(file string) (keyFile, *Error) {
 	signer, err := ssh.ParsePrivateKey(text)
 	if err == nil {
 		return keyFile{public: signer.PublicKey(), signer: signer}, nil
+	}
+	if key, isOfDSA := readDSA(text); isOfDSA {
+		return key, nil
 	}
 	locked, isLocked := errors.AsType[*ssh.PassphraseMissingError](err)
 	if !isLocked {
@@ -76,8 +79,7 @@ func readPublicKey(file string) (ssh.PublicKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, _, _, _, err := ssh.ParseAuthorizedKey(text)
-	return key, err
+	return parsePublicKey(text)
 }
 
 // privateFile returns the name of the private key, also if file is a public key or a certificate.
@@ -94,11 +96,14 @@ func signerFor(key ssh.PublicKey, signers []ssh.Signer) ssh.Signer {
 			return s
 		}
 	}
-	if cert, isCert := key.(*ssh.Certificate); isCert {
-		for _, s := range signers {
+	cert, isParsed := key.(*ssh.Certificate)
+	for _, s := range signers {
+		if isParsed {
 			if signer, err := ssh.NewCertSigner(cert, s); err == nil {
 				return signer
 			}
+		} else if signer, ok := s.(ssh.AlgorithmSigner); ok && certifies(key, s.PublicKey()) {
+			return certifiedSigner{signer, key}
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package executor
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"encoding/base64"
 	"errors"
@@ -34,6 +35,8 @@ type knownHosts struct {
 	// mayRevoke has the hosts that are named on unparsable lines which may be revocations. alsbot refuses these hosts. Each has a
 	// dummy key, because the library needs one for every line. It is nil if there are no such lines.
 	mayRevoke *knownhosts.HostKeyDB
+	// ofDSA has the hosts of the lines with DSA keys in the same way.
+	ofDSA *knownhosts.HostKeyDB
 }
 
 // parsed has the last knownHosts of each path: a thousand clusters may share one file.
@@ -54,36 +57,39 @@ func readKnown(path string) (knownHosts, error) {
 	return k, err
 }
 
+// loadKnown looks at each line itself, because the library skips a line that it can't read, and even a revocation.
 func loadKnown(path string) (knownHosts, error) {
 	k := knownHosts{path: path}
-	var err error
-	var pathError *os.PathError
-	k.HostKeyDB, err = knownhosts.NewDB(path)
-	if err == nil || errors.As(err, &pathError) {
-		return k, err
-	}
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return k, err
 	}
-	var good, revoking []string
-	for i, line := range strings.Split(string(text), "\n") {
+	var good, revoking, ofDSA []string
+	lines := strings.Split(string(text), "\n")
+	for i, line := range lines {
 		why := unreadable(line)
-		if why == nil {
+		switch hosts, isOfDSA := hostsOfDSALine(line); {
+		case why == nil:
 			good = append(good, line)
-			continue
-		}
-		k.unread = append(k.unread, UnreadLine{Number: i + 1, Why: visible(why.Error())})
-		if hosts, may := revokes(line); may {
-			revoking = append(revoking, hosts)
+		case isOfDSA && strings.Contains(line, "@revoked"): // No DSA key is accepted anyway.
+		case isOfDSA && unreadableHosts(hosts) == nil:
+			ofDSA = append(ofDSA, hosts)
+		default:
+			k.unread = append(k.unread, UnreadLine{Number: i + 1, Why: visible(why.Error())})
+			if hosts, may := revokes(line); may {
+				revoking = append(revoking, hosts)
+			}
 		}
 	}
-	k.HostKeyDB, err = parseKnown(good)
-	if err != nil || len(revoking) == 0 {
+	if len(good) == len(lines) {
+		k.HostKeyDB, err = knownhosts.NewDB(path)
 		return k, err
 	}
-	k.mayRevoke, err = withoutKeys(revoking)
-	return k, err
+	var ofHosts, ofRevoked error
+	k.HostKeyDB, err = parseKnown(good)
+	k.ofDSA, ofHosts = withoutKeys(ofDSA)
+	k.mayRevoke, ofRevoked = withoutKeys(revoking)
+	return k, cmp.Or(err, ofHosts, ofRevoked)
 }
 
 // parseKnown parses lines of known_hosts, which must all be valid. It writes them to a temporary file, because the library
@@ -101,8 +107,11 @@ func parseKnown(lines []string) (*knownhosts.HostKeyDB, error) {
 	return knownhosts.NewDB(f.Name())
 }
 
-// withoutKeys returns hosts with a key that nobody has.
+// withoutKeys returns hosts with a key that nobody has, or nil for no hosts.
 func withoutKeys(hosts []string) (*knownhosts.HostKeyDB, error) {
+	if len(hosts) == 0 {
+		return nil, nil //nolint:nilnil // An empty list needs no file.
+	}
 	public, _, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err

@@ -64,6 +64,9 @@ func (t Target) Login(ctx context.Context) (Login, error) {
 	for _, problem := range l.problems() {
 		told.Warnings = append(told.Warnings, problem+": "+l.renewal())
 	}
+	if slices.ContainsFunc(l.signers, func(s ssh.Signer) bool { return isDSA(s.PublicKey()) }) {
+		told.Warnings = append(told.Warnings, dsaWarning)
+	}
 	if l.identities != nil && len(l.signers) > usualAuthTries {
 		told.Warnings = append(told.Warnings, fmt.Sprintf("alsbot has %d keys to try, and sshd usually allows %d. If a login fails, %s",
 			len(l.signers), usualAuthTries, fewerKeys))
@@ -116,11 +119,11 @@ func hasKey(signers []ssh.Signer, key ssh.PublicKey) bool {
 func (l *login) certificateBeside(file string, signers []ssh.Signer) []ssh.Signer {
 	file = certificateFile(file)
 	key, err := readPublicKey(file)
-	switch _, isCert := key.(*ssh.Certificate); {
+	switch {
 	case errors.Is(err, os.ErrNotExist):
 	case err != nil:
 		l.unusable = append(l.unusable, fmt.Sprintf("%s can't be read (%v)", file, err))
-	case !isCert:
+	case !isCertificate(key):
 		l.unusable = append(l.unusable, file+" isn't a certificate")
 	default:
 		if signer := signerFor(key, signers); signer != nil {

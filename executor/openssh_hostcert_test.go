@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/crypto/ssh"
+
 	"alsbot/executor"
 )
 
@@ -25,10 +27,16 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 	}{
 		{"of the authority's type", "ed25519", authority, "-h -n HOST", "@cert-authority NAME CA", "", executor.Trusted},
 		{"of another type", "ecdsa", authority, "-h -n HOST", "@cert-authority * CA", "", executor.Trusted},
-		{"for any host, which a later x/crypto refuses", "ecdsa", authority, "-h", "@cert-authority NAME CA", "", executor.Trusted},
+		{"for any host", "ecdsa", authority, "-h", "@cert-authority NAME CA", "", executor.Trusted},
+		{"for any host, and expired", "ecdsa", authority, "-h -V " + longAgo, "@cert-authority NAME CA", "expired at", executor.Unknown},
+		{"for any host, of another authority", "ecdsa", stranger, "-h", "@cert-authority NAME CA", "isn't its authority", executor.Unknown},
+		{"for any host, and revoked", "ecdsa", authority, "-h", "@cert-authority NAME CA\n@revoked * KEY", "is revoked", ""},
+		{"for any host, with a critical option", "ecdsa", authority, "-h -O critical:only=this", "@cert-authority NAME CA",
+			"unsupported critical option", executor.Unknown},
 		{"of RSA", "rsa", authority, "-h -n HOST", "@cert-authority 127.* CA", "", executor.Trusted},
 		{"an authority without the port", "ecdsa", authority, "-h -n HOST", "@cert-authority HOST CA", "", executor.Trusted},
-		{"a wildcard as principal", "ecdsa", authority, "-h -n 127.*", "@cert-authority NAME CA", "not for 127.", executor.Unknown},
+		{"a wildcard as principal", "ecdsa", authority, "-h -n 127.*", "@cert-authority NAME CA", "", executor.Trusted},
+		{"a wildcard for other hosts", "ecdsa", authority, "-h -n *.test,[1]27.*", "@cert-authority NAME CA", "not for 127.", executor.Unknown},
 		{"beside a former key", "ecdsa", authority, "-h -n HOST", "NAME OTHER\n@cert-authority * CA", "", executor.Trusted},
 		{"expired, of a listed key", "ecdsa", authority, expired, "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
 		{"none, and a listed key", "ed25519", "", "", "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
@@ -55,7 +63,9 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 				s.start(t)
 			}
 			write(t, s.known, fill(c.known)+"\n", 0o644)
-			if c.refusal == "" {
+			if strings.HasSuffix(c.sign, "-n 127.*") { // ssh does the same from 10.3 on.
+				must(t, logIn(t, s.target()))
+			} else if c.refusal == "" {
 				likeSSH(t, s.target(), "")
 			} else {
 				likeSSH(t, s.target(), executor.HostKey, c.refusal, "alsbot sent nothing")
@@ -69,5 +79,26 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 				t.Errorf("the note is %q", keys[0].Note)
 			}
 		})
+	}
+}
+
+// sshd doesn't load a forged certificate, so this test has no server.
+func TestACertificateForAnyHostNeedsItsSignature(t *testing.T) {
+	t.Parallel()
+	key := keygen(t, "ecdsa")
+	sign(t, keygen(t, "rsa"), key, "-h")
+	for name, forge := range map[string]func(*ssh.Certificate){
+		"nothing":      func(*ssh.Certificate) {},
+		"the key":      func(c *ssh.Certificate) { c.Key = c.SignatureKey },
+		"the validity": func(c *ssh.Certificate) { c.ValidAfter++ },
+		"a principal":  func(c *ssh.Certificate) { c.ValidPrincipals = []string{"any"} },
+	} {
+		parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(read(t, key+"-cert.pub")))
+		must(t, err)
+		cert := parsed.(*ssh.Certificate)
+		forge(cert)
+		if err := executor.CheckSigned(cert); (err == nil) != (name == "nothing") {
+			t.Errorf("with %s changed: %v", name, err)
+		}
 	}
 }

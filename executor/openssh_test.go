@@ -105,6 +105,9 @@ func TestOpenSSHAlgorithms(t *testing.T) {
 		{name: "5.9", config: algorithms59, user: "ecdsa", host: []string{"ecdsa", "rsa"}},
 		{name: "5.9 with an rsa host key", config: rsaHost, user: "ecdsa", host: []string{"rsa"}},
 		{name: "5.9 with an rsa user key", config: oldRSA, user: "rsa", host: []string{"rsa"}},
+		{name: "only group exchange", config: "KexAlgorithms diffie-hellman-group-exchange-sha256\n", user: "ecdsa", host: []string{"ecdsa"}},
+		{name: "only large groups", config: "KexAlgorithms diffie-hellman-group18-sha512,diffie-hellman-group16-sha512\n", user: "ecdsa",
+			host: []string{"ecdsa"}},
 		{name: "legacy", config: "KexAlgorithms diffie-hellman-group1-sha1\nCiphers aes128-cbc\n", user: "ecdsa", host: []string{"ecdsa"}, legacy: true},
 		{name: "legacy not allowed", config: "KexAlgorithms diffie-hellman-group1-sha1\nCiphers aes128-cbc\n", user: "ecdsa", host: []string{"ecdsa"}, kind: executor.Setup,
 			words: []string{`the node offers "diffie-hellman-group1-sha1`, "legacy_ssh: true"}},
@@ -125,13 +128,6 @@ func TestOpenSSHAlgorithms(t *testing.T) {
 			}
 		})
 	}
-}
-
-// Releases log in with DSA keys, which x/crypto refuses from 0.59 on.
-func TestOpenSSHWithOnlyDSAKeys(t *testing.T) {
-	t.Parallel()
-	s := startSSHD(t, "HostKeyAlgorithms ssh-dss\nPubkeyAcceptedAlgorithms ssh-dss\n", "dsa", "dsa")
-	must(t, logIn(t, s.target()))
 }
 
 func TestOpenSSHHostKeys(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
+	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"alsbot/executor"
+	"golang.org/x/crypto/ssh/agent"
 )
 
 func newExecutor(t testing.TB) *executor.Executor {
@@ -32,11 +34,11 @@ func writeKey(t testing.TB, path, kind string) ssh.PublicKey {
 	switch kind {
 	case "rsa":
 		key, err = rsa.GenerateKey(rand.Reader, 2048)
-	case "dsa": // Go can read such a key, and can't write one.
+	case "dsa": // The library can neither write nor read such a key.
 		must(t, exec.Command("ssh-keygen", "-q", "-t", "dsa", "-m", "PEM", "-N", "", "-f", path).Run())
-		signer, err := ssh.ParsePrivateKey([]byte(read(t, path)))
+		blob, err := base64.StdEncoding.DecodeString(strings.Fields(read(t, path+".pub"))[1])
 		must(t, err)
-		return signer.PublicKey()
+		return &agent.Key{Format: "ssh-dss", Blob: blob}
 	case "ed25519":
 		_, key, err = ed25519.GenerateKey(rand.Reader)
 	default:

@@ -73,11 +73,15 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf,
 			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
 	}
 	families := keyFamilies
-	if keylookup.IsBrief(ctx) {
+	switch keylookup.Of(ctx) {
+	case keylookup.BeforeLogin:
 		if listed, err := x.listedKeys(ctx, ep, hosts); len(listed) > 0 || err != nil {
 			return listed, err
 		}
 		families = [][]string{slices.Concat(keyFamilies...)}
+	case keylookup.OneKey:
+		families = [][]string{append(hosts.keyAlgorithms(ep.Addr), slices.Concat(keyFamilies...)...)}
+	case keylookup.EachKey:
 	}
 	var last error
 	for _, types := range families {

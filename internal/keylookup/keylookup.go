@@ -1,16 +1,32 @@
-// Package keylookup has an option of executor.HostKeys that only alsbot itself uses. The option is here because every name that
+// Package keylookup has the options of executor.HostKeys that only alsbot itself uses. They are here because every name that
 // package executor exports is promised to other programs.
 package keylookup
 
 import "context"
 
-type briefKey struct{}
+// Effort says how many connections HostKeys makes. sshd and firewalls hold each of them against the caller's address.
+type Effort int
 
-// Brief returns a context with which HostKeys makes as few connections as it can, for a caller that logs in next.
-//
-// If known_hosts has keys for the host, HostKeys logs in and returns those keys. The executor keeps that connection for later calls.
-// If known_hosts has no key, or the host shows another one, HostKeys returns only the first of the host's keys.
-func Brief(ctx context.Context) context.Context { return context.WithValue(ctx, briefKey{}, true) }
+// These are the efforts.
+const (
+	// EachKey makes a connection for each type of key.
+	EachKey Effort = iota
+	// OneKey returns the key that a login would be shown. If the host has no key of a listed type, that is the first of its keys.
+	OneKey
+	// BeforeLogin is OneKey for a caller that logs in next. If known_hosts has keys for the host, HostKeys logs in and returns those
+	// keys. The executor keeps that connection for later calls.
+	BeforeLogin
+)
 
-// IsBrief reports whether a context comes from Brief.
-func IsBrief(ctx context.Context) bool { return ctx.Value(briefKey{}) != nil }
+type effortKey struct{}
+
+// With returns a context with an effort.
+func With(ctx context.Context, e Effort) context.Context {
+	return context.WithValue(ctx, effortKey{}, e)
+}
+
+// Of returns the effort of a context.
+func Of(ctx context.Context) Effort {
+	e, _ := ctx.Value(effortKey{}).(Effort)
+	return e
+}

@@ -189,9 +189,8 @@ func (s *server) config(c *conn) *ssh.ServerConfig {
 			MACs: []string{"hmac-md5", "hmac-sha1", "umac-64@openssh.com", "hmac-sha2-256", "hmac-sha2-256-96", "hmac-sha2-512",
 				"hmac-sha2-512-96", "hmac-ripemd160", "hmac-ripemd160@openssh.com", "hmac-sha1-96", "hmac-md5-96"},
 		},
-		ServerVersion: version,
-		PublicKeyAuthAlgorithms: []string{ssh.KeyAlgoRSA, ssh.InsecureKeyAlgoDSA, //nolint:staticcheck // what 5.9 takes
-			ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
+		ServerVersion:           version,
+		PublicKeyAuthAlgorithms: []string{ssh.KeyAlgoRSA, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
 		PublicKeyCallback: func(meta ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permissions, error) {
 			s.stuck(c, "auth")
 			known := bytes.Equal(key.Marshal(), s.client.Marshal()) || meta.User() == s.user && s.authorizes(key)

@@ -2,6 +2,7 @@
 package trust
 
 import (
+	"alsbot/internal/keylookup"
 	"context"
 	"errors"
 	"fmt"
@@ -134,9 +135,9 @@ func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad e
 	return bad
 }
 
-// host asks a host for its keys, and reports whether one of them is trusted.
+// host asks a host for one key, and reports whether that is trusted.
 func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, bad error) {
-	keys, bad := s.exec.HostKeys(ctx, t)
+	keys, bad := s.exec.HostKeys(keylookup.With(ctx, keylookup.OneKey), t)
 	// A failed lookup in known_hosts, such as that of a revoked key, is no executor.Error.
 	if failure, ok := errors.AsType[*executor.Error](bad); bad != nil && (!ok || failure.Kind == executor.HostKey) {
 		s.hasBadKey = true

@@ -1,8 +1,8 @@
 package change
 
 import (
-	"errors"
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"strings"

@@ -47,7 +47,7 @@ func (v *Visit) trust(ctx context.Context, targets []executor.Target) error {
 	}
 	chosen := make([][]executor.HostKeyOf, len(targets))
 	err := each(targets, func(i int, t executor.Target) error {
-		offered, err := v.exec.HostKeys(keylookup.Brief(ctx), t)
+		offered, err := v.exec.HostKeys(keylookup.With(ctx, keylookup.BeforeLogin), t)
 		if err == nil {
 			chosen[i], err = v.choose(offered, isKnown[i])
 		}

@@ -164,3 +164,23 @@ func TestARefusedKeyDoesNotLockOtherClustersOutOfABastion(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// sshd has its default penalties here.
+func TestTheFirstStepsWithAKeyThatIsNotAuthorizedLockNobodyOut(t *testing.T) {
+	sweep.Nightly(t)
+	t.Parallel()
+	bot := hostbot.Start(t, hostbot.Options{Hosts: 1, Systemd: debian13, Program: hostbot.Program(t)})
+	n := bot.Nodes[0]
+	n.Run(`mv "/home/$1/.ssh/authorized_keys" /root/keys; systemctl restart ssh; pkill -u "$1" sshd || true`, hostbed.User)
+	say := func(times int, want string, args ...string) {
+		for range times {
+			if said, _ := bot.Command(args...).CombinedOutput(); !strings.Contains(string(said), want) {
+				t.Fatalf("%s says:\n%s\n%s", args, said, n.Run("journalctl -u ssh -n 30"))
+			}
+		}
+	}
+	say(3, "Every key of @web is trusted", "trust", "web")
+	say(1, "doesn't accept", "check", "--connect")
+	say(8, "doesn't accept", "status")
+	say(1, "Every key of @web is trusted", "trust", "web")
+}
