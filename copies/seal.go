@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -112,7 +113,11 @@ func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 		// err is left out, because it may quote the secret.
 		return nil, errors.New("this isn't an age identity: it needs a line that begins with AGE-SECRET-KEY-")
 	}
-	plain, err := age.Decrypt(r, ids...)
+	raw := &source{ctx: context.Background(), r: r}
+	plain, err := age.Decrypt(raw, ids...)
+	if raw.bad != nil {
+		return nil, raw.bad
+	}
 	var other *age.NoIdentityMatchError
 	if errors.As(err, &other) {
 		return nil, fmt.Errorf("it was encrypted for another key, and %w: set the identity that was in use when the copy was made", ErrNoKey)
@@ -137,8 +142,8 @@ type unsealed struct {
 
 func (u unsealed) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) && u.raw.bad == nil {
-		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = cmp.Or(u.raw.bad, fmt.Errorf("%w: %w", ErrDamaged, err))
 	}
 	return n, err
 }

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -16,8 +17,20 @@ import (
 	"alsbot/store/storetest"
 )
 
+// checkEnv has how long a disk may stall, and the path of a store. The process then only opens that store, and prints the result.
+const checkEnv = "STORE_TEST_CHECK"
+
 func TestMain(m *testing.M) {
+	limit, path, isCheck := strings.Cut(os.Getenv(checkEnv), " ")
+	if stall, _ := time.ParseDuration(limit); isCheck {
+		store.SetCheckLimits(time.Second, stall, 0)
+	}
 	store.CheckMain()
+	if isCheck {
+		_, err := store.OpenBolt(path, store.Ballast(0))
+		fmt.Println(err)
+		return
+	}
 	if part, path, ok := strings.Cut(os.Getenv(childEnv), " "); ok {
 		playChild(part, path)
 		return

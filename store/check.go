@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -39,6 +39,7 @@ type reading struct {
 	Records map[string]json.RawMessage
 	Held    bool
 	Damage  string
+	Unknown string // Unknown says why the check has no result.
 }
 
 // CheckMain must be the first call in main, and in TestMain of tests that open damaged files. If this package
@@ -48,8 +49,10 @@ func CheckMain() {
 		return
 	}
 	fmt.Print(saysReading)
+	toParent = os.Stdout
+	limitWork(os.Args[3])
 	debug.SetMaxStack(64 << 20)                                             // pages may refer to each other in a circle
-	_ = json.NewEncoder(os.Stdout).Encode(readFile(os.Args[3], os.Args[2])) // The parent treats a missing answer as damage.
+	_ = json.NewEncoder(os.Stdout).Encode(readFile(os.Args[3], os.Args[2])) // The parent notices a missing answer.
 	os.Exit(0)
 }
 
@@ -96,22 +99,26 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	if err = errors.Join(err, f.Close()); err != nil {
 		return r, err
 	}
-	limit := time.Duration(1+info.Size()>>30) * 10 * time.Second
-	limited, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	cmd := exec.CommandContext(limited, self, childFlag, bucket, path)
+	watched, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	out := newProgress(path, info.Size(), stop)
+	var complaint bytes.Buffer
+	cmd := exec.CommandContext(watched, self, childFlag, bucket, path)
 	cmd.Env = append(os.Environ(), "GOTRACEBACK=none")
-	out, err := cmd.Output()
-	answer, understood := bytes.CutPrefix(out, []byte(saysReading))
+	cmd.Stdout, cmd.Stderr = out, &complaint
+	err = cmd.Run()
+	out.stalled.Stop()
+	answer, understood := bytes.CutPrefix(out.text.Bytes(), []byte(saysReading))
 	switch {
-	case ctx.Err() != nil:
-		return r, context.Cause(ctx)
-	case limited.Err() != nil:
-		r.Damage = fmt.Sprintf("reading it took longer than %v", limit)
+	case watched.Err() != nil:
+		return r, context.Cause(watched)
 	case !understood: // This happens at a reload, if the program's file was replaced by another version.
 		r = readFile(path, bucket)
 	case json.Unmarshal(answer, &r) != nil:
-		r.Damage = causeOfDeath(err)
+		r = causeOfDeath(cmd.ProcessState, cmp.Or(err, io.ErrUnexpectedEOF), complaint.String(), info.Size())
+	}
+	if r.Unknown != "" {
+		return r, errors.New(r.Unknown + ". That says nothing about its records, so keep the file")
 	}
 	if r.Held {
 		return r, errOtherProgram
@@ -122,17 +129,18 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	return r, nil
 }
 
-// causeOfDeath returns the first line of a child that died, without Go's words for it.
-func causeOfDeath(err error) string {
-	exit, died := errors.AsType[*exec.ExitError](err)
-	if !died {
-		return "the check ended without a result"
+// causeOfDeath judges a child that has left no answer. If it has crashed, that is the first line of its complaint, without Go's words for it.
+func causeOfDeath(child *os.ProcessState, err error, complaint string, size int64) reading {
+	line, _, _ := strings.Cut(complaint, "\n")
+	switch used := child.UserTime() + child.SystemTime(); {
+	case line == "" && used >= workLimit(size)*9/10: // The kernel's count is a little ahead of the one that it reports.
+		return reading{Damage: "reading it goes round in a circle"}
+	case line == "":
+		return reading{Unknown: fmt.Sprintf("its check was ended from outside, as for lack of memory (%v)", err)}
+	case strings.Contains(line, "unexpected fault address"):
+		return reading{Damage: "it refers to data beyond its end"}
 	}
-	line, _, _ := strings.Cut(string(exit.Stderr), "\n")
-	if strings.Contains(line, "unexpected fault address") {
-		return "it refers to data beyond its end"
-	}
-	return cmp.Or(strings.TrimPrefix(line, "fatal error: "), exit.Error())
+	return reading{Damage: strings.TrimPrefix(line, "fatal error: ")}
 }
 
 // readFile opens the file read-only.
@@ -156,9 +164,10 @@ func readFile(path, bucket string) (r reading) {
 		opts.PreLoadFreelist = true
 		opts.Timeout = lockWait
 		opts.InitialMmapSize = int(info.Size()) + reach
-		if bucket == sparingly {
-			readAhead(path)
-		} else {
+		if err := readAhead(path); err != nil {
+			return reading{Unknown: "the disk can't read it (" + err.Error() + ")"}
+		}
+		if bucket == everything {
 			opts.MmapFlags = readWhole
 		}
 	}

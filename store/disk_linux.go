@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readWhole has a mapped file read in order. bbolt turns reading ahead off: after a reboot, each page would be a wait for the disk.
+// readWhole maps all pages of a file at once, which is faster than one fault for each.
 const readWhole = unix.MAP_POPULATE
 
 // releaseMapped takes the pages of a shared mapping of a file out of the process. The next access maps them again.

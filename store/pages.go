@@ -3,8 +3,6 @@ package store
 import (
 	"bytes"
 	"fmt"
-	"io"
-	"os"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -41,13 +39,4 @@ func checkRecords(tx *bolt.Tx) error {
 			return nil
 		})
 	})
-}
-
-// readAhead reads a file in order, which brings it into the system's cache. bbolt turns reading ahead off: after a reboot, each page
-// would be a wait for the disk. An error is left for the reader that follows.
-func readAhead(path string) {
-	if f, err := os.Open(path); err == nil { //nolint:gosec // the operator's own path
-		_, _ = io.Copy(io.Discard, f)
-		_ = f.Close()
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -39,7 +40,14 @@ type site struct {
 	key      *age.X25519Identity
 }
 
+// killsOneCheck is a file beside a store. The next check of a snapshot for that store removes the file, and is killed.
+const killsOneCheck = "killed"
+
 func TestMain(m *testing.M) {
+	if len(os.Args) == 4 && os.Remove(filepath.Join(os.Args[3], "../..", killsOneCheck+".lock")) == nil {
+		fmt.Println("reading")
+		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
+	}
 	store.CheckMain()
 	m.Run()
 }
@@ -330,4 +338,15 @@ func TestACopyThatFitsSeveralHostsGetsNone(t *testing.T) {
 	s.write("alsbot-backup-web-aaaaaaaaaa-20260101T000000Z.sql", roles)
 	s.write("alsbot-backup-web-db2-roles-of-postgresql-15-main-bbbbbbbbbb-20260101T000000Z.sql", roles)
 	s.recover(recovery.Options{}, `aaaaaaaaaa +web +unknown-host +roles`, `bbbbbbbbbb +web +db2 +roles of PostgreSQL 15/main`, "--node HOST")
+}
+
+func TestASnapshotWhoseCheckHasNoResultIsNotPassedOver(t *testing.T) {
+	s := newSite(t)
+	newest := s.snapshot(aRun("old", runs.Planned))
+	content, err := os.ReadFile(newest)
+	s.must(err)
+	s.write("alsbot-snapshot-lost-20260101T000000Z.db.age", string(content))
+	s.must(os.WriteFile(filepath.Join(filepath.Dir(s.cfg.Store.Path), killsOneCheck+".lock"), nil, 0o600))
+	s.recover(recovery.Options{}, "was ended from outside", "a snapshot can't be read, so nothing was changed")
+	s.recover(recovery.Options{}, "Snapshot: "+regexp.QuoteMeta(newest))
 }

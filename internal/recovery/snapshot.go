@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -93,7 +94,7 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 			return c, nil
 		}
 		r.note(badSnapshot, "%s: %v", c.place(), err)
-		if errors.Is(err, snapshots.ErrUnreadable) {
+		if errors.Is(err, snapshots.ErrUnreadable) || errors.As(err, new(*fs.PathError)) { // The latter is a fault of this host's own disk.
 			unread = c
 		}
 	}
@@ -143,11 +144,13 @@ func (r *recovery) try(ctx context.Context, c *candidate) (err error) {
 		return err
 	}
 	st, err := app.OpenStore(cfg, store.Ballast(0))
-	if errors.Is(err, store.ErrDamaged) {
+	switch {
+	case errors.Is(err, store.ErrDamaged):
 		return errors.New("it is damaged") // The store's own advice is about a file in its place.
-	}
-	if err != nil {
+	case errors.Is(err, store.ErrNewer):
 		return err
+	case err != nil:
+		return fmt.Errorf("%w: %w", snapshots.ErrUnreadable, err)
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
 	_, c.broken = runs.VerifyAudit(ctx, st, runs.AuditHead{})

@@ -204,6 +204,9 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	} else {
 		err = fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
 	}
+	if errors.Is(err, ErrUnreadable) && s.before.Locations[where].Failing.IsZero() { // It may be sound, so the first such file stays.
+		return errors.Join(err, location.Write(ctx, record))
+	}
 	if err != nil { // Each hour would leave another such file.
 		return errors.Join(err, location.RemoveNote(ctx, record.File))
 	}

@@ -1,8 +1,10 @@
 #: name alsbot-file
+. archive/parts/mount_of.sh
 LC_ALL=C; export LC_ALL
 file=$1 new=$2
 state=read
-if [ ! -e "$file" ] && [ ! -L "$file" ]; then state=missing
+if [ ! -e "$file" ] && ! searched "$file"; then state=unreadable
+elif [ ! -e "$file" ] && [ ! -L "$file" ]; then state=missing; printf 'point=%s\n' "$(point_over "$file")"
 elif [ ! -f "$file" ] || [ -L "$file" ]; then state=other
 elif [ ! -r "$file" ]; then state=unreadable
 elif [ -n "$new" ] && [ ! -s "$file" ]; then state=empty; fi

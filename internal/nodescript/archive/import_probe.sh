@@ -10,6 +10,7 @@ if [ ! -r "$file" ]; then say state unreadable; exit 0; fi
 mount_of "$(cd -- "${file%/*}/" && pwd -P)"
 say size "$(measure "$file")"
 look "$file" 9000000000000000
+[ -n "$sum" ] || { say state unreadable; exit 0; }
 say sha256 "$sum"
 [ -z "$bad" ] || { say why "$bad"; say state damaged; exit 0; }
 say unpacked "$unpacked"

@@ -24,7 +24,7 @@ const SpareRoom = 256 << 20
 // These are exit statuses of archives.SendScript.
 const (
 	exitFileGone    = 44
-	exitFileDiffers = 45 // The file isn't a readable, regular file of the recorded size.
+	exitFileDiffers = 45 // The file isn't a regular file of the recorded size.
 )
 
 var stepFetch = model.StepID{Key: "fetch", Label: "fetch the archive"}

@@ -49,6 +49,7 @@ var problems = map[string]obstacle{
 	"damaged":    {why: "the new file can't be read to its end"},
 	"missing":    {"a file is gone", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
 	"altered":    {"a file has changed", model.Advise("To rehearse a copy, type the backup's ID in the place of latest.")},
+	"unreadable": {"a file can't be read now", model.Advise("Check its disk, and its owner.")},
 	"scratch":    {why: "the throw-away server didn't start"},
 	"volume":     {why: "Docker couldn't create the volume"},
 	"fill":       {why: "it doesn't load"},

@@ -232,6 +232,7 @@ func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.Serie
 			c.Command(Restore.Name, a.Run, "--"+flagBeside, "--"+flagPartial))
 	}
 	switch problem := seen["problem"]; {
+	case res.Trouble != "": // A time limit says nothing about the file.
 	case problem == problemLoad && seen["full"]+seen["container"] == "":
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, NotRestored: c.PlannedAt()})
 	case (problem == backups.Missing || problem == backups.Altered) && seen["why"] == a.Path && work.Node == a.Node:

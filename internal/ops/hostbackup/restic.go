@@ -138,6 +138,8 @@ var complaints = []struct {
 	{isFull, regexp.MustCompile(`(?i)no space left|quota exceeded|insufficient storage|Save\(.*SSH_FX_FAILURE`)},
 	{isTooNew, regexp.MustCompile(`unsupported repository version`)},
 	{isAbsent, regexp.MustCompile(`unable to open config file.*(no such file|not exist|404)`)},
+	// restic also says that a repository has errors if it has given up waiting for some of its files.
+	{otherTrouble, regexp.MustCompile(`(?i)timeout|timed out|deadline exceeded|connection (reset|refused|lost)|response:? \(?50[0-9]`)},
 	{isDamaged, regexp.MustCompile(`repository contains errors|ciphertext verification failed|invalid data returned|` +
 		`LoadIndex returned errors|not found in (index|repository)`)},
 }
@@ -172,18 +174,18 @@ func (r repository) obstacleOf(res model.Result) obstacle {
 		return model.Advise(format, archives.ResticCommand(r.address, words), res.Node).And(archives.KeysFor(r.address))
 	}
 	found, quoted := troubleOf(res)
-	switch {
-	case stage == "absent":
+	switch stage {
+	case "absent":
 		return obstacle{"restic isn't installed", model.Advise("Run %s on %s.", model.Typed("sudo apt-get install restic"), res.Node)}
-	case stage == "install":
+	case "install":
 		return obstacle{"apt couldn't install restic: " + printed.Quotation(model.KeyValues(res.Output)["why"], maxQuoted),
 			model.Advise("Install it by hand.")}
-	case stage == "unmounted":
+	case "unmounted":
 		return obstacle{r.address + " would be on the system's own disk", model.Advise("Mount the file server there, or name another address.")}
-	case stage == "replaced":
+	case "replaced":
 		return obstacle{name + " isn't the one that has the earlier backups", model.Advise("Mount the right one, or put it back. "+
 			"If the new one is meant, type %s yourself. No schedule takes that decision.", model.Typed("backup --node "+r.host+" @"+r.cluster))}
-	case stage == "read":
+	case "read":
 		unread, _ := readNotes(res).Of(source.Unread)
 		return obstacle{"restic couldn't read " + unread.Names(), model.Advise("Check the disk, or exclude those files.")}
 	}

@@ -1,10 +1,10 @@
 package hostbackup
 
 import (
-	"strconv"
-	"regexp"
 	"cmp"
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"alsbot/backups"
@@ -125,7 +125,7 @@ func (r repository) readCheck(p model.Plan, from string, rs model.Results) check
 	}
 	if seen := model.KeyValues(res.Output); seen["checked"] == "" {
 		found, _ := troubleOf(res)
-		k.why, k.isDamaged = r.obstacleOf(res), seen["problem"] == "restic-check" && found == isDamaged
+		k.why, k.isDamaged = r.obstacleOf(res), seen["problem"] == "restic-check" && found == isDamaged && res.Trouble == ""
 	}
 	return k
 }

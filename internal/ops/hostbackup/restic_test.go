@@ -185,3 +185,14 @@ func TestARehearsalReadsALargeRepositoryInQuarters(t *testing.T) {
 		}
 	}
 }
+
+func TestARepositoryThatStallsIsNotDamaged(t *testing.T) {
+	for cause, want := range map[string]bool{"i/o timeout": false, "no such file or directory": true} {
+		res := stepTend.Step("web1", nil).Result()
+		res.Exit, res.Output = 1, []byte("restic=Load(<data/3a>) returned error: "+cause+
+			"\nrestic=Fatal: repository contains errors\nproblem=restic-check\n")
+		if k := (repository{}).readCheck(model.Plan{}, "web1", model.Results{res}); k.isDamaged != want || !k.why.isSet() {
+			t.Errorf("%s: %+v", cause, k)
+		}
+	}
+}

@@ -1,10 +1,12 @@
 package worker
 
 import (
+	"alsbot/copies"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"alsbot/executor"
@@ -29,7 +31,8 @@ func (co Courier) WriteFile(ctx context.Context, id string, w io.Writer) error {
 	err = fromNode(co.Runner, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // Drop the last argument, the offset, because fromNode adds it.
 	var ended *exitError
 	switch {
-	case errors.Is(err, errLonger), errors.As(err, &ended), err == nil && (all.off != f.Size || all.sha256() != f.SHA256):
+	case errors.Is(err, errLonger), errors.Is(err, fs.ErrNotExist) && errors.As(err, &ended), errors.Is(err, copies.ErrDamaged),
+		err == nil && (all.off != f.Size || all.sha256() != f.SHA256):
 		return &NotThereError{f.Place}
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", f.Place, err)

@@ -59,11 +59,11 @@ func (co Courier) save(ctx context.Context, recorder *stepRecorder, s model.Save
 
 // keepCopy gives a copy that has the right SHA-256 its name and its record.
 func (co Courier) keepCopy(ctx context.Context, recorder *stepRecorder, s model.Save, to *copies.Writer) error {
-	point := copies.Point(s.Dir) // If the disk hangs here, Keep fails too.
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err
 	}
+	point := copies.Point(s.Dir) // It has less patience than Keep, so it asks when the disk has just answered.
 	made := backups.Copy{Place: s.Place(), Size: size, SHA256: stored, Encrypted: len(s.Recipients) > 0}
 	if err := co.describe(ctx, recorder, s, made); err != nil {
 		co.Log.Warn("a copy has no record yet, and alsbot tries again each hour", "run", recorder.run, "error", err)

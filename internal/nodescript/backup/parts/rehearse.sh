@@ -5,7 +5,8 @@ beside=
 partial=
 unchanged() {
 	[ -f "$1" ] || fail missing "$1"
-	[ "$(sha256sum <"$1" | cut -b 1-64)" = "$2" ] || fail altered "$1"
+	now=$(sha256sum <"$1") || fail unreadable "$1"
+	[ "${now%% *}" = "$2" ] || fail altered "$1"
 }
 unchanged "$file" "$sum"
 [ -z "$accounts" ] || unchanged "$accounts" "$accounts_sum"

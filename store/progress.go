@@ -1,0 +1,97 @@
+package store
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"syscall"
+	"time"
+)
+
+// This file tells a slow disk from a damaged file. A reader that loops uses the processor, and one that waits for the disk doesn't.
+// So only processor time ends in a verdict.
+
+var (
+	// workPerGiB is how much processor time a check may use. It needs about a second.
+	workPerGiB = 10 * time.Second
+	// stallLimit is how long the disk may deliver nothing.
+	stallLimit = 5 * time.Minute
+	// logEvery is how often the log shows the progress of a slow check.
+	logEvery = 10 * time.Second
+)
+
+func workLimit(size int64) time.Duration { return time.Duration(1+size>>30) * workPerGiB }
+
+// limitWork has the kernel kill this process if it loops.
+func limitWork(path string) {
+	if info, err := os.Stat(path); err == nil { //nolint:gosec // the operator's own path
+		seconds := uint64(workLimit(info.Size()).Seconds())
+		_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // It fails only if the limit is lower already.
+	}
+}
+
+// The child prints these marks before its answer. They are blanks to the JSON parser of an earlier version, which may be the parent.
+const (
+	readPiece = " "
+	readAllOf = "\t"
+	pieceSize = 1 << 20
+)
+
+// toParent gets the marks.
+var toParent = io.Discard
+
+// readAhead reads a file in order, which brings it into the system's cache. bbolt turns reading ahead off: after a reboot, each page
+// would be a wait for the disk.
+func readAhead(path string) error {
+	f, err := os.Open(path) //nolint:gosec // the operator's own path
+	if err != nil {
+		return err
+	}
+	defer f.Close() //nolint:errcheck // it was only read
+	for piece := make([]byte, pieceSize); ; _, _ = io.WriteString(toParent, readPiece) {
+		if _, err := f.Read(piece); errors.Is(err, io.EOF) {
+			_, _ = io.WriteString(toParent, readAllOf) // A parent that is gone needs no mark.
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// progress takes the output of the child.
+type progress struct {
+	text    bytes.Buffer
+	path    string
+	size    int64
+	pieces  int
+	logged  time.Time
+	stalled *time.Timer
+}
+
+func newProgress(path string, size int64, stop func(error)) *progress {
+	return &progress{path: path, size: size, logged: time.Now(), stalled: time.AfterFunc(stallLimit, func() {
+		stop(fmt.Errorf("its disk has delivered nothing for %v. That says nothing about its records, so keep the file, and check the disk",
+			stallLimit))
+	})}
+}
+
+func (p *progress) Write(more []byte) (int, error) {
+	p.text.Write(more)
+	marks := bytes.TrimPrefix(p.text.Bytes(), []byte(saysReading))
+	rest := bytes.TrimLeft(marks[min(p.pieces, len(marks)):], readPiece)
+	p.pieces = len(marks) - len(rest)
+	if len(rest) > 0 { // The disk has done its part.
+		p.stalled.Stop()
+		return len(more), nil
+	}
+	p.stalled.Reset(stallLimit)
+	if time.Since(p.logged) >= logEvery {
+		p.logged = time.Now()
+		slog.Info("the disk is slow, and the check of the store goes on", "path", p.path,
+			"percent", min(100, 100*int64(p.pieces)*pieceSize/max(p.size, 1)))
+	}
+	return len(more), nil
+}
