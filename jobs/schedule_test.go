@@ -166,6 +166,25 @@ func TestWhatAClockThatWasAheadHasMissedRuns(t *testing.T) {
 	enginetest.BubbleAt(t, enginetest.Monday, dir, hourly, ranWithinAnHour)
 }
 
+func TestTheLastTimeOfAScheduleIsNotOneOfAClockThatWasAhead(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	enginetest.BubbleAt(t, enginetest.Monday.AddDate(1, 0, 0), dir, hourly, ranWithinAnHour)
+	enginetest.BubbleAt(t, enginetest.Monday, dir, hourly, func(t *testing.T, h *enginetest.Rig) {
+		ranWithinAnHour(t, h)
+		if err := h.Store.Update(t.Context(), func(tx store.Tx) error {
+			forgotten := runs.ForgetSlots(tx, "often", 1, 100)
+			last, _, err := runs.LastSlot(tx, "often")
+			if !last.At.Equal(enginetest.Monday.Add(30 * time.Minute)) {
+				t.Errorf("its last time is %v", last.At)
+			}
+			return errors.Join(forgotten, err)
+		}); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
 // Two alsbots whose configs have the same names export at the same time to one server. What a run
 // makes there is named after it, and it removes that in the end: not the other's.
 func TestRunsOfTwoAlsbotsHaveTheirOwnIDs(t *testing.T) {

@@ -87,13 +87,17 @@ func PutSlot(tx store.Tx, schedule string, s Slot) error {
 	return slots.Put(tx, schedule+"/"+TimeKey(s.At), s)
 }
 
-// LastSlot returns the newest row of a schedule; ok is false if there is none.
+// LastSlot returns the row of a schedule that was written last; ok is false if there is none. Rows with later times are from a clock that
+// was ahead.
 func LastSlot(tx store.Tx, schedule string) (s Slot, ok bool, err error) {
+	known, _, unread := Schedules.Get(tx, schedule)
 	err = slots.Scan(tx, store.Range{Prefix: schedule + "/", Reverse: true}, func(_ string, row Slot) bool {
-		s, ok = row, true
-		return false
+		if known.Last.IsZero() || !row.At.After(known.Last) {
+			s, ok = row, true
+		}
+		return !ok
 	})
-	return s, ok, err
+	return s, ok, errors.Join(err, unread)
 }
 
 // SlotsBetween returns the rows of a schedule whose time is at or after from, and before to. The newest comes first.
@@ -110,14 +114,19 @@ func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot
 // ForgetSlots removes the rows of a schedule except for the newest keep. One call removes no more than most.
 func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
 	var old []string
+	known, _, unread := Schedules.Get(tx, schedule)
+	last := schedule + "/" + TimeKey(known.Last)
 	// No row is decoded, because other writes wait for this transaction.
 	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool {
-		keep--
+		if known.Last.IsZero() || key <= last { // The rows from a clock that was ahead take no other row's place.
+			keep--
+		}
 		if keep < 0 {
 			old = append(old, key)
 		}
 		return len(old) < most
 	})
+	err = errors.Join(err, unread)
 	for _, key := range old {
 		err = errors.Join(err, slots.Delete(tx, key))
 	}

@@ -5,6 +5,7 @@
 package timetable
 
 import (
+	"alsbot/internal/zones"
 	"context"
 	"fmt"
 	"strings"
@@ -60,6 +61,7 @@ func Parse(line, zone string) (Timetable, error) {
 
 // Next returns the first slot after t, or the zero time if there is none within five years.
 func (s Timetable) Next(t time.Time) time.Time {
+	s.Zone = zones.Current(s.Zone)
 	if s.hourly {
 		return s.nextReal(t)
 	}

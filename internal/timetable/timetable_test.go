@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// zones are chosen for their changes: a whole hour, half an hour, one at
+// everyZone are chosen for their changes: a whole hour, half an hour, one at
 // midnight, and none.
-var zones = []string{"America/New_York", "Europe/Berlin", "Australia/Lord_Howe", "America/Sao_Paulo", "UTC"}
+var everyZone = []string{"America/New_York", "Europe/Berlin", "Australia/Lord_Howe", "America/Sao_Paulo", "UTC"}
 
 // window is two years in each zone; for Sao Paulo, which has given daylight
 // saving up, two in which midnight did not exist once a year.
@@ -21,7 +21,7 @@ func window(loc *time.Location) (from, to time.Time) {
 
 func TestEveryLocalDayHasItsRun(t *testing.T) {
 	t.Parallel()
-	for _, zone := range zones {
+	for _, zone := range everyZone {
 		for _, line := range []string{"0 0 * * *", "30 0 * * *", "15 1 * * *", "0 2 * * *", "30 2 * * *", "0 3 * * *", "30 1 2 * * *"} {
 			s, err := Parse(line, zone)
 			if err != nil {
@@ -43,7 +43,7 @@ func TestEveryLocalDayHasItsRun(t *testing.T) {
 
 func TestHourlyGoesByRealHours(t *testing.T) {
 	t.Parallel()
-	for _, zone := range zones {
+	for _, zone := range everyZone {
 		s, err := Parse("0 * * * *", zone)
 		if err != nil {
 			t.Fatal(err)

@@ -2,6 +2,7 @@
 package window
 
 import (
+	"alsbot/internal/zones"
 	"errors"
 	"fmt"
 	"strings"
@@ -143,6 +144,7 @@ func (w Window) nextOwn(t time.Time) time.Time {
 	if w.zone == nil {
 		return never(t)
 	}
+	w.zone = zones.Current(w.zone)
 	local := t.In(w.zone)
 	// The search starts yesterday, whose window may still be open. It goes
 	// past a week, because a window may not happen on the day of a clock

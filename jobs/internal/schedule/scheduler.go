@@ -54,8 +54,8 @@ type timer struct {
 	at        timetable.Timetable
 	schedules []config.Schedule
 	checks    *slotChecks
-	// The last check has found nothing to settle, and the next slot is at quietUntil.
-	quietFrom, quietUntil time.Time
+	// quietFrom is the time of the last check, if that has found nothing to settle.
+	quietFrom time.Time
 }
 
 // bells returns the times at which the timer has work: its slots, and the times at which its schedules ask.
@@ -71,7 +71,7 @@ func (t *timer) bells() []gocron.Cron {
 
 // quiet reports whether a check would find nothing again. That is no longer known once the clock has been set back.
 func (t *timer) quiet(now time.Time) bool {
-	return !now.Before(t.quietFrom) && now.Before(t.quietUntil)
+	return !t.quietFrom.IsZero() && !now.Before(t.quietFrom) && now.Before(t.at.Next(t.quietFrom))
 }
 
 // idle reports whether no slot has come since the timer's schedules were last settled.
@@ -110,7 +110,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 	sc.settleDue(ctx, timers)
 	close(sc.CaughtUp)
 	sched.Start()
-	// Timers run on the monotonic clock. When the wall clock jumps, this
+	// Timers run on the monotonic clock. When the wall clock jumps or a zone's rules change, this
 	// ticker finds the slots that have become due.
 	tick := time.NewTicker(onTime / 2)
 	defer tick.Stop()

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"alsbot/internal/zones"
 	"context"
 	"errors"
 	"fmt"
@@ -43,11 +44,11 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 		if t.quiet(now) {
 			continue
 		}
-		t.quietFrom, t.quietUntil = now.Round(0), t.at.Next(now)
+		t.quietFrom = now.Round(0)
 		for _, s := range t.schedules {
 			if d := sc.findDue(ctx, s, t, now); len(d.times) > 0 || d.err != nil {
 				all = append(all, d)
-				t.quietUntil = time.Time{}
+				t.quietFrom = time.Time{}
 			}
 		}
 	}
@@ -202,7 +203,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 		st.Run = last.Run
 	}
 	return last.Run, errors.Join(
-		sc.reportMissed(tx, s, t.at.Zone, last, st.Paused != nil, len(times)+more),
+		sc.reportMissed(tx, s, zones.Current(t.at.Zone), last, st.Paused != nil, len(times)+more),
 		runs.PutSlot(tx, s.Key(), last), runs.Schedules.Put(tx, s.Key(), st))
 }
 
