@@ -419,7 +419,7 @@ notify:
     #   failed, lost, unconfirmed   a run ended in this state
     #   missed                      a schedule missed its time
     #   overdue                     the last backup is older than backup.max_age
-    #   slack_away                  alsbot has had no contact with Slack for 5 minutes
+    #   slack_away                  alsbot has had no contact with Slack for 5 minutes, or a token is refused
     #   unreachable, roles_down     an automatic check (`watch`) raised this alert
     #   problem                     anything else needs a person; a mail target with daily gets it too
     #   daily                       a schedule with `command: daily` made the daily report

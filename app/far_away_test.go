@@ -10,7 +10,7 @@ import (
 )
 
 func TestAMemberOfTheSecondGroupIsServedByASlackThatIsFarAway(t *testing.T) {
-	o := bubble.Options{SlackDelay: 400 * time.Millisecond, Config: bubble.Config{Cluster: "access: {operator: [S0LEADS, S0OPS]}"}}
+	o := bubble.Options{SlackDelay: 800 * time.Millisecond, Config: bubble.Config{Cluster: "access: {operator: [S0LEADS, S0OPS]}"}}
 	bubble.Test(t, o, func(t *testing.T, b *bubble.Bubble) {
 		b.Sleep(time.Hour) // nothing is cached
 		typed := time.Now()

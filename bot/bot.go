@@ -16,6 +16,7 @@
 package bot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,6 +121,7 @@ func (b *Bot) sender() *outbox.Sender {
 func (b *Bot) run(ctx context.Context, receive func(context.Context) error) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { b.client.Identify(gctx, b.timing.RetryFirst, b.health.SetIdentityError); return nil })
+	g.Go(func() error { b.followTokens(gctx); return nil })
 	g.Go(func() error { return b.commands.run(gctx) })
 	g.Go(func() error { return b.others.run(gctx) })
 	g.Go(func() error { return b.sender().Run(gctx) })
@@ -129,7 +131,7 @@ func (b *Bot) run(ctx context.Context, receive func(context.Context) error) erro
 }
 
 // Ready returns nil if Slack can reach the bot, and otherwise the reason why it can't.
-func (b *Bot) Ready() error { return b.health.Ready() }
+func (b *Bot) Ready() error { return cmp.Or(b.health.Ready(), b.client.Outages.Refusal()) }
 
 // Posts returns an error if people would miss messages and take the silence for good news. That is the case if Slack hasn't
 // answered yet, if another program uses the same Slack app, or if a cluster's channel has refused the last message.
@@ -155,4 +157,6 @@ func (b *Bot) Posts() (bad error) {
 
 // Away reports whether Slack is known to be unreachable. It also reports true until Slack has answered once, because alsbot may
 // have started during an outage.
-func (b *Bot) Away() bool { return !b.client.HasIdentity() || b.health.Away() }
+func (b *Bot) Away() bool {
+	return !b.client.HasIdentity() || b.health.Away() || b.client.Outages.Refusal() != nil
+}

@@ -27,7 +27,7 @@ const (
 	pressAckAfter = 800 * time.Millisecond  // A press that takes longer is acknowledged before it is handled.
 	pressLimit    = 15 * time.Second
 	replyLimit    = time.Minute
-	personLimit   = 700 * time.Millisecond // Looking up the sender of a delivery may take this long.
+	personLimit   = time.Second // Looking up the sender of a delivery may take this long.
 )
 
 // handle carries out one delivery and acknowledges it. Socket Mode and HTTP
@@ -95,6 +95,9 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	if a.Follows && !b.Away() { // While Slack accepts no messages, this answer is the only sign that the command has arrived.
 		ack(nil)
 		return
+	}
+	if refusal := b.client.Outages.Refusal(); refusal != nil && !a.Bad {
+		a.Small = strings.TrimSpace(a.Small + " Messages wait: " + refusal.Error() + ".")
 	}
 	b.answer(ctx, d, ack, a)
 }

@@ -43,7 +43,7 @@ func (f *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Deli
 // If the answer has no text, the person was told a moment ago and gets no answer.
 func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no reply.Answer, refused bool) {
 	if !f.client.AwaitIdentity(ctx) {
-		return reply.Answer{Bad: true, Text: textNotIdentified}, true
+		return f.unanswered(textNotIdentified), true
 	}
 	if no, tooMany := f.limitSender(d); tooMany {
 		return no, true
@@ -64,12 +64,20 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 	switch {
 	case err != nil:
 		d.Logger(f.log).Warn("looking up the workspace of a person", "error", err)
-		return reply.Answer{Bad: true, Text: textPersonUnknown}, true
+		return f.unanswered(textPersonUnknown), true
 	case stranger:
 		d.Logger(f.log).Warn("a delivery from a person of another organization", "teams", d.UserTeams)
 		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
 	return reply.Answer{}, false
+}
+
+// unanswered refuses a delivery because Slack hasn't answered. The text is for a fault that may pass.
+func (f *senderFilter) unanswered(text string) reply.Answer {
+	if refusal := f.client.Outages.Refusal(); refusal != nil {
+		text = "Nothing started: " + refusal.Error() + "."
+	}
+	return reply.Answer{Bad: true, Text: text}
 }
 
 // auditRefusal puts a refusal that never reached the engine into the audit log, and returns it.

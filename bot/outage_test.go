@@ -1,6 +1,7 @@
 package bot_test
 
 import (
+	"alsbot/jobs"
 	"context"
 	"errors"
 	"log/slog"
@@ -121,5 +122,23 @@ func TestStartResyncsOpenMessages(t *testing.T) {
 	// Messages of ended runs stay unchanged, and nothing is posted twice.
 	if all := s.ws.Messages(prod); len(all) != 2 || all[1].Edits != 0 || all[0].Edits != 1 || len(s.ws.Messages(approve)) != 1 {
 		t.Errorf("the channel reads\n%s", s.ws.Transcript(prod))
+	}
+}
+
+func TestALookupThatFindsTheTokenRefusedEndsReadiness(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, nil)
+	s.until("the bot is ready", func() bool { return s.bot.Ready() == nil && !s.bot.Away() })
+	for _, c := range []struct {
+		code    string
+		isReady bool
+	}{{"internal_error", true}, {"token_expired", false}, {"internal_error", false}, {"", true}} {
+		if c.code != "" {
+			s.ws.Fail("users.info", 1, workspace.Refused(c.code))
+		}
+		_, err := s.client.Person(s.ctx, "U0ANN", jobs.Fresh)
+		if ready := s.bot.Ready(); (ready == nil) != c.isReady || s.bot.Away() == c.isReady {
+			t.Errorf("after %v, the bot's readiness is %v", err, ready)
+		}
 	}
 }

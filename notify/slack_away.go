@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"alsbot/internal/records/problemstore"
 	"context"
 	"errors"
 	"time"
@@ -46,13 +47,19 @@ func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
 		nf.awaySince = now
 	}
 	var since time.Time
-	var told bool
+	var told, isRefused bool
 	err := nf.Store.View(ctx, func(tx store.Tx) (err error) {
+		var unread error
 		since, told, err = toldAway.Get(tx, awayKey)
-		return err
+		isRefused, unread = problemstore.IsTokenRefused(tx)
+		return errors.Join(err, unread)
 	})
 	if err != nil {
 		return err
+	}
+	if isRefused { // The targets get the alert about the token, which names the cause.
+		nf.awaySince = time.Time{}
+		return nil
 	}
 	if away == told { // The targets already know the present state.
 		return nil

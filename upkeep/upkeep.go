@@ -6,6 +6,7 @@
 package upkeep
 
 import (
+	"alsbot/internal/records/problemstore"
 	"context"
 	"log/slog"
 	"time"
@@ -101,6 +102,13 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error { u.makeUpCopies(gctx); return nil })
+	tokens := u.st.Watch(gctx, problemstore.RefusedTokens.Name)
+	g.Go(func() error {
+		for range tokens {
+			u.logUnlessDone(gctx, "following the problems of alsbot itself", u.followOwn(gctx))
+		}
+		return nil
+	})
 	if len(u.cfg.Store.Snapshots.To) > 0 {
 		g.Go(func() error {
 			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {

@@ -32,6 +32,7 @@ func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 		}
 	}
 	u, err := c.retrying.GetUserInfoContext(ctx, user)
+	c.Outages.tried(botToken, err)
 	switch code := Classify(err).Code; {
 	case err == nil:
 		a.Person = jobs.Person{Name: userHandle(u.Name), Standing: standing(*u, *c.self.Load())}

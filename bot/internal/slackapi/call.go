@@ -32,8 +32,8 @@ func (c *Client) call(ctx context.Context, method string, limit time.Duration, f
 	crashpoint.Point(crashpoint.BeforePost)
 	err := fn(ctx)
 	crashpoint.Point(crashpoint.AfterPost)
-	if err == nil && method != methodRespond { // A response URL needs no token.
-		c.Outages.tried(botToken, nil)
+	if method != methodRespond { // A response URL needs no token.
+		c.Outages.tried(botToken, err)
 	}
 	if t := Classify(err); t.Class == RateLimited {
 		c.limits.set(method, t.RetryAfter)

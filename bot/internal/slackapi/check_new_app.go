@@ -110,6 +110,8 @@ func (c *Client) explainToken(err error, token, get string) error {
 		return errors.New(Advice(t.Code))
 	case t.Scope() == ScopeApp:
 		return fmt.Errorf("the %s is incomplete or was revoked: Slack says %s. %s", token, t.Code, get)
+	case IsPermanent(err):
+		return fmt.Errorf("the %s doesn't work: %s", token, c.Cleaner.Line(Explain(err).Error()))
 	case IsUnreachable(err):
 		return fmt.Errorf("alsbot can't reach Slack: %s. Check that this host reaches %s, or set HTTPS_PROXY",
 			c.Cleaner.Line(err.Error()), c.base.Host)

@@ -68,7 +68,10 @@ func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members ma
 		a, err := c.Account(ctx, id)
 		switch {
 		case err != nil:
-			text := fmt.Sprintf("%d of %d not checked: %v. Try again in a minute", len(all)-i, len(all), err)
+			text := fmt.Sprintf("%d of %d not checked: %v", len(all)-i, len(all), err)
+			if !IsPermanent(err) {
+				text += ". Try again in a minute"
+			}
 			return append(found, Finding{What: what, Warn: true, Text: text}), refused
 		case a.Standing == jobs.NotLookedUp: // checkScopes warns of the missing scope.
 			return found, refused

@@ -1,6 +1,7 @@
 package slackapi
 
 import (
+	"alsbot/internal/model"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -100,10 +101,13 @@ var ErrNoRecipient = errors.New("no one in Slack requested it")
 // Explain adds the meaning of Slack's error code to err.
 func Explain(err error) error {
 	var e slack.SlackErrorResponse
-	if errors.As(err, &e) {
-		return fmt.Errorf("%s (%w)", Advice(e.Err), err)
+	switch {
+	case !errors.As(err, &e):
+		return err
+	case IsPermanent(err):
+		return &model.LastingError{Fix: Advice(e.Err), Err: err}
 	}
-	return err
+	return fmt.Errorf("%s (%w)", Advice(e.Err), err)
 }
 
 // IsUnreachable reports whether a call ended without an answer of Slack.

@@ -1,8 +1,9 @@
 package slackapi
 
 import (
-	"errors"
+	"cmp"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 )
@@ -19,30 +20,57 @@ type OutageLog struct {
 	began    time.Time
 	logged   time.Time
 	attempts int
-	refused  map[token]bool // the tokens that Slack has refused, and hasn't accepted since
+	verdicts map[token]Verdict // has the tokens that Slack has accepted or refused since the start
 }
 
-// token names one of the two tokens. Slack may accept either and refuse the other.
-type token int
+// token is the key of one of the two tokens in the config. Slack may accept either and refuse the other.
+type token = string
 
 const (
-	botToken token = iota
-	appToken
+	botToken token = "slack.bot_token" //nolint:gosec // It is only the name.
+	appToken token = "slack.app_token" //nolint:gosec // It is only the name.
 )
 
-// tried records how a call with a token has ended. A failure of the network says nothing about the token.
+// Verdict is Slack's last word about a token.
+type Verdict struct {
+	// Refusal is nil for a token that works. Since and Latest are the times of the first and the last refusal in a row.
+	Refusal       error
+	Since, Latest time.Time
+}
+
+// tried records how a call with a token has ended. Other errors, such as those of the network, say nothing about the token.
 func (o *OutageLog) tried(which token, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.refused == nil {
-		o.refused = map[token]bool{}
+	if o.verdicts == nil {
+		o.verdicts = map[token]Verdict{}
 	}
+	isRefused := Classify(err).Scope() == ScopeApp || which == appToken && IsPermanent(err)
 	switch {
 	case err == nil:
-		delete(o.refused, which)
-	case IsPermanent(err), errors.Is(err, errSocketModeOff):
-		o.refused[which] = true
+		o.verdicts[which] = Verdict{}
+	case isRefused:
+		o.verdicts[which] = Verdict{Refusal: err, Since: cmp.Or(o.verdicts[which].Since, time.Now()), Latest: time.Now()}
 	}
+}
+
+// Verdicts returns what is known of each token. Without sockets, nothing can be wrong with the app-level token.
+func (o *OutageLog) Verdicts(hasSockets bool) map[string]Verdict {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	all := map[string]Verdict{}
+	maps.Copy(all, o.verdicts)
+	if !hasSockets {
+		all[appToken] = Verdict{}
+	}
+	return all
+}
+
+// Refusal returns why Slack refuses the bot token, or nil.
+func (o *OutageLog) Refusal() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return Explain(o.verdicts[botToken].Refusal)
 }
 
 // Failed records an attempt that failed.
@@ -66,7 +94,7 @@ func (o *OutageLog) Failed(err error) {
 func (o *OutageLog) Recovered() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.refused) > 0 {
+	if o.verdicts[botToken].Refusal != nil || o.verdicts[appToken].Refusal != nil {
 		return
 	}
 	if o.attempts > 0 {

@@ -19,6 +19,7 @@ func (c *Client) Members(ctx context.Context, group string, f jobs.Freshness) ([
 
 func (c *Client) fetchMembers(ctx context.Context, group string) ([]string, error) {
 	users, err := c.retrying.GetUserGroupMembersContext(ctx, group)
+	c.Outages.tried(botToken, err)
 	if err != nil {
 		return nil, fmt.Errorf("looking up the members of %s: %w", group, Explain(err))
 	}

@@ -12,8 +12,8 @@ import (
 	"alsbot/runs"
 )
 
-// This file decides which targets of notify hear of an alert. Mail is for people, and follows the channel. A webhook gets only the event
-// problem from here, because its other events are released: package upkeep sends those.
+// This file decides which targets of notify hear of an alert. Mail is for people, and follows the channel. A webhook gets only the events
+// problem and slack_away from here, because its other events are released: package upkeep sends those.
 
 // IsMail reports whether a target of notify gets mail.
 func IsMail(cfg *config.Config, target string) bool {
@@ -42,11 +42,14 @@ func (f *follower) notify(a *problemstore.Alert, list problem.List, m Message) e
 	var events, mails, hooks []string
 	for _, p := range list.All {
 		events = append(events, p.Kind.Event())
+		if p.Kind == problem.TokenRefused { // This alert takes the place of the notifier's message about Slack.
+			events = append(events, config.OnSlackAway)
+		}
 	}
 	for _, event := range prose.Unique(events) {
 		mails = append(mails, f.mailTargets(event)...)
-		if event == problem.EventProblem {
-			hooks = Webhooks(f.Config, event, f.cluster)
+		if event == problem.EventProblem || event == config.OnSlackAway {
+			hooks = prose.Unique(append(hooks, Webhooks(f.Config, event, f.cluster)...))
 		}
 	}
 	mails = slices.DeleteFunc(prose.Unique(mails), func(target string) bool { return slices.Contains(a.Mailed, target) })

@@ -45,9 +45,10 @@ const (
 	Unsupported Kind = "unsupported"
 	SupportEnds Kind = "support-ends"
 
-	Doubt       Kind = "unknown"
-	Snapshots   Kind = "snapshots"
-	MailRefused Kind = "mail-refused"
+	Doubt        Kind = "unknown"
+	Snapshots    Kind = "snapshots"
+	MailRefused  Kind = "mail-refused"
+	TokenRefused Kind = "token-refused"
 )
 
 // Rank orders problems everywhere, the lowest first.
@@ -177,7 +178,8 @@ func init() {
 		Doubt: {word: "unknown", level: Unknown, rank: RankRest, telling: Never},
 		Snapshots: {word: "snapshots", level: NeedsYou, rank: RankLoss, event: config.OnOverdue,
 			over: "alsbot's store has a snapshot again"},
-		MailRefused: {word: "mail", level: NeedsYou, rank: RankRest, telling: ByRun},
+		MailRefused:  {word: "mail", level: NeedsYou, rank: RankRest, telling: ByRun},
+		TokenRefused: {word: "token", level: NeedsYou, rank: RankUnreachable, over: "Slack accepts alsbot's token again"},
 	}
 }
 

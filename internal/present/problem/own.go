@@ -49,7 +49,15 @@ func ReadOwn(tx store.Tx, cfg *config.Config, now time.Time) (List, error) {
 			}
 		}
 	}
-	return s.finish(), errors.Join(err, unread)
+	unseen := problemstore.RefusedTokens.Scan(tx, store.Range{}, func(key string, o problemstore.Outage) bool {
+		if cfg.HasSlack() {
+			add(TokenRefused, key, Words{Text: "Slack refuses " + key + " (" + o.Why + "), so alsbot doesn't work in Slack",
+				ByHand: "Run `alsbot check --connect` on the alsbot host, which names the fix. Until then, `alsbot do` takes commands " +
+					"that need no approval."}).Since = o.Since
+		}
+		return true
+	})
+	return s.finish(), errors.Join(err, unread, unseen)
 }
 
 // ReadTold returns the facts about what people have muted on a cluster, and have been told.

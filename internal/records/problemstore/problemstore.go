@@ -65,3 +65,12 @@ type Outage struct {
 
 // Outages has the name of a target or of one of its recipients as its key.
 var Outages = store.Bucket[Outage]{Name: "notify.outages"}
+
+// RefusedTokens has a row for each token that Slack refuses, under its key in the config. Why is Slack's code for the error.
+var RefusedTokens = store.Bucket[Outage]{Name: "slack.refused"}
+
+// IsTokenRefused reports whether that bucket has a row.
+func IsTokenRefused(tx store.Tx) (isRefused bool, err error) {
+	err = RefusedTokens.Scan(tx, store.Range{}, func(string, Outage) bool { isRefused = true; return false })
+	return isRefused, err
+}

@@ -3,6 +3,7 @@ package access
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -17,8 +18,9 @@ import (
 )
 
 // lookupLimit is how long one round of lookups may take, because Slack and a person wait for the answer. A command takes up to four
-// rounds: the person's name, who may see the cluster, who may operate it, and who may request the procedure.
-const lookupLimit = 700 * time.Millisecond
+// rounds: the person's name, who may see the cluster, who may operate it, and who may request the procedure. The second round
+// has looked up the groups of the third.
+const lookupLimit = time.Second
 
 // Rights decides who may do what, from the config and the directory.
 type Rights struct {
@@ -268,8 +270,16 @@ func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply
 // LookupFailed logs a failed lookup, and returns the refusal for the person.
 func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 	rs.Log.Warn("looking up rights", "user", by.ID, "error", err)
-	return model.NothingStarted(model.Refusal{Text: "alsbot couldn't look up your access in Slack", Next: model.Advise("Try again in a minute"),
-		Cause: cause.Cause{Code: cause.NoAnswer}})
+	return model.NothingStarted(model.Refusal{Text: "alsbot couldn't look up your access in Slack",
+		Next: AfterFailedLookup(err, "Try again in a minute"), Cause: cause.Cause{Code: cause.NoAnswer}})
+}
+
+// AfterFailedLookup returns the fix of a lasting fault, and otherwise some advice to try again.
+func AfterFailedLookup(err error, again string) model.Advice {
+	if lasting, ok := errors.AsType[*model.LastingError](err); ok {
+		return model.Advise("%s", lasting.Fix)
+	}
+	return model.Advise("%s", again)
 }
 
 // AllClusters stands for every cluster of the config, where Visible or Shows takes the name of one.

@@ -61,7 +61,8 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 	if err != nil {
 		desk.Log.Warn("looking up rights", "run", id, "user", by.ID, "error", err)
 		return r, reply.Answer{Bad: true,
-			Text: "Nothing changed: alsbot couldn't look up your access in Slack. Press again in a minute."}, nil
+			Text: "Nothing changed: alsbot couldn't look up your access in Slack. " +
+				access.AfterFailedLookup(err, "Press again in a minute").Ended().Text}, nil
 	}
 	if refusal != nil {
 		return r, reply.Answer{Bad: true, Text: refusal.Error() + "."}, nil
