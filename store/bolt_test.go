@@ -17,13 +17,15 @@ import (
 	"alsbot/store/storetest"
 )
 
-// checkEnv has how long a disk may stall, and the path of a store. The process then only opens that store, and prints the result.
+// checkEnv has how long a check may work and may stall, and a path. The process then only opens that store, and prints the result.
 const checkEnv = "STORE_TEST_CHECK"
 
 func TestMain(m *testing.M) {
-	limit, path, isCheck := strings.Cut(os.Getenv(checkEnv), " ")
-	if stall, _ := time.ParseDuration(limit); isCheck {
-		store.SetCheckLimits(time.Second, stall, 0)
+	limits, path, isCheck := strings.Cut(os.Getenv(checkEnv), " ")
+	if first, second, _ := strings.Cut(limits, ","); isCheck {
+		work, _ := time.ParseDuration(first)
+		stall, _ := time.ParseDuration(second)
+		store.SetCheckLimits(work, stall)
 	}
 	store.CheckMain()
 	if isCheck {

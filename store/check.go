@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"strings"
+	"syscall"
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -50,9 +51,14 @@ func CheckMain() {
 	}
 	fmt.Print(saysReading)
 	toParent = os.Stdout
-	limitWork(os.Args[3])
-	debug.SetMaxStack(64 << 20)                                             // pages may refer to each other in a circle
-	_ = json.NewEncoder(os.Stdout).Encode(readFile(os.Args[3], os.Args[2])) // The parent notices a missing answer.
+	limitWork(os.Args[3], os.Args[2])
+	debug.SetMaxStack(64 << 20) // pages may refer to each other in a circle
+	answer(readFile(os.Args[3], os.Args[2]))
+}
+
+// answer ends the child.
+func answer(r reading) {
+	_ = json.NewEncoder(os.Stdout).Encode(r) // The parent notices a missing answer.
 	os.Exit(0)
 }
 
@@ -108,13 +114,13 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	cmd.Stdout, cmd.Stderr = out, &complaint
 	err = cmd.Run()
 	out.stalled.Stop()
-	answer, understood := bytes.CutPrefix(out.text.Bytes(), []byte(saysReading))
+	said, understood := bytes.CutPrefix(out.text.Bytes(), []byte(saysReading))
 	switch {
 	case watched.Err() != nil:
 		return r, context.Cause(watched)
 	case !understood: // This happens at a reload, if the program's file was replaced by another version.
 		r = readFile(path, bucket)
-	case json.Unmarshal(answer, &r) != nil:
+	case json.Unmarshal(said, &r) != nil:
 		r = causeOfDeath(cmd.ProcessState, cmp.Or(err, io.ErrUnexpectedEOF), complaint.String(), info.Size())
 	}
 	if r.Unknown != "" {
@@ -133,8 +139,8 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 func causeOfDeath(child *os.ProcessState, err error, complaint string, size int64) reading {
 	line, _, _ := strings.Cut(complaint, "\n")
 	switch used := child.UserTime() + child.SystemTime(); {
-	case line == "" && used >= workLimit(size)*9/10: // The kernel's count is a little ahead of the one that it reports.
-		return reading{Damage: "reading it goes round in a circle"}
+	case line == "" && used >= workLimit(size)/2: // On a busy machine, the kernel's limit comes before the reported time has reached it.
+		return reading{Damage: goesRound}
 	case line == "":
 		return reading{Unknown: fmt.Sprintf("its check was ended from outside, as for lack of memory (%v)", err)}
 	case strings.Contains(line, "unexpected fault address"):
@@ -172,7 +178,9 @@ func readFile(path, bucket string) (r reading) {
 		}
 	}
 	db, err := bolt.Open(path, 0o600, &opts)
-	if err != nil {
+	if errors.Is(err, syscall.ENOMEM) || errors.Is(err, syscall.ENOLCK) || errors.Is(err, syscall.EIO) {
+		return reading{Unknown: "the system can't open it (" + err.Error() + ")"}
+	} else if err != nil {
 		return reading{Held: errors.Is(err, bolterrors.ErrTimeout), Damage: err.Error()}
 	}
 	err = db.View(func(tx *bolt.Tx) (err error) {

@@ -7,6 +7,9 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
 	"syscall"
 	"time"
 )
@@ -17,6 +20,8 @@ import (
 var (
 	// workPerGiB is how much processor time a check may use. It needs about a second.
 	workPerGiB = 10 * time.Second
+	// leastHeap is how much memory the check of a small file may use.
+	leastHeap int64 = 64 << 20
 	// stallLimit is how long the disk may deliver nothing.
 	stallLimit = 5 * time.Minute
 	// logEvery is how often the log shows the progress of a slow check.
@@ -25,12 +30,34 @@ var (
 
 func workLimit(size int64) time.Duration { return time.Duration(1+size>>30) * workPerGiB }
 
-// limitWork has the kernel kill this process if it loops.
-func limitWork(path string) {
-	if info, err := os.Stat(path); err == nil { //nolint:gosec // the operator's own path
-		seconds := uint64(workLimit(info.Size()).Seconds())
-		_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // It fails only if the limit is lower already.
+const goesRound = "reading it goes round in a circle"
+
+// limitWork ends this process if it loops. The kernel counts its processor time. A loop that allocates could reach the service's limit of
+// memory first, so it gets its verdict at a size that no sound file needs.
+func limitWork(path, bucket string) {
+	info, err := os.Stat(path) //nolint:gosec // the operator's own path
+	if err != nil {
+		return
 	}
+	seconds := uint64(workLimit(info.Size()).Seconds())
+	_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // It fails only if the limit is lower already.
+	most := leastHeap + info.Size()/8
+	if bucket != everything && bucket != sparingly { // The answer has records.
+		most += 8 * info.Size()
+	}
+	debug.SetMemoryLimit(2 * most)
+	watchHeap(uint64(most)) //nolint:gosec // A size isn't negative.
+}
+
+// watchHeap looks at the heap after each collection. With a timer, Go would no longer notice that the reader waits for itself.
+func watchHeap(most uint64) {
+	runtime.AddCleanup(new([64]byte), func(most uint64) {
+		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		if metrics.Read(live); live[0].Value.Uint64() > most {
+			answer(reading{Damage: goesRound})
+		}
+		watchHeap(most)
+	}, most)
 }
 
 // The child prints these marks before its answer. They are blanks to the JSON parser of an earlier version, which may be the parent.

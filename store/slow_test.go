@@ -4,6 +4,7 @@ package store_test
 
 import (
 	"encoding/binary"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,20 +13,20 @@ import (
 	"time"
 )
 
-// checkedBy opens a file in another process that has a second of processor time for the check, and returns what that process says.
-// strace injects a fault into the reads of the file.
-func checkedBy(t *testing.T, content []byte, stall time.Duration, fault string) string {
+// checkedWith opens a file in another process, and returns what that process says. Zeros bring the file up to a size, and strace injects
+// a fault into its reads.
+func checkedWith(t *testing.T, content []byte, size int64, work, stall time.Duration, fault string) string {
 	t.Helper()
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "alsbot.db")
-	if err := os.WriteFile(path, content, 0o600); err != nil {
+	if err := errors.Join(os.WriteFile(path, content, 0o600), os.Truncate(path, max(size, int64(len(content))))); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command("strace", "-fqq", "-o", "/dev/null", "-P", path, "-e", "inject=read:"+fault, os.Args[0])
 	if fault == "" {
 		cmd = exec.Command(os.Args[0])
 	}
-	cmd.Env = append(os.Environ(), checkEnv+"="+stall.String()+" "+path)
+	cmd.Env = append(os.Environ(), checkEnv+"="+work.String()+","+stall.String()+" "+path)
 	said, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, said)
@@ -34,7 +35,7 @@ func checkedBy(t *testing.T, content []byte, stall time.Duration, fault string) 
 }
 
 func TestASlowDiskIsReadToItsEnd(t *testing.T) {
-	said := checkedBy(t, append(sound(t), make([]byte, 12<<20)...), 10*time.Second, "delay_enter=1000000")
+	said := checkedWith(t, sound(t), 16<<20, 10*time.Second, 10*time.Second, "delay_enter=1000000")
 	if !strings.Contains(said, "the check of the store goes on") || !strings.HasSuffix(said, "<nil>\n") {
 		t.Error(said)
 	}
@@ -48,7 +49,7 @@ func TestACheckWithoutAResultAdvisesNoRestore(t *testing.T) {
 	} {
 		t.Run(fault, func(t *testing.T) {
 			stall := map[bool]time.Duration{true: time.Second, false: time.Hour}[strings.HasPrefix(fault, "delay")]
-			said := checkedBy(t, sound(t), stall, fault)
+			said := checkedWith(t, sound(t), 0, time.Minute, stall, fault)
 			if !strings.Contains(said, want) || strings.Contains(said, "damaged") || strings.Contains(said, "restore") {
 				t.Error(said)
 			}
@@ -65,7 +66,11 @@ func TestAFileThatMakesTheReaderLoopIsDamaged(t *testing.T) {
 			binary.LittleEndian.PutUint32(page[overflow:], 0xfffffff0)
 		}
 	}
-	if said := checkedBy(t, raw, time.Hour, ""); !strings.Contains(said, "the file is damaged (reading it goes round in a circle)") {
-		t.Error(said)
+	for name, work := range map[string]time.Duration{"by its memory": time.Hour, "by its time": time.Second} {
+		t.Run(name, func(t *testing.T) {
+			if said := checkedWith(t, raw, 0, work, time.Hour, ""); !strings.Contains(said, "damaged (reading it goes round in a circle)") {
+				t.Error(said)
+			}
+		})
 	}
 }
