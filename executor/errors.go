@@ -173,7 +173,8 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 	case errors.As(err, &algo) && algo.What == "host key" && slices.Equal(algo.RequestedAlgorithms, []string{dsaType}):
 		return refuseDSA(ep.Addr, "it has only a DSA host key")
 	case strings.Contains(err.Error(), "unknown key algorithm: "+strconv.Quote(dsaType)):
-		return refuseDSA(ep.Addr, "its host certificate is signed with DSA")
+		e = refuseDSA(ep.Addr, "its host certificate is signed with DSA")
+		e.Err = errCertificate
 	case errors.As(err, &algo) && algo.What == "host key" && hosts.HostKeyDB != nil:
 		e.Kind = HostKey
 		if len(hosts.authorities(ep.Addr)) > 0 && len(hosts.keyAlgorithms(ep.Addr)) == 0 {

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -135,8 +136,21 @@ type authorityOf struct {
 	message []byte
 }
 
+// Verify asks for no touch of an authority on a hardware token. The library does the same for the types that it can see.
 func (a authorityOf) Verify(_ []byte, s *ssh.Signature) error {
-	return a.PublicKey.Verify(a.message, s)
+	onToken, ok := a.PublicKey.(ssh.CryptoPublicKey)
+	if !ok || !strings.HasPrefix(a.Type(), "sk-") || s.Format != a.Type() {
+		return a.PublicKey.Verify(a.message, s)
+	}
+	plain, err := ssh.NewPublicKey(onToken.CryptoPublicKey())
+	if err != nil {
+		return err
+	}
+	// Such a key has the fields of a plain one, and then the name of its application (OpenSSH's PROTOCOL.u2f).
+	const length = 4
+	application := sha256.Sum256(a.Marshal()[len(plain.Marshal())-len(plain.Type())+len(a.Type())+length:])
+	message := sha256.Sum256(a.message)
+	return plain.Verify(slices.Concat(application[:], s.Rest, message[:]), &ssh.Signature{Format: plain.Type(), Blob: s.Blob})
 }
 
 // noAddr stands in for the remote address that the library's callback requires. It matches no line of known_hosts, so only the

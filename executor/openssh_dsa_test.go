@@ -62,6 +62,15 @@ func TestOpenSSHHostsWithDSA(t *testing.T) {
 		t.Errorf("lines with DSA keys count as unreadable: %v", unread)
 	}
 
+	key := keygen(t, "ecdsa")
+	sign(t, keygen(t, "dsa"), key, "-h")
+	signed := startSSHD(t, "HostKey "+key+"\nHostCertificate "+key+"-cert.pub\n", "ecdsa")
+	authority := "@cert-authority * " + read(t, keygen(t, "ed25519")+".pub")
+	write(t, signed.known, authority, 0o644)
+	checkRefused(t, logIn(t, signed.target()), executor.HostKey, "its host certificate is signed with DSA")
+	write(t, signed.known, authority+knownName(signed.addr)+" "+read(t, key+".pub"), 0o644)
+	must(t, logIn(t, signed.target()))
+
 	write(t, s.known, strings.SplitAfter(both, "\n")[0], 0o644)
 	checkRefused(t, logIn(t, s.target()), executor.HostKey, "has only a DSA key for it", "alsbot trust")
 	if keys, err := newExecutor(t).HostKeys(testContext(t), s.target()); err != nil || len(keys) != 1 || keys[0].Standing != executor.Unknown {

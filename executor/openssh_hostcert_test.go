@@ -3,14 +3,19 @@
 package executor_test
 
 import (
+	"context"
+	"crypto/ed25519"
+	"crypto/sha256"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
 
 	"alsbot/executor"
+	"alsbot/internal/keylookup"
 )
 
 // A host certificate counts as it does for ssh, for a connection and for HostKeys.
@@ -100,5 +105,47 @@ func TestACertificateForAnyHostNeedsItsSignature(t *testing.T) {
 		if err := executor.CheckSigned(cert); (err == nil) != (name == "nothing") {
 			t.Errorf("with %s changed: %v", name, err)
 		}
+	}
+}
+
+// The test signs as a hardware token does. The library judges the same signature on a certificate that has a principal.
+func TestAnAuthorityOnATokenNeedsNoTouch(t *testing.T) {
+	t.Parallel()
+	public, private, err := ed25519.GenerateKey(nil)
+	must(t, err)
+	authority, err := ssh.ParsePublicKey(ssh.Marshal(struct{ Type, Key, Application string }{ssh.KeyAlgoSKED25519, string(public), "ssh:"}))
+	must(t, err)
+	for _, principals := range [][]string{{"web1"}, nil} {
+		cert := &ssh.Certificate{Key: authority, SignatureKey: authority, CertType: ssh.HostCert, ValidBefore: ssh.CertTimeInfinity,
+			ValidPrincipals: principals}
+		signed, untouched := cert.Marshal(), make([]byte, 5)
+		application, message := sha256.Sum256([]byte("ssh:")), sha256.Sum256(signed[:len(signed)-4])
+		cert.Signature = &ssh.Signature{Format: authority.Type(), Rest: untouched,
+			Blob: ed25519.Sign(private, slices.Concat(application[:], untouched, message[:]))}
+		must(t, executor.CheckSigned(cert))
+		if cert.Serial++; executor.CheckSigned(cert) == nil {
+			t.Error("a changed certificate has passed")
+		}
+	}
+}
+
+func TestOneConnectionShowsAKeyUnlessAnotherMayBeRevoked(t *testing.T) {
+	t.Parallel()
+	s := startSSHD(t, "", "ecdsa", "ecdsa", "rsa", "ed25519")
+	ctx, lines := keylookup.With(testContext(t), keylookup.OneKey), strings.SplitAfter(read(t, s.known), "\n")
+	for known, want := range map[string]executor.Standing{lines[2]: executor.Trusted, "": executor.Unknown} {
+		write(t, s.known, known, 0o644)
+		x, connections := newExecutor(t), 0
+		executor.DialWith(x, func(ctx context.Context, addr string) (net.Conn, error) {
+			connections++
+			return new(net.Dialer).DialContext(ctx, "tcp", addr)
+		})
+		if keys, err := x.HostKeys(ctx, s.target()); err != nil || len(keys) != 1 || keys[0].Standing != want || connections != 1 {
+			t.Errorf("after %d connections: %+v, %v", connections, keys, err)
+		}
+	}
+	write(t, s.known, "@revoked "+lines[2], 0o644)
+	if keys, err := newExecutor(t).HostKeys(ctx, s.target()); err == nil || !strings.Contains(err.Error(), "revoked") {
+		t.Errorf("%+v, %v", keys, err)
 	}
 }

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -80,7 +81,10 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf,
 		}
 		families = [][]string{slices.Concat(keyFamilies...)}
 	case keylookup.OneKey:
-		families = [][]string{append(hosts.keyAlgorithms(ep.Addr), slices.Concat(keyFamilies...)...)}
+		// A host that is about to be trusted may have a revoked key of any type.
+		if listed := hosts.keyAlgorithms(ep.Addr); len(listed) > 0 || !bytes.Contains(hosts.text, []byte("@revoked")) {
+			families = [][]string{append(listed, slices.Concat(keyFamilies...)...)}
+		}
 	case keylookup.EachKey:
 	}
 	var last error
