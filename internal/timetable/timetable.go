@@ -21,7 +21,8 @@ import (
 // times once on every local day: a skipped time moves to the first instant after the gap, and a repeated time counts the first
 // time. A line for every hour follows real hours.
 type Timetable struct {
-	spec   cron.SpecSchedule
+	spec cron.SpecSchedule
+	// Zone has the rules from the time of Parse. Next uses the present ones.
 	Zone   *time.Location
 	hourly bool
 }
@@ -148,6 +149,9 @@ const maxSlots = 500
 // ctx ends.
 func Between(ctx context.Context, at Timetable, last, now time.Time) (times []time.Time, more int) {
 	for t := at.Next(last); !t.IsZero() && !t.After(now) && ctx.Err() == nil; t = at.Next(t) {
+		if !at.hourly && wallClock(t).Equal(wallClock(last.In(at.Zone))) { // An update of tzdata has put off a slot that has had its run.
+			continue
+		}
 		times = append(times, t)
 		if len(times) > maxSlots {
 			times = times[1:]

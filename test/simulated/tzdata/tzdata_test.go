@@ -34,21 +34,28 @@ func writeZone(t *testing.T, file string, hours uint32) {
 func TestSchedulesAndWindowsFollowAnUpdateOfTzdata(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("ZONEINFO", dir)
-	writeZone(t, filepath.Join(dir, "Moving"), 1)
-	monday := time.Date(2027, time.January, 11, 0, 0, 0, 0, time.UTC)
-	bubble.Test(t, bubble.Options{Now: monday, Config: bubble.Config{Cluster: "zone: Moving\nwindows: [\"Mon-Sun 03:00-03:45\"]",
-		More: `schedules: [{name: night, cluster: prod, cron: "0 3 * * *", command: restart router}]`}}, func(t *testing.T, b *bubble.Bubble) {
-		b.Sleep(12 * time.Hour)
-		writeZone(t, filepath.Join(dir, "Moving"), 2)
-		b.Sleep(24 * time.Hour)
-		var started []string
-		for _, r := range b.Runs() {
-			if r.By.ID == "night" && r.State == runs.Succeeded {
-				started = append(started, r.Started.UTC().Format("Mon 15:04"))
-			}
-		}
-		if slices.Sort(started); !slices.Equal(started, []string{"Mon 02:00", "Tue 01:00"}) {
-			t.Errorf("the runs have started at %q:\n%s", started, b.Transcript())
-		}
-	})
+	// The update comes just after Monday's run. By the rule of the zone Later, that run is yet to come.
+	for zone, c := range map[string]struct {
+		hours uint32
+		want  string
+	}{"Earlier": {2, "Tue 01:00"}, "Later": {0, "Tue 03:00"}} {
+		writeZone(t, filepath.Join(dir, zone), 1)
+		config := bubble.Config{Cluster: "zone: " + zone + "\nwindows: [\"Mon-Sun 03:00-03:45\"]",
+			More: `schedules: [{name: night, cluster: prod, cron: "0 3 * * *", command: restart router}]`}
+		bubble.Test(t, bubble.Options{Now: time.Date(2027, time.January, 11, 0, 0, 0, 0, time.UTC), Config: config},
+			func(t *testing.T, b *bubble.Bubble) {
+				b.Sleep(2*time.Hour + 10*time.Minute)
+				writeZone(t, filepath.Join(dir, zone), c.hours)
+				b.Sleep(36 * time.Hour)
+				var started []string
+				for _, r := range b.Runs() {
+					if r.By.ID == "night" && r.State == runs.Succeeded {
+						started = append(started, r.Started.UTC().Format("Mon 15:04"))
+					}
+				}
+				if slices.Sort(started); !slices.Equal(started, []string{"Mon 02:00", c.want}) {
+					t.Errorf("in %s, the runs have started at %q:\n%s", zone, started, b.Transcript())
+				}
+			})
+	}
 }
