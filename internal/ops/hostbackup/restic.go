@@ -138,10 +138,10 @@ var complaints = []struct {
 	{isFull, regexp.MustCompile(`(?i)no space left|quota exceeded|insufficient storage|Save\(.*SSH_FX_FAILURE`)},
 	{isTooNew, regexp.MustCompile(`unsupported repository version`)},
 	{isAbsent, regexp.MustCompile(`unable to open config file.*(no such file|not exist|404)`)},
+	{isDamaged, regexp.MustCompile(`ciphertext verification failed|invalid data returned|not found in (index|repository)`)},
 	// restic also says that a repository has errors if it has given up waiting for some of its files.
 	{otherTrouble, regexp.MustCompile(`(?i)timeout|timed out|deadline exceeded|connection (reset|refused|lost)|response:? \(?50[0-9]`)},
-	{isDamaged, regexp.MustCompile(`repository contains errors|ciphertext verification failed|invalid data returned|` +
-		`LoadIndex returned errors|not found in (index|repository)`)},
+	{isDamaged, regexp.MustCompile(`repository contains errors|LoadIndex returned errors`)},
 }
 
 // troubleOf returns why restic has failed, and the line that says most about that.

@@ -187,7 +187,8 @@ func TestARehearsalReadsALargeRepositoryInQuarters(t *testing.T) {
 }
 
 func TestARepositoryThatStallsIsNotDamaged(t *testing.T) {
-	for cause, want := range map[string]bool{"i/o timeout": false, "no such file or directory": true} {
+	for cause, want := range map[string]bool{"i/o timeout": false, "no such file or directory": true,
+		"timeout.js not found in index": true} {
 		res := stepTend.Step("web1", nil).Result()
 		res.Exit, res.Output = 1, []byte("restic=Load(<data/3a>) returned error: "+cause+
 			"\nrestic=Fatal: repository contains errors\nproblem=restic-check\n")

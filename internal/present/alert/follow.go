@@ -253,7 +253,7 @@ func (f *follower) wayOf(p problem.Problem) (w way, isDue bool) {
 		w.isReturn = true
 	case earlier != nil && earlier.Voice == problemstore.ByRead:
 		w.voice = problemstore.ByRead
-	case f.Within != nil:
+	case f.Within != nil && p.Kind != problem.TokenRefused:
 		w.voice, w.behind = problemstore.InThread, f.Within
 	}
 	return w, true
