@@ -172,7 +172,7 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 	m.says(term.await(codeLine) + " @bob")
 	// The backup waits while this file exists, so that Ctrl-C comes while it runs.
 	m.server("web1").Run("touch /run/hold")
-	m.server("web1").Write("/usr/local/bin/tar", "#!/bin/sh\ncase $* in *srv/site*) [ ! -e /run/hold ] || touch /run/held\n"+
+	m.server("web1").Write("/usr/local/bin/tar", "#!/bin/sh\ncase $* in *srv*) [ ! -e /run/hold ] || touch /run/held\n"+
 		"while [ -e /run/hold ]; do sleep 0.1; done; esac\nexec /usr/bin/tar \"$@\"\n")
 	term.answer("Go ahead?", "yes")
 	term.await("Checking everything")

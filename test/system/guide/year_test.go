@@ -154,7 +154,7 @@ func TestRetiringHostsOnABadDay(t *testing.T) {
 	sweep.Nightly(t)
 	m := inUse(t, "web1 web2 web3", "web1", "web2", "web3")
 
-	m.server("web1").Write("/usr/local/bin/tar", "#!/bin/sh\ncase $* in *srv/site*) touch /run/held\n"+
+	m.server("web1").Write("/usr/local/bin/tar", "#!/bin/sh\ncase $* in *srv*) touch /run/held\n"+
 		"while [ -e /run/held ]; do sleep 0.1; done; esac\nexec /usr/bin/tar \"$@\"\n")
 	backup := m.open("sudo alsbot do backup")
 	m.await("the backup", func() bool { return m.server("web1").Has("/run/held") })
