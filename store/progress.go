@@ -46,7 +46,7 @@ func limitWork(path, bucket string) {
 		most += 8 * info.Size()
 	}
 	debug.SetMemoryLimit(2 * most)
-	watchHeap(uint64(most)) //nolint:gosec // A size isn't negative.
+	watchHeap(uint64(most))
 }
 
 // watchHeap looks at the heap after each collection. With a timer, Go would no longer notice that the reader waits for itself.
