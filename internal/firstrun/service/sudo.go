@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"slices"
 	"syscall"
+	"time"
 
 	"alsbot/app"
 	"alsbot/config"
@@ -71,7 +72,12 @@ func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer,
 	cmd.Dir = "/"
 	cmd.Stdin = stdin
 	cmd.Stdout, cmd.Stderr = stdout, os.Stderr
-	err = cmd.Run()
+	if err = cmd.Run(); err != nil { // At its prompt, sudo may end from Ctrl-C before this process has seen that signal.
+		select {
+		case <-ctx.Done():
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
 	// sudo gives its command a terminal of its own, so Ctrl-C may reach only that command.
 	if ended, ok := errors.AsType[*exec.ExitError](err); ctx.Err() != nil || ok && slices.Contains([]int{Interrupted, -1}, ended.ExitCode()) {
 		return context.Canceled
