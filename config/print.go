@@ -43,6 +43,8 @@ func written(v reflect.Value) (*yaml.Node, error) {
 		return n, n.Encode(v.Interface().(Bastions).String())
 	case v.Kind() == reflect.Slice && v.IsNil(): // An unset list of access differs from an empty list, so it isn't printed as [].
 		return n, n.Encode(nil)
+	case v.Type() == secretsType && v.IsNil():
+		return n, n.Encode(nil)
 	case isScalar(v.Type()) || v.Kind() == reflect.Map:
 		return n, n.Encode(v.Interface())
 	case v.Kind() == reflect.Slice:
@@ -61,7 +63,7 @@ func written(v reflect.Value) (*yaml.Node, error) {
 	}
 	n.Kind = yaml.MappingNode
 	for f, value := range v.Fields() {
-		if f.Tag.Get("koanf") == "-" || (value.Type() == secretType || value.Type() == secretsType) && value.IsZero() {
+		if f.Tag.Get("koanf") == "-" || value.Type() == secretType && value.IsZero() {
 			continue
 		}
 		item, err := written(value)
