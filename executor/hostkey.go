@@ -124,7 +124,7 @@ func checkSigned(cert *ssh.Certificate) error {
 	named := *cert
 	named.Signature = nil
 	signed := named.Marshal()
-	const emptySignature = 4 // Only its length is left.
+	const emptySignature = 4 // An absent signature is written as its length of four bytes.
 	named.Signature, named.ValidPrincipals = cert.Signature, []string{"any"}
 	named.SignatureKey = authorityOf{cert.SignatureKey, signed[:len(signed)-emptySignature]}
 	return new(ssh.CertChecker).CheckCert("any", &named)

@@ -15,7 +15,7 @@ import (
 )
 
 // This file tells a slow disk from a damaged file. A reader that loops uses the processor, and one that waits for the disk doesn't.
-// So only processor time ends in a verdict.
+// So the time on the clock never ends in a verdict.
 
 var (
 	// workPerGiB is how much processor time a check may use. It needs about a second.
@@ -35,14 +35,14 @@ const goesRound = "reading it goes round in a circle"
 // limitWork ends this process if it loops. The kernel counts its processor time. A loop that allocates could reach the service's limit of
 // memory first, so it gets its verdict at a size that no sound file needs.
 func limitWork(path, bucket string) {
-	info, err := os.Stat(path) //nolint:gosec // the operator's own path
+	info, err := os.Stat(path) //nolint:gosec // The path of the store comes from the config.
 	if err != nil {
 		return
 	}
 	seconds := uint64(workLimit(info.Size()).Seconds())
-	_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // It fails only if the limit is lower already.
+	_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // A lower limit may be set already.
 	most := leastHeap + info.Size()/8
-	if bucket != everything && bucket != sparingly { // The answer has records.
+	if bucket != everything && bucket != sparingly { // The records of one bucket are copied into the answer.
 		most += 8 * info.Size()
 	}
 	debug.SetMemoryLimit(2 * most)
@@ -67,17 +67,17 @@ const (
 	pieceSize = 1 << 20
 )
 
-// toParent gets the marks.
+// toParent gets the marks of progress. Only the child has a parent to tell.
 var toParent = io.Discard
 
 // readAhead reads a file in order, which brings it into the system's cache. bbolt turns reading ahead off: after a reboot, each page
 // would be a wait for the disk.
 func readAhead(path string) error {
-	f, err := os.Open(path) //nolint:gosec // the operator's own path
+	f, err := os.Open(path) //nolint:gosec // The path of the store comes from the config.
 	if err != nil {
 		return err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
 	for piece := make([]byte, pieceSize); ; _, _ = io.WriteString(toParent, readPiece) {
 		if _, err := f.Read(piece); errors.Is(err, io.EOF) {
 			_, _ = io.WriteString(toParent, readAllOf) // A parent that is gone needs no mark.
@@ -110,7 +110,7 @@ func (p *progress) Write(more []byte) (int, error) {
 	marks := bytes.TrimPrefix(p.text.Bytes(), []byte(saysReading))
 	rest := bytes.TrimLeft(marks[min(p.pieces, len(marks)):], readPiece)
 	p.pieces = len(marks) - len(rest)
-	if len(rest) > 0 { // The disk has done its part.
+	if len(rest) > 0 { // The whole file is read, so the disk can no longer stall the check.
 		p.stalled.Stop()
 		return len(more), nil
 	}

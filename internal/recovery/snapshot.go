@@ -94,7 +94,7 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 			return c, nil
 		}
 		r.note(badSnapshot, "%s: %v", c.place(), err)
-		if errors.Is(err, snapshots.ErrUnreadable) || errors.As(err, new(*fs.PathError)) { // The latter is a fault of this host's own disk.
+		if errors.Is(err, snapshots.ErrUnreadable) || errors.As(err, new(*fs.PathError)) { // A PathError is of this host's own disk.
 			unread = c
 		}
 	}

@@ -204,7 +204,8 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	} else {
 		err = fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
 	}
-	if errors.Is(err, ErrUnreadable) && s.before.Locations[where].Failing.IsZero() { // It may be sound, so the first such file stays.
+	// A file that can't be read back may be sound. The first one stays, and later ones would fill the location.
+	if errors.Is(err, ErrUnreadable) && s.before.Locations[where].Failing.IsZero() {
 		return errors.Join(err, location.Write(ctx, record))
 	}
 	if err != nil { // Each hour would leave another such file.

@@ -27,8 +27,8 @@ type OutageLog struct {
 type token = string
 
 const (
-	botToken token = "slack.bot_token" //nolint:gosec // It is only the name.
-	appToken token = "slack.app_token" //nolint:gosec // It is only the name.
+	botToken token = "slack.bot_token" //nolint:gosec // This is a key of the config, and no secret.
+	appToken token = "slack.app_token" //nolint:gosec // This is a key of the config, and no secret.
 )
 
 // Verdict is Slack's last word about a token.

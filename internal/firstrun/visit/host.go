@@ -53,7 +53,7 @@ func Inspect(ctx context.Context, r survey.Reader, s *change.Server, terms cover
 	for _, one := range terms.Sources {
 		paths = append(paths, one.Scope().Paths...)
 	}
-	if len(terms.Own) > 0 { // The first is the backup directory.
+	if len(terms.Own) > 0 { // Own begins with the backup directory.
 		paths = append(paths, terms.Own[0])
 	}
 	scale, _, _ := r.Read(ctx, nil, capacity.ScaleProbe(s.Name, paths)) // Without figures, setup keeps the default directory.

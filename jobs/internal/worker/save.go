@@ -63,7 +63,7 @@ func (co Courier) keepCopy(ctx context.Context, recorder *stepRecorder, s model.
 	if err != nil {
 		return err
 	}
-	point := copies.Point(s.Dir) // It has less patience than Keep, so it asks when the disk has just answered.
+	point := copies.Point(s.Dir) // Point gives up sooner than Keep, so it is asked when the disk has just answered.
 	made := backups.Copy{Place: s.Place(), Size: size, SHA256: stored, Encrypted: len(s.Recipients) > 0}
 	if err := co.describe(ctx, recorder, s, made); err != nil {
 		co.Log.Warn("a copy has no record yet, and alsbot tries again each hour", "run", recorder.run, "error", err)
