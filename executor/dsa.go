@@ -19,11 +19,7 @@ import (
 // This file keeps logins with DSA keys working, which the SSH library has dropped. The library only passes a login's public key on, so
 // such a key stays bytes. It has to parse a host's key, so DSA no longer proves a host.
 
-const (
-	dsaType    = "ssh-dss"
-	dsaWarning = "a key is of the type DSA, which is weak, and which OpenSSH 10 refuses: make one with `ssh-keygen -t ecdsa`, " +
-		"and put its public half on the hosts"
-)
+const dsaType = "ssh-dss"
 
 func isDSA(key ssh.PublicKey) bool { return strings.HasPrefix(key.Type(), dsaType) }
 
@@ -33,7 +29,8 @@ func withDSA(blob []byte) ssh.PublicKey {
 		Type string
 		Rest []byte `ssh:"rest"`
 	}
-	if ssh.Unmarshal(blob, &key) != nil || !bytes.Contains(blob, []byte("\x00\x00\x00\x07"+dsaType)) {
+	const authority = "\x00\x00\x00\x07" + dsaType // A key inside a certificate begins with the length of its type.
+	if ssh.Unmarshal(blob, &key) != nil || !strings.HasPrefix(key.Type, dsaType) && !bytes.Contains(blob, []byte(authority)) {
 		return nil
 	}
 	return &agent.Key{Format: key.Type, Blob: blob}
@@ -43,12 +40,9 @@ func withDSA(blob []byte) ssh.PublicKey {
 func parsePublicKey(text []byte) (ssh.PublicKey, error) {
 	key, _, _, _, err := ssh.ParseAuthorizedKey(text)
 	if fields := strings.Fields(string(text)); err != nil && len(fields) > 1 {
-		blob, _ := base64.StdEncoding.DecodeString(fields[1]) // Bytes that are cut off are no key.
-		if strings.HasPrefix(fields[0], dsaType) && len(blob) > 0 {
-			return &agent.Key{Format: fields[0], Blob: blob}, nil
-		}
-		if cert := withDSA(blob); cert != nil {
-			return cert, nil
+		blob, unread := base64.StdEncoding.DecodeString(fields[1])
+		if ofDSA := withDSA(blob); unread == nil && ofDSA != nil {
+			return ofDSA, nil
 		}
 	}
 	return key, err
