@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -122,7 +121,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 
 // connect checks Slack and all clusters at once, and reports the results in the order of the config.
 func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
-	warnings := connectionWarnings{&sync.Map{}}
+	warnings := &connectionWarnings{nodes: map[string][]string{}}
 	exec := executor.New(slog.New(warnings))
 	defer exec.Close() //nolint:errcheck // the process ends here
 	results := make([]chan findings, len(cfg.Clusters))
@@ -140,7 +139,7 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 	for _, found := range results {
 		c.retell(<-found)
 	}
-	for _, text := range slices.Sorted(warnings.texts) {
+	for _, text := range warnings.lines() {
 		c.say("warn", "ssh", "%s", text)
 	}
 }
