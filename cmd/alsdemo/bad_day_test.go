@@ -4,6 +4,7 @@ package main
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -62,9 +63,22 @@ func TestLostAndUnprotectedDataFitOnAPhone(t *testing.T) {
 	f.control("Delete a file")
 	f.control("Add data without a backup")
 	f.say("/als backups @web")
-	f.has(f.fitsOneScreen("Some data has no backup", "data, backups"), "{postgresql: all", "{paths: [/var/www/uploads], on: web2}")
+	f.has(f.fitsOneScreen("Some data has no backup", "data, backups"), "{postgresql: all", "{paths: [/var/www], skip_shares: true")
 	f.say("/als daily @web")
 	f.has(f.fitsOneScreen("no backup of wiki", "data, report"), "and 1 more")
 	f.say("/als restore latest --file " + shopPage + " --node web1")
 	f.has(f.newestWith("Unpacked", "data, file"), "To put it in place")
+
+	f.say("/als restore latest --node web1 --missing")
+	if text := f.fitsOneScreen("Put back 1 folder on web1", "data, request"); strings.Contains(text, "No restore of") {
+		t.Errorf("the request warns of a database that is there:\n%s", text)
+	}
+	f.become(scene.Bob, inWeb)
+	f.message("Put back", "Reject", "Approve")
+	f.press("Approve")
+	f.until(`(i => i && (i.value = 'web', i.dispatchEvent(new Event('input', {bubbles: true}))))(document.querySelector('dialog[open] input'))`)
+	f.press("Approve")
+	f.become(scene.Ann, inWeb)
+	f.message("--missing", "succeeded")
+	f.has(f.fitsOneScreen("--missing", "data, put back"), "Put back 1 folder on web1")
 }

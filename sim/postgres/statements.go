@@ -23,6 +23,9 @@ const (
 		where c.relkind = 'r' and c.relpersistence <> 't' and c.oid >= 16384
 		and case when e.objid is null then true else pg_relation_size(c.oid) > 0 end`
 
+	ownTables = `select count(*) from pg_class c where relkind in ('r', 'p', 'v', 'm', 'f') and relpersistence <> 't' and oid >= 16384
+		and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`
+
 	// Dumps create every database and every role with these options.
 	databaseOptions = ` WITH TEMPLATE = template0 ENCODING = 'UTF8' LOCALE_PROVIDER = libc LOCALE = 'C.UTF-8'`
 	roleOptions     = ` WITH INHERIT LOGIN`
@@ -55,6 +58,7 @@ func (s *session) queries() map[string]query {
 
 		`select 'count=' || count(*) from pg_roles where rolname !~ '^pg_'`: rows(fmt.Sprint("count=", len(s.Roles))),
 
+		ownTables:      rows(fmt.Sprint(len(s.db.Tables))),
 		databasesInHex: rowForEach(databases, func(name string) string { return fmt.Sprintf("database=%x true", name) }),
 		tablesWithNumbers: rowForEach(s.db.Tables.names(), func(name string) string {
 			return fmt.Sprintf("%d\tnote=table public.%s", oid(name), identifier(name))
