@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,10 +18,12 @@ var (
 	threatForm = regexp.MustCompile(`(?s)^\s*\S.*\.\n\nTests: (.*)`)
 )
 
-// Every test, fault and script that docs/reference/security.md lists exists. Each threat
+const threatsPage = "test/threats.md"
+
+// Every test, fault and script that test/threats.md lists exists. Each threat
 // says how it is met, and has at least one of them.
 func TestSecurityDocument(t *testing.T) {
-	doc := read(t, "docs/reference/security.md")
+	doc := read(t, threatsPage)
 	tests := map[string]string{} // the tests of a package, as source
 	for _, m := range namedTest.FindAllStringSubmatch(doc, -1) {
 		dir, name := m[1], m[2]
@@ -52,6 +55,17 @@ func TestSecurityDocument(t *testing.T) {
 	}
 	if len(threats) < 30 {
 		t.Errorf("only %d threats were read", len(threats))
+	}
+}
+
+// Every file and every anchor that test/threats.md links to exists.
+func TestLinksOfThreats(t *testing.T) {
+	for _, m := range link.FindAllStringSubmatch(read(t, threatsPage), -1) {
+		file, part, _ := strings.Cut(m[1], "#")
+		headings := heading.FindAllStringSubmatch(read(t, path.Join(path.Dir(threatsPage), file)), -1)
+		if part != "" && !slices.ContainsFunc(headings, func(h []string) bool { return anchor(h[1]) == part }) {
+			t.Errorf("%s links to %s, which has no such heading", threatsPage, m[1])
+		}
 	}
 }
 

@@ -44,7 +44,7 @@ func chosen() (profile, error) {
 
 // fault is one row of the list.
 type fault struct {
-	id     string // id names the row, such as F01. docs/reference/security.md refers to rows by it.
+	id     string // id names the row, such as F01. test/threats.md refers to rows by it.
 	what   string
 	limit  string // the accepted limit
 	trials [3]int // by profile; 0: the profile doesn't have the row
