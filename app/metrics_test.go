@@ -84,7 +84,7 @@ func absent(a *app.App, body string) (names []string) {
 	return names
 }
 
-// docs/metrics.md lists the metrics of the code, and no others.
+// docs/metrics.md lists the metrics of the code, and no others, each with the first sentence of its help.
 func TestMetricsDocument(t *testing.T) {
 	_, a := monitored(t)
 	families, err := a.Metrics().Gather()
@@ -100,7 +100,8 @@ func TestMetricsDocument(t *testing.T) {
 		for _, l := range f.GetMetric()[0].GetLabel() {
 			labels = append(labels, "`"+l.GetName()+"`")
 		}
-		table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), f.GetHelp())
+		meaning, _, _ := strings.Cut(f.GetHelp()+" ", ". ")
+		table += fmt.Sprintf("| `%s` | %s | %s | %s. |\n", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), meaning)
 	}
 	const file = "../docs/metrics.md"
 	doc, err := os.ReadFile(file)
