@@ -20,7 +20,7 @@ func TestExampleLoads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(c.Clusters) != 1 || len(c.Schedules) != 3 {
+	if len(c.Clusters) != 2 || len(c.Schedules) != 5 {
 		t.Errorf("got %d clusters, %d schedules", len(c.Clusters), len(c.Schedules))
 	}
 }
@@ -35,7 +35,7 @@ func TestExampleHasPlaceholders(t *testing.T) {
 	if want := []string{"slack.app_token", "slack.bot_token"}; !slices.Equal(tokens, want) {
 		t.Errorf("the tokens are %q, want %q", tokens, want)
 	}
-	for _, id := range []string{c.Clusters[0].Channel, c.Schedules[0].Channel, c.Access.Operator[0]} {
+	for _, id := range []string{c.Clusters[0].Channel, c.Schedules[c.ScheduleIndex("report")].Channel, c.Access.Operator[0]} {
 		if !slices.Contains(ids, id) {
 			t.Errorf("%s isn't among %q", id, ids)
 		}
@@ -74,7 +74,7 @@ func paths(prefix string, t reflect.Type) (all []string) {
 	if t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}
-	// The example shows hosts and sources in comments, and the keys of a step only once, in its procedure.
+	// The example shows most keys of hosts and sources in comments, and the keys of a step only once, in its procedure.
 	if t == reflect.TypeFor[config.Host]() || t == reflect.TypeFor[config.Source]() ||
 		t == reflect.TypeFor[config.Step]() && prefix != "procedures.steps." {
 		return []string{strings.TrimSuffix(prefix, ".")}
@@ -115,16 +115,20 @@ func TestExampleShowsDefaults(t *testing.T) {
 	}
 	example := load(t, string(raw))
 	short := load(t, minimal)
-	got, want := example.Clusters[0], short.Clusters[0]
-	got.Approvals, got.Channel, got.Backup.Directory = want.Approvals, want.Channel, want.Backup.Directory
-	got.IdentityFile, got.KnownHosts, got.Zone = want.IdentityFile, want.KnownHosts, want.Zone
-	got.Windows, got.Addresses, got.Nodes, got.Backup.AgeRecipients = nil, nil, nil, nil
-	got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
-	got.OS.NeverRestart = nil
-	got.Roll.Ignore = nil
-	got.Backup.Sources, got.Backup.Ignore = nil, nil
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("cluster: got %+v, want %+v", got, want)
+	want := short.Clusters[0]
+	for _, got := range example.Clusters {
+		name := got.Name
+		got.Name, got.Kind, got.Core, got.User = want.Name, want.Kind, want.Core, want.User
+		got.Approvals, got.Channel, got.Backup.Directory = want.Approvals, want.Channel, want.Backup.Directory
+		got.IdentityFile, got.KnownHosts, got.Zone = want.IdentityFile, want.KnownHosts, want.Zone
+		got.Windows, got.Addresses, got.Nodes, got.Backup.AgeRecipients = nil, nil, nil, nil
+		got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
+		got.OS.NeverRestart = nil
+		got.Roll.Ignore = nil
+		got.Backup.Sources, got.Backup.Ignore = nil, nil
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("cluster %s: got %+v, want %+v", name, got, want)
+		}
 	}
 	example.Slack.AppToken, example.Slack.BotToken = short.Slack.AppToken, short.Slack.BotToken
 	example.Store.Snapshots.To, example.Store.Snapshots.AgeRecipients = nil, nil

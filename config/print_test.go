@@ -39,8 +39,10 @@ func TestMaskedConfig(t *testing.T) {
 		t.Fatalf("%v:\n%s", err, text)
 	}
 	windows := cmp.Comparer(func(a, b config.Window) bool { return a.String() == b.String() })
+	// The example's plain hosts don't set addresses. That key is printed as {}, which means the same.
+	addresses := cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "Clusters.Addresses" }, cmpopts.EquateEmpty())
 	again.Path, again.Warnings = c.Path, c.Warnings
-	if diff := cmp.Diff(c, again, windows, cmpopts.IgnoreUnexported(config.Config{})); diff != "" {
+	if diff := cmp.Diff(c, again, windows, addresses, cmpopts.IgnoreUnexported(config.Config{})); diff != "" {
 		t.Errorf("it is another one:\n%s", diff)
 	}
 }

@@ -69,7 +69,7 @@ func alsbotWith(t *testing.T, config string, args ...string) *exec.Cmd {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"config.yaml": strings.NewReplacer("/run/alsbot", dir, "/var/lib/alsbot", dir, "/etc/alsbot", dir).Replace(config),
-		"app_token":   "xapp-1", "bot_token": "xoxb-1", "id_ecdsa": "", "etcd_password": "secret",
+		"app_token":   "xapp-1", "bot_token": "xoxb-1", "id_ecdsa": "", "id_ed25519": "", "etcd_password": "secret",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
