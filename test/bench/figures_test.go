@@ -2,7 +2,7 @@
 
 // Package bench_test measures alsbot beside other tools and baselines. A baseline is the same
 // work in a minimal Go program, in the same run, on the same disk.
-// `make bench` writes the tables of docs/reference/performance.md, which explains them.
+// `make bench` writes the tables of docs/reference/performance.md. The README beside this file has the method of each row.
 package bench_test
 
 import (
