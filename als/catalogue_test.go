@@ -57,6 +57,7 @@ func TestHelp(t *testing.T) {
 func TestMarkdownNamesEveryCommand(t *testing.T) {
 	doc := grammar.Markdown(als.Operations)
 	for _, op := range als.Operations {
+		op = model.OnKind(op, model.HostsCluster) // The section of a shared command begins with its form for plain hosts.
 		if !strings.Contains(doc, "| ["+op.Name+"](#") || !strings.Contains(doc, "\n### "+op.Name+"\n\n    "+grammar.Usage(op)+"\n") {
 			t.Errorf("%s is missing", op.Name)
 		}

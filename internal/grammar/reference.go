@@ -1,7 +1,6 @@
 package grammar
 
 import (
-	"cmp"
 	_ "embed" // for the introduction
 	"fmt"
 	"slices"
@@ -17,43 +16,83 @@ var referenceIntro string
 // pageWidth is the longest line of running text in the documents.
 const pageWidth = 140
 
+// keptNotes has the first words of the paragraphs of help that the reference repeats. Most of them warn of a loss of data or service.
+var keptNotes = []string{
+	"A database is loaded under another name",
+	"An import doesn't include",
+	"An upgrade loses",
+	"backup.keep in the config",
+	"Kernels, boot loaders",
+	"On ALS, a rehearsal",
+	"Set monitoring.newrelic",
+	"The archive doesn't include",
+	"The import deletes",
+	"The report is a .tgz",
+	"This command always needs approval",
+	"This deletes only kato's record",
+	"Without NAME, this removes",
+	"Without ROLE and --node",
+}
+
 // reference builds docs/reference/commands.md.
 type reference struct {
 	strings.Builder
 
-	onHosts model.Catalogue
-	// first maps a text to the command that printed it first. Later commands with the same text link to that command.
+	// first maps the text on a group of flags to the command that printed it first. Later commands link to that command.
 	first map[string]string
 }
 
-// Markdown returns the text of docs/reference/commands.md: an introduction, a table of contents, and a section for each command.
-// Only commands have headings of the third level, because the record of a release takes its list of commands from them.
+// Markdown returns the text of docs/reference/commands.md: an introduction, two indexes, the commands of plain hosts, and then those
+// that only ALS has.
+//
+// The record of a release takes each heading of the third level for a command, and each flag up to the next such heading for a flag of
+// that command. So both indexes stand before the first command, and the two forms of a command share one section.
 func Markdown(c model.Catalogue) string {
-	r := &reference{onHosts: c.For(model.HostsCluster), first: map[string]string{}}
-	common := "| flag | meaning |\n|---|---|\n"
+	onHosts := c.For(model.HostsCluster)
+	onlyALS := slices.DeleteFunc(slices.Clone(c), func(op model.Operation) bool { return op.AvailableOn(model.HostsCluster) })
+	indexedForALS := slices.DeleteFunc(slices.Clone(c), func(op model.Operation) bool {
+		there, isShared := onHosts.Find(op.Name)
+		return isShared && plainEffect(there) == plainEffect(op)
+	})
+	r := &reference{first: map[string]string{}}
+	common := ""
 	for _, f := range model.CommonFlags {
-		common += tableRow(flagWords(f), f.Help)
+		common += listItem(flagWords(f), f.Help)
 	}
-	r.WriteString(strings.Replace(referenceIntro, "{common flags}", common, 1) + "\n## Contents\n")
-	groups := Overview(c)
-	for _, g := range groups {
-		fmt.Fprintf(&r.Builder, "\n**%s**\n\n| command | what it does | effect | on plain hosts |\n|---|---|---|---|\n", g.Title)
+	r.WriteString(strings.NewReplacer(
+		"\n{common flags}\n", wrapped(common),
+		"{index of hosts}\n", index(onHosts),
+		"{index of ALS}\n", index(indexedForALS),
+	).Replace(referenceIntro))
+	r.part("Plain hosts", onHosts, c)
+	r.part("Only ALS", onlyALS, nil)
+	return r.String()
+}
+
+// index returns a table of commands with their effects and approvals.
+func index(c model.Catalogue) string {
+	table := "| command | purpose | effect | needs approval by default |\n|---|---|---|---|\n"
+	for _, g := range Overview(c) {
 		for _, line := range g.Commands {
 			op, _ := c.Find(line.Name)
-			fmt.Fprintf(&r.Builder, "| %s | %s | %s | %s |\n", linkTo(op.Name), cell(op.Summary), plainEffect(op), hostsCell(op))
+			table += fmt.Sprintf("| %s | %s | %s | %s |\n", linkTo(op.Name), line.Does, effectCell(op), approvalCell(op))
 		}
 	}
-	for _, g := range groups {
-		if g.Title == string(model.TopicHelp) {
-			g.Title = "Get help" // A heading "Help" would take the anchor of the command `help`.
-		}
-		fmt.Fprintf(&r.Builder, "\n## %s\n", g.Title)
+	return table
+}
+
+// part writes a section for each command of a catalogue, by topic. onALS has the other form of those commands, if they have one.
+func (r *reference) part(title string, c, onALS model.Catalogue) {
+	for _, g := range Overview(c) {
+		fmt.Fprintf(&r.Builder, "\n## %s: %s\n", title, strings.ToLower(g.Title))
 		for _, line := range g.Commands {
 			op, _ := c.Find(line.Name)
 			r.command(op)
+			if other, ok := onALS.Find(op.Name); ok {
+				r.formOnALS(other, op)
+			}
 		}
 	}
-	return r.String()
 }
 
 // command writes the section of one command.
@@ -63,22 +102,29 @@ func (r *reference) command(op model.Operation) {
 	if op.Alias != "" {
 		about += " The short form is `" + op.Alias + "`."
 	}
-	r.paragraphs(about + "\nExample: `" + op.Example + "`")
-	r.arguments(op)
-	r.paragraphs(r.once(op, op.Detail, "The notes on %s also apply to this command."))
-	facts := "- **Effect:** " + effectSentences(op) + "\n- **Approval:** " + approvalSentences(op) + "\n- **Clusters:** " + r.kinds(op)
-	if op.Proof != "" {
-		proof := "The run succeeds if " + strings.ReplaceAll(op.Proof, "\n", " ")
-		facts += "\n- **Proof:** " + r.once(op, proof, "alsbot makes the same checks as for %s.")
-	}
-	r.paragraphs(facts)
+	r.WriteString(wrapped(about + "\nExample: `" + op.Example + "`\n" + strings.Join(r.arguments(op), "") + notes(op)))
 }
 
-// arguments writes the table of a command's arguments and flags. A group of flags has one row.
-func (r *reference) arguments(op model.Operation) {
-	var rows []string
+// formOnALS writes how a command differs on ALS. The introduction explains --node and --skip once, so they don't count as a difference.
+func (r *reference) formOnALS(op, onHosts model.Operation) {
+	shared := r.arguments(onHosts)
+	own := slices.DeleteFunc(r.arguments(op), func(item string) bool {
+		return slices.Contains(shared, item) || op.Summary == onHosts.Summary && strings.HasPrefix(item, "- `--"+model.FlagNode+" ")
+	})
+	if len(own) == 0 && op.Summary == onHosts.Summary {
+		return
+	}
+	text := "**On ALS,** use `" + Usage(op) + "` to " + op.Summary + "."
+	if op.Example != onHosts.Example {
+		text += "\nExample: `" + op.Example + "`"
+	}
+	r.WriteString(wrapped(text + "\n" + strings.Join(own, "") + notes(op)))
+}
+
+// arguments returns a list item for each argument and flag of a command. A group of flags has one item.
+func (r *reference) arguments(op model.Operation) (items []string) {
 	for _, p := range op.Params {
-		rows = append(rows, tableRow(p.Name, p.Help))
+		items = append(items, listItem(p.Name, p.Help))
 	}
 	members := map[string][]string{}
 	for _, f := range op.Flags {
@@ -86,34 +132,42 @@ func (r *reference) arguments(op model.Operation) {
 	}
 	for _, f := range op.Flags {
 		if f.Group != "" {
-			all := f.Help + ". The flags are " + strings.Join(members[f.Group], ", ")
-			rows = append(rows, tableRow("--"+f.Group, r.once(op, all, "the same flags as for %s")))
+			items = append(items, listItem("--"+f.Group, r.once(op, f.Help+". The flags are "+strings.Join(members[f.Group], ", "))))
 		} else if !f.Common {
-			rows = append(rows, tableRow(flagWords(f), f.Help))
+			items = append(items, listItem(flagWords(f), f.Help))
 		}
 	}
-	if len(rows) > 0 {
-		r.WriteString("\n| argument or flag | meaning |\n|---|---|\n" + strings.Join(slices.Compact(rows), ""))
-	}
+	return slices.Compact(items)
 }
 
-// once returns a text, or a sentence with a link if an earlier command has printed the same text.
-func (r *reference) once(op model.Operation, text, sentence string) string {
-	r.first[text] = cmp.Or(r.first[text], op.Name)
-	if text == "" || r.first[text] == op.Name {
-		return text
+// once returns the text on a group of flags, or a link if an earlier command has printed the same text.
+func (r *reference) once(op model.Operation, text string) string {
+	if first, ok := r.first[text]; ok && first != op.Name {
+		return "the same flags as for " + linkTo(first)
 	}
-	return fmt.Sprintf(sentence, linkTo(r.first[text]))
+	r.first[text] = op.Name
+	return text
 }
 
-// paragraphs writes each line of a text as a paragraph. Lines that begin with a hyphen form a list.
-func (r *reference) paragraphs(text string) {
+// notes returns those paragraphs of a command's help that keptNotes lists.
+func notes(op model.Operation) (text string) {
+	for paragraph := range strings.Lines(op.Detail) {
+		if slices.ContainsFunc(keptNotes, func(start string) bool { return strings.HasPrefix(paragraph, start) }) {
+			text += paragraph
+		}
+	}
+	return text
+}
+
+// wrapped turns each line of a text into a paragraph that follows an empty line. Lines that begin with a hyphen form a list.
+func wrapped(text string) string {
+	var b strings.Builder
 	inList := false
 	for paragraph := range strings.Lines(text) {
 		item := strings.HasPrefix(paragraph, "- ")
 		indent := ""
 		if !item || !inList {
-			r.WriteString("\n")
+			b.WriteString("\n")
 		}
 		inList = item
 		if item {
@@ -123,44 +177,15 @@ func (r *reference) paragraphs(text string) {
 		line := words[0]
 		for _, word := range words[1:] {
 			if len(line+" "+word) > pageWidth {
-				r.WriteString(line + "\n")
+				b.WriteString(line + "\n")
 				line = indent + word
 			} else {
 				line += " " + word
 			}
 		}
-		r.WriteString(line + "\n")
+		b.WriteString(line + "\n")
 	}
-}
-
-// kinds says which kinds of cluster have a command, and how the command differs on plain hosts.
-func (r *reference) kinds(op model.Operation) string {
-	switch {
-	case op.HostsCommand != "":
-		return "It works on ALS clusters. On plain hosts, the same words run " + linkTo(op.HostsCommand) + "."
-	case !op.AvailableOn(model.HostsCluster):
-		return "It works only on ALS clusters."
-	case !op.AvailableOn(model.ALSCluster):
-		return "It works only on plain hosts."
-	}
-	text := "It works on ALS clusters and on plain hosts."
-	there, ok := r.onHosts.Find(op.Name)
-	if ok && there.Summary != op.Summary {
-		text += " On plain hosts, use `" + Usage(there) + "` to " + there.Summary + "."
-	} else if ok && Usage(there) != Usage(op) {
-		text += " On plain hosts, the usage is `" + Usage(there) + "`."
-	}
-	return text
-}
-
-func hostsCell(op model.Operation) string {
-	if op.HostsCommand != "" {
-		return "runs `" + op.HostsCommand + "`"
-	}
-	if op.AvailableOn(model.HostsCluster) {
-		return "yes"
-	}
-	return "no"
+	return b.String()
 }
 
 func plainEffect(op model.Operation) model.Effect {
@@ -171,45 +196,38 @@ func effectWith(op model.Operation, flag string) model.Effect {
 	return op.Effect(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}})
 }
 
-// effectSentences explains a command's effect, and the flags that change it.
-func effectSentences(op model.Operation) string {
-	text := map[model.Effect]string{
-		model.Read:    "The command only reads (`read`).",
-		model.Change:  "The command changes something, and restarts nothing (`change`).",
-		model.Restart: "The command can stop or restart services (`restart`).",
-		model.Destroy: "The command can destroy data (`destroy`).",
-	}[plainEffect(op)]
-	if op.Builtin && plainEffect(op) == model.Change {
-		text = "The command changes alsbot's own records or runs (`change`)."
-	}
+// effectCell returns a command's effect, and the flags that change it.
+func effectCell(op model.Operation) string {
+	text := string(plainEffect(op))
 	for _, f := range op.Flags {
 		if with := effectWith(op, f.Name); with != plainEffect(op) {
-			text += fmt.Sprintf(" With `--%s`, the effect is `%s`.", f.Name, with)
+			text += fmt.Sprintf("; %s with `--%s`", with, f.Name)
 		}
 	}
 	return text
 }
 
-// approvalSentences says whether a command needs approval under the default config.
-func approvalSentences(op model.Operation) string {
-	byDefault := func(e model.Effect) bool { return e == model.Restart || e == model.Destroy }
-	text := "By default, it needs no approval."
-	switch {
-	case op.Guarded:
-		return "It needs approval, whatever the config says."
-	// A Scratch operation runs only on a cluster that holds nothing of value.
-	case op.Scratch, plainEffect(op) == model.Read:
-		return "It needs no approval."
-	case op.Builtin:
-		return "The command itself needs no approval."
-	case byDefault(plainEffect(op)):
-		text = "By default, another person has to approve it."
+// approvalCell says whether a command needs approval under the default config, and which flags change that.
+func approvalCell(op model.Operation) string {
+	if op.Guarded {
+		return "always"
 	}
+	byDefault := func(e model.Effect) string {
+		// A Scratch operation runs only on a cluster that holds nothing of value.
+		if (e == model.Restart || e == model.Destroy) && !op.Scratch {
+			return "yes"
+		}
+		return "no"
+	}
+	plain := byDefault(plainEffect(op))
+	text := plain
 	for _, f := range op.Flags {
+		with := byDefault(effectWith(op, f.Name))
 		if f.Name == op.GuardedWith {
-			text += " With `--" + f.Name + "`, it needs approval whatever the config says."
-		} else if byDefault(plainEffect(op)) && !byDefault(effectWith(op, f.Name)) {
-			text += " With `--" + f.Name + "`, it needs no approval by default."
+			with = "always"
+		}
+		if with != plain {
+			text += fmt.Sprintf("; %s with `--%s`", with, f.Name)
 		}
 	}
 	return text
@@ -219,6 +237,4 @@ func linkTo(command string) string {
 	return "[" + command + "](#" + strings.ReplaceAll(command, " ", "-") + ")"
 }
 
-func tableRow(typed, meaning string) string { return "| `" + typed + "` | " + cell(meaning) + " |\n" }
-
-func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }
+func listItem(typed, meaning string) string { return "- `" + typed + "`: " + meaning + "\n" }
