@@ -58,17 +58,20 @@ func section(t *testing.T, file, heading string) string {
 	return find(t, `(?s)\n## `+heading+`(.*?)(?:\n## |$)`, text(t, file))[0]
 }
 
+// jsonPage documents the fields of --json.
+const jsonPage = "../../docs/reference/json.md"
+
 // quotedWord matches the name of a field, or one of its values, in a document.
 const quotedWord = "`([a-z_]+)`"
 
-// listedValues are the quoted words of the documents' JSON section that are values, and not names of fields.
+// listedValues are the quoted words of jsonPage that are values, and not names of fields.
 var listedValues = strings.Fields(`ok warn bad trusted unknown changed read change restart destroy slack schedule local
 	planned awaiting_approval queued running succeeded unconfirmed failed cancelled lost rejected expired void`)
 
 // jsonWords returns the quoted words that the documents have for each subcommand's JSON. Those of a run are under "runs".
 func jsonWords(t *testing.T) map[string][]string {
 	t.Helper()
-	observed, _, _ := strings.Cut(section(t, "../../docs/command-line.md", "JSON"), comingHeading)
+	observed, _, _ := strings.Cut(text(t, jsonPage), comingHeading)
 	commands, run, _ := strings.Cut(observed, "A run has:")
 	all := map[string][]string{"runs": find(t, quotedWord, strings.Join(find(t, `(?m)^(\|.*)`, run), "\n"))}
 	for _, row := range find(t, "(?m)^\\| `(.*)", commands) {
@@ -80,11 +83,11 @@ func jsonWords(t *testing.T) map[string][]string {
 	return all
 }
 
-// comingHeading begins the last table of the documents' JSON section. No entry has all of its fields at once.
+// comingHeading begins the last table of jsonPage. No entry has all of its fields at once.
 const comingHeading = "An entry of `coming`"
 
 func TestAnEntryOfComingHasItsDocumentedFields(t *testing.T) {
-	_, table, _ := strings.Cut(section(t, "../../docs/command-line.md", "JSON"), comingHeading)
+	_, table, _ := strings.Cut(text(t, jsonPage), comingHeading)
 	documented := find(t, quotedWord, strings.Join(find(t, `(?m)^\|([^|]*)`, table), "\n"))
 	var fields []string
 	for field := range reflect.TypeFor[report.Event]().Fields() {
@@ -111,7 +114,7 @@ func documentedWords(t *testing.T, command string) []string {
 // documentedErrorWords returns the fields of the object that a failed command prints.
 func documentedErrorWords(t *testing.T) []string {
 	t.Helper()
-	return find(t, quotedWord, find(t, `stderr has one object:([^.]*)`, section(t, "../../docs/command-line.md", "JSON"))[0])
+	return find(t, quotedWord, find(t, `stderr has one object:([^.]*)`, text(t, jsonPage))[0])
 }
 
 // The functions below return the promises of one kind, each with a pattern for the fact that covers it.
@@ -159,10 +162,14 @@ func documentedRoutes(t *testing.T) map[string]string {
 // secretKey matches the keys of secrets, which have no default and aren't printed.
 var secretKey = regexp.MustCompile(`(token|secret|password|_key|age_identity|ping)$`)
 
+// sampleEntry matches the keys inside the example's hosts and sources. These are samples: only the two lists have a default.
+var sampleEntry = regexp.MustCompile(`(\.hosts|\.sources)\[\]\..*`)
+
 func documentedKeys(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for key := range configValues(t, text(t, "../../config.example.yaml")) {
+		key = sampleEntry.ReplaceAllString(key, "$1")
 		if !secretKey.MatchString(key) {
 			all["a default for "+key] = "default " + regexp.QuoteMeta(key) + `(\.\S+)? = .*`
 		}

@@ -30,7 +30,7 @@ var readers = map[string][]string{
 	"internal/setup/yamledit":    {"README.md", "docs", "test/releases"},
 	"test":                       {"*"},
 	"test/bench":                 {"docs/reference/performance.md"},
-	"test/releases":              {"docs/command-line.md", "docs/reference/operating.md"},
+	"test/releases":              {"docs/command-line.md", "docs/reference/json.md", "docs/reference/operating.md"},
 	"test/simulated/promotion":   {"README.md"},
 	"test/simulated/smallteam":   {"README.md"},
 	"test/suites":                {"*"},
