@@ -103,7 +103,9 @@ func TestTheBaselineSurvivesATakeover(t *testing.T) {
 
 func TestEachKindOfLossStopsTheRollUntilItIsAccepted(t *testing.T) {
 	sweep.Nightly(t)
-	s := newPlainSite(t, 1, brief+"os: {never_restart: [ledger]}\n")
+	// The last roll's only work is to prove the accepted host. A periodic check could do that first, and leave it nothing to approve.
+	s := newSiteWith(t, hostbot.Options{Hosts: 1, Systemd: suite, Cluster: brief + "os: {never_restart: [ledger]}\n",
+		Config: "watch: {every: 0}\n"})
 	s.serve("ledger")
 	s.serve("managed")
 	s.web1.Write("/etc/systemd/system/rules.service",
@@ -120,7 +122,12 @@ func TestEachKindOfLossStopsTheRollUntilItIsAccepted(t *testing.T) {
 		{"echo 'gone on;' >/etc/nginx/conf.d/new.conf", "nginx no longer passes its config test on web1"},
 	} {
 		s.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: fmt.Sprint(i + 1), Postinst: loss.script})
-		id := s.fails("os patch", loss.says)
+		id := s.Ask("os patch")
+		s.Request(id)
+		if i%2 == 1 { // A check between a request and its approval closes the acknowledged change. A roll with updates stays valid.
+			s.End(s.Ask("status"))
+		}
+		s.warns(s.ends(s.Approve(id), runs.Failed), loss.says)
 		s.Say("acknowledge " + id)
 	}
 	s.happened("") // Neither ledger nor managed was started.
