@@ -97,9 +97,11 @@ bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (40 to 50 minutes on two cores)
 	ALSBOT_FAULTS=ci go test -tags full,nightly -v -count 1 -timeout 2h ./test/system/faults
 
-soak: tools simnode ## the same with the counts for a release (many hours)
+soak: tools simnode ## the same with many more trials, and more simulated weeks (many hours)
 	go test -tags full -v -count 1 -timeout 6h ./test/simulated/week -weeks 2000
 	go test -tags full -v -count 1 -timeout 6h ./test/simulated/truth -weeks 2000
+	go test -tags full,nightly -v -count 1 -timeout 6h ./test/simulated/smallteam -run TestAQuarter -quarters 10
+	go test -tags full,nightly -v -count 1 -timeout 6h ./test/simulated/crowds -run TestScheduledBackupsOfManyHosts -kept 23
 	ALSBOT_FAULTS=soak go test -tags full,nightly -v -count 1 -timeout 48h ./test/system/faults
 
 test-vm: ## as root: alsbot's deb patches and reboots real Debian machines under qemu; DEB=FILE names a package that is already built

@@ -1,6 +1,7 @@
 package crowds
 
 import (
+	"flag"
 	"fmt"
 	"testing"
 	"time"
@@ -10,12 +11,14 @@ import (
 	"alsbot/sim/sweep"
 )
 
+var keptBackups = flag.Int("kept", 3, "how many backups each series keeps; the default retention keeps up to 23")
+
 func TestScheduledBackupsOfManyHosts(t *testing.T) {
 	sweep.Slow(t)
 	const seriesOfAHost = 5
-	hosts, kept := 12, 3
+	hosts, kept := 12, *keptBackups
 	if sweep.Whole() { // These are as many series as the manual allows.
-		hosts, kept = 200, 23
+		hosts = 200
 	}
 	all := hosts * seriesOfAHost
 	more := fmt.Sprintf(`defaults: {backup: {sources: [{postgresql: all}], keep: {last: %d, daily: 0, weekly: 0, monthly: 0}}}

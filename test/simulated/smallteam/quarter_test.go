@@ -20,7 +20,10 @@ import (
 	"alsbot/sim/workspace"
 )
 
-var channels = flag.String("channels", "", "write the channel of each quarter into this directory")
+var (
+	channels = flag.String("channels", "", "write the channel of each quarter into this directory")
+	quarters = flag.Int("quarters", 2, "how many quarters the nightly level plays; the first one has an ALS cluster too")
+)
 
 // People only approve requests and press first buttons. Three laws hold:
 //
@@ -36,9 +39,9 @@ func TestAQuarter(t *testing.T) {
 		})
 		return
 	}
-	for seed, name := range []string{"ALS", "1", "2", "3", "4"} {
-		t.Run(name, func(t *testing.T) {
-			playWith(t, bubble.Options{Web: name == "ALS"}, func(m team) { playWeeks(m, uint64(seed), nil) })
+	for seed := range *quarters {
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			playWith(t, bubble.Options{Web: seed == 0}, func(m team) { playWeeks(m, uint64(seed), nil) })
 		})
 	}
 }

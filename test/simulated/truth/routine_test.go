@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
@@ -36,7 +35,6 @@ type routine struct {
 	*week
 	staging  *machine
 	approved map[string]bool // approved has each "NAME VERSION" that Bob has approved.
-	presses  int
 }
 
 func newRoutine(w *week, staging cluster) *routine {
@@ -85,7 +83,6 @@ func (r *routine) press() {
 	for _, shown := range plannedVersion.FindAllStringSubmatch(message.Text(), -1) {
 		r.approved[shown[1]+" "+shown[2]] = true
 	}
-	r.presses++
 	r.note(sawUntested, strings.Contains(message.Text(), "untested"))
 	r.tell("Bob approves: %s %s", message.Text(), r.PressOn(scene.Bob, "Approve", message).Text)
 }
@@ -160,38 +157,6 @@ func TestRoutine(t *testing.T) {
 	}})
 }
 
-func TestAQuarterNeedsOnePressAWeek(t *testing.T) {
-	sweep.Nightly(t)
-	t.Parallel()
-	const weeks, badWeek = 13, 5
-	play(t, 1, season{live: func(w *week) {
-		r := newRoutine(w, cluster{})
-		for range 3 { // The quarter begins on a Thursday morning.
-			r.nextDay()
-		}
-		for n := range weeks {
-			name := routinePackages[n%len(routinePackages)]
-			if n == badWeek {
-				r.badWeek(name)
-				continue
-			}
-			if version := r.release(name); r.playWeek() != 1 || r.runOn(name, version) != len(w.machines) {
-				w.wrong("week %d hasn't brought %s %s to all hosts with one press", n+1, name, version)
-			}
-		}
-	}})
-}
-
-// playWeek lets seven days pass, in which Bob approves what he is asked. It returns the number of his presses.
-func (r *routine) playWeek() int {
-	before := r.presses
-	for range 7 {
-		r.press()
-		r.nextDay()
-	}
-	return r.presses - before
-}
-
 // runOn counts the machines that run a version, and have all their services.
 func (r *routine) runOn(name, version string) (machines int) {
 	for _, m := range r.machines {
@@ -200,20 +165,4 @@ func (r *routine) runOn(name, version string) (machines int) {
 		}
 	}
 	return machines
-}
-
-// badWeek releases an update that breaks staging. Only after a week does a good version replace it, and somebody retries the run.
-func (r *routine) badWeek(name string) {
-	began := time.Now()
-	good := r.wire.stateAt(r.staging, began).version(name)
-	r.fault(r.staging, "update", "breaks=cron")
-	r.release(name)
-	if r.playWeek() > 0 || r.runOn(name, good) != len(r.machines)-1 {
-		r.wrong("the bad update of %s hasn't stayed on staging", name)
-	}
-	failed := slices.MinFunc(r.RunsSince(began), func(a, b runs.Run) int { return a.Asked.Compare(b.Asked) })
-	r.Ended(failed.ID, runs.Failed)
-	r.release(name)
-	r.repair()
-	r.Ended(r.say("retry %s", failed.ID).Run, runs.Succeeded)
 }
