@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [quick, hosts, slow, conversations, race, simulated, lint, faults, vm]
+        suite: [quick, screens, hosts, vm, slow, conversations, race, simulated, lint, faults]
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     # The suites need Debian's packages, and the right to boot test hosts in namespaces.
@@ -32,6 +32,11 @@ jobs:
           persist-credentials: false
       - name: Let root use the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Install Node.js, because Slack's Bolt needs a newer one than Debian 12 has
+        uses: actions/setup-node@v6
+        with:
+          node-version: "22"
+          package-manager-cache: false
       - name: Install micromamba, for the database servers that Debian lacks
         uses: mamba-org/setup-micromamba@v2
         with:

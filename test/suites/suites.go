@@ -55,9 +55,10 @@ func suites(packages packages, isNightly bool) []suite {
 		left = except(left, patterns...)
 		return taken
 	}
-	vm := suite{name: "vm", lane: last, jobs: []job{{name: "vm", dirs: take("test/system/vm"), target: "test-vm"}}}
+	vm := suite{name: "vm", lane: foreground, jobs: []job{{name: "vm", dirs: take("test/system/vm"), target: "test-vm"}}}
 	faults := suite{name: "faults", lane: foreground, jobs: each(take("test/system/faults"))}
 	hosts := each(take("test/system/*", "internal/apt"), "-parallel=5")
+	screens := each(take("cmd/alsdemo"), "-parallel=6")
 	conversations := each(take("cmd/alsbot"))
 	simulated := each(take("test/simulated/*"))
 	if isNightly {
@@ -65,9 +66,12 @@ func suites(packages packages, isNightly bool) []suite {
 		hosts = append(hosts, job{name: "databases-on-debian13", dirs: []string{"test/system/databases"}, tags: tags,
 			flags: []string{"-parallel=5", "-suite=trixie"}})
 	}
+	// A fix of the program voids every pass of a release check. So the suites that find the most faults come first.
 	all := []suite{
 		{name: "quick", lane: first, jobs: []job{{name: "quick", target: "test", reads: []string{"*"}}}},
+		{name: "screens", lane: foreground, jobs: screens},
 		{name: "hosts", lane: foreground, jobs: hosts},
+		vm,
 		{name: "slow", lane: foreground, atOnce: 2, jobs: each(left, "-parallel=6")},
 		{name: "conversations", lane: foreground, jobs: conversations},
 		{name: "race", lane: foreground, jobs: raceJobs(packages.tested(), isNightly)},
@@ -75,10 +79,7 @@ func suites(packages packages, isNightly bool) []suite {
 		{name: "lint", lane: background, jobs: []job{{name: "lint", target: "lint", reads: linted(packages)}}},
 		faults,
 	}
-	if isNightly {
-		all = append(all, vm)
-	}
-	return all
+	return slices.DeleteFunc(all, func(s suite) bool { return s.name == vm.name && !isNightly })
 }
 
 // linted returns patterns of what the linters read besides the program.
@@ -107,7 +108,9 @@ func raceJobs(tested []string, isNightly bool) []job {
 	return []job{
 		raced("packages", "full", except(tested, append(plain, "cmd/alsbot")...)),
 		raced("simulated", "", only(tested, "test/simulated/*")),
-		raced("rolls", "full", []string{"test/simulated/crowds"}, "-hosts=40"),
+		// In these rolls, several turns are at work while one of them fails, or alsbot dies.
+		raced("rolls", "full", []string{"test/simulated/crowds"},
+			"-run=Crashes|TenAtOnce|AFailureStopsNewTurns|AnUnknownOutcome|DiesBeforeItsTurn|ReadDuringTheLastTurn|AfterAFreezeOrACancel"),
 		raced("conversations", "", []string{"cmd/alsbot"}, "-run=TestScripts/^(approvals|backups|cancel|crash|daily|forms|maintenance|"+
 			"mentions|offers|patch_install|presses|private|quorum|reads|relocate|schedule|sighup|store_removed_while_running)$"),
 	}
