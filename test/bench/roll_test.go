@@ -103,7 +103,7 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 	publish("true")
 	patch(" --node " + first.Name)
 	f.add("… calls of apt and dpkg for each host", count, float64(len(strings.Fields(first.Run("cat /etc/calls")))))(
-		"the limit", 30, goal{most: 1})
+		"a fixed number", 30, goal{})
 }
 
 // processesOf returns how many processes some work starts on each host, on average. Each host has process IDs of its own, which

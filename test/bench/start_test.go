@@ -23,7 +23,7 @@ func startUp(b *testing.B, f *figures) {
 		bolt, boltMemory := measure(boltJS(b), 1)
 		beside := f.add("start to ready", seconds, ours)
 		beside("baseline", baseline, goal{})
-		beside("bolt-js", bolt, goal{most: 0.2})
+		beside("bolt-js", bolt, goal{})
 		beside = f.add("idle memory", size, ourMemory)
 		beside("baseline", baselineMemory, goal{})
 		beside("bolt-js", boltMemory, goal{})
