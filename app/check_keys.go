@@ -77,7 +77,11 @@ func canOpenKey(path string) error {
 	}
 	f, err := os.Open(path)
 	file := shell.Quote(path)
-	create := "ssh-keygen -t ecdsa -N '' -f " + file
+	kind := "ecdsa" // The OpenSSH of ALS is too old for Ed25519.
+	if strings.HasSuffix(path, "ed25519") {
+		kind = "ed25519"
+	}
+	create := "ssh-keygen -t " + kind + " -N '' -f " + file
 	give := "chown " + serviceUser + " " + file
 	who := "the user who runs alsbot"
 	if asService() { // The service can't write to /etc/alsbot.

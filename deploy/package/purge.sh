@@ -14,6 +14,7 @@ if [ -s known_hosts ]; then
 	echo "alsbot: nothing was changed on your servers. They keep alsbot's public key, its kept packages, and its pins, which hold"
 	echo "updates back. Where you have switched unattended-upgrades off, nothing patches them now. Run this on each, as alsbot's login:"
 	echo "  sed -i '/ alsbot\$/d' ~/.ssh/authorized_keys"
+	echo "  rm -f ~/.alsbot/runs/.owner"
 	echo "  sudo rm -rf /etc/apt/preferences.d/00-alsbot-undone.pref /var/cache/alsbot /etc/apt/apt.conf.d/99zz-alsbot"
 fi
 rm -f id_ecdsa id_ecdsa.pub id_ed25519 id_ed25519.pub known_hosts known_hosts.old setup.json config.yaml.old

@@ -52,16 +52,17 @@ func dataStep(id model.StepID, node string, places ...string) model.Step {
 }
 
 // RelocateServices is the operation `relocate services`.
-var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services").
+var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services --node 10.0.0.11").
 	WithListing(model.TopicSetup, 50, "move service data")
 
 // RelocateDroplets is the operation `relocate droplets`.
 var RelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem",
-	"/mnt/ebs/droplets").
+	"/mnt/ebs/droplets --node 10.0.0.10").
 	WithListing(model.TopicSetup, 60, "move app droplets")
 
 // RelocateContainers is the operation `relocate containers`.
-var RelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers").
+var RelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem",
+	"/mnt/containers --node 10.0.0.12").
 	WithListing(model.TopicSetup, 70, "move DEA containers")
 
 // relocateOp returns a relocation. It is proven by measuring both places and
@@ -77,7 +78,7 @@ func relocateOp(what, summary, example string) model.Operation {
 			"If PATH has a subdirectory named " + what + ", the data goes there.",
 		Proof: "the new location has as much data as the old one had, the old location is empty or links to the new one, and a " +
 			"new `kato status` shows the roles running.",
-		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
+		Example: "relocate " + what + " " + example + " @prod",
 		Asks:    "Move the " + what + " of {target} to {PATH}",
 		Params: []model.Param{{Name: "PATH", Kind: model.KindPath,
 			Help: "an existing directory on the node: empty, or with a subdirectory named " + what}},
