@@ -10,9 +10,8 @@ import (
 	"alsbot/internal/text/span"
 )
 
-// Masked returns the whole config as YAML, in the order of the example: the
-// file's values, the environment's and the defaults. Secrets are masked, and so
-// are users and passwords in URLs; secrets that aren't set are left out.
+// Masked returns the whole config as YAML: the file's values, the environment's and the defaults.
+// Secrets are masked, and so are users and passwords in URLs. Secrets that aren't set are left out.
 func (c *Config) Masked() (string, error) {
 	told := *c
 	if len(c.Schedules) > 0 {

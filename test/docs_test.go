@@ -21,7 +21,9 @@ func documents(t *testing.T) []string {
 	top, _ := filepath.Glob("*.md") // Glob fails only for a wrong pattern.
 	guide, _ := filepath.Glob("docs/*.md")
 	reference, _ := filepath.Glob("docs/reference/*.md")
-	return slices.Concat(top, guide, reference)
+	ofTests, _ := filepath.Glob("test/*.md")
+	ofBench, _ := filepath.Glob("test/bench/*.md")
+	return slices.Concat(top, guide, reference, ofTests, ofBench)
 }
 
 var (
@@ -55,12 +57,12 @@ func TestTheWayOfACommandExists(t *testing.T) {
 	}
 }
 
-// docs/README.md lists every page beside it, and has the README's chapters in the same order.
+// docs/README.md lists every page of the manual, and gives each chapter the number and the title that the README does.
 func TestTheContentsOfTheManual(t *testing.T) {
 	const index = "docs/README.md"
 	contents := read(t, index)
 	for _, page := range documents(t) {
-		if path.Dir(page) == "docs" && page != index && !strings.Contains(contents, "]("+path.Base(page)+")") {
+		if name, isInManual := strings.CutPrefix(page, "docs/"); isInManual && page != index && !strings.Contains(contents, "]("+name+")") {
 			t.Errorf("%s doesn't list %s", index, page)
 		}
 	}
@@ -69,9 +71,9 @@ func TestTheContentsOfTheManual(t *testing.T) {
 		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
 			all = append(all, strings.Join(m[1:], " "))
 		}
-		return all
+		return slices.Sorted(slices.Values(all))
 	}
-	got := chapters(`(?m)^(\d+)\. \[(.*?)\]\((.*?)\)`, contents)
+	got := chapters(`\[(\d+)\. (.*?)\]\((.*?)\)`, contents)
 	want := chapters(`(?m)^\| \[(\d+)\. (.*?)\]\(docs/(.*?)\)`, read(t, "README.md"))
 	if len(want) == 0 || !slices.Equal(got, want) {
 		t.Errorf("%s has the chapters\n%q\nand README.md has\n%q", index, got, want)

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -55,17 +54,6 @@ func TestSecurityDocument(t *testing.T) {
 	}
 	if len(threats) < 30 {
 		t.Errorf("only %d threats were read", len(threats))
-	}
-}
-
-// Every file and every anchor that test/threats.md links to exists.
-func TestLinksOfThreats(t *testing.T) {
-	for _, m := range link.FindAllStringSubmatch(read(t, threatsPage), -1) {
-		file, part, _ := strings.Cut(m[1], "#")
-		headings := heading.FindAllStringSubmatch(read(t, path.Join(path.Dir(threatsPage), file)), -1)
-		if part != "" && !slices.ContainsFunc(headings, func(h []string) bool { return anchor(h[1]) == part }) {
-			t.Errorf("%s links to %s, which has no such heading", threatsPage, m[1])
-		}
 	}
 }
 

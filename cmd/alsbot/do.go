@@ -208,7 +208,7 @@ func zoneOf(cfg *config.Config, cluster string) string {
 }
 
 func jsonFlag(cmd *cobra.Command, asJSON *bool) {
-	cmd.Flags().BoolVar(asJSON, "json", false, "print JSON; docs/command-line.md lists the fields")
+	cmd.Flags().BoolVar(asJSON, "json", false, "print JSON; docs/reference/json.md lists the fields")
 }
 
 // wrongUsage is the error of a command with too many or too few words.
