@@ -2,9 +2,8 @@ package model
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 )
 
 // SharedSteps returns the steps of a plan as people read them. In a roll, the steps that differ only in their host are one, whose Node
@@ -14,18 +13,29 @@ func SharedSteps(p Plan) []Step {
 		return p.Steps
 	}
 	var shared []*Step
-	byText := map[string]*Step{}
-	repeats := map[[2]string]int{}
+	// The arguments can be a whole script. So each kind of step gets a number, and its text is kept only once for all hosts.
+	type kind struct{ name, argv, terms, delegate string }
+	type ofHost struct {
+		host string
+		kind int
+	}
+	kinds := map[kind]int{}
+	repeats := map[ofHost]int{}
+	byKey := map[[2]int]*Step{} // A key is the number of a kind, and how often the host has had that kind.
 	last := map[string]*Step{} // last has the step that each host has reached.
 	for _, s := range p.Steps {
 		host := cmp.Or(s.Turn.Node, s.Node)
-		text := fmt.Sprintf("%q %q %q %t", s.Name, s.Argv, TermsOf(s), host == s.Node)
+		k := kind{name: s.Name, argv: strings.Join(s.Argv, "\x00"), terms: strings.Join(TermsOf(s), "\x00")}
 		if host != s.Node {
-			text += s.Node
+			k.delegate = "on " + s.Node
 		}
-		repeats[[2]string{host, text}]++
-		text += strconv.Itoa(repeats[[2]string{host, text}])
-		switch known := byText[text]; {
+		if kinds[k] == 0 {
+			kinds[k] = len(kinds) + 1
+		}
+		done := ofHost{host, kinds[k]}
+		repeats[done]++
+		key := [2]int{done.kind, repeats[done]}
+		switch known := byKey[key]; {
 		case known != nil && host == s.Node:
 			known.Node += ", " + s.Node
 		case known == nil:
@@ -33,10 +43,10 @@ func SharedSteps(p Plan) []Step {
 			if i := slices.Index(shared, last[host]); i >= 0 && s.Turn.Node != "" && last[host].Turn.Node != "" {
 				at = i + 1
 			}
-			byText[text] = &s
+			byKey[key] = &s
 			shared = slices.Insert(shared, at, &s)
 		}
-		last[host] = byText[text]
+		last[host] = byKey[key]
 	}
 	steps := make([]Step, len(shared))
 	for i, s := range shared {
