@@ -43,6 +43,17 @@ var effects = map[string]func(*stage){
 		s.reaches(id, "succeeded")
 		s.starts("patch install", func() { s.pressMessage("offer-0", id+" 0") })
 	},
+	"step": func(s *stage) {
+		s.starts("patch status @fresh", func() { s.pressMessage("step-0", "- patch status @fresh") })
+	},
+	"choice": func(s *stage) {
+		s.reaches(s.say(scene.Ann, scene.Prod, "/als status @fresh"), "succeeded", "failed") // It finds the role that is down.
+		s.pressMessage("choice-mute", "- mute 10.0.1.12:role:dea --for 14d @fresh")
+		s.await("the mute", func() bool {
+			return slices.ContainsFunc(slices.Concat(s.Workspace.Ephemerals(scene.Ann, scene.Prod), s.Workspace.Messages(scene.Prod)),
+				func(m workspace.Message) bool { return strings.Contains(m.Text(), "10.0.1.12:role:dea @fresh is muted until") })
+		})
+	},
 	"retry": func(s *stage) {
 		s.starts("restart dea @prod", func() { s.pressMessage("retry", s.runThat("restart dea @prod", "cancelled")+" ") })
 	},
