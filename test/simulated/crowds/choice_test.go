@@ -44,7 +44,10 @@ func TestWithoutRoomADeadHostIsOfferedForSkipping(t *testing.T) {
 			}
 			id := s.ask(strings.TrimSuffix(offer, " @web"))
 			s.says(s.message(scene.Approve, id), "Left out: web3 (--skip)")
-			s.ends(s.approve(id), runs.Succeeded, "⚠️", "Left out: web3 (--skip)", command+" --node web3")
+			done := s.ends(s.approve(id), runs.Succeeded, "⚠️", "Left out: web3 (--skip)")
+			if offers := done.Offers(); len(offers) != 1 || offers[0] != command+" --node web3 @web" {
+				t.Errorf("after %s, the offers are %q", command, offers)
+			}
 			s.only("changed", "web1 web2 web4", func(h crowd.Host) bool { return h.Reboots+h.Deploys == 1 })
 		})
 	}

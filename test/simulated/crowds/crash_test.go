@@ -96,7 +96,8 @@ func TestAfterALongAbsenceNoTurnBeginsAndEveryDrainedHostIsShown(t *testing.T) {
 		s.Start()
 		s.ends(id, runs.Failed, "alsbot was down", "web2, web3 and web4 weren't rebooted and are still drained")
 		s.only("touched", "web1 web2 web3 web4", func(h crowd.Host) bool { return h.Installs > 0 })
-		s.ends(s.ask("status"), runs.Succeeded, "3 of 40 hosts need you", "drained ⚠️ web3", "drained ⚠️ web4", "drained ⚠️ each")
+		s.ends(s.ask("status"), runs.Succeeded, "3 of 40 hosts need you", "drained ⚠️ web3", "drained ⚠️ web4",
+			"drained ✅ each of 36 hosts", "are held back")
 		s.ends(s.start("retry "+id), runs.Succeeded)
 		s.allPatchedBut("")
 		s.mostOut(3)
@@ -121,7 +122,8 @@ func TestAHostThatLosesItsPowerInItsTurnHoldsUpNewTurns(t *testing.T) {
 		s.Change("web4", isUp)
 		s.Sleep(30 * time.Minute)
 		s.says(s.Transcript(), "no longer runs on web3", "no longer runs on web4")
-		s.ends(s.ask("status"), runs.Succeeded, "2 of 40 hosts need you", "still drained ⚠️ web4", "still drained ⚠️ each")
+		s.ends(s.ask("status"), runs.Succeeded, "2 of 40 hosts need you", "still drained ⚠️ web4",
+			"still drained ✅ each of 38 hosts", "are held back")
 	})
 }
 
