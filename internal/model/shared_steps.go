@@ -22,7 +22,7 @@ func SharedSteps(p Plan) []Step {
 	kinds := map[kind]int{}
 	repeats := map[ofHost]int{}
 	byKey := map[[2]int]*Step{} // A key is the number of a kind, and how often the host has had that kind.
-	last := map[string]*Step{} // last has the step that each host has reached.
+	last := map[string]*Step{}  // last has the step that each host has reached.
 	for _, s := range p.Steps {
 		host := cmp.Or(s.Turn.Node, s.Node)
 		k := kind{name: s.Name, argv: strings.Join(s.Argv, "\x00"), terms: strings.Join(TermsOf(s), "\x00")}

@@ -51,7 +51,9 @@ var effects = map[string]func(*stage){
 		s.pressMessage("choice-mute", "- mute 10.0.1.12:role:dea --for 14d @fresh")
 		s.await("the mute", func() bool {
 			return slices.ContainsFunc(slices.Concat(s.Workspace.Ephemerals(scene.Ann, scene.Prod), s.Workspace.Messages(scene.Prod)),
-				func(m workspace.Message) bool { return strings.Contains(m.Text(), "10.0.1.12:role:dea @fresh is muted until") })
+				func(m workspace.Message) bool {
+					return strings.Contains(m.Text(), "10.0.1.12:role:dea @fresh is muted until")
+				})
 		})
 	},
 	"retry": func(s *stage) {
