@@ -52,6 +52,7 @@ func TestProgramsSeeWhatTheySaw(t *testing.T) {
 				want, err := os.ReadFile(record)
 				m.Must(err)
 				got = withoutNewAdvice(got, string(want))
+				want = []byte(reworded.Replace(string(want)))
 				if lost, gained := linesBesides(string(want), got), linesBesides(got, string(want)); lost+gained != "" {
 					t.Errorf("%s has the lines\n%s\nand programs now see\n%s", record, lost, gained)
 				}
@@ -59,6 +60,9 @@ func TestProgramsSeeWhatTheySaw(t *testing.T) {
 		})
 	}
 }
+
+// reworded turns the advice that has changed on purpose into today's. alsbot now advises a source for all of /var/www.
+var reworded = strings.NewReplacer("Add `{paths: [/var/www/uploads], on: web1}`", "Add `{paths: [/var/www], skip_shares: true, on: web1}`")
 
 // withoutNewAdvice takes the next step out of each read that had none in the record. That is a text for people.
 func withoutNewAdvice(got, want string) string {
