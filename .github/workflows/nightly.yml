@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [quick, screens, hosts, vm, slow, conversations, race, simulated, lint, faults]
+        suite: [quick, screens, hosts, vm, slow, conversations, race, lint, simulated, faults]
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     # The suites need Debian's packages, and the right to boot test hosts in namespaces.

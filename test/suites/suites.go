@@ -75,8 +75,8 @@ func suites(packages packages, isNightly bool) []suite {
 		{name: "slow", lane: foreground, atOnce: 2, jobs: each(left, "-parallel=6")},
 		{name: "conversations", lane: foreground, jobs: conversations},
 		{name: "race", lane: foreground, jobs: raceJobs(packages.tested(), isNightly)},
-		{name: "simulated", lane: background, atOnce: 2, jobs: simulated},
 		{name: "lint", lane: background, jobs: []job{{name: "lint", target: "lint", reads: linted(packages)}}},
+		{name: "simulated", lane: background, atOnce: 2, jobs: simulated},
 		faults,
 	}
 	return slices.DeleteFunc(all, func(s suite) bool { return s.name == vm.name && !isNightly })
