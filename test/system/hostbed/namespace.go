@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -97,12 +98,31 @@ const closeHandles = "exec 3<&- 4<&- 5<&- 6<&- 7<&- 8<&-\n"
 // run runs a script as root, and returns what it has printed.
 func (ns *namespaces) run(input []byte, script string, args ...string) (string, error) {
 	cmd := ns.command(context.Background(), append([]string{"sh", "-ec", closeHandles + "umask 022\n" + script, "sh"}, args...)...)
-	cmd.Stdin = bytes.NewReader(input)
-	output, err := cmd.CombinedOutput()
+	var output bytes.Buffer
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(input), &output, &output
+	err := runAwake(cmd)
 	if err != nil {
-		err = fmt.Errorf("%w: %s", err, output)
+		err = fmt.Errorf("%w: %s", err, &output)
 	}
-	return strings.TrimSpace(string(output)), err
+	return strings.TrimSpace(output.String()), err
+}
+
+// runAwake runs nsenter, and continues it whenever it has stopped. At a shutdown, systemd stops every process before it kills them.
+// nsenter stops together with its child, and then doesn't collect it. The node can't go down while that child is left.
+func runAwake(cmd *exec.Cmd) error {
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	ended := make(chan error)
+	go func() { ended <- cmd.Wait() }()
+	for {
+		select {
+		case err := <-ended:
+			return err
+		case <-time.After(time.Second):
+			_ = cmd.Process.Signal(syscall.SIGCONT) // That fails only if nsenter has ended.
+		}
+	}
 }
 
 // checkApart fails unless these are other namespaces than the test's, and what is written in them stays there.
