@@ -55,8 +55,10 @@ func TestARunForLaterDropsWhatHasLeftTheArchive(t *testing.T) {
 	s.Withdraw("kernel", "2")
 	s.Publish(hostbed.Security, append(tool("3"), hostbed.Package{Name: "lib", Version: "3"})...)
 
-	s.ends(s.Approve(id), runs.Succeeded, "Installed tool and tool-data",
-		"Left out: kernel, lib .the approved version is no longer offered.; client .needs a version that is left out", "os patch lib client")
+	r := s.ends(s.Approve(id), runs.Succeeded, "Installed tool and tool-data",
+		"Left out: kernel, lib .the approved version is no longer offered.; client .needs a version that is left out",
+		`\[Install lib and client\]`)
+	s.says(r.Verdict.Next.Text, "os patch lib client")
 	s.hasExactly(s.Nodes[0], map[string]string{"app": "1", "lib": "1", "client": "1", "kernel": "1", "tool": "2", "tool-data": "2"})
 }
 
