@@ -14,6 +14,7 @@ import (
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/sim/troubles"
+	"alsbot/sim/workspace"
 )
 
 // Three laws hold, beside those of package smallteam:
@@ -96,10 +97,13 @@ func (m team) suffer(trouble troubles.Trouble) {
 	}
 	m.calmDay()
 	messages, mails := m.heard(began)
-	// A trouble gets worse if it makes a fix miss its night.
-	worse := len(slices.DeleteFunc(slices.Clone(mails),
-		func(mail troubles.Mail) bool { return !strings.Contains(mail.Body, "cluster:updates") }))
-	if most := 2 + min(worse, 1); len(messages) > most || len(mails) > most {
+	// A fix that misses its night is a cause of its own. Only Slack tells of it while the mail server refuses alsbot.
+	most := 2
+	if slices.ContainsFunc(mails, func(mail troubles.Mail) bool { return strings.Contains(mail.Body, "cluster:updates") }) ||
+		slices.ContainsFunc(messages, func(one workspace.Message) bool { return strings.Contains(one.Text(), "has missed its day") }) {
+		most++
+	}
+	if len(messages) > most || len(mails) > most {
 		m.t.Errorf("law 6: for the trouble %q, people hear:\n%s", trouble.Name, m.transcript(messages, mails))
 	}
 	m.t.Logf("%s: %d messages and %d mails", trouble.Name, len(messages), len(mails))
