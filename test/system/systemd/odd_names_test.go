@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/runs"
+	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 )
 
@@ -31,7 +33,15 @@ func TestTheOffersForAnOddUnitWork(t *testing.T) {
 	s.web1.Run(offered(s.patch("os patch"), "systemctl enable [^\\s`]+"))
 	s.web1.Run(`systemctl is-enabled "$1"; systemctl kill -s KILL "$1"; until systemctl is-failed "$1"; do sleep 0.1; done`, unit)
 
-	s.says(s.ask(offered(s.ask("status"), `logs \S+ --node web1`)), "open for business")
+	status := s.Ask("status")
+	s.ends(status, runs.Succeeded)
+	shown := s.Slack.Messages(scene.Prod)
+	screen := shown[len(shown)-1]
+	if _, err := s.Slack.PressOld(t.Context(), scene.Ann, screen, offered(strings.Join(screen.Buttons(), "\n"), "Log of .*")); err != nil {
+		t.Fatal(err)
+	}
+	s.Await("the button's run", func() bool { return s.Runs()[0].ID != status })
+	s.says(s.ends(s.Runs()[0].ID, runs.Succeeded), "open for business")
 	s.patch("restart " + unit)
 	s.web1.Run(`systemctl is-active "$1"`, unit)
 }

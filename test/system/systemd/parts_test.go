@@ -73,6 +73,9 @@ func TestAnAppThatALoginHasStartedKeepsItsHostUp(t *testing.T) {
 	s.warns(s.patch("os patch"), "Old code still runs in ann/blog", "systemctl --user restart blog")
 	s.asAnn("systemctl --user restart blog")
 	s.awaitPort("3001")
+	s.warns(s.ask("os status"), "Old code still runs in python3 on web1 and web2: no service owns the process")
+	s.onEach("pkill -f 'http.server 300[2]'; while ss -Hlnt sport 3002 | grep .; do sleep 0.1; done; systemctl restart vendor")
+	s.awaitPort("3002")
 	s.green(s.ask("os status"))
 
 	s.publishDoing("3", "pkill -f 'http.server 300[1]'")
