@@ -22,7 +22,7 @@ func TestAServiceThatFailsBetweenRollsIsAWarning(t *testing.T) {
 	const crash = "systemctl kill --signal KILL nginx; until systemctl -q is-failed nginx; do sleep 0.1; done"
 
 	s.web1.Run(crash)
-	s.warns(s.ask("status"), "web1  nginx failed", "logs nginx --node web1")
+	s.warns(s.ask("status"), "web1  nginx failed", `\[Log of nginx on web1\]`)
 	s.says(s.Shown(s.Ask("daily"), "Daily report"), "@web: nginx failed on web1")
 	s.green(s.patch("restart nginx"))
 	s.green(s.ask("status"))

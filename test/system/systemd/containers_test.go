@@ -167,7 +167,7 @@ func TestAContainerThatDiesBetweenRollsRaisesAnAlert(t *testing.T) {
 	s.green(s.ask("status"))
 
 	s.web1.Run("docker kill nginx; docker run -d --name loop --restart always box sh -c 'echo out of memory; exit 3'; sleep 3")
-	s.warns(s.ask("status"), "web1  the containers nginx and loop failed", "logs nginx.container --node web1")
+	s.warns(s.ask("status"), "web1  the containers nginx and loop failed", `\[Log of nginx.container on web1\]`)
 	s.says(s.ask("logs nginx.container"), "from the container")
 	s.says(s.ask("logs nginx"), "systemd")
 	s.web1.Run("docker rm nginx")
