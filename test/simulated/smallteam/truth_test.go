@@ -123,14 +123,15 @@ func (l *life) isBehind(f *fix, host string) bool {
 func (l *life) isAsked(night time.Time) bool { return l.plainDays == "" && time.Until(night) < oneDay }
 
 // notePromises remembers the night that a report names for each fix. A bad version ends the promise.
+// A night for which a request waits is no promise, because the report names it only "if somebody approves".
 func (l *life) notePromises(namesADay bool) {
 	for _, f := range l.fixes {
 		for _, host := range l.needing(f) {
 			offered, first := l.newest(f.name), f.firstNights[host]
 			if offered.isBad {
 				delete(f.firstNights, host)
-			} else if namesADay && first.Before(time.Now()) {
-				f.firstNights[host] = l.promised(offered, host)
+			} else if night := l.promised(offered, host); namesADay && first.Before(time.Now()) && !l.isAsked(night) {
+				f.firstNights[host] = night
 			}
 		}
 	}
