@@ -49,6 +49,10 @@ func TestASnapshotHasWhatAnArchiveWouldHave(t *testing.T) {
 		s.change(`restic: {repository: /srv/photos/repo/restic/web1, password: {PASSWORD}}, ` +
 			"sources: [{paths: [/srv/photos, /srv/app], incremental: true, " + patterns + "}]")
 		s.says("checks passed", "check", "--connect")
+		// A mount that succeeds and covers nothing would give restic the live database.
+		n.Run("ln -s /bin/true /usr/local/bin/mount")
+		s.do("backup", runs.Failed, "the copy of /data/app/app.db couldn't be mounted")
+		n.Run("rm /usr/local/bin/mount")
 		id := ids(s.do("backup", runs.Succeeded, "in restic"))["/srv/app + /srv/photos"]
 		whole := s.do("restore "+id, runs.Succeeded, "Restored")
 		const list = `cd /var/backups/alsbot/restored-$1; find * ! -type d | grep -v app.db$ | LC_ALL=C sort`

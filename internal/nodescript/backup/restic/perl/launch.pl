@@ -13,7 +13,13 @@ if ($work ne "") {
     sysopen my $file, $live, $only_path | O_NOFOLLOW or next;
     my $opened = "/proc/$$/fd/" . fileno $file;
     -f $file and readlink($opened) eq $live or next;
-    system("mount", "--no-canonicalize", "--bind", "$work/tree$live", $opened) == 0 or die "the copy of $live couldn't be mounted\n";
+    # Since util-linux 2.39, mount uses a system call that doesn't follow a link in /proc. The variable asks for the older call.
+    local $ENV{LIBMOUNT_FORCE_MOUNT2} = "always";
+    my $copy = "$work/tree$live";
+    system("mount", "--no-canonicalize", "--bind", $copy, $opened);
+    # A mount may succeed and cover only the link. restic would then read the live file, so the path itself must lead to the copy.
+    my ($seen, $wanted) = map { join " ", (lstat)[0, 1] } $live, $copy;
+    $seen ne "" and $seen eq $wanted or die "the copy of $live couldn't be mounted\n";
   }
 }
 /^([^=]+)=(.*)/ and $ENV{$1} = $2 for split /[ \n]/, $variables;
