@@ -267,6 +267,8 @@ func TestTwoHostsShareARepositoryOverSFTP(t *testing.T) {
 			key := each.Run("ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cat /root/.ssh/id_ed25519.pub")
 			n.Run(`echo "$1" >>/root/.ssh/authorized_keys`, key)
 		}
+		// Since OpenSSH 9.8, sshd turns an address away for a while after failed logins. A restart spares the wait.
+		n.Run("systemctl restart ssh")
 		s.quietly("backup")
 		id := ids(s.do("backup --node web1", runs.Succeeded))["/srv"]
 		s.quietly("backups rehearse latest")
