@@ -12,8 +12,8 @@ import (
 // quiet is a config without warnings, which ends within its cluster.
 const quiet = "approval: {effects: []}\n" + minimal
 
-// What a release has accepted loads in every later one, with at most a warning.
-func TestWhatAReleaseAcceptedLoads(t *testing.T) {
+// A value that may be a mistake loads, with a warning that shows no secret.
+func TestDoubtfulValuesLoadWithAWarning(t *testing.T) {
 	schedule := func(cron string) string {
 		return "schedules: [{name: a, cluster: prod, cron: '" + cron + "', command: status}]\naccess:"
 	}

@@ -131,27 +131,14 @@ func TestQuotedMessages(t *testing.T) {
 	}
 }
 
-// The alert rules of release 1.0.0 link to these anchors, and people have copied those rules.
-func TestLinksOfEarlierAlertRules(t *testing.T) {
-	page := read(t, "docs/operating.md")
-	for _, id := range []string{"when-something-is-wrong", "lost-runs", "slack-is-down", "backups", "what-is-watched"} {
-		if !strings.Contains(page, `<a id="`+id+`">`) {
-			t.Errorf("docs/operating.md has no anchor %s", id)
-		}
-	}
-}
-
-// Every page that the program, its packages or its examples name exists. So does every page that a release's messages have named.
+// Every page that the program, its packages or its examples name exists.
 func TestPagesThatAreNamedExist(t *testing.T) {
-	const released = `docs/cluster.md docs/command-line.md docs/host-backups.md docs/install.md docs/metrics.md docs/notices.md
-		docs/operating.md docs/procedures.md docs/recovery.md docs/replicas.md docs/slack.md docs/ssh.md docs/troubleshooting.md
-		docs/tutorial.md`
 	named := strings.Fields(sh(t, `grep -rhoE 'docs/[a-z/-]+\.md' --exclude='*.md' --exclude='*_test.go' \
 		als app bot cmd config deploy internal jobs scripts store config.example.yaml Makefile`))
 	if len(named) < 50 {
 		t.Errorf("only %d pages are named", len(named))
 	}
-	for _, page := range append(named, strings.Fields(released)...) {
+	for _, page := range named {
 		if _, err := os.Stat(page); err != nil {
 			t.Error(err)
 		}

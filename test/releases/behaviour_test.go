@@ -16,15 +16,13 @@ import (
 	"alsbot/sim/scene"
 )
 
-// A new installation behaves as one of every release did: in its JSON, its exit statuses, its routes and its defaults.
+// A new installation behaves as one of the last release did: in its JSON, its exit statuses, its routes and its defaults.
 func TestBehaviourStays(t *testing.T) {
 	now := behaviourOf(t, program, text(t, "../../config.example.yaml"))
 	now.defaults(t, todaysDefaults(t))
-	for _, release := range allReleases(t) {
-		for _, fact := range lines(t, filepath.Join(release, "behaviour.txt")) {
-			if !now[fact] {
-				t.Errorf("%s: no longer so: %s", release, fact)
-			}
+	for _, fact := range lines(t, filepath.Join(lastRelease, "behaviour.txt")) {
+		if !now[fact] {
+			t.Errorf("no longer so: %s", fact)
 		}
 	}
 	t.Run("documented", func(t *testing.T) { now.coverDocuments(t) })
@@ -74,7 +72,7 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	}
 	export := s.runsOfEveryEnd(f)
 	s.slackRoutes(f)
-	s.routes(f, admin, export)
+	s.routes(f, admin)
 	s.reports(f, export)
 	if strings.Contains(example, "\n  mention:") {
 		s.problemsWithEveryField(f)

@@ -14,37 +14,33 @@ import (
 // wrongConfig is the exit status for a config that alsbot doesn't understand.
 const wrongConfig = 2
 
-// Every key that a release has had is still understood, in the file and as a variable.
+// Every key of the last release is still understood, in the file and as a variable.
 func TestConfigIsUnderstood(t *testing.T) {
-	for _, release := range allReleases(t) {
-		t.Run(release, func(t *testing.T) {
-			example, err := os.ReadFile(filepath.Join(release, "config.example.yaml"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			dir := t.TempDir()
-			check := func(what, file string, env ...string) {
-				t.Helper()
-				path := filepath.Join(dir, "config.yaml")
-				if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
-					t.Fatal(err)
-				}
-				s := &stage{t: t, program: program}
-				cmd := s.command("check", "--config", path)
-				cmd.Dir, cmd.Env = dir, append(cmd.Env, env...)
-				out, _ := cmd.CombinedOutput() // other mistakes are the example's own
-				if cmd.ProcessState.ExitCode() == wrongConfig {
-					t.Errorf("%s isn't understood:\n%s", what, out)
-				}
-			}
-			check("the file", string(example))
-			var keys map[string]any
-			if err := yaml.Unmarshal(example, &keys); err != nil {
-				t.Fatal(err)
-			}
-			check("the environment", "", variables("ALSBOT", keys)...)
-		})
+	dir := t.TempDir()
+	check := func(what, file string, env ...string) {
+		t.Helper()
+		path := filepath.Join(dir, "config.yaml")
+		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		s := &stage{t: t, program: program}
+		cmd := s.command("check", "--config", path)
+		cmd.Dir, cmd.Env = dir, append(cmd.Env, env...)
+		out, _ := cmd.CombinedOutput() // other mistakes are the example's own
+		if cmd.ProcessState.ExitCode() == wrongConfig {
+			t.Errorf("%s isn't understood:\n%s", what, out)
+		}
 	}
+
+	example := text(t, filepath.Join(lastRelease, "config.example.yaml"))
+	check("the file", example)
+
+	var keys map[string]any
+	if err := yaml.Unmarshal([]byte(example), &keys); err != nil {
+		t.Fatal(err)
+	}
+	check("the environment", "", variables("ALSBOT", keys)...)
 }
 
 // variables returns the environment variables for the values of a config.

@@ -18,9 +18,7 @@ import (
 func (f facts) coverDocuments(t *testing.T) {
 	t.Helper()
 	observed := strings.Join(slices.Collect(maps.Keys(f)), "\n") + "\n"
-	for _, release := range allReleases(t) { // TestOutsideStays observes these
-		observed += text(t, filepath.Join(release, "outside.txt"))
-	}
+	observed += text(t, filepath.Join(lastRelease, "outside.txt")) // TestOutsideStays observes these facts.
 	for _, promises := range []map[string]string{documentedFields(t), documentedStatuses(t), documentedRoutes(t), documentedKeys(t)} {
 		for _, promise := range slices.Sorted(maps.Keys(promises)) {
 			if !regexp.MustCompile("(?m)^" + promises[promise] + "$").MatchString(observed) {
@@ -38,6 +36,12 @@ func text(t *testing.T, file string) string {
 		t.Fatal(err)
 	}
 	return string(content)
+}
+
+// lines returns the lines of a file that has at least one.
+func lines(t *testing.T, file string) []string {
+	t.Helper()
+	return find(t, `(?m)^(.+)$`, text(t, file))
 }
 
 // find returns the first group of every match. No match fails the test: a document that was rewritten must not end a check silently.

@@ -34,13 +34,16 @@ func releases(t *testing.T) []string {
 	case sweep.Whole():
 		return allReleases(t)
 	case sweep.Full(t):
-		return []string{oldest, alsbot.Release()}
+		return []string{oldest, lastRelease}
 	}
 	return []string{oldest}
 }
 
 // oneRelease is the sample of a sweep over the releases before some migration.
 var oneRelease = sweep.Size{Quick: 1, Full: 1}
+
+// lastRelease is the release whose documents today's program has to honour.
+var lastRelease = alsbot.Release()
 
 // typical is the fixture for tests that need only one.
 const typical = "1.0.0"

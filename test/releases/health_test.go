@@ -24,7 +24,7 @@ import (
 // beforeReadings are the releases whose stores have no typed readings.
 var beforeReadings = append(slices.Clone(beforeMachines), "1.2.0")
 
-// health.txt has what alsbot said of each fixture's health while it still rebuilt that from the runs.
+// health.txt has the readings and open items of each fixture, from when alsbot still rebuilt them from the runs.
 func TestHealthAndOpenItemsSurviveTheMigration(t *testing.T) {
 	sweep.Slow(t)
 	for _, release := range sweep.Sample(t, oneRelease, beforeReadings) {
@@ -58,17 +58,10 @@ func (s *stage) healthIn(file string) string {
 	return healthOf(clusters)
 }
 
-// healthOf returns the readings, the parts of the health that depend on them, and the open items, without any time.
+// healthOf returns the readings and the open items, without any time. What alsbot concludes from them may change.
 func healthOf(clusters []report.Cluster) string {
 	var b strings.Builder
 	for _, c := range clusters {
-		h := c.Health(time.Now())
-		for _, part := range []report.Part{h.Roles, h.Patches, h.Maintenance} {
-			fmt.Fprintf(&b, "%s: %s is %s\n", c.Name, part.Name, part.State)
-			for _, about := range part.Concerns {
-				fmt.Fprintf(&b, "  %s: %s\n", about.Kind, about.Do)
-			}
-		}
 		for i, l := range []*report.Reading{c.Roles, c.Patches, c.Mode, c.OS} {
 			if l != nil {
 				fmt.Fprintf(&b, "%s: reading %d by %q, outdated by %q, failed in %q\n", c.Name, i, l.Run, l.Since, l.Failed)

@@ -3,8 +3,10 @@ package releases
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // passingStates are left out of the facts: whether a run is seen in one of them is a matter of timing.
@@ -77,5 +79,24 @@ func (f facts) fields(of, path string, v any, documented []string) {
 	}
 	if path != "" {
 		f.add("%s: %s is %s", of, path, kindOf(v))
+	}
+}
+
+// kindOf names the type of a decoded JSON value.
+func kindOf(v any) string {
+	switch v := v.(type) {
+	case nil:
+		return "null"
+	case string:
+		if _, err := time.Parse(time.RFC3339, v); err == nil {
+			return "time"
+		}
+		return "string"
+	case []any:
+		return "list"
+	case map[string]any:
+		return "object"
+	default:
+		return fmt.Sprintf("%T", v) // bool, float64
 	}
 }

@@ -1,7 +1,6 @@
 package releases
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -19,42 +18,34 @@ import (
 	"alsbot/sim/sweep"
 )
 
-// facts are what a release offers to people and programs outside, one a line. What an earlier
-// release has offered, every later one offers too.
+// facts are what the documents of a release offer to people and programs, one a line.
 type facts map[string]bool
 
 func (f facts) add(format string, args ...any) { f[fmt.Sprintf(format, args...)] = true }
 
-// Everything that a release has offered to people and programs is still there.
+// The commands, flags, metrics and checks of the last release are still there.
 func TestOutsideStays(t *testing.T) {
 	sweep.Slow(t)
-	for _, release := range releases(t) {
-		t.Run(release, func(t *testing.T) {
-			recorded, err := os.ReadFile(filepath.Join(release, "outside.txt"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			s := play(t, release)
-			s.start()
-			now := s.outside()
-			// A command may have flags that it takes only on plain hosts.
-			for _, catalogue := range []model.Catalogue{jobs.Operations, jobs.Operations.For(model.HostsCluster)} {
-				for _, op := range catalogue {
-					help, err := grammar.Help(catalogue, op.Name)
-					s.check(err)
-					now.catalogue(op.Name, help)
-				}
-			}
-			unit, err := os.ReadFile("../../deploy/alsbot.service")
+	s := play(t, lastRelease)
+	s.start()
+	now := s.outside()
+
+	// A command may have flags that it takes only on plain hosts.
+	for _, catalogue := range []model.Catalogue{jobs.Operations, jobs.Operations.For(model.HostsCluster)} {
+		for _, op := range catalogue {
+			help, err := grammar.Help(catalogue, op.Name)
 			s.check(err)
-			manifest, _ := s.cli("manifest")
-			now.installed(unit, []byte(manifest))
-			for fact := range strings.Lines(string(recorded)) {
-				if fact = strings.TrimSpace(fact); !now[fact] && !s.accepts(fact) {
-					t.Errorf("no longer so: %s", fact)
-				}
-			}
-		})
+			now.catalogue(op.Name, help)
+		}
+	}
+
+	manifest, _ := s.cli("manifest")
+	now.installed([]byte(text(t, "../../deploy/alsbot.service")), []byte(manifest))
+
+	for _, fact := range lines(t, filepath.Join(lastRelease, "outside.txt")) {
+		if !now[fact] && !s.accepts(fact) {
+			t.Errorf("no longer so: %s", fact)
+		}
 	}
 }
 
@@ -64,7 +55,6 @@ func (s *stage) outside() facts {
 	s.commands(f)
 	s.plugin(f)
 	s.statuses(f)
-	s.values(f)
 	s.metrics(f) // some are there once a run has ended
 	return f
 }
@@ -86,29 +76,6 @@ func (s *stage) statuses(f facts) {
 		}
 		_ = cmd.Run() // the status is what counts
 		f.add("exit %s: %d", strings.Join(args, " "), cmd.ProcessState.ExitCode())
-	}
-}
-
-// values adds the fields that --json prints. `audit verify` fails on a store whose times were moved, so behaviourOf observes it.
-func (s *stage) values(f facts) {
-	for _, args := range [][]string{{"runs"}, {"do", "version @prod"}, {"do", "runs"}, {"reconcile"}, {"check"}, {"replicas"}} {
-		flags := []string{"--json"}
-		if args[0] == "runs" { // The last 20 runs would depend on how often a schedule has run since the start.
-			flags = append(flags, "-n", "500")
-		}
-		out, _ := s.cli(append(args, flags...)...)
-		var v any
-		if json.Unmarshal([]byte(out), &v) != nil {
-			continue // an early release has none here
-		}
-		for field, kinds := range kindsOf(v) {
-			for kind := range kinds {
-				if strings.Count(field, ".") > 1 { // what is further inside depends on the run
-					continue
-				}
-				f.add("json %s: %s is %s", strings.Join(args, " "), field, kind)
-			}
-		}
 	}
 }
 

@@ -169,3 +169,15 @@ func (s *stage) approve(id string) {
 		return pressed != "" && s.run(id).State != "awaiting_approval"
 	})
 }
+
+// runThat returns the oldest run that begins with a text and has a state.
+func (s *stage) runThat(text, state string) string {
+	s.t.Helper()
+	for _, r := range slices.Backward(s.runs()) {
+		if strings.HasPrefix(r.Text, text) && r.State == state {
+			return r.ID
+		}
+	}
+	s.t.Fatalf("the fixture has no %s that is %s", text, state)
+	return ""
+}

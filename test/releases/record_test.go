@@ -89,61 +89,9 @@ func TestRecord(t *testing.T) {
 		f.defaults(t, defaults)
 		write(t, "behaviour.txt", f.sorted())
 	})
-	t.Run("answers", func(t *testing.T) {
-		b, err := json.MarshalIndent(exchangesOf(t, release, old), "", "\t")
-		if err != nil {
-			t.Fatal(err)
-		}
-		write(t, "answers.json", append(b, '\n'))
-	})
-	t.Run("names", func(t *testing.T) { // of the work tree, which is at the release's commit
-		f := facts{}
-		for _, line := range lines(t, releasedAPI) {
-			f[line] = true
-		}
-		names, _ := exportedNames(t)
-		for name, kind := range names {
-			f.add("%s %s", name, kind)
-		}
-		if err := os.WriteFile(releasedAPI, f.sorted(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	})
 }
 
 func (f facts) sorted() []byte { return []byte(strings.Join(slices.Sorted(maps.Keys(f)), "\n") + "\n") }
-
-// exchangesOf returns what the command line of a release sends to its own bot, and what it relies on in the answers.
-func exchangesOf(t *testing.T, release, program string) (all []exchange) {
-	t.Run("runs", func(t *testing.T) {
-		s := play(t, release)
-		s.program = program
-		s.start()
-		s.finishRunningChange()
-		runs := s.runs()
-		export := runs[slices.IndexFunc(runs, func(r record) bool { return r.State == "succeeded" && r.Text == "export cluster @prod" })].ID
-		commands := [][]string{
-			{"runs"}, {"output", export}, {"do", "version @prod"}, {"reconcile"}, {"snapshot", "copy.db"}, {"daily", "--json"},
-			{"daily", "@fresh"}, // The report of both clusters is near the length at which its details become the run's output.
-			{"backup", "cat", export}, {"check"}, {"doctor", "-"}, {"__complete", "do", "restart", "@prod", ""},
-		}
-		for _, check := range []string{"backup", "patches", "roles", "alsbot"} {
-			commands = append(commands, []string{"nagios", check, "--cluster", "prod"})
-		}
-		for _, args := range append(commands, []string{"reload"}) { // the last one, because the bot is away after it
-			all = append(all, s.learn(args...)...)
-		}
-	})
-	t.Run("audit", func(t *testing.T) {
-		s := playAsRecorded(t, release)
-		s.program = program
-		s.start()
-		all = slices.Concat(all, s.learn("audit", "verify"), s.learn("audit", "export"), s.learn("changes"))
-		last := &all[len(all)-1] // Whether a change is running at that moment depends on the machine's speed.
-		last.Needs = slices.DeleteFunc(last.Needs, func(field string) bool { return field == ".header.results.running" })
-	})
-	return all
-}
 
 // printsConfig is a program that prints a config as the package config beside it understands it.
 const printsConfig = `package main

@@ -139,7 +139,7 @@ func (s *stage) start(args ...string) {
 			return false
 		}
 		if s.http != "" {
-			return s.send("tcp", s.http, http.MethodGet, "/", "", "").err == nil
+			return s.send("tcp", s.http, http.MethodGet, "/", "").err == nil
 		}
 		return s.Workspace.Sockets() > 0
 	})
@@ -194,25 +194,21 @@ func (s *stage) await(what string, cond func() bool) {
 	}
 }
 
-// request sends a request to the bot's socket, as the command lines of early releases do.
+// request sends a request to the bot's socket.
 func (s *stage) request(method, path, body string) (status int, answer []byte, err error) {
-	got := s.send("unix", s.path("alsbot.sock"), method, path, body, "")
+	got := s.send("unix", s.path("alsbot.sock"), method, path, body)
 	return got.status, got.body, got.err
 }
 
 // response is what one of the bot's listeners has answered.
 type response struct {
 	status int
-	allow  string // the methods of the route, if the request had another one
 	body   []byte
 	err    error
 }
 
-// versionHeader is where command lines from 1.0.0 on say their version.
-const versionHeader = "Alsbot-Version"
-
-// send sends a request to one of the bot's listeners. version is that of the command line, or "" if it says none.
-func (s *stage) send(network, address, method, path, body, version string) response {
+// send sends a request to one of the bot's listeners.
+func (s *stage) send(network, address, method, path, body string) response {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
@@ -221,13 +217,10 @@ func (s *stage) send(network, address, method, path, body, version string) respo
 	if err != nil {
 		return response{err: err}
 	}
-	if version != "" {
-		req.Header.Set(versionHeader, version)
-	}
 	resp, err := client.Do(req)
 	if err != nil {
 		return response{err: err}
 	}
 	answer, err := io.ReadAll(resp.Body)
-	return response{resp.StatusCode, resp.Header.Get("Allow"), answer, errors.Join(err, resp.Body.Close())}
+	return response{resp.StatusCode, answer, errors.Join(err, resp.Body.Close())}
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -101,7 +100,9 @@ func wipes(t *testing.T, raw []byte) map[string][]byte {
 	}
 	for name, value := range object {
 		if filled(value) {
-			without, err := json.Marshal(changed(object, "."+strings.ToLower(name), nil))
+			rest := maps.Clone(object)
+			delete(rest, name)
+			without, err := json.Marshal(rest)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -56,7 +56,7 @@ var termForm = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?(\pL+) ?`)
 // read splits a length into its terms.
 func read(text string) (terms []term, ok bool) {
 	rest := strings.ToLower(strings.Join(strings.Fields(text), " "))
-	if rest == "0" || strings.HasSuffix(rest, "d0") { // Zero needs no unit. Releases have accepted that after days too.
+	if rest == "0" { // Zero needs no unit.
 		rest += "h"
 	}
 	for rest != "" {
