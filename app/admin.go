@@ -34,6 +34,9 @@ type admin struct {
 
 func newAdmin(a *App, m *metrics.Set) *admin { return &admin{app: a, metrics: m} }
 
+// VersionHeader is the header in which a command line says its version.
+const VersionHeader = "Alsbot-Version"
+
 // stopWait is how long requests in progress may take when alsbot stops.
 const stopWait = 2 * time.Second
 
@@ -161,7 +164,7 @@ func (ad *admin) local() http.Handler {
 				return err
 			})
 		}
-		ad.replyRun(r, w, withoutScriptsIfHuge(withWholeReport(run), r.URL.Query().Has("brief")), err)
+		reply(w, withoutScriptsIfHuge(withWholeReport(run), r.URL.Query().Has("brief")), err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
 		if _, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id")); err != nil {
@@ -247,7 +250,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(found.Runs[i]), q.Has("brief"))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
-	replyTo(r, w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
+	reply(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
 }
 
 // reply answers with v as JSON or, if err isn't nil, with the error's text and a fitting HTTP status.

@@ -76,7 +76,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 			}
 		}
 		found, err := VerifyAudit(r.Context(), ad.app.cfg, ad.app.store, head)
-		ad.replyAudit(r, w, found, err)
+		reply(w, found, err)
 	})
 	mux.HandleFunc("GET /audit/export", func(w http.ResponseWriter, r *http.Request) {
 		if err := runs.ExportAudit(r.Context(), ad.app.store, w); err != nil {

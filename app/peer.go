@@ -19,11 +19,8 @@ import (
 	"alsbot/runs"
 )
 
-// These are the keys of a request's context: the name of the person at the other end of the socket, and their process ID.
-type (
-	peerKey    struct{}
-	processKey struct{}
-)
+// peerKey is the key under which a request's context has the name of the person at the other end of the socket.
+type peerKey struct{}
 
 // withPeer adds the person at the other end of a socket to ctx.
 func withPeer(ctx context.Context, c net.Conn) context.Context {
@@ -40,7 +37,6 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 		cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
 		if err == nil {
 			name = account("/proc", cred.Pid, cred.Uid)
-			ctx = context.WithValue(ctx, processKey{}, cred.Pid)
 		}
 	})
 	return context.WithValue(ctx, peerKey{}, name)

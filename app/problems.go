@@ -18,7 +18,7 @@ func (ad *admin) problems(w http.ResponseWriter, r *http.Request) {
 	if name != "" {
 		one, err := ClusterNamed(cfg, name)
 		if err != nil {
-			replyTo(r, w, nil, err)
+			reply(w, nil, err)
 			return
 		}
 		clusters = []config.Cluster{one}
@@ -37,5 +37,19 @@ func (ad *admin) problems(w http.ResponseWriter, r *http.Request) {
 		lists = append(lists, own)
 		return errors.Join(err, unread)
 	})
-	replyTo(r, w, problem.Entries(lists...), err)
+	reply(w, problem.Entries(lists...), err)
+}
+
+// watch answers a monitoring check with what is known of one cluster.
+func (ad *admin) watch(w http.ResponseWriter, r *http.Request) {
+	name := r.URL.Query().Get("cluster")
+	seen, err := ad.app.engine.Watched(r.Context(), name)
+	if _, isGroup := ad.app.cfg.Group(name); isGroup { // One cluster's alarm would hide the next one's, so each needs its own check.
+		_, err = ClusterNamed(ad.app.cfg, name)
+	}
+
+	if bad := errors.Join(ad.app.store.Ready(), ad.app.chat.Ready(), ad.app.chat.Posts()); bad != nil {
+		seen.NotReady = bad.Error()
+	}
+	reply(w, seen, err)
 }

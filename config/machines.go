@@ -115,15 +115,6 @@ func (c *Config) sharing(cluster string, matters func(*Cluster) bool) (others []
 	return others
 }
 
-// SharesMachine reports whether two clusters have a machine in common, as a core or as a plain host.
-//
-// Deprecated: Config.Machines answers this for all clusters at once.
-func (c Cluster) SharesMachine(other *Cluster) bool {
-	c.Name = other.Name + "'" // A cluster may be compared with itself.
-	pair := Config{Clusters: []Cluster{c, *other}}
-	return len(pair.Machines().Sharing(c.Name)) > 0
-}
-
 // WindowsOf returns the maintenance windows that apply to a cluster. They are open only while the windows of all clusters that
 // share a machine with it are open too. Windows that would leave no time at all don't apply.
 func (c *Config) WindowsOf(cluster string) []Window {

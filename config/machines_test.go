@@ -43,7 +43,7 @@ func TestAGroupWithACoreThatIsAlsoAHostStaysAccepted(t *testing.T) {
 	if !strings.Contains(strings.Join(c.Warnings, "\n"), "shares a machine with prod") {
 		t.Errorf("the warnings are %q", c.Warnings)
 	}
-	if all, _ := c.Group(config.GroupAll); len(all) != 2 || !all[0].SharesMachine(&all[1]) {
+	if all, _ := c.Group(config.GroupAll); len(all) != 2 || len(c.Machines().Sharing(all[0].Name)) != 1 {
 		t.Errorf("the group all is %v", all)
 	}
 }

@@ -276,11 +276,6 @@ func (c Cluster) NodeNames() []string {
 	return names
 }
 
-// IPs returns the names of all nodes.
-//
-// Deprecated: Use NodeNames. Plain hosts have names, not addresses.
-func (c Cluster) IPs() []string { return c.NodeNames() }
-
 // KatoName names the cluster's kato for people: "kato 3.4.2 (als11)".
 func (c Cluster) KatoName() string {
 	return strings.TrimSpace("kato " + c.Version + " (" + string(c.Generation) + ")")

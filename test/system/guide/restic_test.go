@@ -54,3 +54,17 @@ func TestSetupSendsATreeThatWontFitToRestic(t *testing.T) {
 	m.script("alsbot setup web1 --yes", 0, "Schedule backup will fail.*there is no repository")
 	web.Run("command -v restic; test ! -e /mnt/nas/restic")
 }
+
+func TestSetupGivesResticTheLargestTreeAndAPassphrase(t *testing.T) {
+	sweep.Nightly(t)
+	m := newStackTeam(t)
+	web := m.server("web1")
+	m.Publish(hostbed.Main, web.DebianUpdates("bookworm", "restic")...)
+	web.Run(`mkdir -p /srv/uploads/2027 /mnt/nas; head -c 19M /dev/urandom >/srv/uploads/2027/film; mount -t tmpfs nas /mnt/nas`)
+	m.t.Log(m.script("alsbot setup web1 --no-slack --copies /mnt/nas/alsbot --yes", 0, "Protected"))
+
+	const call = "alsbot setup --restic '/mnt/nas/restic/{HOST}' --yes"
+	said, _ := m.run("", "RESTIC_PASSWORD='correct horse  battery %20' "+call)
+	m.t.Log(said)
+	m.t.Log(m.machine.Run("cat /etc/alsbot/config.yaml"))
+}
