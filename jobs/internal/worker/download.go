@@ -23,6 +23,21 @@ const downloadsAtOnce = 32
 // isDownload reports whether a step of a run prepares its host without disturbing it, and may run beside those of other hosts.
 func isDownload(r *runs.Run, i int) bool { return r.Effect != model.Read && r.Steps[i].Step.Parallel }
 
+// endOfDownloads returns the index after the steps that may run together with step first. Each host has one lane among them.
+// If a host comes up again after other hosts, its step waits for all those lanes. So the steps of a host always keep their order.
+func endOfDownloads(r *runs.Run, first int) int {
+	hasLane := map[string]bool{}
+	for i := first; i < len(r.Steps); i++ {
+		host := r.Steps[i].Step.Node
+		comesUpAgain := hasLane[host] && host != r.Steps[i-1].Step.Node
+		if !isDownload(r, i) || comesUpAgain {
+			return i
+		}
+		hasLane[host] = true
+	}
+	return len(r.Steps)
+}
+
 // download runs the steps from first up to end on many hosts at once. It leaves out the hosts that fail, if the roll has room for that.
 func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
 	for {

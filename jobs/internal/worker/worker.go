@@ -113,14 +113,16 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	return w.judge(ctx, d, op, r, ahead)
 }
 
-// endOfPart returns the index after the part of a run that begins at step first. A part is all turns of a guarded roll, all
+// endOfPart returns the index after the part of a run that begins at step first. A part is all turns of a guarded roll, some
 // downloads, or one step.
 func endOfPart(r *runs.Run, first int) int {
+	if isDownload(r, first) && !isTurn(r, first) {
+		return endOfDownloads(r, first)
+	}
+
 	end := first + 1
-	for _, belongs := range []func(*runs.Run, int) bool{isTurn, isDownload} {
-		for belongs(r, first) && end < len(r.Steps) && belongs(r, end) {
-			end++
-		}
+	for isTurn(r, first) && end < len(r.Steps) && isTurn(r, end) {
+		end++
 	}
 	return end
 }
