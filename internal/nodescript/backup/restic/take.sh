@@ -25,7 +25,19 @@ write_exclusions() {
 	} | perl -e $(cat backup/restic/perl/patterns.pl) >>"$temp/exclusions"
 }
 
-# save writes restic's summary into $temp/summary, and its errors into $temp/errors. A copied database takes the place of the live file.
+# back_up OPTION... runs restic, and prints a note for each file that the snapshot lacks. It writes restic's summary, its other errors
+# and its status into $temp. All else is dropped on the way, because restic 0.12.1 prints its progress in spite of --quiet.
+back_up() {
+	started=$(date +%s)
+	{
+		{
+			restic backup --json --quiet --host "$host" --tag alsbot --exclude-file "$temp/exclusions" "$@" 2>&3 3>&-
+			echo $? >"$temp/status"
+		} | grep '"message_type":"summary"' >"$temp/summary"
+	} 3>&1 | as root perl -e $(cat backup/restic/perl/errors.pl) "$started" 2>"$temp/errors"
+}
+
+# save takes the snapshot. A copied database takes the place of the live file.
 save() {
 	survey
 	# Without a private mount, a database is read as it stands.
@@ -37,8 +49,7 @@ save() {
 	fi
 	if [ "$reads" = all ]; then set -- --force --; else set -- --; fi
 	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
-	restic backup --json --quiet --host "$host" --tag alsbot --exclude-file "$temp/exclusions" "$@" >"$temp/summary" 2>"$temp/errors"
-	echo $? >"$temp/status"
+	back_up "$@" || { cat "$temp/errors" && return 1; }
 	[ -z "$work" ] || discard "$work"
 	note_torn
 }
@@ -47,9 +58,6 @@ skip_copies() {
 	: >"$temp/copied"
 	while IFS=' ' read -r _ _ file; do printf '%s %s\n' "$(marks "$file" </dev/null)" "$file"; done <"$temp/databases" >"$temp/uncopied"
 }
-
-# say_items KIND ERRORS notes the files that some of restic's errors are about.
-say_items() { notes "$(printf '%s\n' "$2" | sed -n 's/.*"item":"\(.*\)"}$/note='"$1"' \1/p')"; }
 
 figure() { sed -n 's/.*"message_type":"summary".*"'"$1"'":"\{0,1\}\([0-9a-f]*\).*/\1/p' "$temp/summary"; }
 
@@ -64,15 +72,13 @@ done <"$temp/paths"
 must dump save
 
 # With status 3, the snapshot lacks some files. That is no fault if they were deleted while restic ran. It skips a whole path in silence.
-vanished='"message_type":"error".*\("Err":2}\|no such file or directory\)'
-others=$(grep -v -e "$vanished" "$temp/errors")
-case $(cat "$temp/status"):$others in
-*'does not exist, skipping'*) refuse backup "$others" ;;
-3:*'"message_type":"error"'*) say_items unread "$others" && fail restic-read ;;
+errors=$(cat "$temp/errors")
+case $(cat "$temp/status"):$errors in
+*'does not exist, skipping'* | *'"message_type":"error"'*) refuse backup "$errors" ;;
 0:* | 3:*) ;;
-*) refuse backup "$others" ;;
+*) refuse backup "$errors" ;;
 esac
-say_items changed "$(grep -e "$vanished" "$temp/errors")"
+! printf '%s\n' "$said" | grep -q '^note=unread ' || fail restic-read
 
 short=$(figure snapshot_id)
 list_snapshots
