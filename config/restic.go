@@ -18,12 +18,17 @@ type Restic struct {
 	Env map[string]Secret `koanf:"env"`
 }
 
-// variablesFor returns restic's variables for one host as one line. No value has a blank, so blanks divide them.
+// variablesFor returns restic's variables for one host as one line. Blanks divide them, so a tab stands for each blank of a
+// passphrase. No secret has a tab of its own.
 func (c Restic) variablesFor(host string) Secret {
 	if c.Repository == "" {
 		return ""
 	}
-	words := []string{"RESTIC_REPOSITORY=" + strings.ReplaceAll(c.Repository, source.HostMark, host), "RESTIC_PASSWORD=" + c.Password.Reveal()}
+
+	words := []string{
+		"RESTIC_REPOSITORY=" + strings.ReplaceAll(c.Repository, source.HostMark, host),
+		"RESTIC_PASSWORD=" + strings.ReplaceAll(c.Password.Reveal(), " ", "\t"),
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
 		words = append(words, name+"="+c.Env[name].Reveal())
 	}

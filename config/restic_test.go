@@ -40,6 +40,8 @@ func TestMistakesInRestic(t *testing.T) {
 		keys(`repository: "/mnt/{host}"`):             "the only one is {HOST}",
 		keys(`repository: "rest:https://a:b/c@nas/"`): "write / as %2F",
 
+		incrementalTree + `restic: {repository: /r, password: "a\tb"}`:              "has a tab or a line break",
+		keys("repository: /r, env: {TOKEN: a b}"):                                   "has a space",
 		keys("repository: /r, env: {aws_region: a}"):                                "in capitals",
 		keys("repository: /r, env: {RESTIC_PASSWORD_FILE: /a}"):                     "would override",
 		keys("repository: /r, env: {AWS_SECRET_ACCESS_KEY: own-secret-key}"):        "alsbot's own bucket",
@@ -56,11 +58,11 @@ func TestMistakesInRestic(t *testing.T) {
 
 func TestTheKeysOfResticStayMasked(t *testing.T) {
 	c, err := config.Load(withRestic(t, incrementalTree+
-		`restic: {repository: "rest:https://ann:first-secret@nas/{HOST}", password: second-secret, env: {TOKEN: third-secret}}`), nil)
+		`restic: {repository: "rest:https://ann:first-secret@nas/{HOST}", password: a  second-secret, env: {TOKEN: third-secret}}`), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "RESTIC_REPOSITORY=rest:https://ann:first-secret@nas/web1 RESTIC_PASSWORD=second-secret TOKEN=third-secret"
+	const want = "RESTIC_REPOSITORY=rest:https://ann:first-secret@nas/web1 RESTIC_PASSWORD=a\t\tsecond-secret TOKEN=third-secret"
 	if got := c.Secret(source.ResticSecret("web", "web1")).Reveal(); got != want {
 		t.Errorf("the host gets %q", got)
 	}

@@ -80,10 +80,17 @@ func (r *reader) secretValue(path, text string) any {
 			return nil
 		}
 	}
-	if strings.ContainsAny(text, " \t\r\n") {
+
+	isPassphrase := strings.HasSuffix(path, ".restic.password")
+	if isPassphrase && strings.ContainsAny(text, "\t\r\n") {
+		r.add(path, "has a tab or a line break in it (the value isn't shown)")
+		return nil
+	}
+	if !isPassphrase && strings.ContainsAny(text, " \t\r\n") {
 		r.add(path, "has a space or a line break in it (the value isn't shown)")
 		return nil
 	}
+
 	isURL := strings.HasSuffix(path, ".url") || strings.HasSuffix(path, ".ping") // alsbot parses no other secret as a URL.
 	u, err := url.Parse(text)
 	misread := err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)

@@ -87,6 +87,11 @@ func (e *editor) useRestic() error {
 	if e.Restic == nil {
 		return nil
 	}
+	if !fitsInFile(e.Restic.Password) {
+		return errors.New("alsbot can't keep the password of RESTIC_PASSWORD in a file, because it begins with #, has a blank at one end, " +
+			"or has a tab or a line break. Choose another one. For a repository that exists, add one with `restic key add`")
+	}
+
 	for _, cl := range e.backedUp() {
 		isUsed := false
 		isMeant := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isWished := e.wished(cl, h); return isWished })
@@ -109,6 +114,11 @@ func (e *editor) useRestic() error {
 		}
 	}
 	return nil
+}
+
+// fitsInFile reports whether the config reads a password from its file as it was written. A line with # is a comment there.
+func fitsInFile(password string) bool {
+	return password == strings.TrimSpace(password) && !strings.HasPrefix(password, "#") && !strings.ContainsAny(password, "\t\r\n")
 }
 
 func (e *editor) setRepository(cl config.Cluster) error {

@@ -28,3 +28,20 @@ func TestARepositoryIsOnlyForTheClustersOfTheCall(t *testing.T) {
 		t.Errorf("with another password: %v", err)
 	}
 }
+
+func TestAPasswordThatWouldNotLoadIsRefused(t *testing.T) {
+	for password, isTaken := range map[string]bool{
+		"correct horse  battery": true,
+		"one#two":                true,
+		"#one":                   false,
+		" one":                   false,
+		"one\n":                  false,
+		"one\ttwo":               false,
+	} {
+		w := firstDay()
+		w.Restic = &Restic{Repository: "/nas/restic", Password: password, IsChosen: true}
+		if _, err := Apply(present(t, ""), w); (err == nil) != isTaken {
+			t.Errorf("with the password %q, the error is %v", password, err)
+		}
+	}
+}

@@ -11,6 +11,13 @@ timeout 5 df -l -B 1 --output=size,used,avail,fstype,target 2>/dev/null | tail -
 	printf 'disk=%s %s %s %s %s\n' "$total" "$used" "$free" $state "$mount"
 done
 [ $# -gt 0 ] || exit 0
-set -- timeout 15 du -sxD0 -B 1 -- "$@"
-[ "$(id -u)" = 0 ] || set -- sudo -n "$@"
-{ "$@" 2>/dev/null; [ $? = 124 ] || printf 'complete\0'; } | tr '\n\0\t' '?\n ' | sed 's/^complete$/complete=yes/; t; s/^/size=/'
+cd / || exit
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
+
+# A backup crosses into other local filesystems, so du has to as well. With -x, it would also miss all files on an overlay.
+{
+	# shellcheck disable=SC2046 # The files' texts come in quotes.
+	as_root timeout 5 perl -e $(cat backup/perl/walk.pl) -e $(cat archive/perl/unmeasured.pl) -- "$@" |
+		as_root timeout 15 du -sD0 -B 1 -X - -- "$@"
+	[ $? = 124 ] || printf 'complete\0'
+} 2>/dev/null | tr '\n\0\t' '?\n ' | sed 's/^complete$/complete=yes/; t; s/^/size=/'

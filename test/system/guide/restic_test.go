@@ -60,11 +60,20 @@ func TestSetupGivesResticTheLargestTreeAndAPassphrase(t *testing.T) {
 	m := newStackTeam(t)
 	web := m.server("web1")
 	m.Publish(hostbed.Main, web.DebianUpdates("bookworm", "restic")...)
-	web.Run(`mkdir -p /srv/uploads/2027 /mnt/nas; head -c 19M /dev/urandom >/srv/uploads/2027/film; mount -t tmpfs nas /mnt/nas`)
-	m.t.Log(m.script("alsbot setup web1 --no-slack --copies /mnt/nas/alsbot --yes", 0, "Protected"))
 
-	const call = "alsbot setup --restic '/mnt/nas/restic/{HOST}' --yes"
-	said, _ := m.run("", "RESTIC_PASSWORD='correct horse  battery %20' "+call)
-	m.t.Log(said)
-	m.t.Log(m.machine.Run("cat /etc/alsbot/config.yaml"))
+	// /srv has 19 MiB, half of them on another disk. /var/www has 11 MiB, and the stacks have less, apart from their databases.
+	web.Run(`mkdir -p /srv/uploads/2026 /srv/uploads/2027 /mnt/nas; mount -t tmpfs nas /mnt/nas; mount -t tmpfs data /srv/uploads/2027
+		head -c 9M /dev/urandom >/srv/uploads/2026/film; head -c 10M /dev/urandom >/srv/uploads/2027/film
+		head -c 11M /dev/urandom >/var/www/site.tgz`)
+	m.script("alsbot setup web1 --no-slack --copies /mnt/nas/alsbot --yes", 0, "Protected")
+
+	const call = " alsbot setup --restic '/mnt/nas/restic/{HOST}' --yes"
+	m.script("RESTIC_PASSWORD='#1 fan'"+call, 2, "Choose another one")
+	m.machine.Run("test ! -e /etc/alsbot/restic_password")
+
+	const passphrase = "correct horse  battery %20"
+	m.script("RESTIC_PASSWORD='"+passphrase+"'"+call, 0, "restic takes the backups of /srv on web1")
+	m.script("sudo alsbot do backup", 0, "/srv .* in restic")
+	web.Run(`RESTIC_PASSWORD=$1 restic --no-cache -r /mnt/nas/restic/web1 dump latest /srv/uploads/2027/film | cmp - /srv/uploads/2027/film`,
+		passphrase)
 }

@@ -22,5 +22,6 @@ if ($work ne "") {
     $seen ne "" and $seen eq $wanted or die "the copy of $live couldn't be mounted\n";
   }
 }
-/^([^=]+)=(.*)/ and $ENV{$1} = $2 for split /[ \n]/, $variables;
+# Blanks divide the variables, so a blank in a value comes as a tab.
+/^([^=]+)=(.*)/ and $ENV{$1} = $2 =~ tr/\t/ /r for split /[ \n]/, $variables;
 exec "restic", @ARGV or die "restic: $!\n";
