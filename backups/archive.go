@@ -151,6 +151,9 @@ func (a Archive) With(news Archive) Archive {
 		part.Snapshot = found
 		a.Source = &part
 	}
+	if a.snapshot() != nil && news.Verdict == Verified { // A check of the repository has cleared a suspect snapshot.
+		a.Verdict = Verified
+	}
 	a.Copies = slices.Clone(a.Copies)
 	for _, c := range news.Copies {
 		i := slices.IndexFunc(a.Copies, func(old Copy) bool { return old.Place == c.Place })
@@ -212,6 +215,8 @@ func (a Archive) Word() string {
 	switch s := a.snapshot(); {
 	case s != nil && !placeOf(s).Good():
 		return placeOf(s).Seen
+	case a.IsInUnreachableRepository():
+		return string(source.Unreachable)
 	case s == nil && a.Spoiled():
 		return a.Seen
 	}

@@ -116,6 +116,12 @@ func (a Archive) Places() []Copy {
 
 func (a Archive) snapshot() *source.Snapshot { return source.SnapshotOf(a.Source) }
 
+// IsInUnreachableRepository reports whether restic has the backup's data, and the last attempt to open that repository has failed.
+func (a Archive) IsInUnreachableRepository() bool {
+	s := a.snapshot()
+	return s != nil && s.State == source.Unreachable
+}
+
 func placeOf(s *source.Snapshot) Copy {
 	place := Copy{Place: source.RepositoryScheme + s.Repository, Seen: Present, SeenAt: s.Since}
 	switch s.State {

@@ -38,6 +38,7 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 	words, isStated := map[series.Fault][2]string{
 		series.Failed: {"failed", "failed"}, series.Suspect: {"is suspect", "suspect"}, series.Unloadable: {"didn't load", "didn't load"},
 		series.Overdue: {"is overdue", "overdue"}, series.Incomplete: {"is incomplete", "incomplete"},
+		series.OutOfReach: {"is out of reach", "out of reach"},
 	}[fault]
 	if !isStated {
 		return backupTrouble{}

@@ -59,7 +59,7 @@ var (
 	backupAge = desc("backup_age_seconds", "Age of the last verified backup, or of the most overdue series on plain hosts. "+
 		"Absent if the cluster has no verified backup.", "cluster")
 	backupMax   = desc("backup_max_age_seconds", "Age at which a backup is overdue (`backup.max_age` in the config).", "cluster")
-	backupLevel = desc("backup_level", "State of the newest backup: 0 is failed or damaged, 1 is suspect, 2 is verified, "+
+	backupLevel = desc("backup_level", "State of the newest backup: 0 is failed, damaged or unreachable, 1 is suspect, 2 is verified, "+
 		"3 is restored in a rehearsal. Absent if the cluster has no backup.", "cluster")
 	backupSize   = desc("backup_bytes", "Size of the last verified backup.", "cluster")
 	backupCopies = desc("backup_copies", "Number of undamaged copies of the last verified backup that alsbot can reach. "+
@@ -320,6 +320,10 @@ func (s scrape) snapshots(tx store.Tx) error {
 
 // worstLevel returns the level of a cluster's newest backup. On plain hosts, that of the worst series comes first.
 func worstLevel(c report.Cluster, st series.Standing) float64 {
+	if len(st.With(series.OutOfReach)) > 0 {
+		return 0
+	}
+
 	worst := level(*c.Newest)
 	for _, one := range st.With(series.Failed, series.Suspect, series.Unloadable) {
 		if c.IsHosts() {

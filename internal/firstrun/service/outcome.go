@@ -75,7 +75,7 @@ func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (all []Backup,
 		return nil, err
 	}
 	standing := seen.Standing(time.Now())
-	faults := []series.Fault{series.Failed, series.Suspect, series.Unloadable, series.Overdue, series.Incomplete}
+	faults := []series.Fault{series.Failed, series.Suspect, series.Unloadable, series.OutOfReach, series.Overdue, series.Incomplete}
 	for _, s := range standing.Series {
 		b := Backup{Name: s.Name, Host: s.Host, Copies: s.Copies(), Locations: len(cl.Backup.Fetch)}
 		b.IsGood = s.Good != nil && !slices.ContainsFunc(faults, func(f series.Fault) bool { return standing.Has(s, f) })

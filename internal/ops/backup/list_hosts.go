@@ -46,7 +46,8 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	rows := hostRows(c, shown)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: news}
 	v.Account.Result = archives.LastBackup(c)
-	if newest := archives.OfPresentSeries(c, archives.NewestGood(c)); len(newest) > 1 {
+	newest := slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestGood(c)), backups.Archive.IsInUnreachableRepository)
+	if len(newest) > 1 {
 		oldest := newest[len(newest)-1]
 		v.Account.Result = fmt.Sprintf("%d series have a good backup. The oldest is that of %s: %s old.", len(newest), oldest.Series(),
 			prose.Age(c.Asked, oldest.Taken()))

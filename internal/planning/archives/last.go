@@ -132,7 +132,12 @@ func LastBackup(c model.Cluster) string {
 		}
 		return "There is no verified backup of the whole cluster."
 	}
-	said := fmt.Sprintf("The last good backup is %s old (%s)", prose.Age(c.Asked, last.Taken()), last.Origin())
+
+	quality := "good"
+	if last.IsInUnreachableRepository() {
+		quality = "verified"
+	}
+	said := fmt.Sprintf("The last %s backup is %s old (%s)", quality, prose.Age(c.Asked, last.Taken()), last.Origin())
 	if IsOldExport(c, *last) {
 		said += fmt.Sprintf(", more than the limit of %s", prose.Duration(c.MaxAge))
 	}

@@ -36,6 +36,26 @@ func findBackups(s *search) {
 	s.addClause(BackupDuration, b.Duration)
 	s.findUnrestorable()
 	s.addClause(BackupDamaged, Some(b.Damage))
+	s.findUnreachableRepositories()
+}
+
+// findUnreachableRepositories finds the hosts whose repository restic couldn't open. The next backup or rehearsal tries again.
+func (s *search) findUnreachableRepositories() {
+	isFound := map[string]bool{}
+	for _, one := range s.Backups.With(series.OutOfReach) {
+		if isFound[one.Host] {
+			continue
+		}
+		isFound[one.Host] = true
+
+		address := one.Good.Source.Snapshot.Repository
+		s.add(BackupDamaged, one.Host, "", Words{
+			Text:     "restic on " + one.Host + " can't open " + address + ", so its backups are out of reach",
+			ByHand:   "Check that " + one.Host + " reaches " + address + ".",
+			Next:     model.Typed(one.Command + " --node " + one.Host + " @" + s.Cluster),
+			Critical: true,
+		})
+	}
 }
 
 func (s *search) addClause(kind Kind, text string) {

@@ -81,7 +81,7 @@ func (st Standing) row(s State) model.Line {
 	row.Wrong = has(Faults...)
 	hasLostTheNewest := s.Last != "" && s.Last != backups.Verified
 	switch {
-	case has(Failed, Suspect, Unloadable, None, Overdue), s.Good == nil, hasLostTheNewest:
+	case has(Failed, Suspect, Unloadable, OutOfReach, None, Overdue), s.Good == nil, hasLostTheNewest:
 		row.Icon = model.IconBad
 	case row.Wrong, s.Copies() < len(s.Locations), s.Good.Unseen() != "":
 		row.Icon = model.IconWarn

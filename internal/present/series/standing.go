@@ -18,6 +18,7 @@ const (
 	Failed            // The newest backup has failed.
 	Suspect           // The newest backup is suspect.
 	Unloadable        // The newest backup didn't load in its rehearsal.
+	OutOfReach        // restic couldn't open the repository of the last good backup.
 	None              // No series has a good backup.
 	Overdue           // There should be a newer good backup by now.
 	Incomplete        // The newest backup is verified, and lacks data.
@@ -27,11 +28,12 @@ const (
 )
 
 // Faults has all faults, in their order.
-var Faults = []Fault{Failed, Suspect, Unloadable, None, Overdue, Incomplete, Uncopied, Doubtful, Unrehearsed}
+var Faults = []Fault{Failed, Suspect, Unloadable, OutOfReach, None, Overdue, Incomplete, Uncopied, Doubtful, Unrehearsed}
 
 // String returns the fault as a word for tables.
 func (f Fault) String() string {
-	return [...]string{"", "failed", "suspect", "unloadable", "none", "overdue", "incomplete", "uncopied", "doubtful", "unrehearsed"}[f]
+	return [...]string{"", "failed", "suspect", "unloadable", "unreachable", "none", "overdue", "incomplete", "uncopied", "doubtful",
+		"unrehearsed"}[f]
 }
 
 // rehearsedWithin is the longest normal time between two rehearsals, which are usually monthly.
@@ -56,6 +58,8 @@ func (st Standing) Has(s State, f Fault) bool {
 		return s.Last == backups.Suspect
 	case Unloadable:
 		return s.Unrestorable != "" && s.Last != backups.Verified
+	case OutOfReach:
+		return s.Good != nil && s.Good.IsInUnreachableRepository()
 	case None:
 		return st.Lacks && s.Good == nil
 	case Overdue:
@@ -101,10 +105,10 @@ func (st Standing) IsCritical(s State) bool {
 	return s.Good == nil || st.Now.Sub(s.Good.At) > 2*st.Limit
 }
 
-// Verified returns the series whose newest backup is verified, and not overdue.
+// Verified returns the series whose newest backup is verified, within reach, and not overdue.
 func (st Standing) Verified() []State {
 	return slices.DeleteFunc(slices.Clone(st.Series), func(s State) bool {
-		return s.Last != backups.Verified || s.Good == nil || s.IsOverdue(st.Now)
+		return s.Last != backups.Verified || s.Good == nil || s.IsOverdue(st.Now) || st.Has(s, OutOfReach)
 	})
 }
 
