@@ -29,7 +29,7 @@ func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 		loaded = forOneRun(all)
 	}
 	if r.Has(flagMissing) {
-		w, _ := wantedOn(r, c) // A request that is refused loads nothing.
+		w, _ := wantedOn(r, c, listed{}) // A request that is refused loads nothing.
 		loaded = w.backups()
 	}
 	for _, a := range loaded {

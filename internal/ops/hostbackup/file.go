@@ -156,7 +156,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	h := readHost(c, name, rs)
 	opened, _ := rs.Of(probeRepository, name)
 	if !h.obstacle.isSet() && archives.HasSnapshot(all[0]) && (!opened.OK() || !searchesAll(r)) {
-		h.obstacle = lacks(all[0], c, name, rs)
+		h.obstacle = lacksOrOffers(r, all[0], c, name, rs)
 	}
 	if h.obstacle.isSet() {
 		p.Findings.StopAt(name, h.obstacle.why, h.obstacle.fix)

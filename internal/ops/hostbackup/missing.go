@@ -35,7 +35,7 @@ const keyOfGap = "missing:"
 const findingLeft = "left-missing"
 
 func checksOfMissing(r model.Request, c model.Cluster) ([]model.Step, error) {
-	w, err := wantedOn(r, c)
+	w, err := wantedOn(r, c, listed{})
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ type refill struct {
 }
 
 func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	w, err := wantedOn(r, c)
+	w, err := wantedOn(r, c, repositoryIn(rs))
 	if err != nil {
 		return model.NewPlan(r, model.Destroy), err
 	}

@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says what `restore --missing` looks for, and from which backups. It reads only records.
+// This file says what `restore --missing` looks for, and from which backups.
 
 // wanted has what a host should have.
 type wanted struct {
@@ -31,6 +31,8 @@ type wanted struct {
 type savedPlace struct {
 	source.Place
 	backup backups.Archive
+	// isFallback is true if a newer backup had the place, and its repository has forgotten that snapshot.
+	isFallback bool
 }
 
 // RestoreMissing returns the command that puts back what a host lacks.
@@ -53,7 +55,8 @@ func checkMissing(r model.Request) error {
 }
 
 // wantedOn returns what the backups of a request's host have, as far as the config still has a source for it.
-func wantedOn(r model.Request, c model.Cluster) (w wanted, err error) {
+// repository is the zero value until the host has listed its snapshots. That list can change the backup of a place, but adds no place.
+func wantedOn(r model.Request, c model.Cluster, repository listed) (w wanted, err error) {
 	w = wanted{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
 	if err := cmp.Or(checkMissing(r), c.RequireNode(w.host)); err != nil {
 		return w, err
@@ -76,10 +79,12 @@ func wantedOn(r model.Request, c model.Cluster) (w wanted, err error) {
 	}
 	w.host = hosts[0]
 	for _, name := range prose.Unique(names) {
-		w.add(series[name])
+		w.add(series[name], repository)
 	}
 	for _, stack := range slices.Sorted(maps.Keys(w.projects)) {
-		w.chooseServers(series[source.StackName(stack)][0])
+		ofStack := series[source.StackName(stack)]
+		newestLeft := slices.IndexFunc(ofStack, func(a backups.Archive) bool { return !repository.hasForgotten(a) })
+		w.chooseServers(ofStack[max(newestLeft, 0)])
 	}
 	slices.SortStableFunc(w.places, func(a, b savedPlace) int { return cmp.Compare(a.Path, b.Path) })
 	w.places = slices.CompactFunc(w.places, func(a, b savedPlace) bool { return a.Path == b.Path })
@@ -87,7 +92,7 @@ func wantedOn(r model.Request, c model.Cluster) (w wanted, err error) {
 }
 
 // add takes the usable backups of one series, the newest first. A place that the newest one has lost comes from an older one.
-func (w *wanted) add(series []backups.Archive) {
+func (w *wanted) add(series []backups.Archive, repository listed) {
 	newest := series[0]
 	_, isAccepted := newest.Notes.Of(source.LossAccepted)
 	switch {
@@ -112,17 +117,40 @@ func (w *wanted) add(series []backups.Archive) {
 			now, _ := newest.Source.Layout.Find(p.Key())
 			isLost := now.Lost != nil || nearest(absent, cmp.Or(p.Link, p.Path)) != ""
 			if had, isFound := found[p.Key()]; p.Lost == nil && (i == 0 || isLost && (!isFound || !had.HasFiles && p.HasFiles)) {
-				found[p.Key()] = savedPlace{p, a}
+				found[p.Key()] = savedPlace{Place: p, backup: a}
 				hasLost = i > 0
 			}
 		}
 		for _, p := range placesOf(a) { // A folder without files of its own has gone with the others, and has their owner.
 			if _, isFound := found[p.Key()]; hasLost && !isFound && !p.HasFiles && a.Source.Kind == source.Compose {
-				found[p.Key()] = savedPlace{p, a}
+				found[p.Key()] = savedPlace{Place: p, backup: a}
 			}
 		}
 	}
-	w.places = slices.AppendSeq(w.places, maps.Values(found))
+
+	for _, p := range found {
+		w.places = append(w.places, p.orFallback(series, repository))
+	}
+}
+
+// orFallback returns the place from the next older backup of its series, if the repository has forgotten the snapshot of its own.
+// If no older backup has the place, it stays as it is, and the plan refuses it.
+func (p savedPlace) orFallback(series []backups.Archive, repository listed) savedPlace {
+	if !repository.hasForgotten(p.backup) {
+		return p
+	}
+
+	for _, a := range series {
+		if backups.Older(a, p.backup) >= 0 || repository.hasForgotten(a) {
+			continue
+		}
+		for _, older := range placesOf(a) {
+			if older.Path == p.Path && older.Lost == nil && (older.HasFiles || !p.HasFiles) {
+				return savedPlace{Place: older, backup: a, isFallback: true}
+			}
+		}
+	}
+	return p
 }
 
 // chooseServers ties the dumps of a stack's servers to that stack, also if a source names their container. If the stack's archive has a

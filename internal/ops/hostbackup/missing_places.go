@@ -85,6 +85,9 @@ func (f *refill) planPlaces() (steps, clean []model.Step) {
 	var batches []*batch
 	for _, g := range gaps {
 		batches = f.place(g, batches)
+		if g.isFallback {
+			f.warnOfFallback(g.backup)
+		}
 	}
 	var disks []string
 	for _, b := range batches {
@@ -96,6 +99,15 @@ func (f *refill) planPlaces() (steps, clean []model.Step) {
 		clean = append(clean, f.host.step(id, missingCleanScript, source.Part{}, disks...).AsCleanup().Tolerated())
 	}
 	return steps, clean
+}
+
+// warnOfFallback says once that an older backup takes the place of a forgotten snapshot.
+func (f *refill) warnOfFallback(older backups.Archive) {
+	text := "The newest backup of " + older.File + " is no longer in its repository, so that of " + f.cluster.FormatTime(older.Taken()) +
+		" takes its place"
+	if !slices.ContainsFunc(f.plan.Findings, func(had model.Finding) bool { return had.Text == text }) {
+		f.plan.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{older.Run, "fallback"}, Text: text})
+	}
 }
 
 // findGaps returns the places to put back, and notes why the others stay. A place without files comes back only for its owner and

@@ -82,6 +82,25 @@ func lacks(a backups.Archive, c model.Cluster, from string, rs model.Results) ob
 	return obstacle{"the snapshot of backup " + a.Run + " is no longer in " + r.address, archives.SeeBackups(c)}
 }
 
+// lacksOrOffers is lacks for a request that names a backup. For a forgotten snapshot, it offers the next older backup of the series.
+func lacksOrOffers(r model.Request, a backups.Archive, c model.Cluster, from string, rs model.Results) obstacle {
+	why := lacks(a, c, from, rs)
+	found := repositoryIn(rs)
+	if !found.hasForgotten(a) {
+		return why
+	}
+
+	for _, older := range archives.Listed(c) {
+		isEarlier := older.Cluster == a.Cluster && older.Series() == a.Series() && backups.Older(older, a) < 0
+		if isEarlier && archives.IsUsable(older) && !found.hasForgotten(older) {
+			again := model.Request{Operation: r.Operation, Args: []string{older.Run}, Flags: r.Plain().Flags, Cluster: c.Name}
+			why.fix = model.Offer("For the backup before it, of "+c.FormatTime(older.Taken())+", type %s.", model.Typed(model.Command(again)))
+			break
+		}
+	}
+	return why
+}
+
 // listed is what a script has found in a repository. It has no id if the repository didn't open, and no snapshots if they weren't listed.
 type listed struct {
 	id        string
@@ -104,6 +123,18 @@ func readRepository(res model.Result) listed {
 }
 
 func (l listed) has(id string) bool { return l.snapshots[id[:min(len(id), listedLength)]] }
+
+// repositoryIn returns what the probe of a restore has found in its repository. A restore has at most one such probe.
+func repositoryIn(rs model.Results) listed {
+	res, _ := rs.Of(probeRepository, "")
+	return readRepository(res)
+}
+
+// hasForgotten reports whether this is the repository of a backup, and no longer has its snapshot.
+func (l listed) hasForgotten(a backups.Archive) bool {
+	s := archives.SnapshotOf(a)
+	return s != nil && s.RepositoryID == l.id && l.snapshots != nil && !l.has(s.ID)
+}
 
 // valuesOf returns the values of all lines of a result that have a key.
 func valuesOf(res model.Result, key string) (values []string) {

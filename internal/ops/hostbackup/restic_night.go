@@ -35,8 +35,11 @@ const (
 // expectedID returns the ID that the repository must have, or "" for any. A new address in the config may lead anywhere. At the old
 // address, another repository is only accepted by a person, and after a run has reported it.
 func (r repository) expectedID(c model.Cluster) string {
-	last := lastSnapshot(archives.SnapshotsOf(c, r.host))
-	if last.Repository != r.address || last.State == source.Vanished && !c.Scheduled && !c.Unattended {
+	all := archives.SnapshotsOf(c, r.host)
+	last := lastSnapshot(all)
+	isReported := last.State == source.Vanished && !slices.ContainsFunc(all, archives.HasSnapshot)
+	isByPerson := !c.Scheduled && !c.Unattended
+	if last.Repository != r.address || (isReported && isByPerson) {
 		return ""
 	}
 	return last.RepositoryID
@@ -91,8 +94,8 @@ func lastSnapshot(snapshots []backups.Archive) source.Snapshot {
 	return *archives.SnapshotOf(snapshots[0])
 }
 
-// withChecks adds the checks of the repositories of some hosts to a plan's steps. A check locks its repository. So hosts that may share one
-// check it after all backups, and one after the other.
+// withChecks adds the checks of the repositories of some hosts to a plan's steps. Each follows the backups of its host. A check locks its
+// repository, so hosts that may share one check it after all backups, and one after the other.
 func withChecks(steps []model.Step, c model.Cluster, checks []model.Step) []model.Step {
 	addresses := map[string]bool{}
 	for _, s := range checks {
@@ -212,9 +215,39 @@ func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 				s.State = source.Released
 			}
 		})
+		n.clearSuspects(v, c, p.Series, released)
 		nights[work.Node] = n
 	}
 	return nights
+}
+
+// clearSuspects verifies the earlier backups that were suspect only because of their repository, once a check has passed with their
+// snapshots in it. Each has to be as large as tonight's backup of its series has to be.
+func (n *night) clearSuspects(v *model.Verdict, c model.Cluster, tonight []model.SeriesWork, released []string) {
+	if n.why.isSet() {
+		return
+	}
+
+	cleared := 0
+	for _, a := range archives.SnapshotsOf(c, n.host) {
+		s := n.stateOf(*archives.SnapshotOf(a))
+		isSound := s.State == source.InRepository && !slices.Contains(released, s.ID)
+		if a.Verdict != backups.Suspect || a.OnlySmall || !isSound {
+			continue
+		}
+
+		i := slices.IndexFunc(tonight, func(work model.SeriesWork) bool { return work.Node == a.Node && work.Part.Name() == a.File })
+		if i < 0 || doubt(tonight[i], a).isSet() {
+			continue
+		}
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Verdict: backups.Verified})
+		cleared++
+	}
+
+	if cleared > 0 {
+		v.Account.Remarks = append(v.Account.Remarks, "The repository of "+n.host+" has passed its check, so "+
+			prose.Count(cleared, "earlier backup")+" "+prose.IsOrAre(cleared)+" no longer suspect")
+	}
 }
 
 var refusesToDelete = regexp.MustCompile(`(?i)\b403\b|forbidden|denied|not permitted`)

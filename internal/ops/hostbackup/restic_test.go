@@ -197,3 +197,97 @@ func TestARepositoryThatStallsIsNotDamaged(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichSuspectSnapshotsACheckClears(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		change    func(w *weeks, a *backups.Archive)
+		isCleared bool
+	}{
+		{"it was called lost", func(_ *weeks, a *backups.Archive) { a.Source.Snapshot.State = source.Vanished }, true},
+		{"an earlier check has found it", func(*weeks, *backups.Archive) {}, true},
+		{"its repository was damaged", func(_ *weeks, a *backups.Archive) { a.Source.Snapshot.State = source.Flawed }, true},
+		{"it is lost", func(w *weeks, a *backups.Archive) {
+			a.Source.Snapshot.State = source.Vanished
+			w.snapshots = w.snapshots[:1]
+		}, false},
+		{"it waits for an approver", func(_ *weeks, a *backups.Archive) { a.OnlySmall = true }, false},
+		{"it is far too small", func(_ *weeks, a *backups.Archive) { a.Source.Snapshot.Bytes = 1 << 20 }, false},
+		{"it has no files", func(_ *weeks, a *backups.Archive) { a.Files = "0" }, false},
+	} {
+		w := newWeeks(t, 1<<30)
+		w.night(byRetention)
+		w.night(byRetention)
+		w.History.Archives[0].Verdict = backups.Suspect
+		tt.change(w, &w.History.Archives[0])
+
+		w.night(byRetention)
+		if a := w.History.Archives[1]; a.Good() != tt.isCleared {
+			t.Errorf("%s: the backup is %s, and its snapshot %q", tt.name, a.Verdict, a.Source.Snapshot.State)
+		}
+	}
+}
+
+func TestOnlyAPersonAcceptsAnotherRepositoryAndOnlyAfterItWasReported(t *testing.T) {
+	for _, tt := range []struct {
+		missing                 int
+		isScheduled, acceptsAny bool
+	}{
+		{missing: 0},
+		{missing: 1},
+		{missing: 2, acceptsAny: true},
+		{missing: 2, isScheduled: true},
+	} {
+		w := newWeeks(t, 1<<30)
+		w.night(byRetention)
+		w.night(byRetention)
+		for _, a := range w.History.Archives[:tt.missing] {
+			a.Source.Snapshot.State = source.Vanished
+		}
+		w.Scheduled = tt.isScheduled
+
+		r, _ := repositoryOn(w.Cluster, "web1")
+		if id := r.expectedID(w.Cluster); (id == "") != tt.acceptsAny {
+			t.Errorf("%+v: the repository must have the ID %q", tt, id)
+		}
+	}
+}
+
+func TestAPlaceOfAForgottenSnapshotComesFromTheNextOlderOne(t *testing.T) {
+	night := func(day int, id string, paths ...string) backups.Archive {
+		part := source.Part{Kind: source.Paths, Snapshot: &source.Snapshot{RepositoryID: "ours", ID: id}}
+		for _, name := range paths {
+			part.Layout.Places = append(part.Layout.Places, source.Place{Path: name, HasFiles: true})
+		}
+		return backups.Archive{Run: id, At: time.Date(2027, 1, day, 3, 0, 0, 0, time.UTC), Source: &part}
+	}
+	series := []backups.Archive{
+		night(3, "third", "/srv/new", "/srv/photos"),
+		night(2, "second", "/srv/photos"),
+		night(1, "first", "/srv/old", "/srv/photos"),
+	}
+
+	for _, tt := range []struct {
+		repository listed
+		want       string
+	}{
+		{listed{}, "/srv/new third, /srv/photos third"},
+		{listed{"ours", map[string]bool{"first": true, "second": true, "third": true}}, "/srv/new third, /srv/photos third"},
+		{listed{"ours", map[string]bool{"first": true, "second": true}}, "/srv/new third, /srv/photos second"},
+		{listed{"ours", map[string]bool{"first": true}}, "/srv/new third, /srv/photos first"},
+		{listed{"ours", map[string]bool{}}, "/srv/new third, /srv/photos third"},
+		{listed{"another", map[string]bool{"first": true}}, "/srv/new third, /srv/photos third"},
+	} {
+		var w wanted
+		w.add(series, tt.repository)
+
+		var chosen []string
+		for _, p := range w.places {
+			chosen = append(chosen, p.Path+" "+p.backup.Run)
+		}
+		slices.Sort(chosen)
+		if got := strings.Join(chosen, ", "); got != tt.want {
+			t.Errorf("with %v, the places are %s, want %s", tt.repository, got, tt.want)
+		}
+	}
+}

@@ -138,7 +138,7 @@ func (t *target) supply(p *model.Plan, r model.Request, c model.Cluster, rs mode
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
 		p.Findings.Add(archives.Doubts(a)...)
-		if why := lacks(a, c, t.site.host, rs); why.isSet() {
+		if why := lacksOrOffers(r, a, c, t.site.host, rs); why.isSet() {
 			p.Findings.StopAt(t.site.host, why.why, why.fix)
 		}
 		return

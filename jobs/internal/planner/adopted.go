@@ -65,6 +65,14 @@ func (p *Planner) guardAdopted(op model.Operation, r runs.Run, c model.Cluster, 
 		return
 	}
 	loaded := hostbackup.Adopted(r.Request, c)
+	for _, work := range plan.Series { // An older backup may have taken the place of a snapshot that restic has forgotten.
+		a, err := archives.Recorded(c, work.Backup)
+		isLoaded := err == nil && work.Obstacle == "" && r.Request.Has(archives.FlagMissing)
+		if isLoaded && a.AdoptedFrom != "" && !slices.ContainsFunc(loaded, func(had backups.Archive) bool { return had.Run == a.Run }) {
+			loaded = append(loaded, a)
+		}
+	}
+
 	sum := plan.FactByKey("sha256").Value // An import may name its archive by a path.
 	if i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 && len(loaded) == 0 {
 		if a := c.History.Archives[i]; a.AdoptedFrom != "" && a.File == "" {
