@@ -139,6 +139,7 @@ func (a Archive) With(news Archive) Archive {
 	if news.NotRestored.After(a.NotRestored) {
 		a.NotRestored = news.NotRestored
 	}
+
 	if news.Path != "" { // The archive was moved.
 		a.Path = news.Path
 		// The person who made the archive has exported to the same file again, and so no longer claims the old one.
@@ -146,6 +147,7 @@ func (a Archive) With(news Archive) Archive {
 			a.Replaced = true
 		}
 	}
+
 	if found := news.snapshot(); found != nil && a.snapshot() != nil {
 		part := *a.Source
 		part.Snapshot = found
@@ -154,6 +156,7 @@ func (a Archive) With(news Archive) Archive {
 	if a.snapshot() != nil && news.Verdict == Verified { // A check of the repository has cleared a suspect snapshot.
 		a.Verdict = Verified
 	}
+
 	a.Copies = slices.Clone(a.Copies)
 	for _, c := range news.Copies {
 		i := slices.IndexFunc(a.Copies, func(old Copy) bool { return old.Place == c.Place })
@@ -167,6 +170,7 @@ func (a Archive) With(news Archive) Archive {
 			a.Copies = append(a.Copies, c)
 		}
 	}
+
 	if news.Gone != "" && a.Gone == "" {
 		a.Gone, a.GoneAt = news.Gone, news.GoneAt
 	}
@@ -215,7 +219,7 @@ func (a Archive) Word() string {
 	switch s := a.snapshot(); {
 	case s != nil && !placeOf(s).Good():
 		return placeOf(s).Seen
-	case a.IsInUnreachableRepository():
+	case a.Verdict == Verified && a.IsInUnreachableRepository():
 		return string(source.Unreachable)
 	case s == nil && a.Spoiled():
 		return a.Seen

@@ -35,6 +35,7 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "@" + c.Name + " has no backups yet.",
 			Next: archives.TakeOneOnHosts(c).And(ifLost(c))}
 	}
+
 	states := archives.States(rs, archives.ListID, backups.OnNodes(archives.Listed(c)))
 	c, news := archives.WithStates(c, states)
 	all := archives.Listed(c)
@@ -42,9 +43,11 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		return r.Has(model.FlagNode) && a.Node != r.Flag(model.FlagNode)
 	})
 	slices.SortStableFunc(chosen, func(a, b backups.Archive) int { return cmp.Or(b.Taken().Compare(a.Taken()), a.At.Compare(b.At)) })
+
 	shown := chosen[:min(len(chosen), maxListed)]
 	rows := hostRows(c, shown)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: news}
+
 	v.Account.Result = archives.LastBackup(c)
 	newest := slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestGood(c)), backups.Archive.IsInUnreachableRepository)
 	if len(newest) > 1 {
@@ -56,6 +59,7 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	if len(chosen) < len(all) {
 		v.Account.Result += fmt.Sprintf(", and %d of them fit", len(chosen))
 	}
+
 	if len(chosen) == 0 {
 		v.Next = archives.SeeBackups(c)
 	}

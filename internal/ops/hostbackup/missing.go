@@ -137,10 +137,7 @@ func (f *refill) add(part source.Part, from backups.Archive) int {
 	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Backup: from.Run})
 	f.isRefilled[from.Source.Stack] = true
 	for _, n := range from.Notes.Gaps() {
-		text := "The backup of " + from.File + ": " + n.String()
-		if !slices.ContainsFunc(f.plan.Findings, func(had model.Finding) bool { return had.Text == text }) {
-			f.plan.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{from.Run, string(n.Kind)}, Text: text})
-		}
+		warnOnce(&f.plan, "The backup of "+from.File+": "+n.String(), model.Advice{}, from.Run, string(n.Kind))
 	}
 	return len(f.plan.Series) - 1
 }

@@ -101,13 +101,11 @@ func (f *refill) planPlaces() (steps, clean []model.Step) {
 	return steps, clean
 }
 
-// warnOfFallback says once that an older backup takes the place of a forgotten snapshot.
+// warnOfFallback says that an older backup takes the place of a forgotten snapshot.
 func (f *refill) warnOfFallback(older backups.Archive) {
 	text := "The newest backup of " + older.File + " is no longer in its repository, so that of " + f.cluster.FormatTime(older.Taken()) +
 		" takes its place"
-	if !slices.ContainsFunc(f.plan.Findings, func(had model.Finding) bool { return had.Text == text }) {
-		f.plan.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{older.Run, "fallback"}, Text: text})
-	}
+	warnOnce(&f.plan, text, model.Advice{}, older.Run, "fallback")
 }
 
 // findGaps returns the places to put back, and notes why the others stay. A place without files comes back only for its owner and

@@ -191,6 +191,8 @@ type night struct {
 	flaw      source.Portion
 	// next has the facts that the new snapshots pass on.
 	next source.Snapshot
+	// minSizes has, by the name of a series, the size that follows from the backups which this night has cleared.
+	minSizes map[string]int64
 }
 
 // judgeNights reads the check of each repository of a backup. It adds the changes of earlier records to the verdict.
@@ -222,14 +224,15 @@ func judgeNights(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 }
 
 // clearSuspects verifies the earlier backups that were suspect only because of their repository, once a check has passed with their
-// snapshots in it. Each has to be as large as tonight's backup of its series has to be.
+// snapshots in it. Nobody has compared their sizes yet. So it goes from the oldest to the newest, and one that has shrunk stays suspect.
 func (n *night) clearSuspects(v *model.Verdict, c model.Cluster, tonight []model.SeriesWork, released []string) {
 	if n.why.isSet() {
 		return
 	}
 
 	cleared := 0
-	for _, a := range archives.SnapshotsOf(c, n.host) {
+	n.minSizes = map[string]int64{}
+	for _, a := range slices.Backward(archives.SnapshotsOf(c, n.host)) {
 		s := n.stateOf(*archives.SnapshotOf(a))
 		isSound := s.State == source.InRepository && !slices.Contains(released, s.ID)
 		if a.Verdict != backups.Suspect || a.OnlySmall || !isSound {
@@ -237,10 +240,13 @@ func (n *night) clearSuspects(v *model.Verdict, c model.Cluster, tonight []model
 		}
 
 		i := slices.IndexFunc(tonight, func(work model.SeriesWork) bool { return work.Node == a.Node && work.Part.Name() == a.File })
-		if i < 0 || doubt(tonight[i], a).isSet() {
+		if i < 0 || doubt(n.withMinSize(tonight[i]), a).isSet() {
 			continue
 		}
+
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Verdict: backups.Verified})
+		c.History.Sizes = []int64{archives.DataSize(a)}
+		n.minSizes[a.File] = archives.MinSize(c)
 		cleared++
 	}
 
@@ -248,6 +254,12 @@ func (n *night) clearSuspects(v *model.Verdict, c model.Cluster, tonight []model
 		v.Account.Remarks = append(v.Account.Remarks, "The repository of "+n.host+" has passed its check, so "+
 			prose.Count(cleared, "earlier backup")+" "+prose.IsOrAre(cleared)+" no longer suspect")
 	}
+}
+
+// withMinSize raises the size that the plan expects of a series to that which follows from its last cleared backup.
+func (n *night) withMinSize(work model.SeriesWork) model.SeriesWork {
+	work.MinSize = max(work.MinSize, n.minSizes[work.Part.Name()])
+	return work
 }
 
 var refusesToDelete = regexp.MustCompile(`(?i)\b403\b|forbidden|denied|not permitted`)
@@ -295,6 +307,8 @@ func (n *night) complete(a *backups.Archive, seen map[string]string, c model.Clu
 	switch {
 	case s.State == source.Vanished:
 		return obstacle{"the repository has lost its snapshot", model.Advise("Find out who removes snapshots from %s.", n.address)}
+	case s.State == source.Unreachable:
+		return obstacle{"it is suspect, because its repository didn't open afterwards: " + n.why.why, n.why.fix}
 	case s.State == source.Flawed && !n.isDamaged:
 		return obstacle{"it is suspect, because its repository was damaged, and couldn't be checked again: " + n.why.why, n.why.fix}
 	case s.State == source.Flawed:

@@ -69,17 +69,12 @@ func probesOfRepository(c model.Cluster, from string, all ...backups.Archive) []
 
 // warnOfSnapshot says what a restore from a snapshot may get wrong. isNewHost is true unless the host still has its users.
 func warnOfSnapshot(p *model.Plan, a backups.Archive, isNewHost bool) {
-	warn := func(subject, text string, fix model.Advice) {
-		if !slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Text == text }) {
-			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{subject}, Text: text, Fix: fix})
-		}
-	}
 	s := cmp.Or(archives.SnapshotOf(a), &source.Snapshot{})
 	if s.State == source.Flawed {
 		p.Findings.Warn("The repository "+s.Repository+" is damaged, so the restore may fail", model.Advice{})
 	}
 	if s.ID != "" && isNewHost && a.Source.Kind != source.Compose { // A container knows its users by number.
-		warn("owners", "restic restores owners by their numbers, which may be other users on a new host",
-			model.Advise("Check the owners afterwards, and correct them with chown."))
+		warnOnce(p, "restic restores owners by their numbers, which may be other users on a new host",
+			model.Advise("Check the owners afterwards, and correct them with chown."), "owners")
 	}
 }

@@ -65,8 +65,8 @@ func (w *weeks) answer(steps []model.Step) (rs model.Results) {
 	return rs
 }
 
-// run plays an operation, and records its verdict.
-func (w *weeks) run(op model.Operation, args ...string) model.Verdict {
+// judge plays an operation, and returns its verdict.
+func (w *weeks) judge(op model.Operation, args ...string) model.Verdict {
 	w.t.Helper()
 	r := model.Request{Operation: op.Name, Cluster: w.Name, Args: args}
 	checks, err := op.Checks(r, w.Cluster)
@@ -76,7 +76,13 @@ func (w *weeks) run(op model.Operation, args ...string) model.Verdict {
 	}
 	stored := w.Cluster
 	stored.History.Archives = archives.NeededForVerdict(r, w.Cluster, p, false)
-	v := op.Judge(r, stored, p, w.answer(p.Steps))
+	return op.Judge(r, stored, p, w.answer(p.Steps))
+}
+
+// run plays an operation that has to succeed, and records its verdict.
+func (w *weeks) run(op model.Operation, args ...string) model.Verdict {
+	w.t.Helper()
+	v := w.judge(op, args...)
 	if v.Outcome != model.Succeeded || v.Concern {
 		w.t.Fatalf("night %d: %s", w.nights, v.Summary)
 	}
@@ -225,6 +231,32 @@ func TestWhichSuspectSnapshotsACheckClears(t *testing.T) {
 		if a := w.History.Archives[1]; a.Good() != tt.isCleared {
 			t.Errorf("%s: the backup is %s, and its snapshot %q", tt.name, a.Verdict, a.Source.Snapshot.State)
 		}
+	}
+}
+
+func TestALossAmongTheSuspectNightsIsFoundWhenTheyAreCleared(t *testing.T) {
+	w := newWeeks(t, 1<<30)
+	for range 3 {
+		w.night(byRetention)
+	}
+	for i := range w.History.Archives {
+		w.History.Archives[i].Verdict = backups.Suspect
+	}
+
+	// The tree has lost most of its files before the third night.
+	w.bytes = 1 << 20
+	w.History.Archives[0].Source.Snapshot.Bytes = w.bytes
+	w.Run, w.Asked = "tonight", w.Asked.AddDate(0, 0, 1)
+	v := w.judge(Take)
+
+	var judged []string
+	for _, a := range v.Archives {
+		if a.Verdict != "" {
+			judged = append(judged, cmp.Or(a.Run, "tonight")+" "+a.Verdict)
+		}
+	}
+	if got := strings.Join(judged, ", "); got != "run1 verified, run2 verified, tonight suspect" || v.Outcome == model.Succeeded {
+		t.Errorf("the run has %s, with %s", v.Outcome, got)
 	}
 }
 

@@ -84,6 +84,13 @@ const (
 // findingRepeated is the key of the warnings that a restore's result repeats.
 const findingRepeated = "restore"
 
+// warnOnce adds such a warning to a plan, unless the plan has its text already.
+func warnOnce(p *model.Plan, text string, fix model.Advice, subjects ...string) {
+	if !slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Text == text }) {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: subjects, Text: text, Fix: fix})
+	}
+}
+
 // effectOfRestore returns Change for a database or a file that is set beside the live one on its own host. On another host, the
 // dump's SQL would run with the rights of a superuser that it hasn't had before, and other people could read the file.
 // The same holds in another container.

@@ -160,6 +160,7 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *nigh
 	}
 	if work.Part.Snapshot != nil {
 		why = n.complete(&a, seen, c)
+		work = n.withMinSize(work)
 	}
 	if !work.Part.Kind.HasServers() && describePlaces(&a, work, res.Output, c) {
 		work.MinSize = 0

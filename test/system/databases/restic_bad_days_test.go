@@ -177,7 +177,7 @@ func TestADamagedRepositoryIsBadUntilItIsRepaired(t *testing.T) {
 		n.Run(`mv `+onTheNAS+`/data/*/$1 /root`, pack[1])
 		s.do("backup", runs.Failed, "is damaged")
 		s.byHand(repair[1])
-		s.do("backup", runs.Succeeded)
+		s.do("backup", runs.Succeeded, "no longer suspect")
 		s.quietly("backups rehearse latest")
 		s.do("restore latest --of /srv/photos", runs.Succeeded, "3 files")
 

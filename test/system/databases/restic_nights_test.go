@@ -42,6 +42,34 @@ func TestTwoHostsWithTheirOwnRepositoriesComeBack(t *testing.T) {
 	}
 }
 
+func TestTwoHostsOnTheirBadNights(t *testing.T) {
+	sweep.Nightly(t)
+	s := newTwoHosts(t)
+	n := s.web1
+
+	// alsbot is killed while web1 is still at work. The check waits for that backup all the same.
+	s.intercept("backup", "touch /tmp/held; until test -e /tmp/go; do sleep 0.1; done")
+	id := s.Ask("backup")
+	s.Until(id, func(runs.Run) bool { return n.Has("/tmp/held") })
+	s.Kill()
+	s.Restart()
+	n.Run("touch /tmp/go")
+	s.ends(id, runs.Succeeded, "2 of 2 backups verified")
+
+	// The file server goes away between the snapshot and its check.
+	s.intercept("list", `$real "$@"; rm /usr/local/bin/restic; mv /mnt/nas/restic /mnt/nas/away; exit`)
+	s.night(runs.Failed, "No backup of /srv/photos on web1.*didn't open afterwards", "1 of 2 backups verified")
+	s.says("web1 can't open .* backups take --node web1 @web", "problems")
+	s.says("the last backup of /srv/photos on web1 is suspect", "problems")
+	n.Run("mv /mnt/nas/away /mnt/nas/restic")
+	s.do("backups take --node web1", runs.Succeeded, "1 earlier backup is no longer suspect")
+	s.says("^No problem", "problems")
+
+	// A dead host costs only its own backup.
+	s.Nodes[1].Run("systemctl stop ssh; pkill -9 sshd || true")
+	s.do("backup", runs.Failed, "No backup of .* on web2", "1 of 2 backups verified on web1")
+}
+
 // 1.6.0 listed a repository while the backup was still at work, and called the new snapshot lost.
 func TestSnapshotsThatWereWronglyCalledLostCountAgain(t *testing.T) {
 	sweep.Nightly(t)

@@ -72,6 +72,7 @@ done <"$temp/paths"
 must dump save
 
 # With status 3, the snapshot lacks some files. That is no fault if they were deleted while restic ran. It skips a whole path in silence.
+# An error in JSON that is left here has a form that errors.pl doesn't know.
 errors=$(cat "$temp/errors")
 case $(cat "$temp/status"):$errors in
 *'does not exist, skipping'* | *'"message_type":"error"'*) refuse backup "$errors" ;;
