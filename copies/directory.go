@@ -2,8 +2,6 @@ package copies
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -167,20 +165,7 @@ func (d directory) Size(ctx context.Context, name string) (int64, error) {
 
 // Check reads the whole file.
 func (d directory) Check(ctx context.Context, name string, c backups.Copy) error {
-	f, err := d.Open(ctx, name, 0)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	sum := sha256.New()
-	n, err := io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, 1<<20))
-	if err != nil {
-		return fmt.Errorf("reading %s on the alsbot host: %w", c.Place, err)
-	}
-	if n != c.Size || hex.EncodeToString(sum.Sum(nil)) != c.SHA256 {
-		return fmt.Errorf("%s on the alsbot host: %w: move it away", c.Place, ErrOther)
-	}
-	return nil
+	return Compare(ctx, d, name, c)
 }
 
 func (d directory) Remove(ctx context.Context, name string, c backups.Copy) error {

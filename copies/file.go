@@ -54,7 +54,7 @@ func (f *file) Drop() error                 { return f.guard.do(f.drop) }
 // open opens and locks the partial file. If an unencrypted copy of the wanted size already exists, it opens that copy instead.
 func (f *file) open() (err error) {
 	name := PartName(f.want.Name)
-	if len(f.want.Recipients) == 0 { // An encrypted copy can't be compared, and is replaced.
+	if len(f.want.Recipients) == 0 && !f.want.Replaces { // An encrypted copy can't be compared, and is replaced.
 		if info, err := f.dir.Lstat(f.want.Name); err == nil {
 			name = f.want.Name
 			f.whole = true

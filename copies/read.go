@@ -84,3 +84,23 @@ func (s *source) Read(p []byte) (int, error) {
 	}
 	return n, err
 }
+
+// Compare reads a copy as it is stored, so an encrypted one needs no key. It returns ErrOther unless the copy has its recorded SHA-256.
+func Compare(ctx context.Context, place Place, name string, c backups.Copy) error {
+	f, err := place.Open(ctx, name, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+
+	sum := sha256.New()
+	n, err := io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, 1<<20))
+	if err != nil {
+		return fmt.Errorf("reading %s: %w", c.Place, err)
+	}
+
+	if n != c.Size || hex.EncodeToString(sum.Sum(nil)) != c.SHA256 {
+		return fmt.Errorf("%s: %w", c.Place, ErrOther)
+	}
+	return nil
+}

@@ -89,8 +89,11 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	if err != nil {
 		return err
 	}
+
+	// The reading comes first, so that retention keeps a sound copy in the place of a damaged one. Each step deserves its try.
+	notRead := u.readWeekly(ctx, s)
 	gone, err := u.removeOld(ctx, s)
-	return errors.Join(err, u.forgetCopies(ctx, s, gone), u.checkReturned(ctx, s), u.describeCopies(ctx, c, place, s.backups),
+	return errors.Join(notRead, err, u.forgetCopies(ctx, s, gone), u.checkReturned(ctx, s), u.describeCopies(ctx, c, place, s.backups),
 		place.Tidy(ctx, now.Add(-partsStay)))
 }
 
@@ -229,7 +232,7 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 		return err
 	}
 	return errors.Join(fmt.Errorf("%w. Retention removes no copies now", err),
-		u.tellOfCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Altered, SeenAt: now}}}},
+		u.tellOfCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Damaged, SeenAt: now}}}},
 			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", "", now))
 }
 

@@ -120,6 +120,9 @@ func copyStep(id model.StepID, c model.Cluster, a backups.Archive, to model.Host
 	if len(c.Recipients) > 0 {
 		s.Save.Name += backups.SealedSuffix
 	}
+	s.Save.Replaces = slices.ContainsFunc(a.Copies, func(one backups.Copy) bool {
+		return one.Place == s.Save.Place() && one.Seen == backups.Damaged
+	})
 	return s
 }
 

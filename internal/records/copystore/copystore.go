@@ -15,6 +15,8 @@ type Location struct {
 	Removing []string `json:"removing,omitempty"`
 	// Refused is the last day on which the location has refused a removal.
 	Refused time.Time `json:"refused,omitzero"`
+	// Read is when the newest copy of each series was last read back.
+	Read time.Time `json:"read,omitzero"`
 	// Vanished has the copies that have vanished at least once, for as long as their backups list them.
 	Vanished map[string]Loss `json:"vanished,omitempty"`
 	// Episode describes the losses since the last alert about a new cause.
