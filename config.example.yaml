@@ -145,6 +145,9 @@ clusters:
       # alsbot doesn't keep or copy an archive that is larger than this. The limit protects your
       # disks from a host that reports a wrong size. Default: 1TiB.
       max_size: 1TiB
+      # The longest time for which a backup locks tables without transactions, or pauses a container whose
+      # database it can't dump. With 0, it does neither, and such backups are incomplete. Default: 15s.
+      max_pause: 15s
       # How much a backup may differ from the usual one, which is the median of the last seven. With
       # 0.5, an archive under half the usual size is suspect. alsbot also alerts when the size or
       # the duration is under half or over double the usual value. Default: 0.5.

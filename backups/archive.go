@@ -65,6 +65,15 @@ type Archive struct {
 	Unpacked int64        `json:"unpacked,omitempty"`
 	// Notes says what the file of a source lacks, and what else people should know before they restore it.
 	Notes source.Notes `json:"notes,omitempty"`
+	// AcceptedGaps has the gaps that somebody has accepted for the series, whether or not this backup has them.
+	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
+	// Overruns has the time that a pause or a lock would have needed, for each that didn't fit. The key is a container, or "tables".
+	Overruns map[string]time.Duration `json:"overruns,omitempty"`
+	// Rows counts the rows of a database, up to source.MaxCounted in each table. It is 0 in the records of 1.6.0.
+	Rows int64 `json:"rows,omitempty"`
+	// Trouble says, as a clause, why a backup couldn't even be tried. Fix says in whole sentences what to do about that.
+	Trouble string `json:"trouble,omitempty"`
+	Fix     string `json:"fix,omitempty"`
 	// Leftover is the path at which a failed step may have left an unfinished file.
 	Leftover string `json:"leftover,omitempty"`
 
@@ -126,6 +135,13 @@ const (
 	Suspect  = "suspect"
 	Failed   = "failed"
 )
+
+// Incomplete is the word for a verified backup with a gap. It is no verdict, because retention, copies and `latest` treat such a backup
+// like any verified one.
+const Incomplete = "incomplete"
+
+// IsIncomplete reports whether the backup is verified, and lacks data that nobody has given up.
+func (a Archive) IsIncomplete() bool { return a.Verdict == Verified && len(a.Notes.Gaps()) > 0 }
 
 // With returns the archive with the fields that are set in news replaced. A copy in news is a new copy if it has a SHA-256, and
 // otherwise a reading of a known copy.
@@ -214,7 +230,7 @@ func (a Archive) LeftOut() string {
 }
 
 // Word returns the one word for the archive's state: the result of the last
-// reading, "unloadable" after a failed rehearsal, or else the verdict.
+// reading, "unloadable" after a failed rehearsal, "incomplete", or else the verdict.
 func (a Archive) Word() string {
 	switch s := a.snapshot(); {
 	case s != nil && !placeOf(s).Good():
@@ -226,6 +242,9 @@ func (a Archive) Word() string {
 	}
 	if a.Verdict == Verified && a.FailedRehearsal() {
 		return "unloadable"
+	}
+	if a.IsIncomplete() {
+		return Incomplete
 	}
 	return a.Verdict
 }

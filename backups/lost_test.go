@@ -20,7 +20,7 @@ func TestFoldersThatComeAndGoKeepOnlyTheirLastArchives(t *testing.T) {
 		if night < 10 {
 			layout.Places = append(layout.Places, source.Place{Path: "/srv/site", HasFiles: true, Since: now})
 		}
-		layout, _ = layout.After(earlier, now, false)
+		layout, _ = layout.After(earlier, source.Night{At: now})
 		a := Archive{Run: fmt.Sprint(night), File: "/srv", Node: "web1", At: now, Verdict: Verified, Scheduled: true,
 			Source: &source.Part{Kind: source.Paths, Layout: layout}, Notes: source.Notes{}.WithLosses(layout)}
 		earlier = source.Earlier{Backup: a.Run, Places: layout.Places}

@@ -99,6 +99,9 @@ func (b Backup) check(r *report, p string) {
 	if b.Band <= 0 || b.Band > 1 {
 		r.add(p+".band", "%v isn't a fraction of the usual size: write a number up to 1, such as 0.5", b.Band)
 	}
+	if b.MaxPause != 0 && (b.MaxPause < time.Second || b.MaxPause > time.Hour) {
+		r.add(p+".max_pause", "must be between 1s and 1h, such as 15s. Write 0 for no locks and no pauses")
+	}
 	if b.MaxSize <= 0 {
 		r.add(p+".max_size", "must be more than zero, such as 1TiB")
 	}

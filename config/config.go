@@ -195,6 +195,8 @@ type Backup struct {
 	Keep    Keep          `koanf:"keep"`
 	MaxAge  time.Duration `koanf:"max_age"`
 	MaxSize Size          `koanf:"max_size"` // MaxSize limits one archive.
+	// MaxPause limits how long a backup locks tables, or pauses a container. With 0, it does neither.
+	MaxPause time.Duration `koanf:"max_pause" json:",omitempty"`
 	// A size or duration is reported if it is below Band times the usual value, or above the usual value divided by Band.
 	Band float64 `koanf:"band"`
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"reflect"
+	"time"
 
 	"alsbot/internal/machine/baseline"
 )
@@ -43,7 +44,7 @@ var elementDefaults = map[reflect.Type]map[string]any{
 		"kind": KindALS, "kato": "kato", "generation": "auto", "runs_dir": ".alsbot/runs", "zone": "UTC", "reads": ReadsPrivate,
 		"backup": map[string]any{
 			"keep":    map[string]any{"daily": 7, "weekly": 4, "monthly": 12},
-			"max_age": "26h", "max_size": "1TiB", "band": 0.5,
+			"max_age": "26h", "max_size": "1TiB", "band": 0.5, "max_pause": usualPause.String(),
 		},
 		"os": map[string]any{
 			"changelogs": true, "max_age": usualFixAge.String(), "undo_within": usualUndoWithin.String(), "on_failure": stopOnFailure,
@@ -53,3 +54,6 @@ var elementDefaults = map[reflect.Type]map[string]any{
 	reflect.TypeFor[Schedule](): {"report": ReportChannel},
 	reflect.TypeFor[Notify]():   {"on": defaultEvents},
 }
+
+// usualPause is the default of backup.max_pause. MongoDB's clients survive a pause of this length.
+const usualPause = 15 * time.Second

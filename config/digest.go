@@ -37,6 +37,12 @@ func (c *Config) Digest() (string, error) {
 		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {
 			roll.Observe = 0
 		}
+		switch pause := &told.Clusters[i].Backup.MaxPause; *pause {
+		case 0:
+			*pause = -1
+		case usualPause:
+			*pause = 0
+		}
 		limits := &told.Clusters[i].OS
 		if limits.MaxAge == usualFixAge {
 			limits.MaxAge = 0

@@ -62,9 +62,10 @@ func TestDefaults(t *testing.T) {
 		Clusters: []config.Cluster{{
 			Name: "prod", Kind: config.KindALS, Core: "10.0.0.10:22", User: "helion", IdentityFile: "id", KnownHosts: "hosts", Kato: "kato",
 			Generation: "auto", RunsDir: ".alsbot/runs", Channel: "C0PROD", Approvals: "C0PROD", Zone: "UTC", Reads: "private",
-			Backup: config.Backup{Keep: config.Keep{Daily: 7, Weekly: 4, Monthly: 12}, MaxAge: 26 * time.Hour, MaxSize: 1 << 40, Band: 0.5},
-			Roll:   config.Roll{Observe: 30 * time.Second},
-			OS:     config.OS{Changelogs: new(true), MaxAge: 14 * 24 * time.Hour, UndoWithin: 7 * 24 * time.Hour, OnFailure: "stop"},
+			Backup: config.Backup{Keep: config.Keep{Daily: 7, Weekly: 4, Monthly: 12}, MaxAge: 26 * time.Hour, MaxSize: 1 << 40, Band: 0.5,
+				MaxPause: 15 * time.Second},
+			Roll: config.Roll{Observe: 30 * time.Second},
+			OS:   config.OS{Changelogs: new(true), MaxAge: 14 * 24 * time.Hour, UndoWithin: 7 * 24 * time.Hour, OnFailure: "stop"},
 		}},
 		Schedules: []config.Schedule{},
 		Notify:    []config.Notify{},

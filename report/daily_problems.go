@@ -147,7 +147,7 @@ func (d Daily) setbacks(clusters []judgedDay) (s setbacks) {
 
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
 func (c judgedDay) explains(r Run, now time.Time) bool {
-	switch failed := c.Standing(now).With(series.Failed, series.Suspect); {
+	switch failed := c.Standing(now).With(series.Failed, series.Suspect, series.Incomplete); {
 	case slices.ContainsFunc(failed, func(s series.State) bool { return s.Run == r.ID }):
 		return true
 	case slices.ContainsFunc(c.list.All, func(p problem.Problem) bool { return p.Kind == problem.RehearsalFailed && p.Run == r.ID }):

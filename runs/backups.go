@@ -42,10 +42,19 @@ func durationKey(req model.Request) string {
 	return key
 }
 
+// IsIncompleteBackup reports whether a run has made all its backups, and some of them lack data.
+func (r Run) IsIncompleteBackup() bool {
+	return r.State == Unconfirmed && r.Request.Operation == archives.TakeSources
+}
+
+// HasDoneItsWork reports whether what waits for a run may go on, and nothing has to be made up. An incomplete backup counts: it is a
+// problem of its own, and would only have the same gap again.
+func (r Run) HasDoneItsWork() bool { return r.State == Succeeded || r.IsIncompleteBackup() }
+
 // recordResults stores what later runs need from a finished run: its duration, and the archives that it made or found changed.
 func recordResults(tx store.Tx, r *Run) error {
 	took := r.workedUntil().Sub(r.Started) // This is negative if the clock was set back.
-	succeeded := r.State == Succeeded && r.Plan != nil && r.Verdict != nil
+	succeeded := r.HasDoneItsWork() && r.Plan != nil && r.Verdict != nil
 	didWork := succeeded && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != model.Read
 	if didWork && took > 0 {
 		if err := durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took); err != nil {

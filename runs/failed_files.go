@@ -42,7 +42,8 @@ func (r *Run) sourceFiles() (all []Backup) {
 		unknown[s.Step.Node] = unknown[s.Step.Node] || (s.Sent && s.Exit == nil)
 	}
 	for _, work := range r.Plan.Series {
-		b := Backup{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Verdict: backups.Failed}
+		b := Backup{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Verdict: backups.Failed,
+			Trouble: work.Obstacle, Fix: work.Fix.Text}
 		if unknown[work.Node] && r.State != Lost {
 			b.Leftover = work.Path
 		}

@@ -19,6 +19,8 @@ type Member struct {
 	Began  bool   `json:"began,omitempty"`  // Began is true once Run has started.
 	Warned bool   `json:"warned,omitempty"` // Warned is true if the verdict of Run has a warning.
 	Retry  bool   `json:"retry,omitempty"`  // Retry is true if an earlier sequence has tried this member.
+	// IsIncomplete is true if Run is an incomplete backup.
+	IsIncomplete bool `json:"is_incomplete,omitempty"`
 	// RetryOf is the last run that an earlier sequence has requested for this member.
 	RetryOf string `json:"retry_of,omitempty"`
 	// Verdict is the cluster's row in the answer to a read, once the cluster has answered.

@@ -5,9 +5,10 @@ import (
 	"alsbot/store"
 )
 
-// holdSearched marks the backups in which an open run looks for a file, or for what is missing. With `latest`, only its plan names them.
+// holdSearched marks the backups in which an open run looks for a file, or from which it restores several things.
+// Only its plan names them all.
 func holdSearched(tx store.Tx, open Run, held map[string]bool) error {
-	if !open.Request.Has(archives.FlagFile) && !open.Request.Has(archives.FlagMissing) {
+	if !open.Request.Has(archives.FlagFile) && !open.Request.Has(archives.FlagMissing) && !open.Request.Has(archives.FlagReplace) {
 		return nil
 	}
 	whole, _, err := Get(tx, open.ID) // The plan of a large run is stored apart.

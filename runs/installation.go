@@ -14,7 +14,8 @@ import (
 // the store's schema. A migration that has shipped stays as it is. A record
 // that only gains a field needs none.
 func Migrations() []store.Migration {
-	return []store.Migration{adviceIsData, startsWait, freezesAreAList, machinesHaveRecords, readingsAreRecords, scriptsAreShared}
+	return []store.Migration{adviceIsData, startsWait, freezesAreAList, machinesHaveRecords, readingsAreRecords, scriptsAreShared,
+		backupsHaveGaps}
 }
 
 // adviceIsData only raises the schema. Advice used to be stored as a sentence, which this version still reads. Earlier versions
@@ -27,6 +28,10 @@ func startsWait(store.Tx) error { return nil }
 // scriptsAreShared only raises the schema, because earlier versions can't read a reference to a script. A run of theirs keeps the texts
 // in its own record until that is written again. Rewriting all runs would delay the start, and bbolt's file wouldn't shrink.
 func scriptsAreShared(store.Tx) error { return nil }
+
+// backupsHaveGaps only raises the schema. Earlier versions would call a backup with a new kind of gap good, drop the accepted gaps from
+// the records that they rewrite, and fail to load a dump of MariaDB that has several parts.
+func backupsHaveGaps(store.Tx) error { return nil }
 
 // Ordered names the buckets whose keys only grow.
 var Ordered = []string{byTime.Name, auditlog.Bucket.Name, outbox.Name}

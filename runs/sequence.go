@@ -11,9 +11,14 @@ import (
 // IsSequence reports whether the run is the record of a change on a group. Each member has a run of its own, which does the work.
 func (r Run) IsSequence() bool { return r.OnGroup() && r.Effect != model.Read && !r.Request.Dry }
 
-// Turn returns the index of the first member of a sequence that hasn't succeeded, or the number of members if all have.
+// HasDoneItsWork is Run.HasDoneItsWork for the member's run.
+func (m Member) HasDoneItsWork() bool {
+	return m.State == Succeeded || m.State == Unconfirmed && m.IsIncomplete
+}
+
+// Turn returns the index of the first member of a sequence that hasn't done its work, or the number of members if all have.
 func (r Run) Turn() int {
-	if i := slices.IndexFunc(r.Members, func(m Member) bool { return m.State != Succeeded }); i >= 0 {
+	if i := slices.IndexFunc(r.Members, func(m Member) bool { return !m.HasDoneItsWork() }); i >= 0 {
 		return i
 	}
 	return len(r.Members)

@@ -304,7 +304,7 @@ func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
 	for i, e := range n.Earlier {
 		r := e.Run
 		wasKnown := r.Ended.Before(PlannedAt(run)) && !IsAskedAhead(r)
-		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || wasKnown {
+		if !e.Backup || !r.State.Final() || r.HasDoneItsWork() || r.Mistyped() || wasKnown {
 			continue
 		}
 		failed := work.Of(r.Request, r.Cluster, r.Plan)

@@ -18,6 +18,9 @@ type Account struct {
 	Cause   string   // how the failed step ended
 	Log     string   // the last error in the log of a role that went down
 	Remarks []string // what else people should know, whatever the outcome
+
+	// IsIncomplete is true if the outcome is Unconfirmed because Wrong is known to be missing, and not because something is unknown.
+	IsIncomplete bool
 }
 
 // MaxProblems is how many problems a summary names. The verdict's report has a table of more.
@@ -30,6 +33,7 @@ func (v Verdict) WithSummary() Verdict {
 	switch {
 	case len(wrong) == 0:
 		wrong = []string{a.Result}
+	case a.IsIncomplete:
 	// Unseen means that the run waits for a node that can't be asked, so nothing is proven yet.
 	case v.Outcome == Unconfirmed, v.Outcome == Waiting && v.Unseen:
 		wrong[0] = "Not confirmed: " + prose.Uncapitalized(wrong[0])

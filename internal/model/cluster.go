@@ -55,6 +55,9 @@ type Cluster struct {
 	OS   OS          `json:"os,omitzero"`
 	// Sources has the cluster's backup.sources, for an operation on backups.
 	Sources []source.Source `json:"sources,omitempty"`
+	// Ignore has its backup.ignore, and MaxPause its backup.max_pause, for the same operations.
+	Ignore   []string      `json:"ignore,omitempty"`
+	MaxPause time.Duration `json:"max_pause,omitempty"`
 	// Unprotected has the hosts whose backup has failed earlier in the run's night.
 	Unprotected []string `json:"-"`
 	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. Only os.reboot_self lets a node with that ID reboot.

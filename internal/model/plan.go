@@ -99,15 +99,30 @@ type SeriesWork struct {
 	// A new backup is suspect if it has less than MinSize bytes, or if it is empty although HasData is set.
 	MinSize int64 `json:"min_size,omitempty"`
 	HasData bool  `json:"has_data,omitempty"`
+	// A database is suspect too if it was created after RowsAt, and lacks most of the Rows that its backup of that time has.
+	Rows   int64     `json:"rows,omitempty"`
+	RowsAt time.Time `json:"rows_at,omitzero"`
 	// Earlier has what a new archive is compared with, place by place. Notes has what the plan itself leaves out of that archive.
 	Earlier *source.Earlier `json:"earlier,omitempty"`
 	Notes   source.Notes    `json:"notes,omitempty"`
+	// AcceptedGaps has the gaps that don't make a new backup incomplete.
+	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
 	// Obstacle says, as a clause, why the plan has no step for the series. Fix says what to do about that.
 	Obstacle string `json:"obstacle,omitempty"`
 	Fix      Advice `json:"mend,omitzero"`
-	// IsSkipped is true if that obstacle is no fault.
+	// IsSkipped is true if that obstacle is no fault. Skip then has its code, if the result counts such entries.
 	IsSkipped bool `json:"is_skipped,omitempty"`
+	Skip      Skip `json:"skip,omitempty"`
 }
+
+// Skip says why a restore leaves something as it is.
+type Skip string
+
+// The reasons for that.
+const (
+	SkipPresent Skip = "present" // The host has the data.
+	SkipWaiting Skip = "waiting" // The data needs a container that doesn't exist yet.
+)
 
 // Target is how alsbot reaches a node and what it runs there, as the config
 // says. The names are those of its keys.

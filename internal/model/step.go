@@ -199,6 +199,8 @@ type Save struct {
 	// Recipients are the age recipients to which the copy is encrypted before it
 	// is written. Size and SHA256 are those of the file, not of the copy.
 	Recipients []string `json:"recipients,omitempty"`
+	// Replaces is true if the file of that name is alsbot's own copy of this backup, and is damaged.
+	Replaces bool `json:"replaces,omitempty"`
 }
 
 // Place returns where the copy is: a path, or an object as s3://bucket/key.

@@ -63,6 +63,7 @@ type Backup struct {
 	Source    *source.Part `json:"source,omitempty"`
 	Files     string       `json:"files,omitempty"`
 	Unpacked  int64        `json:"unpacked,omitempty"`
+	Rows      int64        `json:"rows,omitempty"`
 	Gaps      source.Notes `json:"gaps,omitempty"`
 
 	// Only the exports of ALS have these fields.
@@ -86,7 +87,7 @@ func Describe(a backups.Archive, c backups.Copy, by installation.Identity, recip
 	b := &Backup{ID: a.Run, Cluster: a.Cluster, Host: a.Node, Series: a.Series(), Time: a.Taken().UTC(), Verified: a.At.UTC(),
 		Size: a.Size, SHA256: a.SHA256, Verdict: a.Verdict, Run: a.Of, Operation: a.Operation, Contents: a.Contents,
 		Scheduled: a.Scheduled, Path: a.Path, Source: a.Source, Files: a.Files, Unpacked: a.Unpacked, Gaps: a.Notes.Gaps(),
-		Unsorted: a.Unsorted}
+		Rows: a.Rows, Unsorted: a.Unsorted}
 	if a.FailedRehearsal() {
 		b.Unloadable = a.NotRestored.UTC()
 	}
@@ -110,7 +111,7 @@ func (b Backup) Archive() backups.Archive {
 	a := backups.Archive{Run: b.ID, Cluster: b.Cluster, Node: b.Host, Begun: b.Time, At: b.Verified, Size: b.Size, SHA256: b.SHA256,
 		Verdict: b.Verdict, NotRestored: b.Unloadable, Of: b.Run, Operation: b.Operation, Contents: b.Contents, Scheduled: b.Scheduled,
 		Path: b.Path, File: b.Step, Source: b.Source, Files: b.Files, Unpacked: b.Unpacked, Notes: b.Gaps.Gaps(),
-		Core: b.Core, Version: b.Kato, Services: b.Services, Unsorted: b.Unsorted}
+		Core: b.Core, Version: b.Kato, Services: b.Services, Unsorted: b.Unsorted, Rows: b.Rows}
 	if b.Source != nil {
 		a.File, a.Notes = b.Source.Name(), a.Notes.WithLosses(b.Source.Layout)
 	}

@@ -109,7 +109,7 @@ func sequenceLabel(r runs.Run) (icon, words string) {
 	return icon, "Now at " + at
 }
 
-func hasWarning(m runs.Member) bool { return m.State == runs.Succeeded && m.Warned }
+func hasWarning(m runs.Member) bool { return m.HasDoneItsWork() && m.Warned }
 
 // memberLines says which clusters are done, where the one stands whose turn it is, and which are untouched.
 func memberLines(card *card, v RunStatus) (lines [][]span) {

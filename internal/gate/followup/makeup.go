@@ -83,7 +83,7 @@ func lacking(c config.Cluster, all []backups.Archive, where string, now time.Tim
 	for _, a := range all {
 		i := slices.IndexFunc(a.Copies, func(one backups.Copy) bool {
 			_, isThere := copies.In(where, one.Place)
-			return isThere && one.Seen != backups.Missing
+			return isThere && one.Seen != backups.Missing && one.Seen != backups.Damaged
 		})
 		hasNode := a.Node != "" && (!c.IsHosts() || slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return h.Name == a.Node }))
 		isTooLarge := a.File == "" && c.Backup.MaxSize > 0 && a.Size > int64(c.Backup.MaxSize)

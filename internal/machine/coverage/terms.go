@@ -65,3 +65,16 @@ func upwards(name string) (all []string) {
 	}
 	return all
 }
+
+// IgnoresPath reports whether backup.ignore names a path, or a directory above it.
+func (t Terms) IgnoresPath(name string) bool {
+	return slices.ContainsFunc(t.Ignore, func(pattern string) bool {
+		return path.IsAbs(pattern) && slices.ContainsFunc(upwards(name), func(above string) bool { return matches(pattern, above) })
+	})
+}
+
+// IgnoresServer reports whether backup.ignore names a database server: its product, its container, its stack or its data directory.
+// The pattern "*" only switches the search for data off.
+func (t Terms) IgnoresServer(server Item) bool {
+	return slices.ContainsFunc(t.Ignore, func(pattern string) bool { return pattern != "*" && comparison{}.ignores(pattern, server) })
+}

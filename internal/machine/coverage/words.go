@@ -15,9 +15,6 @@ import (
 
 // This file words the finds, and writes the lines of config that cover them.
 
-// PageOfDumps shows how to back up a server that no source reaches.
-const PageOfDumps = "docs/reference/host-backups.md#running-databases"
-
 var titles = map[string]string{MongoDB: "MongoDB", Redis: "Redis", Docker: "Docker's containers"}
 
 // Name returns the item's name for people.
@@ -77,7 +74,7 @@ func (f Find) Cure() string {
 	case f.Product == Redis:
 		return "It has saved no file in a lasting directory. If it is only a cache, " + ignore
 	}
-	return "Dump it with a hook, as " + PageOfDumps + " shows. Then " + ignore
+	return "Dump it with a hook, as " + source.PageOfDumps + " shows. Then " + ignore
 }
 
 // BySetup names the calls of `alsbot setup` that give the find a source, or leave it out.

@@ -33,8 +33,9 @@ type Traits struct {
 
 	// These are commands for people, with the placeholders {database}, {from} and {file}. <PROGRAM> runs a client against the server.
 	// Promote makes a replica a primary, CopyTable brings a table from another database, and Drop removes that database.
+	// RefillTable replaces the rows of a table that still exists. Without it, CopyTable replaces such a table.
 	// Load puts a backup over the live database, and needs only the rights of its owner.
-	Promote, CopyTable, Drop, Load string
+	Promote, CopyTable, RefillTable, Drop, Load string
 }
 
 // withoutDefiners prints a dump of MariaDB or MySQL so that its views, triggers and routines belong to whoever loads it.
@@ -46,14 +47,16 @@ var kinds = map[Kind]Traits{
 		Superuser: "the superuser", LoginVariable: "PGPASSWORD",
 		Promote:   "<psql> -c 'select pg_promote()' template1",
 		CopyTable: "<pg_dump> -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 {database}",
-		Drop:      "<dropdb> {from}",
-		Load:      "sudo cat {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",
+		RefillTable: "<pg_dump> -a -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 -c 'set session_replication_role = replica' " +
+			"-c 'delete from TABLE' -f - {database}",
+		Drop: "<dropdb> {from}",
+		Load: "sudo cat {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",
 	},
 	MariaDB: {
 		Script: "mariadb", Title: "MariaDB", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
 		Oldest: "10.4", SwitchesInSteps: true, Superuser: "root", LoginVariable: "MYSQL_PWD",
 		Promote:   "<mariadb> -e 'stop all slaves; reset slave all; set global read_only = 0'",
-		CopyTable: "<mariadb-dump> --skip-add-drop-table {from} TABLE | <mariadb> {database}",
+		CopyTable: "<mariadb-dump> --add-drop-table {from} TABLE | <mariadb> {database}",
 		Drop:      "<mariadb-admin> drop {from}",
 		Load:      withoutDefiners + " | <mariadb> --force {database}",
 	},
@@ -61,7 +64,7 @@ var kinds = map[Kind]Traits{
 		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
 		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true, Superuser: "root", LoginVariable: "MYSQL_PWD",
 		Promote:   "<mysql> -e 'stop replica; reset replica all; set global read_only = 0'",
-		CopyTable: "<mysqldump> --skip-add-drop-table --set-gtid-purged=OFF {from} TABLE | <mysql> {database}",
+		CopyTable: "<mysqldump> --add-drop-table --set-gtid-purged=OFF {from} TABLE | <mysql> {database}",
 		Drop:      "<mysqladmin> drop {from}",
 		Load:      withoutDefiners + " | <mysql> --force {database}",
 	},

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// This file describes what an archive has, and follows that from one night to the next.
+// This file describes what an archive has.
 
 // Layout describes one archive of files. It is the zero value for a dump, and for an archive of 1.5.0 or before.
 type Layout struct {
@@ -14,10 +14,23 @@ type Layout struct {
 	// Apart names what is below the archive's paths, and is left out because another series has it.
 	Apart   []string `json:"apart,omitempty"`
 	Project Project  `json:"project,omitzero"`
+	// Excluded has the patterns of all that the archive leaves out. 1.6.0 hasn't recorded them.
+	Excluded []string `json:"excluded,omitempty"`
+	// Parents has the folders above the places.
+	Parents []Folder `json:"parents,omitempty"`
 	// Accepted is the backup of the series whose small size somebody has last accepted.
 	Accepted *Accepted `json:"accepted,omitempty"`
 	// BeginsAnew is true if the archive has shrunk because whole places have gone. Earlier sizes then no longer count.
 	BeginsAnew bool `json:"begins_anew,omitempty"`
+}
+
+// Folder is a directory that an archive doesn't have, and that a restore may have to create.
+type Folder struct {
+	Path string `json:"path"`
+	// Owner has the numbers of the user and the group, and Names their names, each with a colon between the two. Mode is in octal.
+	Owner string `json:"owner"`
+	Names string `json:"names,omitempty"`
+	Mode  string `json:"mode"`
 }
 
 // Accepted is a size that stays normal for a series.
@@ -37,13 +50,17 @@ type Place struct {
 	IsFile   bool   `json:"is_file,omitempty"`
 	HasFiles bool   `json:"has_files,omitempty"`
 	Bytes    int64  `json:"bytes,omitempty"`
+	// Files is 0 in the records of 1.6.0. Others counts the children of a root that are no places, for their names or their number.
+	Files  int64 `json:"files,omitempty"`
+	Others int64 `json:"others,omitempty"`
+	// Inode tells a directory that has drained from one that was made anew. 1.6.0 has recorded it only for stacks.
+	Inode string `json:"inode,omitempty"`
 	// Since is when the place began to have files without a break. It is set only where alsbot watches for losses.
 	Since time.Time `json:"since,omitzero"`
 	// Lost is set if only earlier archives have the place's files.
 	Lost *Loss `json:"lost,omitempty"`
 
-	// Only the places of a stack have the remaining fields. Inode tells a directory that has drained from one that was made anew.
-	Inode     string  `json:"inode,omitempty"`
+	// Only the places of a stack have the remaining fields.
 	Container string  `json:"container,omitempty"`
 	Service   string  `json:"service,omitempty"`
 	Volume    *Volume `json:"volume,omitempty"`
@@ -55,6 +72,8 @@ type Loss struct {
 	Backup string    `json:"backup"`
 	// NeedsYou is false for a loss that is probably meant. Such a loss is forgotten after a week.
 	NeedsYou bool `json:"needs_you,omitempty"`
+	// IsUnmounted is true if the place's disk is no longer mounted.
+	IsUnmounted bool `json:"is_unmounted,omitempty"`
 }
 
 // IsAnonymous reports whether the place is a volume that gets a new path with each new container.
@@ -66,6 +85,11 @@ func (p Place) Key() string {
 		return p.Container + ":" + p.Volume.Target
 	}
 	return p.Path
+}
+
+// IsMostlyMissingIn reports whether a folder with some files and bytes lacks more than half of what the place had.
+func (p Place) IsMostlyMissingIn(files, bytes int64) bool {
+	return 2*files < p.Files || 2*bytes < p.Bytes
 }
 
 // Name returns the place's name for people.
@@ -102,67 +126,4 @@ func (l Layout) HasOnlyLosses() bool {
 func (l Layout) Accepting(backup string) Layout {
 	l.Places = slices.DeleteFunc(slices.Clone(l.Places), func(p Place) bool { return p.Lost != nil && p.Lost.Backup == backup })
 	return l
-}
-
-// Earlier is what the last verified backup of a series has of the places that are watched for losses.
-type Earlier struct {
-	Backup string  `json:"backup"`
-	Places []Place `json:"places"`
-}
-
-// settled is how long a folder must have had files before its loss needs a person.
-const settled = 7 * 24 * time.Hour
-
-// Change compares the places that an archive shares with the one before it.
-type Change struct {
-	// HasDepartures is true if a place with files has gone tonight. The bytes are those of the other places, then and now.
-	HasDepartures bool
-	Before, Now   int64
-}
-
-// After returns a new archive's layout with what follows from the earlier one. hasShrunk is true if the new archive is so small that
-// any loss needs a person. A single file that goes is an ordinary change, unless it is a stack's or a folder goes with it.
-func (l Layout) After(earlier Earlier, now time.Time, hasShrunk bool) (Layout, Change) {
-	l.Places = slices.Clone(l.Places)
-	index := map[string]int{}
-	for i, p := range l.Places {
-		index[p.Key()] = i
-	}
-	var change Change
-	var lost, files []Place
-	for _, old := range earlier.Places {
-		i, exists := index[old.Key()]
-		switch {
-		case exists && l.Places[i].HasFiles:
-			if old.HasFiles && old.Lost == nil {
-				l.Places[i].Since = old.Since
-				change.Before, change.Now = change.Before+old.Bytes, change.Now+l.Places[i].Bytes
-			}
-		case old.Lost != nil:
-			if old.Lost.NeedsYou || now.Sub(old.Lost.At) < settled {
-				lost = append(lost, old)
-			}
-		case !old.HasFiles:
-		case exists && old.Inode != "" && old.Inode == l.Places[i].Inode: // An inbox has drained.
-			change.Before += old.Bytes
-		case old.IsFile && old.Inode == "":
-			old.Lost = &Loss{At: now, Backup: earlier.Backup}
-			files, change.HasDepartures = append(files, old), true
-		default:
-			old.Lost = &Loss{At: now, Backup: earlier.Backup, NeedsYou: hasShrunk || now.Sub(old.Since) >= settled}
-			lost, change.HasDepartures = append(lost, old), true
-		}
-	}
-	isNew := func(p Place) bool { return p.Lost.Backup == earlier.Backup }
-	if slices.ContainsFunc(lost, isNew) || !slices.ContainsFunc(l.Places, func(p Place) bool { return p.HasFiles }) {
-		lost = append(lost, files...)
-	}
-	for _, p := range lost {
-		if i, exists := index[p.Key()]; exists {
-			l.Places[i] = p
-		} else {
-			l.Places = append(l.Places, p)
-		}
-	}
-	return l, change
 }

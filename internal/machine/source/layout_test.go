@@ -35,7 +35,7 @@ func TestWhichLossesAreKeptAndWhichNeedAPerson(t *testing.T) {
 				path, isEmpty := strings.CutSuffix(name, "-")
 				next.Places = append(next.Places, Place{Path: path, IsFile: strings.Contains(name, "."), HasFiles: !isEmpty, Since: now})
 			}
-			layout, _ = next.After(Earlier{Backup: fmt.Sprint(night - 1), Places: layout.Places}, now, false)
+			layout, _ = next.After(Earlier{Backup: fmt.Sprint(night - 1), Places: layout.Places}, Night{At: now})
 		}
 		var got []string
 		for _, p := range layout.Lost() {
@@ -43,6 +43,45 @@ func TestWhichLossesAreKeptAndWhichNeedAPerson(t *testing.T) {
 		}
 		if strings.Join(got, "; ") != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAFewNewFilesHideNoLoss(t *testing.T) {
+	now := time.Date(2027, 1, 20, 3, 0, 0, 0, time.UTC)
+	old := Place{Path: "/mnt/disk/photos", Mount: "/mnt/disk", HasFiles: true, Files: 30, Bytes: 9000, Inode: "1-1", Since: now.AddDate(0, -1, 0)}
+	unmounted := []string{"/mnt/disk"}
+
+	for name, c := range map[string]struct {
+		inode        string
+		files, bytes int64
+		unmounted    []string
+		want         string
+	}{
+		"most files were deleted":        {"1-1", 2, 600, nil, ""},
+		"an inbox has drained":           {"1-1", 0, 0, nil, ""},
+		"a deploy has made it anew":      {"2-2", 25, 8000, nil, ""},
+		"it has only an app's markers":   {"2-2", 3, 3, nil, "lost"},
+		"it has one large new file":      {"2-2", 1, 90000, nil, "lost"},
+		"a lock file lies below a disk":  {"2-2", 1, 2, unmounted, "unmounted"},
+		"an old copy lies below a disk":  {"2-2", 20, 6000, unmounted, "unmounted"},
+		"the files have left their disk": {"2-2", 31, 9300, unmounted, ""},
+	} {
+		tonight := Layout{Places: []Place{{Path: old.Path, HasFiles: c.files > 0, Files: c.files, Bytes: c.bytes, Inode: c.inode}}}
+		night := Night{At: now, IsOfStack: true, Unmounted: c.unmounted}
+
+		// The second night has to come to the same result.
+		layout := Layout{Places: []Place{old}}
+		for nth := range 2 {
+			layout, _ = tonight.After(Earlier{Backup: fmt.Sprint(nth), Places: layout.Places}, night)
+
+			got := ""
+			for _, p := range layout.Lost() {
+				got = map[bool]string{true: "unmounted", false: "lost"}[p.Lost.IsUnmounted]
+			}
+			if got != c.want {
+				t.Errorf("%s, night %d: got %q, want %q", name, nth, got, c.want)
+			}
 		}
 	}
 }

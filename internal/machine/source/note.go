@@ -1,13 +1,6 @@
 package source
 
-import (
-	"fmt"
-	"slices"
-	"strings"
-
-	"alsbot/internal/text/printed"
-	"alsbot/internal/text/prose"
-)
+// This file has the kinds of notes, and the table that says which of them make a backup or a restore incomplete.
 
 // NoteKind says what a note is about. The scripts print these words, and the records of backups have them.
 type NoteKind string
@@ -19,16 +12,25 @@ const (
 	Empty        NoteKind = "empty"        // A path had no files, and nothing is wrong with that.
 	MayBeEmpty   NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
 	Departed     NoteKind = "departed"     // A place that an earlier backup has is gone or empty. The layout has the details.
+	Unmounted    NoteKind = "unmounted"    // The disk of such a place is no longer mounted.
+	Unfinished   NoteKind = "unfinished"   // A restore had put only a part of a place's files back.
 	NoFolder     NoteKind = "folder"       // A stack's folder has other data too, so only the files that Compose reads are saved.
-	NoProject    NoteKind = "project"      // A stack's Compose file isn't on the host.
+	NoProject    NoteKind = "project"      // A file that Compose reads for a stack isn't on the host.
+	NoVariable   NoteKind = "variable"     // A stack's containers were created with a variable that none of its files has.
+	Uncomposed   NoteKind = "uncomposed"   // Compose couldn't read a stack's files.
 	Share        NoteKind = "share"        // A share is left out.
 	OfAlsbot     NoteKind = "own"          // A stack has something in a directory of backups or copies, which is left out.
 	OfSystem     NoteKind = "system"       // A stack mounts a socket or one of the system's own directories, which is left out.
 	LossAccepted NoteKind = "accepted"     // The series has ended on purpose. No record has this note: planning adds it.
-	Live         NoteKind = "live"         // The files of a running database server were read, and no source dumps that server.
+	Live         NoteKind = "live"         // The files of a running database server were read, without a dump and without a pause.
+	Paused       NoteKind = "paused"       // A container was paused while the files of its database server were copied.
+	Unlocked     NoteKind = "unlocked"     // A table without transactions was dumped without a lock.
+	Float        NoteKind = "float"        // A table's values of the type FLOAT have lost digits in the dump.
 	NoTable      NoteKind = "table"        // The server has a table whose rows the dump lacks.
 	NoRoutine    NoteKind = "routine"      // The login couldn't read a routine, so the dump has none.
 	Torn         NoteKind = "torn"         // A SQLite database has changed while it was read as a file.
+	Rewritten    NoteKind = "rewritten"    // A file has changed during each attempt to read it.
+	Changed      NoteKind = "changed"      // A file has only grown, or has vanished, while it was read.
 	Stalled      NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
 	Link         NoteKind = "link"         // A link leads to something that no source has.
 	NoAccount    NoteKind = "account"      // An account couldn't be read.
@@ -37,10 +39,9 @@ const (
 	Idle         NoteKind = "idle"         // A primary's subscription or source delivered no data.
 	ReadOnly     NoteKind = "read-only"    // The server is read-only, and the subject names what couldn't be read.
 	Behind       NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
-	Changed      NoteKind = "changed"      // A file has changed while it was read.
 	OfExtension  NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
 	SameDisk     NoteKind = "same-disk"    // The repository is on the disk of the files that it has.
-	Unread       NoteKind = "unread"       // restic couldn't read a file, which fails the backup.
+	Unread       NoteKind = "unread"       // restic couldn't read a file.
 	History      NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
 )
 
@@ -49,7 +50,8 @@ const (
 	Broken     NoteKind = "broken"     // An object has failed the load.
 	Damaged    NoteKind = "damaged"    // A live table has kept the switch from beginning.
 	Outside    NoteKind = "outside"    // A live table has a directory of its own, which keeps the switch from beginning too.
-	Moved      NoteKind = "moved"      // A table has lost such a directory.
+	Referrer   NoteKind = "referrer"   // A table of another database has a foreign key to a live table, which does the same.
+	Moved      NoteKind = "moved"      // A table has lost its own directory.
 	Aside      NoteKind = "aside"      // A switch was taken back, and this database has the tables that were live for a moment.
 	AppArmor   NoteKind = "apparmor"   // A profile may have kept the throw-away server from starting.
 	LeftOut    NoteKind = "left-out"   // An object didn't load, and the rest did.
@@ -58,183 +60,133 @@ const (
 	Created    NoteKind = "created"    // An account was created.
 	Reader     NoteKind = "reader"     // An account can read the database beside the live one.
 	Tablespace NoteKind = "tablespace" // The server lacks one of these tablespaces.
+	Guessed    NoteKind = "guessed"    // A parent folder was created, and its backup has no owner and mode for it.
 	TarWarning NoteKind = "tar"
-	Float      NoteKind = "float" // A column has lost digits in the dump.
 )
 
-// Weight says how much a note matters.
-type Weight int
+// Class says what a kind of note means for the result. Every class below Gap is harmless.
+type Class int
 
-// The weights of notes, the lightest first.
+// The classes of notes, the lightest first. The zero value is no class, so that each row of the table has to state one.
 const (
-	Detail  Weight = iota // The note is only in the run's report.
-	Remark                // The note is in the summary.
-	Concern               // The note needs attention.
-	Gap                   // The backup lacks data. It is a warning in health, and retention keeps an older backup that is whole.
+	Internal Class = iota + 1 // The note is a fact for the code, which words it by itself.
+	Detail                    // The note is only in the run's report.
+	Remark                    // The note is in the summary.
+	Concern                   // No data is missing, but the note needs attention.
+	Gap                       // Data is missing or may be wrong, so the backup or the restore is incomplete.
 )
 
-// meanings has the weight and the words of each kind of note, the worst first. The subjects take the place of %s.
-var meanings = []struct {
-	kind   NoteKind
-	weight Weight
-	words  string
-}{
-	{Stalled, Gap, "it is from a replica that receives no data: %s"},
-	{NoPath, Gap, "it lacks these paths, which didn't exist: %s"},
-	{Emptied, Gap, "it lacks the files of these paths, which had become empty: %s"},
-	{Live, Gap, "these databases were running while their files were read, and may be corrupt in it: %s"},
-	{NoTable, Gap, "it lacks the rows of %s"},
-	{NoRoutine, Gap, "it lacks these routines, because only root can read some of them: %s"},
-	{Torn, Gap, "these SQLite databases have changed while they were read, and may be corrupt in it: %s"},
-	{Link, Concern, "it has these links, but not what they lead to: %s"},
-	{NoAccount, Concern, "it lacks accounts that couldn't be read: %s"},
-	{Unsurveyed, Concern, "its links and databases weren't checked, because %s has failed"},
-	{Uncompared, Concern, "it wasn't compared with the tables of %s, because their list couldn't be read"},
-	{SameDisk, Concern, "its repository would be lost together with %s, because both are on one disk"},
-	{Idle, Concern, "its server receives no data from %s"},
-	{ReadOnly, Concern, "its data may be old, because its server is read-only, and its %s couldn't be checked"},
-	{Behind, Concern, "it is from a replica that is %s behind"},
-	{NoProject, Remark, "it lacks the Compose file, which the host doesn't have: %s"},
-	{NoFolder, Remark, "it has only the stack's own files and mounts from %s"},
-	{OfAlsbot, Remark, "it lacks all that is in %s, because alsbot keeps its own files there"},
-	{Departed, Detail, "it lacks what earlier backups have: %s"},
-	{Share, Detail, "these shares are left out: %s"},
-	{OfSystem, Detail, "these mounts belong to the host, and are left out: %s"},
-	{Changed, Detail, "these files have changed while they were read: %s"},
-	{OfExtension, Detail, "it lacks the rows of tables that belong to extensions: %s"},
-	{History, Detail, "it lacks the old versions of the rows in %s"},
-
-	{LeftOut, Concern, "left out: %s"},
-	{Unfilled, Concern, "these materialized views are empty until you refresh them: %s"},
-	{Skipped, Concern, "skipped: %s"},
-	{Reader, Concern, "these accounts can read it too, because their rights cover many databases: %s"},
-	{Tablespace, Concern, "all data is in the default tablespace, because the server doesn't have all of these: %s"},
-	{Moved, Concern, "these tables had a DATA DIRECTORY, and are in the server's own directory now: %s"},
-	{TarWarning, Concern, "tar has warned: %s"},
-	{Float, Remark, "a dump has only 6 digits of each FLOAT, so the values are rounded in %s"},
+// meaning is one row of the table.
+type meaning struct {
+	kind  NoteKind
+	class Class
+	// words is a clause in which the subjects take the place of %s. fix says in whole sentences what to do.
+	words, fix string
+	// varies is true if the subject is another one each night, so that it can't be accepted by its name.
+	varies bool
 }
 
-// Note is something that people should know about a backup or a restore.
-type Note struct {
-	Kind NoteKind `json:"kind"`
-	// Subjects has the things that the note is about, as the host has printed them. More counts those that aren't listed.
-	Subjects []string `json:"subjects"`
-	More     int      `json:"more,omitempty"`
+// PageOfDumps shows how to back up a server that no source reaches.
+const PageOfDumps = "docs/reference/host-backups.md#running-databases"
+
+// meanings has each kind of note, the worst first.
+var meanings = []meaning{
+	{kind: Stalled, class: Gap, words: "it is from a replica that receives no data: %s",
+		fix: "Repair the replication, or back up the primary."},
+	{kind: NoPath, class: Gap, words: "it lacks these paths, which didn't exist: %s",
+		fix: "If a path is lost, restore it. Otherwise correct `paths` or `on` in backup.sources."},
+	{kind: Emptied, class: Gap, words: "it lacks the files of these paths, which had become empty: %s",
+		fix: "Mount or restore what is missing, and back up again."},
+	{kind: Unmounted, class: Gap, words: "it lacks the files of %s, where no disk is mounted",
+		fix: "Mount that disk, and restart what uses it. Then back up again."},
+	{kind: Unfinished, class: Gap, words: "it has only a part of %s, because a restore didn't end",
+		fix: "Repeat that restore, and back up again."},
+	{kind: Live, class: Gap, words: "these databases were running while their files were read, and may be corrupt in it: %s",
+		fix: "Back up such a database with a dump, as " + PageOfDumps + " shows."},
+	{kind: Unlocked, class: Gap, words: "these tables were read without a lock, and may be of different moments: %s",
+		fix: "Back up again when no long statement uses them, or convert them to InnoDB."},
+	{kind: Float, class: Gap, words: "it has only 6 digits of each FLOAT in %s",
+		fix: "Back up again when no long transaction uses that table, or change its columns to DOUBLE."},
+	{kind: NoTable, class: Gap, words: "it lacks the rows of %s",
+		fix: "Check the host's option files for ignore-table. A standby can't save unlogged tables."},
+	{kind: History, class: Gap, words: "it lacks the old versions of the rows in %s",
+		fix: "A dump has those only from MariaDB 10.11 on, and only if they are versioned by time."},
+	{kind: NoRoutine, class: Gap, words: "it lacks these routines, because only root can read some of them: %s",
+		fix: "Give the container the password of root, as docs/reference/containers.md#passwords shows."},
+	{kind: Torn, class: Gap, words: "these SQLite databases have changed while they were read, and may be corrupt in it: %s",
+		fix: "Install sqlite3 there, and leave room for a copy of the database in /var/backups."},
+	{kind: Rewritten, class: Gap, words: "these files kept changing while they were read, and may be corrupt in it: %s",
+		fix: "Stop their program during the backup, with a hook. Or let it write a dump, and add the files to `exclude`."},
+	{kind: Unread, class: Gap, words: "it lacks these files, which restic couldn't read: %s",
+		fix: "Check their disk, or add them to `exclude`."},
+	{kind: Link, class: Gap, words: "it has these links, but not what they lead to: %s",
+		fix: "To save what a link leads to, add the link to the source's `paths`. Otherwise, add it to its `exclude`."},
+	{kind: NoProject, class: Gap, words: "it lacks these files of Compose, which the host doesn't have: %s",
+		fix: "If a manager such as Portainer has them, back up that manager."},
+	{kind: NoVariable, class: Gap, words: "it lacks variables that the stack was started with: %s",
+		fix: "Write them into the stack's .env, and back up again."},
+	{kind: Uncomposed, class: Gap, varies: true, words: "its files may not start the stack, because Compose fails with %s",
+		fix: "Correct the stack's files, or install Compose for root. Then back up again."},
+	{kind: NoAccount, class: Gap, words: "it lacks accounts that couldn't be read: %s",
+		fix: "Repair or drop those accounts."},
+	{kind: Behind, class: Gap, varies: true, words: "it is from a replica that is %s behind",
+		fix: "Let the replica catch up, or back up the primary."},
+	{kind: ReadOnly, class: Gap, words: "its data may be old, because its server is read-only, and its %s couldn't be checked",
+		fix: "Give alsbot's login the rights of a superuser, or back up the primary."},
+	{kind: Unsurveyed, class: Gap, words: "its links and databases weren't checked, because %s has failed",
+		fix: "Check that root can run that program there."},
+	{kind: Uncompared, class: Gap, words: "it wasn't compared with the tables of %s, because their list couldn't be read",
+		fix: "Check the server's log, and back up again."},
+
+	{kind: SameDisk, class: Concern, words: "its repository would be lost together with %s, because both are on one disk",
+		fix: "Move the repository to another machine, and change backup.restic.repository."},
+	{kind: Idle, class: Concern, words: "its server receives no data from %s"},
+	{kind: NoFolder, class: Remark, words: "it has only the stack's own files and mounts from %s"},
+	{kind: OfAlsbot, class: Remark, words: "it lacks all that is in %s, because alsbot keeps its own files there"},
+	// A place that was deleted is a problem of its own. The backup has all that the host has.
+	{kind: Departed, class: Detail, words: "it lacks what earlier backups have: %s"},
+	// The search for data without a backup reports a share, and a mount of the host's own, if they have data.
+	{kind: Share, class: Detail, words: "these shares are left out: %s"},
+	{kind: OfSystem, class: Detail, words: "these mounts belong to the host, and are left out: %s"},
+	{kind: Paused, class: Detail, words: "these containers were paused while their databases were copied: %s"},
+	{kind: Changed, class: Detail, words: "these files have grown or vanished while they were read: %s"},
+	// CREATE EXTENSION fills such a table. An extension asks pg_dump to save the rows that people may change.
+	{kind: OfExtension, class: Detail, words: "it lacks the rows of tables that belong to extensions: %s"},
+	{kind: Empty, class: Internal},
+	{kind: MayBeEmpty, class: Internal},
+	{kind: LossAccepted, class: Internal},
+
+	{kind: LeftOut, class: Gap, words: "left out: %s", fix: "Create what is missing by hand."},
+	{kind: Unfilled, class: Gap, words: "these materialized views are empty until you refresh them: %s", fix: "Refresh them."},
+	{kind: Skipped, class: Gap, words: "skipped: %s", fix: "Run those statements by hand, if you still need them."},
+	{kind: Reader, class: Concern, words: "these accounts can read it too, because their rights cover many databases: %s"},
+	{kind: Tablespace, class: Concern, words: "all data is in the default tablespace, because the server doesn't have all of these: %s"},
+	{kind: Moved, class: Concern, words: "these tables had a DATA DIRECTORY, and are in the server's own directory now: %s"},
+	{kind: Guessed, class: Concern, words: "these folders have got the mode 700, because the backup doesn't have their own: %s",
+		fix: "Check their owners and modes."},
+	{kind: TarWarning, class: Concern, words: "tar has warned: %s"},
+	// These kinds come with a failure, or have sentences of their own.
+	{kind: Broken, class: Internal},
+	{kind: Damaged, class: Internal},
+	{kind: Outside, class: Internal},
+	{kind: Referrer, class: Internal},
+	{kind: Aside, class: Internal},
+	{kind: AppArmor, class: Internal},
+	{kind: Created, class: Internal},
 }
 
-// Notes has at most one note of each kind.
-type Notes []Note
-
-// Add adds a subject to the note of a kind.
-func (all *Notes) Add(kind NoteKind, subject string) {
-	if i := all.index(kind); i < 0 {
-		*all = append(*all, Note{Kind: kind, Subjects: []string{subject}})
-	} else if !slices.Contains((*all)[i].Subjects, subject) {
-		(*all)[i].Subjects = append((*all)[i].Subjects, subject)
-	}
-}
-
-// AddUnlisted counts further subjects of a note that exists.
-func (all Notes) AddUnlisted(kind NoteKind, count int) {
-	if i := all.index(kind); i >= 0 {
-		all[i].More += count
-	}
-}
-
-func (all Notes) index(kind NoteKind) int {
-	return slices.IndexFunc(all, func(n Note) bool { return n.Kind == kind })
-}
-
-// Of returns the note of a kind, and whether there is one.
-func (all Notes) Of(kind NoteKind) (Note, bool) {
-	if i := all.index(kind); i >= 0 {
-		return all[i], true
-	}
-	return Note{}, false
-}
-
-// Has reports whether the note of a kind has a subject.
-func (all Notes) Has(kind NoteKind, subject string) bool {
-	n, _ := all.Of(kind)
-	return slices.Contains(n.Subjects, subject)
-}
-
-// AtLeast returns the notes that have words and at least a weight, the worst first.
-func (all Notes) AtLeast(least Weight) (found Notes) {
-	for _, m := range meanings {
-		if n, ok := all.Of(m.kind); ok && m.weight >= least {
-			found = append(found, n)
+// meaning returns the kind's row, and its position in the table. A kind without a row is a gap, because nobody has called it harmless.
+func (k NoteKind) meaning() (meaning, int) {
+	for i, m := range meanings {
+		if m.kind == k {
+			return m, i
 		}
 	}
-	return found
+	return meaning{kind: k, class: Gap, words: "it has a note that this version of alsbot doesn't know: %s"}, -1
 }
 
-// Gaps returns the notes that say that a backup lacks data.
-func (all Notes) Gaps() Notes { return all.AtLeast(Gap) }
-
-// Shortened returns the notes with at most some subjects each.
-func (all Notes) Shortened(most int) Notes {
-	all = slices.Clone(all)
-	for i, n := range all {
-		if len(n.Subjects) > most {
-			all[i] = Note{Kind: n.Kind, Subjects: n.Subjects[:most], More: n.More + len(n.Subjects) - most}
-		}
-	}
-	return all
-}
-
-// Weight says how much the note matters.
-func (n Note) Weight() Weight {
-	weight, _ := n.meaning()
-	return weight
-}
-
-func (n Note) meaning() (Weight, string) {
-	for _, m := range meanings {
-		if m.kind == n.Kind {
-			return m.weight, m.words
-		}
-	}
-	return Detail, "%s"
-}
-
-// The limits of a note in a sentence.
-const (
-	maxNamed   = 3
-	maxSubject = 200
-)
-
-// String returns the note as a clause with its first subjects. A note about a backup calls that backup "it".
-func (n Note) String() string {
-	_, words := n.meaning()
-	return fmt.Sprintf(words, n.Names())
-}
-
-// Names lists the first subjects, and counts the others.
-func (n Note) Names() string {
-	short := Notes{n}.Shortened(maxNamed)[0]
-	var names []string
-	for _, subject := range short.Subjects {
-		names = append(names, printed.QuotedName(subject, maxSubject))
-	}
-	if short.More > 0 {
-		return fmt.Sprintf("%s and %d more", prose.JoinAll(names), short.More)
-	}
-	return prose.JoinAll(names)
-}
-
-// IsCut reports whether String leaves out some of the subjects.
-func (n Note) IsCut() bool { return len(n.Subjects) > maxNamed }
-
-// Listing returns the note as a clause, followed by a line for each subject.
-func (n Note) Listing() string {
-	_, words := n.meaning()
-	lines := []string{strings.TrimSuffix(fmt.Sprintf(words, "these"), ": these") + ":"}
-	for _, subject := range n.Subjects {
-		lines = append(lines, "  "+printed.Printable(subject, maxSubject))
-	}
-	if n.More > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more", n.More))
-	}
-	return strings.Join(lines, "\n") + "\n"
+// Class says what a note of this kind means for the result.
+func (k NoteKind) Class() Class {
+	m, _ := k.meaning()
+	return m.class
 }

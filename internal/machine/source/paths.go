@@ -14,11 +14,16 @@ func IsWithin(path, directory string) bool {
 var wildcards = strings.NewReplacer(`\\\*`, `\*`, `\\\?`, `\?`, `\\\[`, `\[`, `\\\\`, `\\`,
 	`\*`, ".*", `\?`, ".", `\[!`, "[^", `\[\^`, "[^", `\[`, "[", `\]`, "]")
 
+// ExpressionOf returns a pattern of exclude as a regular expression, which Go and Perl read alike. A pattern that ends in /* leaves
+// the folder itself in.
+func ExpressionOf(pattern string) string {
+	return "(^|/)" + wildcards.Replace(regexp.QuoteMeta(strings.TrimSuffix(pattern, "/"))) + "(/|$)"
+}
+
 // ExcludedBy returns the pattern with which a source of paths leaves out a file, or "".
 func (s Source) ExcludedBy(file string) string {
 	for _, pattern := range s.Exclude {
-		expression := wildcards.Replace(regexp.QuoteMeta(strings.TrimSuffix(pattern, "/")))
-		if matches, err := regexp.MatchString("(^|/)"+expression+"(/|$)", file); err == nil && matches {
+		if matches, err := regexp.MatchString(ExpressionOf(pattern), file); err == nil && matches {
 			return pattern
 		}
 	}

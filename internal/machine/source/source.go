@@ -12,6 +12,9 @@ import (
 // MaxSeries is how many series one run backs up.
 const MaxSeries = 1000
 
+// MaxCounted is how many rows of each table count where two databases are compared.
+const MaxCounted = 10000
+
 // Source is one entry of backup.sources.
 type Source struct {
 	Kind Kind `json:"kind"`

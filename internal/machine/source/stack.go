@@ -21,6 +21,8 @@ type Project struct {
 	After    []string `json:"after,omitempty"`
 	// IsDown is true if the stack had no container.
 	IsDown bool `json:"is_down,omitempty"`
+	// Start is how the stack ran when it last had a running container.
+	Start Start `json:"start,omitzero"`
 	// Servers has the database servers that have had a dump.
 	Servers []StackServer `json:"servers,omitempty"`
 }

@@ -32,6 +32,10 @@ func Adopted(r model.Request, c model.Cluster) (loaded []backups.Archive) {
 		w, _ := wantedOn(r, c, listed{}) // A request that is refused loads nothing.
 		loaded = w.backups()
 	}
+	if r.Has(flagReplace) {
+		w, _ := replacementOf(r, c) // A request that is refused loads nothing.
+		loaded = append(loaded, w.databases...)
+	}
 	for _, a := range loaded {
 		if a.Source != nil && !isAdopted(a) && !r.Has(flagBeside) {
 			loaded = append(loaded, AccountsOf(c.History.Archives, a)...)

@@ -34,7 +34,7 @@ func Beside(r model.Request) (model.Request, bool) {
 	if r.Arg(0) != model.Latest { // With `latest`, the host also chooses the backup.
 		delete(beside.Flags, model.FlagNode)
 	}
-	isOfFiles := path.IsAbs(r.Flag(archives.FlagOf)) || r.Has(flagFile) || r.Has(flagMissing)
+	isOfFiles := path.IsAbs(r.Flag(archives.FlagOf)) || r.Has(flagFile) || r.Has(flagMissing) || r.Has(flagReplace)
 	return beside, r.Operation == archives.RestoreSource && !r.Has(flagUndo) && !r.Has(flagBeside) && !isOfFiles
 }
 

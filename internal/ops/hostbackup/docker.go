@@ -32,6 +32,11 @@ type container struct {
 	mounts                 []containerMount
 }
 
+// isUp reports whether the container runs, or is meant to.
+func (c container) isUp() bool {
+	return c.status == containerRunning || c.status == "restarting" || c.status == "paused"
+}
+
 type containerMount struct {
 	source, target     string
 	isBind, isWritable bool

@@ -21,6 +21,13 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 		return len(s.Names) > 0 && s.Covers(work.Part)
 	})
 	earlier := l.earlierBackups(work.Part, orphans)
+	if len(earlier) > 0 {
+		work.AcceptedGaps = earlier[0].AcceptedGaps
+	}
+	if len(earlier) > 0 && earlier[0].Rows > 0 {
+		work.Rows, work.RowsAt = earlier[0].Rows, earlier[0].At
+	}
+
 	// An archive is compressed, and the size of a snapshot is that of its files.
 	if last := slices.IndexFunc(earlier, func(a backups.Archive) bool { return archives.SnapshotOf(a) != nil }); work.Part.Snapshot == nil &&
 		last >= 0 {

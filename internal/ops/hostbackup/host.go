@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/shell"
 )
 
 // host is what look.sh has found on one host.
@@ -38,11 +39,14 @@ type server struct {
 	obstacle obstacle
 	retired  bool // The server is stopped, and isn't meant to start at boot. pg_upgradecluster leaves the old one like this.
 	room     int64
+	// directory is the real path of the data of a host's own server.
+	directory string
 	// databases has all names, and closed those that accept no connections.
 	databases, closed []string
 	notes             source.Notes // notes has the tables that would break a switch of the database that was asked for.
 	// tables counts the tables of each database, if the look was asked to.
 	tables map[string]int64
+	rows   map[string]rowCount
 	// version is what the server calls itself, if its kind has an oldest version.
 	version string
 	replication
@@ -84,17 +88,23 @@ func (h *host) read(line string) {
 		h.absent = append(h.absent, absent)
 	case m != nil && source.Kind(m[1]).HasServers():
 		s := server{Part: source.Part{Kind: source.Kind(m[1]), Server: m[2]}, retired: m[3] == "retired", room: prose.ParseBytes(m[4]),
-			tables: map[string]int64{}}
+			tables: map[string]int64{}, rows: map[string]rowCount{}}
 		if s.Container() != "" {
 			s.state = containerState(m[3])
 			s.obstacle = s.state.obstacle(s.Part, "")
 		} else if m[3] != "online" {
-			s.obstacle = obstacle{s.Name() + " isn't running", model.Advise("Start it. If it is unused, write manual into its start.conf.")}
+			s.obstacle = obstacle{s.Name() + " isn't running", s.howToStart()}
 		}
 		h.servers = append(h.servers, s)
 	case len(h.servers) > 0:
 		h.servers[len(h.servers)-1].read(line)
 	}
+}
+
+// howToStart is the advice for a cluster of PostgreSQL that is stopped.
+func (s server) howToStart() model.Advice {
+	start := model.Typed("sudo pg_ctlcluster " + shell.Names(s.Server) + " start")
+	return model.Advise("To start it, run %s there. If it is unused, write manual into its start.conf.", start)
 }
 
 // read takes one of the lines that follow the server's own.
@@ -106,12 +116,16 @@ func (s *server) read(line string) {
 			s.obstacle = obstacle{s.product() + " runs there, and alsbot needs " + s.Kind.Title() + " " + oldest + " or newer",
 				model.Advise("Upgrade it, or back it up with a procedure that produces a file.")}
 		}
+	case "datadir":
+		s.directory = fromHex(value)
 	case "login":
 		s.login = readLogin(value)
 	case "tables":
 		encoded, count, _ := strings.Cut(value, " ")
+		count, rows, _ := strings.Cut(count, " ")
 		if n, err := strconv.ParseInt(count, 10, 64); err == nil {
 			s.tables[fromHex(encoded)] = n
+			s.rows[fromHex(encoded)] = readRowCount(rows)
 		}
 	case "socket":
 		s.login.socket = value

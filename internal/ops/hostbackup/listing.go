@@ -83,6 +83,8 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 	if hasStacks(sources) {
 		l.addStacks(sources, lastLayouts(recorded), h.ownDirectories(c))
 	}
+	l.claimDataDirectories(sources)
+
 	if names := prose.Unique(l.ofRestores); len(names) > 0 {
 		l.remark(findingLeftOut, "Left out: %s on %s (from restores; drop what you no longer need)", prose.UpToThree(names), h.host)
 	}

@@ -46,9 +46,10 @@ func lastLayouts(recorded []backups.Archive) map[string]source.Layout {
 // lookForBackup is look for all sources of a host. The paths are those that should exist.
 func (s site) lookForBackup(c model.Cluster, recorded []backups.Archive, paths ...string) model.Step {
 	sources := sourcesOn(c, s.host)
-	if !hasStacks(sources) {
+	if !slices.ContainsFunc(sources, func(one source.Source) bool { return !one.Kind.HasServers() }) {
 		return s.look(scopesOf(sources, ""), "", paths...)
 	}
+
 	var asked []string
 	for _, one := range sources {
 		asked = append(asked, one.Scope().Paths...)
@@ -62,7 +63,12 @@ func (s site) lookForBackup(c model.Cluster, recorded []backups.Archive, paths .
 			asked = append(asked, server.Directory)
 		}
 	}
-	return s.lookWith(lookStacksScript, scopesOf(sources, ""), "", append([]string{placeWords("path", asked)}, paths...))
+
+	words := placeWords("path", asked)
+	if hasStacks(sources) {
+		words += " references"
+	}
+	return s.lookWith(lookStacksScript, scopesOf(sources, ""), "", append([]string{words}, paths...))
 }
 
 // placeWords returns the arguments that make places.pl find the database servers, followed by a word KEY=PATH for each of some paths.
@@ -179,8 +185,8 @@ func (l *listing) addStack(one *stack, s source.Source, dumped []source.StackSer
 	l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Notes: one.leftOut})
 }
 
-// addServersOf adds the dumps of a stack's servers, and returns those whose data is all in dumps. A source that names a container decides
-// about its databases. A server that can't be used is left to the archive, which warns if that server runs.
+// addServersOf adds the dumps of a stack's servers, and returns the servers that get any. A source that names a container decides
+// about its databases. A server that can't be used is left to the archive.
 func (l *listing) addServersOf(one *stack, sources []source.Source) (dumped []source.StackServer) {
 	for _, server := range l.servers {
 		i := slices.IndexFunc(one.containers, func(c container) bool { return c.name == server.Container() })
@@ -195,23 +201,10 @@ func (l *listing) addServersOf(one *stack, sources []source.Source) (dumped []so
 		if slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return server.Includes(work.Part) && work.Obstacle != "" }) {
 			continue
 		}
-		directory := l.facts.dataDirectory(c, server.Kind)
-		dumped = append(dumped, source.StackServer{Container: c.name, Service: c.service, Directory: directory})
-		if directory != "" {
-			l.claims = append(l.claims, claim{directory, server.Part})
-		}
+		dumped = append(dumped, source.StackServer{Container: c.name, Service: c.service, Directory: l.directoryOf(server),
+			IsArchived: !l.dumpsAll(server, sources)})
 	}
 	return dumped
-}
-
-// dataDirectory returns the real path on the host in which a container's running server works, or "".
-func (f *facts) dataDirectory(c container, kind source.Kind) string {
-	for _, p := range f.processes {
-		if m := c.mountOf(p.directory); p.where == "/"+c.name && kind.StandsFor(source.Kind(p.product)) && m.source != "" {
-			return f.Real(m.source) + strings.TrimPrefix(p.directory, m.target)
-		}
-	}
-	return ""
 }
 
 // nameUnknownStacks fails the stacks that a source lists, and that the host has never had.
@@ -243,7 +236,7 @@ func (l *listing) apartFrom(part source.Part) (apart []claim) {
 		switch {
 		case nearest(reals, c.path) == "":
 		case part.Kind == source.Paths && c.owner.Kind == source.Paths && (c.owner.Snapshot == nil || part.Snapshot != nil):
-		case !wouldHideOwn, isOfServer && part.Kind == source.Compose && slices.Contains(reals, c.path):
+		case !wouldHideOwn, isOfServer && slices.Contains(reals, c.path):
 			apart = append(apart, c)
 		}
 	}

@@ -7,15 +7,66 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/backups"
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 )
 
-// This file is about running database servers whose files are in an archive of paths.
+// This file is about running database servers whose files are below the paths of an archive. A server that the run dumps stays out of
+// the archive. Any other one is paused if pause.go allows that, and otherwise makes the backup incomplete.
 
-// liveServer is one such server, as live.sh has printed it.
+// claimDataDirectories keeps the files of each server that the run dumps out of all archives. Call it after all series are listed.
+func (l *listing) claimDataDirectories(sources []source.Source) {
+	for _, s := range l.servers {
+		if directory := l.directoryOf(s); directory != "" && l.dumpsAll(s, sources) {
+			l.claims = append(l.claims, claim{directory, s.Part})
+		}
+	}
+}
+
+// directoryOf returns the real path on the host in which a running server works, or "".
+func (l *listing) directoryOf(s server) string {
+	if s.Container() == "" {
+		return s.directory
+	}
+
+	c, _ := l.facts.containerOf("", "", s.Container())
+	for _, p := range l.facts.processes {
+		if m := c.mountOf(p.directory); p.where == "/"+c.name && s.Kind.StandsFor(source.Kind(p.product)) && m.source != "" {
+			return l.facts.Real(m.source) + strings.TrimPrefix(p.directory, m.target)
+		}
+	}
+	return ""
+}
+
+// dumpsAll reports whether the run dumps all databases of a server, apart from those that are left out on purpose.
+func (l *listing) dumpsAll(s server, sources []source.Source) bool {
+	dumped := map[string]bool{}
+	for _, work := range l.series {
+		if s.Includes(work.Part) {
+			if work.Obstacle != "" {
+				return false
+			}
+			dumped[work.Part.Database] = true
+		}
+	}
+
+	// A source of all databases lacks only those that it excludes.
+	isAll := slices.ContainsFunc(sources, func(one source.Source) bool { return len(one.Names) == 0 && one.Covers(s.Part) })
+	for _, name := range s.databases {
+		isNeedless := ofRestore.MatchString(name) || s.Kind == source.PostgreSQL && name == "postgres"
+		isExcluded := isAll && !slices.Contains(s.closed, name)
+		if !dumped[name] && !isNeedless && !isExcluded {
+			return false
+		}
+	}
+	return !s.obstacle.isSet() && len(dumped) > 0
+}
+
+// liveServer is a server whose files an archive has read while it ran, as live.sh has printed it.
 type liveServer struct {
 	source.Part
 	isReachable bool // A source can dump the server.
@@ -25,30 +76,47 @@ type liveServer struct {
 
 var liveLine = regexp.MustCompile(`^live=(postgresql|mariadb|mysql|mongodb) (source|container|other):([\w./,-]*) (/.*)$`)
 
-// undumpedServers returns the running servers in the archive of a series, apart from those that the plan also dumps.
-func undumpedServers(p model.Plan, work model.SeriesWork, rs model.Results) (found []liveServer) {
-	res, _ := resultOf(work, rs)
-	for _, line := range printed.Lines(res.Output) {
+func readLiveServers(output []byte) (found []liveServer) {
+	for _, line := range printed.Lines(output) {
 		m := liveLine.FindStringSubmatch(line)
 		if m == nil {
 			continue
 		}
+
 		s := liveServer{Part: source.Part{Kind: source.Kind(m[1])}, isReachable: m[2] == "source", dir: m[4]}
 		switch name := m[3]; {
 		case s.isReachable:
 			s.Server = name
 		case s.Kind.HasServers() && isLastingName(name):
-			s.Server, s.isReachable = source.ServerIn(name), true
-			fallthrough
+			s.Server, s.container = source.ServerIn(name), name
+			s.isReachable = true
 		default:
 			s.container = name
 		}
-		dumps := func(other model.SeriesWork) bool { return other.Node == work.Node && s.Includes(other.Part) }
-		if !s.isReachable || !slices.ContainsFunc(p.Series, dumps) {
-			found = append(found, s)
-		}
+		found = append(found, s)
 	}
 	return found
+}
+
+// noteLiveServers gives a new archive the gap of its running servers. That gap is intended if backup.ignore names them all.
+func noteLiveServers(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) {
+	gap := source.Note{Kind: source.Live, IsIntended: true}
+	var fixes []string
+	for _, s := range readLiveServers(res.Output) {
+		gap.Subjects = append(gap.Subjects, s.title()+" in "+s.dir)
+
+		item := coverage.Item{Product: string(s.Kind), Server: s.Server, Container: s.container, Stack: work.Part.Stack, Path: s.dir}
+		if !termsOn(c, work.Node).IgnoresServer(item) {
+			gap.IsIntended = false
+			fixes = append(fixes, cmp.Or(whyNotPaused(s.container, res, c), s.fix(work)))
+		}
+	}
+
+	if len(gap.Subjects) > 0 {
+		fixes = prose.Unique(fixes)
+		gap.Fix = strings.Join(fixes[:min(len(fixes), maxRemarks)], " ")
+		a.Notes = append(a.Notes, gap)
+	}
 }
 
 // title names the server. MongoDB is the only product here that is no kind of source.
@@ -60,14 +128,16 @@ func (s liveServer) title() string {
 	return strings.TrimSpace(title + " " + s.Server)
 }
 
-// cure says how the server gets a backup that can be trusted.
-func (s liveServer) cure(work model.SeriesWork) string {
+// fix says how the server gets a backup that can be trusted.
+func (s liveServer) fix(work model.SeriesWork) string {
 	if s.isReachable {
 		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, Container: s.container, On: []string{work.Node}}) + "` to backup.sources."
 	}
+
 	leaveOut := "add " + printed.QuotedName(s.dir, maxQuoted) + " to `exclude`"
-	if i := slices.IndexFunc(work.Part.Paths, func(path string) bool { return source.IsWithin(path, s.dir) }); i >= 0 {
+	isListed := func(path string) bool { return source.IsWithin(path, s.dir) }
+	if i := slices.IndexFunc(work.Part.Paths, isListed); i >= 0 && work.Part.Kind == source.Paths {
 		leaveOut = "remove " + source.Quoted(work.Part.Paths[i]) + " from `paths`"
 	}
-	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), coverage.PageOfDumps, leaveOut)
+	return fmt.Sprintf("Dump %s with a hook, as %s shows. Then %s.", s.title(), source.PageOfDumps, leaveOut)
 }

@@ -39,17 +39,44 @@ func checksOfMissing(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err != nil {
 		return nil, err
 	}
+	return append(w.probes(c), archives.Probes(c, probeOwnFiles, w.onHost(c))...), nil
+}
+
+// probes returns the probes that look at the live places and databases, and for the backups. further has more arguments of spots.pl.
+func (w wanted) probes(c model.Cluster, further ...string) []model.Step {
 	var scopes []source.Part
 	for _, a := range w.databases {
 		scopes = append(scopes, *a.Source)
 	}
-	probes := []model.Step{siteOf(c, w.host).lookWith(missingLookScript, scopes, "", []string{placeWords("spot", w.paths())}).
-		WithLimit(model.ReadLimit)}
+
+	// A command line is too short for the children of a root, so the host lists those.
+	words := append([]string{placeWords("spot", nil)}, further...)
+	var roots []string
+	for _, p := range w.places {
+		if root := p.root(); root != "" {
+			roots = append(roots, root)
+			continue
+		}
+
+		words = append(words, keyed("spot", []string{p.Path})...)
+		if p.Inode != "" {
+			words = append(words, "known="+p.Inode)
+		}
+		if p.Others > 0 {
+			words = append(words, keyed("others", []string{p.Path})...)
+		}
+	}
+	if roots = prose.Unique(roots); len(roots) > 0 {
+		oldest := slices.MinFunc(w.backups(), backups.Older).Taken()
+		words = slices.Concat(words, keyed("spot", roots), keyed("children", roots), []string{"since=" + strconv.FormatInt(oldest.Unix(), 10)})
+	}
+
+	look := siteOf(c, w.host).lookWith(missingLookScript, scopes, "", []string{strings.Join(words, " ")})
+	probes := []model.Step{look.WithLimit(model.ReadLimit)}
 	for _, probe := range w.supply(c).Probes() {
 		probes = append(probes, probe.Tolerated())
 	}
-	probes = append(probes, probesOfRepository(c, w.host, w.backups()...)...)
-	return append(probes, archives.Probes(c, probeOwnFiles, w.onHost(c))...), nil
+	return append(probes, probesOfRepository(c, w.host, w.backups()...)...)
 }
 
 var probeOwnFiles = model.StepID{Key: "own-files", Label: "look for the host's backups"}
@@ -77,13 +104,6 @@ func (f *refill) noteLostBackups(rs model.Results) {
 	}
 }
 
-func (w wanted) paths() (paths []string) {
-	for _, p := range w.places {
-		paths = append(paths, p.Path)
-	}
-	return paths
-}
-
 // refill is the plan of one such restore while it is made.
 type refill struct {
 	wanted
@@ -95,6 +115,25 @@ type refill struct {
 	// waits has what each stack needs of Compose before more can come back. isStuck has the stacks that lack something else.
 	waits               map[string]*wait
 	isStuck, isRefilled map[string]bool
+
+	// isReplacing is true for --replace. undone is then the run whose work is taken back, or "".
+	isReplacing bool
+	undone      string
+}
+
+// newRefill reads the results of the probes. It stops the plan if nothing can be done on the host.
+func newRefill(r model.Request, c model.Cluster, w wanted, rs model.Results) *refill {
+	looked, _ := rs.Of(probeLook, w.host)
+	f := &refill{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), spots: readSpots(looked.Output),
+		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
+
+	if f.host.facts.docker == dockerSilent && !f.host.obstacle.isSet() {
+		f.host.obstacle = dockerSilent.obstacle(source.Part{}, "")
+	}
+	if why := f.host.obstacle; why.isSet() {
+		f.plan.Findings.StopAt(w.host, why.why, why.fix)
+	}
+	return f
 }
 
 func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
@@ -102,20 +141,19 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	if err != nil {
 		return model.NewPlan(r, model.Destroy), err
 	}
-	looked, _ := rs.Of(probeLook, w.host)
-	f := &refill{wanted: w, host: readHost(c, w.host, rs), cluster: c, plan: model.NewPlan(r, model.Destroy), spots: readSpots(looked.Output),
-		results: rs, waits: map[string]*wait{}, isStuck: map[string]bool{}, isRefilled: map[string]bool{}}
-	if f.host.facts.docker == dockerSilent && !f.host.obstacle.isSet() {
-		f.host.obstacle = dockerSilent.obstacle(source.Part{}, "")
-	}
-	if why := f.host.obstacle; why.isSet() {
-		f.plan.Findings.StopAt(w.host, why.why, why.fix)
+
+	f := newRefill(r, c, w, rs)
+	if isStopped(f.plan) {
 		return f.plan, nil
 	}
+
 	files, clean := f.planPlaces()
-	dumps, after := f.planDatabases(rs)
+	dumps, after := f.planDatabases()
 	for _, a := range w.accepted {
-		f.skip(a.Source.Lasting(), "somebody has accepted its loss")
+		f.skip(a.Source.Lasting(), "", "somebody has accepted its loss")
+	}
+	for _, a := range w.unusable {
+		f.refuse(a.Source.Lasting(), obstacle{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
 	}
 	if len(files)+len(dumps) > 0 {
 		sweep := f.host.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
@@ -136,8 +174,10 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 func (f *refill) add(part source.Part, from backups.Archive) int {
 	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Backup: from.Run})
 	f.isRefilled[from.Source.Stack] = true
-	for _, n := range from.Notes.Gaps() {
-		warnOnce(&f.plan, "The backup of "+from.File+": "+n.String(), model.Advice{}, from.Run, string(n.Kind))
+	for _, n := range from.Notes.AtLeast(source.Gap) {
+		if f.undone == "" {
+			warnOfNote(&f.plan, from, n, true, model.Advice{})
+		}
 	}
 	return len(f.plan.Series) - 1
 }
@@ -149,140 +189,20 @@ func (f *refill) refuse(part source.Part, why obstacle) {
 }
 
 // skip notes something that stays as it is, without anything being wrong.
-func (f *refill) skip(part source.Part, why string) {
-	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Obstacle: why, IsSkipped: true})
+func (f *refill) skip(part source.Part, code model.Skip, why string) {
+	f.plan.Series = append(f.plan.Series, model.SeriesWork{Node: f.wanted.host, Part: part, Obstacle: why, IsSkipped: true, Skip: code})
 }
 
-// These are the reasons for skip that the result words by themselves.
-const (
-	hasData        = "it is already there"
-	needsContainer = "its container has to be created first"
-)
-
-// planDatabases returns the steps that load the databases which are absent or have no tables, and their clean-up.
-func (f *refill) planDatabases(rs model.Results) (steps, after []model.Step) {
-	all := f.supply(f.cluster)
-	var needed archives.Supply
-	bring := func(a backups.Archive) int {
-		isIt := func(one archives.Delivery) bool { return one.Archive.Run == a.Run }
-		if one := all[slices.IndexFunc(all, isIt)]; one.CanCome(f.cluster, rs) && !slices.ContainsFunc(needed, isIt) {
-			needed = append(needed, one)
-		}
-		return slices.IndexFunc(needed, isIt)
-	}
-	type load struct{ entry, dump, accounts int }
-	var loads []load
-	isTaken := map[string]bool{}
-	for _, a := range f.databases {
-		part, isMissing := f.lackedDatabase(a, isTaken)
-		if !isMissing {
-			continue
-		}
-		one := load{dump: bring(a), accounts: -1}
-		if one.dump < 0 {
-			f.refuse(part, obstacle{"its backup " + a.Run + " is gone, and has no copy", archives.SeeBackups(f.cluster)})
-			continue
-		}
-		for _, accounts := range AccountsOf(f.cluster.History.Archives, a) {
-			if one.accounts < 0 {
-				one.accounts = bring(accounts)
-			}
-		}
-		one.entry = f.add(part, a)
-		loads = append(loads, one)
-	}
-	if len(loads) == 0 {
-		return nil, nil
-	}
-	paths, steps, after := f.provide(needed, rs)
-	var parts []source.Part
-	var cleans []model.Step
-	for _, one := range loads {
-		part := f.plan.Series[one.entry].Part
-		accounts := ""
-		if one.accounts >= 0 {
-			accounts = paths[one.accounts]
-		}
-		step := f.host.act(stepOfGap(one.entry, "load "+part.Name()), restore, part, "", "fill", paths[one.dump], accounts,
-			keptName(part.Database, f.cluster.Run), besideName(part.Database, f.cluster.Run)).Tolerated()
-		step.Harmless = false
-		steps = append(steps, step)
-		if !slices.ContainsFunc(parts, func(other source.Part) bool { return other.Kind == part.Kind && other.Server == part.Server }) {
-			parts = append(parts, part)
-			id := stepSweep.For(string(part.Kind)+" "+part.Server, "")
-			cleans = append(cleans, f.host.act(id, restore, part, "", "clean").AsCleanup().Tolerated())
-		}
-	}
-	return steps, slices.Concat(f.host.releases(parts...), cleans, after)
-}
-
-// provide plans how some dumps come to the host. A copy that doesn't arrive costs only its own database.
-func (f *refill) provide(needed archives.Supply, rs model.Results) (paths []string, before, after []model.Step) {
-	var provided model.Plan
-	paths, before, after = needed.Provide(&provided, f.cluster, rs)
-	f.plan.Findings.Add(provided.Findings...)
-	var copied int64
-	for i, s := range before {
-		if s.Load != nil {
-			before[i].Tolerate = true
-			copied += s.Load.Size
-		}
-	}
-	(&target{host: f.host}).requireRoom(&f.plan, "the copies of the dumps in the login user's home", copied, f.host.homeRoom)
-	return paths, before, after
-}
-
-// lackedDatabase returns the database that a dump becomes, and whether to load it now. Otherwise it notes why not.
-// isTaken has the databases that newer series have.
-func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (part source.Part, isMissing bool) {
-	part = *a.Source
-	servers := f.projects[part.Stack].Servers
-	if i := slices.IndexFunc(servers, func(s source.StackServer) bool { return s.Container == part.Container() }); i >= 0 {
-		c, exists := f.host.facts.containerOf(part.Stack, servers[i].Service, part.Container())
-		if c.status != containerRunning && f.spots.dockerRoot != "" {
-			f.await(part, servers[i].Service, exists)
-			return part, false
-		}
-		part.Server = source.ServerIn(cmp.Or(c.name, part.Container()))
-	}
-	s, why := f.host.serverFor(part, "")
-	if !why.isSet() {
-		part.Server, why = s.Server, s.obstacle
-	}
-	tables, isCounted := s.tables[part.Database]
-	exists := slices.Contains(s.databases, part.Database)
-	byItself := model.Advise("To see what can be done, type %s.", f.cluster.Command("restore", a.Run))
-	wasTaken := isTaken[part.Name()]
-	isTaken[part.Name()] = true
-	switch {
-	case wasTaken:
-	case why.isSet():
-		f.refuse(part, why)
-	case exists && !isCounted:
-		f.refuse(part, obstacle{"its tables couldn't be counted", byItself})
-	case tables < 0:
-		f.refuse(part, obstacle{"an earlier load has broken off, and left the table alsbot_unfinished",
-			model.Advise("If nobody has used that database since, drop all its tables. Otherwise drop only that one.")})
-	case tables > 0:
-		f.skip(part, hasData)
-	case s.isReplica():
-		f.refuse(part, obstacle{"its server is a replica", byItself})
-	case s.login.isLimited && (!exists || part.Kind == source.PostgreSQL):
-		f.refuse(part, obstacle{s.lackOfRights(), givePassword(part)})
-	case unpackedSize(a) > s.room:
-		f.refuse(part, problems["room"])
-	default:
-		return part, true
-	}
-	return part, false
+func (f *refill) skipPresent(part source.Part) {
+	f.skip(part, model.SkipPresent, "it is already there")
 }
 
 // LacksAll reports whether a plan of `restore --missing` has found data missing, and none present. Beside missing databases and stacks,
 // a plain path such as /home doesn't count, because a new host has files there too.
 func LacksAll(p model.Plan) bool {
 	lacksAll := func(series []model.SeriesWork) bool {
-		isMissing := func(work model.SeriesWork) bool { return !work.IsSkipped || work.Obstacle == needsContainer }
-		isPresent := func(work model.SeriesWork) bool { return work.Obstacle == hasData }
+		isMissing := func(work model.SeriesWork) bool { return !work.IsSkipped || work.Skip == model.SkipWaiting }
+		isPresent := func(work model.SeriesWork) bool { return work.Skip == model.SkipPresent }
 		return slices.ContainsFunc(series, isMissing) && !slices.ContainsFunc(series, isPresent)
 	}
 	isOfPaths := func(work model.SeriesWork) bool { return work.Part.Kind == source.Paths }
@@ -372,7 +292,7 @@ func (f *refill) brief() {
 
 // waiting returns the entries that wait for their containers.
 func (f *refill) waiting() []model.SeriesWork {
-	return slices.DeleteFunc(slices.Clone(f.plan.Series), func(work model.SeriesWork) bool { return work.Obstacle != needsContainer })
+	return slices.DeleteFunc(slices.Clone(f.plan.Series), func(work model.SeriesWork) bool { return work.Skip != model.SkipWaiting })
 }
 
 // describeTimes says when some backups were taken.

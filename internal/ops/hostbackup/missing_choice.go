@@ -3,9 +3,11 @@ package hostbackup
 import (
 	"cmp"
 	"maps"
+	"path"
 	"slices"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
@@ -23,6 +25,8 @@ type wanted struct {
 	// projects has the stacks by their names. accepted has the last backups of the series whose loss somebody has accepted.
 	projects map[string]source.Project
 	accepted []backups.Archive
+	// unusable has a backup of each present series whose backups are all lost or damaged.
+	unusable []backups.Archive
 	// stale has the data directories whose files stay in their archives, because dumps are better.
 	stale []string
 }
@@ -33,6 +37,16 @@ type savedPlace struct {
 	backup backups.Archive
 	// isFallback is true if a newer backup had the place, and its repository has forgotten that snapshot.
 	isFallback bool
+}
+
+// root returns the path of the root whose child the place is, such as /var/www, or "".
+func (p savedPlace) root() string {
+	parent := path.Dir(p.Path)
+	around, _ := p.backup.Source.Layout.Find(parent)
+	if p.backup.Source.Kind != source.Paths || !slices.Contains(coverage.Roots, cmp.Or(around.Link, around.Path)) {
+		return ""
+	}
+	return parent
 }
 
 // RestoreMissing returns the command that puts back what a host lacks.
@@ -46,7 +60,7 @@ func checkMissing(r model.Request) error {
 		return model.Refuse(model.Advise("Write latest in the place of %s.", r.Arg(0)).NeedingOtherWords(),
 			"--missing chooses a backup for each thing, and takes no ID")
 	}
-	for _, flag := range []string{flagFile, archives.FlagOf, flagBeside, flagPartial, flagUndo, flagServer} {
+	for _, flag := range []string{flagFile, archives.FlagOf, flagBeside, flagPartial, flagUndo, flagServer, flagReplace} {
 		if r.Has(flag) {
 			return model.Refuse(model.Advise("Leave out one of the two.").NeedingOtherWords(), "--missing is for a whole host, and --%s isn't", flag)
 		}
@@ -81,6 +95,8 @@ func wantedOn(r model.Request, c model.Cluster, repository listed) (w wanted, er
 	for _, name := range prose.Unique(names) {
 		w.add(series[name], repository)
 	}
+	w.unusable = unusableOn(c, w.host, series)
+
 	for _, stack := range slices.Sorted(maps.Keys(w.projects)) {
 		ofStack := series[source.StackName(stack)]
 		newestLeft := slices.IndexFunc(ofStack, func(a backups.Archive) bool { return !repository.hasForgotten(a) })
@@ -89,6 +105,25 @@ func wantedOn(r model.Request, c model.Cluster, repository listed) (w wanted, er
 	slices.SortStableFunc(w.places, func(a, b savedPlace) int { return cmp.Compare(a.Path, b.Path) })
 	w.places = slices.CompactFunc(w.places, func(a, b savedPlace) bool { return a.Path == b.Path })
 	return w, nil
+}
+
+// unusableOn returns a backup of each present series of a host that had a verified backup with data, and has no usable one left.
+func unusableOn(c model.Cluster, host string, usable map[string][]backups.Archive) (found []backups.Archive) {
+	isFound := map[string]bool{}
+	for _, a := range archives.OfPresentSeries(c, c.History.Archives) {
+		hadData := a.Source != nil && !a.Source.Accounts && a.Verdict == backups.Verified && !isEmpty(a)
+		if hadData && a.Node == host && a.Cluster == c.Name && usable[a.File] == nil && !isFound[a.File] && !a.At.After(c.Asked) {
+			isFound[a.File] = true
+			found = append(found, a)
+		}
+	}
+	return found
+}
+
+// isHalfRestored reports whether a backup has read a place while a restore of it was unfinished.
+func isHalfRestored(a backups.Archive, p source.Place) bool {
+	unfinished, _ := a.Notes.Of(source.Unfinished)
+	return nearest(unfinished.Subjects, p.Path) != ""
 }
 
 // add takes the usable backups of one series, the newest first. A place that the newest one has lost comes from an older one.
@@ -115,8 +150,12 @@ func (w *wanted) add(series []backups.Archive, repository listed) {
 		hasLost := false
 		for _, p := range placesOf(a) {
 			now, _ := newest.Source.Layout.Find(p.Key())
-			isLost := now.Lost != nil || nearest(absent, cmp.Or(p.Link, p.Path)) != ""
-			if had, isFound := found[p.Key()]; p.Lost == nil && (i == 0 || isLost && (!isFound || !had.HasFiles && p.HasFiles)) {
+			had, isFound := found[p.Key()]
+			isWhole := p.Lost == nil && !isHalfRestored(a, p)
+			isLost := now.Lost != nil || nearest(absent, cmp.Or(p.Link, p.Path)) != "" || isHalfRestored(newest, p)
+			isBetter := !isFound || !had.HasFiles && p.HasFiles
+
+			if isWhole && (i == 0 || isLost && isBetter) {
 				found[p.Key()] = savedPlace{Place: p, backup: a}
 				hasLost = i > 0
 			}

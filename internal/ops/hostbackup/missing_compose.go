@@ -3,7 +3,6 @@ package hostbackup
 import (
 	"cmp"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -13,7 +12,7 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file writes the commands of Compose that people run between two restores, and after them. alsbot starts no container of theirs.
+// This file writes the commands of Compose that people run between two restores, and after them. --missing starts no container.
 
 // wait is what a stack needs before more of it can come back.
 type wait struct{ toCreate, toStart []string }
@@ -33,7 +32,7 @@ func (f *refill) await(part source.Part, service string, exists bool) {
 	if part.Kind.HasServers() {
 		w.toStart = prose.Unique(append(w.toStart, service))
 	}
-	f.skip(part, needsContainer)
+	f.skip(part, model.SkipWaiting, "its container has to be created first")
 }
 
 func (f *refill) hasComposeFiles(stack string) bool {
@@ -63,17 +62,17 @@ func (f *refill) adviseCompose() model.Advice {
 			continue
 		}
 		isWaiting = isWaiting || waits
-		var steps []string
+		var steps [][]string
 		if len(own) == 0 {
-			steps = append(steps, "up --no-start")
+			steps = append(steps, f.projects[name].Up("--no-start"))
 		} else if waits && len(w.toCreate) > 0 {
-			steps = append(steps, "up --no-start --no-recreate "+shell.Join(w.toCreate...))
+			steps = append(steps, append([]string{"up", "--no-start", "--no-recreate"}, w.toCreate...))
 		}
 		if waits && len(w.toStart) > 0 {
-			steps = append(steps, "up -d --no-deps "+shell.Join(w.toStart...))
+			steps = append(steps, append([]string{"up", "-d", "--no-deps"}, w.toStart...))
 		}
 		prepare.add(f, name, steps...)
-		start.add(f, name, "up -d")
+		start.add(f, name, f.projects[name].Up("-d"))
 	}
 	again := RestoreMissing(f.cluster.Name, f.wanted.host)
 	switch {
@@ -101,7 +100,7 @@ func (l *commandLine) text() model.Typed {
 }
 
 // add adds some subcommands of Compose for a stack, and the networks that it expects.
-func (l *commandLine) add(f *refill, stack string, subcommands ...string) {
+func (l *commandLine) add(f *refill, stack string, subcommands ...[]string) {
 	if len(subcommands) == 0 {
 		return
 	}
@@ -114,25 +113,7 @@ func (l *commandLine) add(f *refill, stack string, subcommands ...string) {
 			l.networks = append(l.networks, "sudo docker network create "+shell.Names(network))
 		}
 	}
-	words := []string{"sudo docker compose"}
-	if f.spots.isStandalone {
-		words = []string{"sudo docker-compose"}
-	}
-	if stack != path.Base(p.Folder) {
-		words = append(words, "-p", shell.Names(stack))
-	}
-	if p.Folder != path.Dir(p.Files[0]) {
-		words = append(words, "--project-directory", shell.Names(p.Folder))
-	}
-	for _, file := range p.EnvFiles {
-		if file != path.Join(p.Folder, ".env") || len(p.EnvFiles) > 1 {
-			words = append(words, "--env-file", shell.Names(file))
-		}
-	}
-	for _, file := range p.Files {
-		words = append(words, "-f", shell.Names(file))
-	}
-	for _, subcommand := range subcommands {
-		l.commands = append(l.commands, strings.Join(words, " ")+" "+subcommand)
+	for _, arguments := range subcommands {
+		l.commands = append(l.commands, "sudo "+shell.Names(p.Command(stack, f.spots.isStandalone, arguments...)...))
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
-	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 )
 
@@ -33,10 +32,10 @@ func leftOf(p model.Plan) model.Verdict {
 		case !entries[o.why][0].IsSkipped:
 			v.Outcome, v.Next = model.Failed, v.Next.Or(o.fix)
 			v.Account.Wrong = append(v.Account.Wrong, "No restore of "+list+" on "+p.Series[0].Node+": "+o.why)
-		case o.why == needsContainer:
+		case entries[o.why][0].Skip == model.SkipWaiting:
 			v.Concern = true
 			v.Account.Remarks = slices.Insert(v.Account.Remarks, 0, "Still missing, until their containers exist: "+countGaps(entries[o.why]))
-		case o.why == hasData:
+		case entries[o.why][0].Skip == model.SkipPresent:
 			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countGaps(entries[o.why]))
 		default:
 			v.Account.Remarks = append(v.Account.Remarks, "Left: "+list+", because "+o.why)
@@ -87,12 +86,12 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	}
 	remarkOnLinks(&v, done)
 	notes := readNotes(rs...)
-	var noted noteWriter
-	noted.write(&v, "", notes)
 	if kept, ok := notes.Of(source.Aside); ok {
 		v.AddRemark("The database "+kept.Names()+" has what was there for a moment", model.Advice{})
 	}
 	repeatWarnings(&v, p)
+	var noted noteWriter
+	noted.writeResult(&v, "", notes)
 	for _, f := range p.Findings {
 		if f.Key == findingLeft {
 			v.Said = append(v.Said, f.Text)
@@ -107,17 +106,10 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 	string, obstacle) {
 	res, ran := rs.Of(stepOfGap(index, ""), work.Node)
 	seen := model.KeyValues(res.Output)
-	unpacked, wasUnpacked := rs.Of(archives.UnpackID(index, ""), work.Node)
-	isTaken := slices.ContainsFunc(printed.Lines(res.Output), func(line string) bool {
-		return strings.HasPrefix(line, "put=") && !strings.HasSuffix(line, " done")
-	})
+	notUnpacked := whyNotUnpacked(c, index, work, a, brought, rs)
 	switch {
-	case wasUnpacked && unpacked.Trouble == "" && unpacked.Exit == archives.SearchGoesOn:
-		s := searched{cluster: c}
-		why := s.whyNotSearched(a, model.KeyValues(unpacked.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
-		return "", obstacle{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
-	case wasUnpacked && !unpacked.OK():
-		return "", obstacleAt(a, unpacked)
+	case notUnpacked.isSet():
+		return "", notUnpacked
 	case !ran:
 		return "", firstFailure(slices.DeleteFunc(slices.Clone(rs), func(other model.Result) bool { return other.Exit == archives.SearchGoesOn }))
 	case !res.OK():
@@ -126,7 +118,7 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 			why.fix = model.Advise("To load the rest of it, type %s.", c.Command("restore", a.Run, "--"+flagPartial))
 		}
 		return "", why
-	case isTaken:
+	case len(takenPlaces(res)) > 0:
 		return "", obstacle{why: "it has got files meanwhile"}
 	case work.Part.Kind.HasServers() && cmp.Or(seen["count"], "0") != "0":
 		return "restored, " + contents(work.Part, seen), obstacle{}
@@ -134,6 +126,30 @@ func outcomeOfGap(c model.Cluster, index int, work model.SeriesWork, a backups.A
 		return "", obstacle{why: "nothing was there after it was loaded"}
 	}
 	return "restored", obstacle{}
+}
+
+// whyNotUnpacked says why the step that unpacks an entry of a plan has failed, if it has.
+func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, brought model.Verdict, rs model.Results) obstacle {
+	res, ran := rs.Of(archives.UnpackID(index, ""), work.Node)
+	switch {
+	case !ran || res.OK():
+		return obstacle{}
+	case res.Trouble == "" && res.Exit == archives.SearchGoesOn:
+		s := searched{cluster: c}
+		why := s.whyNotSearched(a, model.KeyValues(res.Output), strings.Join(spoiledPlaces(a, brought.Archives), ", and "))
+		return obstacle{"backup " + a.Run + " can't be read: " + why.why, why.fix.Or(archives.SeeBackups(c))}
+	}
+	return obstacleAt(a, res)
+}
+
+// takenPlaces returns the places of which a step has printed that something was in the way.
+func takenPlaces(res model.Result) (paths []string) {
+	for _, value := range valuesOf(res, "put") {
+		if words := decodedWords(value); words[1] == "taken" {
+			paths = append(paths, words[0])
+		}
+	}
+	return paths
 }
 
 // remarkOnLinks names the places whose paths in the config were links. An archive has only what such a link has led to.

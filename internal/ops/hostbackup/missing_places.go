@@ -1,11 +1,13 @@
 package hostbackup
 
 import (
+	"maps"
 	"net/url"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"alsbot/backups"
 	"alsbot/internal/machine/source"
@@ -25,6 +27,8 @@ type spots struct {
 	// dockerRoot is "" unless Docker runs. isStandalone is true if the host has only the program docker-compose.
 	dockerRoot   string
 	isStandalone bool
+	// stopped has the containers that an earlier --replace has left stopped.
+	stopped []string
 }
 
 // spot is one live place. spots.pl describes its fields.
@@ -32,6 +36,17 @@ type spot struct {
 	state, mount, disk string
 	isLinked           bool
 	made               int64
+	others             int64
+	// hasOldData is true if the run that is undone has set data of the place aside.
+	hasOldData bool
+	// size is nil for the very folder that a backup has.
+	size *spotSize
+}
+
+type spotSize struct {
+	files, bytes int64
+	inode        string
+	created      time.Time // created is zero if the filesystem doesn't tell.
 }
 
 func (s spot) isAbsent() bool { return s.state == "absent" }
@@ -43,7 +58,22 @@ func readSpots(output []byte) spots {
 		key, value, _ := strings.Cut(line, "=")
 		switch words := decodedWords(value); key {
 		case "spot":
-			all.at[words[0]] = spot{words[1], words[2], words[3], words[4] == "1", prose.ParseBytes(words[5])}
+			all.at[words[0]] = spot{state: words[1], mount: words[2], disk: words[3], isLinked: words[4] == "1", made: prose.ParseBytes(words[5])}
+		case "size":
+			one := all.at[words[0]]
+			_, birth, _ := strings.Cut(words[3], "-")
+			one.size = &spotSize{prose.ParseBytes(words[1]), prose.ParseBytes(words[2]), words[3], timeOf(birth)}
+			all.at[words[0]] = one
+		case "others":
+			one := all.at[words[0]]
+			one.others = prose.ParseBytes(words[1])
+			all.at[words[0]] = one
+		case "begun":
+			one := all.at[words[0]]
+			one.hasOldData = true
+			all.at[words[0]] = one
+		case "stopped":
+			all.stopped = append(all.stopped, words[0])
 		case "free":
 			all.free[fromHex(words[0])] = prose.ParseBytes(words[1])
 		case "dockerroot":
@@ -55,13 +85,61 @@ func readSpots(output []byte) spots {
 	return all
 }
 
+// of returns the live place at the path of a saved one. A child that its root doesn't list is absent, and would be on that root's disk.
+func (all spots) of(p savedPlace) spot {
+	one, isListed := all.at[p.Path]
+	if isListed || p.root() == "" {
+		return one
+	}
+
+	root := all.at[p.root()]
+	if root.state == string(placeShare) {
+		return root
+	}
+	return spot{state: "absent", mount: root.mount, disk: root.disk, isLinked: root.isLinked}
+}
+
 // gap is a place of a backup with its live place.
 type gap struct {
 	savedPlace
 	target string
 	spot
-	// prelude is the argument of put.sh that readies a volume, or "".
+	// prelude is the argument of put.sh that readies a volume or a root, or "".
 	prelude string
+}
+
+// isMadeAnew reports whether somebody has created the live place after its backup, and it lacks most of that backup's files.
+// Of single files, only those that a container mounts count, because an editor saves any other one as a new file.
+func (g gap) isMadeAnew() bool {
+	if g.isFree() || g.size == nil || g.IsFile && g.Container == "" {
+		return false
+	}
+
+	isAnother := g.size.inode != g.Inode
+	if g.Inode == "" {
+		isAnother = isAfter(g.size.created, g.backup.Taken())
+	}
+	return isAnother && g.IsMostlyMissingIn(g.size.files, g.size.bytes)
+}
+
+// hasTooFewFiles is the obstacle of such a place.
+func (f *refill) hasTooFewFiles(g gap) obstacle {
+	saved := prose.Size(g.Bytes)
+	if g.Files > 0 {
+		saved = prose.Count(int(g.Files), "file") + " with " + saved
+	}
+	return obstacle{"it was created after its backup, and has " + prose.Count(int(g.size.files), "file") + " with " + prose.Size(g.size.bytes) +
+		" where the backup has " + saved,
+		model.Advise("To replace only that, type %s.", replaceCommand(f.cluster, g.backup.Run, g.Path)).And(f.offerWholeStack(g.backup.Source.Stack))}
+}
+
+// offerWholeStack names the command that replaces all data of a stack. It is empty for "".
+func (f *refill) offerWholeStack(stack string) model.Advice {
+	if _, isSaved := f.projects[stack]; !isSaved {
+		return model.Advice{}
+	}
+	return model.Advise("To replace all data of the stack, type %s.",
+		f.cluster.Command("restore", model.Latest, "--of", model.Quote(source.StackName(stack)), "--node", f.wanted.host, "--"+flagReplace))
 }
 
 // batch has the places that one pass over an archive unpacks. Those below another one of the batch come with it, and are no members.
@@ -70,6 +148,9 @@ type batch struct {
 	disk    string
 	members []gap
 	keys    []string
+	// entry is the batch's index among the plan's series, and stage the private directory into which it is unpacked.
+	entry int
+	stage string
 }
 
 // about returns the part that names some places of a backup in a plan.
@@ -82,23 +163,67 @@ func about(a backups.Archive, places ...source.Place) source.Part {
 // planPlaces returns the steps that put back the places which are absent or empty, and their clean-up.
 func (f *refill) planPlaces() (steps, clean []model.Step) {
 	gaps := f.findGaps()
-	var batches []*batch
 	for _, g := range gaps {
-		batches = f.place(g, batches)
 		if g.isFallback {
 			f.warnOfFallback(g.backup)
 		}
 	}
+
+	batches := f.batchesOf(gaps)
+	for _, b := range batches {
+		put := f.put(b, stepOfGap(b.entry, "put "+f.nameOf(b)+" in place"), f.presentInside(b)...)
+		steps = append(steps, f.unpack(b), put.Tolerated())
+	}
+	return steps, f.cleanDisks(batches)
+}
+
+// maxListed is how many places one command lists. A command line has a limit.
+const maxListed = 100
+
+// presentInside returns the arguments that tell put.pl of the places below a batch's members which have files. If those are too many,
+// the members get only the children that they lack.
+func (f *refill) presentInside(b *batch) []string {
+	var members, present []string
+	for _, m := range b.members {
+		members = append(members, m.target)
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.spots.at)) {
+		if around := nearest(members, name); around != "" && around != name && !f.spots.at[name].isFree() {
+			present = append(present, name)
+		}
+	}
+
+	if len(present) > maxListed {
+		return keyed("fill", members)
+	}
+	return keyed("spot", present)
+}
+
+// batchesOf divides some gaps, which are sorted by their paths, and adds an entry for each batch to the plan's series.
+func (f *refill) batchesOf(gaps []gap) (batches []*batch) {
+	for _, g := range gaps {
+		batches = f.place(g, batches)
+	}
+
+	for _, b := range batches {
+		b.entry = f.add(about(b.backup, f.shown(b)...), b.backup)
+		b.stage = path.Join(b.disk, ".alsbot-"+f.host.tag()+"-"+f.cluster.Run+"-"+strconv.Itoa(b.entry))
+	}
+	return batches
+}
+
+func (f *refill) nameOf(b *batch) string { return nameOfGap(f.plan.Series[b.entry]) }
+
+// cleanDisks returns the step that removes what is left of the unpacked files, if there are any.
+func (f *refill) cleanDisks(batches []*batch) []model.Step {
 	var disks []string
 	for _, b := range batches {
-		steps = append(steps, f.stepsOf(b)...)
-		disks = prose.Unique(append(disks, b.disk))
+		disks = append(disks, b.disk)
 	}
-	if len(disks) > 0 {
-		id := stepSweep.For("disks", "")
-		clean = append(clean, f.host.step(id, missingCleanScript, source.Part{}, disks...).AsCleanup().Tolerated())
+	if len(disks) == 0 {
+		return nil
 	}
-	return steps, clean
+	return []model.Step{f.host.step(stepSweep.For("disks", ""), missingCleanScript, source.Part{}, prose.Unique(disks)...).AsCleanup().Tolerated()}
 }
 
 // warnOfFallback says that an older backup takes the place of a forgotten snapshot.
@@ -119,8 +244,14 @@ func (f *refill) findGaps() (gaps []gap) {
 		if !isKnown {
 			continue
 		}
+		if g.state == "files" && g.others < g.Others { // A child is gone that the record can't name.
+			g.state, g.prelude = "unfinished", keyed("fill", []string{g.Path})[0]
+		}
+
 		why := f.obstacleOf(g)
 		switch {
+		case g.isMadeAnew():
+			f.refuse(about(p.backup, p.Place), f.hasTooFewFiles(g))
 		case !g.isFree() && p.IsFile && p.backup.Source.Kind == source.Compose: // These would crowd out the folders and volumes.
 		case !g.isFree() && p.HasFiles:
 			if present[p.backup.File] == nil {
@@ -137,7 +268,7 @@ func (f *refill) findGaps() (gaps []gap) {
 		}
 	}
 	for _, a := range series {
-		f.skip(about(a, present[a.File]...), hasData)
+		f.skipPresent(about(a, present[a.File]...))
 	}
 	return slices.DeleteFunc(gaps, func(g gap) bool { return !comesBack[g.backup.File] })
 }
@@ -148,11 +279,11 @@ func (f *refill) locate(p savedPlace) (g gap, isKnown bool) {
 	if m := ofVolume.FindStringSubmatch(p.Path); m != nil && p.Volume == nil && !ofAnonymousVolume.MatchString(p.Path) {
 		p.Volume = &source.Volume{Name: m[1]} // A source of paths names the volume's directory.
 	}
-	g = gap{savedPlace: p, target: p.Path, spot: f.spots.at[p.Path]}
+	g = gap{savedPlace: p, target: p.Path, spot: f.spots.of(p)}
 	switch {
 	case part.Kind == source.Paths && source.IsWithin(p.Path, "/etc"):
 		if p.HasFiles {
-			f.skip(part, "alsbot never puts /etc in place")
+			f.skip(part, "", "alsbot never puts /etc in place")
 		}
 		return g, false
 	case p.Volume == nil:
@@ -235,7 +366,7 @@ func (f *refill) place(g gap, batches []*batch) []*batch {
 		case g.Volume == nil && around.Volume == nil && slices.Contains(b.keys, around.Path):
 			b.keys = append(b.keys, g.Path)
 			return batches
-		case !slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(g.Path, m.Path) }):
+		case len(b.members) < maxListed && !slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(g.Path, m.Path) }):
 			b.members, b.keys = append(b.members, g), append(b.keys, g.Path)
 			return batches
 		}
@@ -243,33 +374,48 @@ func (f *refill) place(g gap, batches []*batch) []*batch {
 	return append(batches, &batch{backup: g.backup, disk: g.disk, members: []gap{g}, keys: []string{g.Path}})
 }
 
-// stepsOf returns the step that unpacks a batch, and the one that puts it in place.
-func (f *refill) stepsOf(b *batch) []model.Step {
-	var places []source.Place
-	var words, without []string
+// put returns the step that moves a batch to its live places. further has more arguments of put.pl.
+func (f *refill) put(b *batch, id model.StepID, further ...string) model.Step {
+	words := []string{b.stage}
 	for _, m := range b.members {
-		places = append(places, m.Place)
-		words = append(words, m.prelude, "put="+url.QueryEscape(m.Path)+":"+url.QueryEscape(m.target))
+		if m.prelude != "" {
+			words = append(words, m.prelude)
+		}
+		words = append(words, "put="+url.QueryEscape(m.Path)+":"+url.QueryEscape(m.target))
 	}
+
+	for _, parent := range b.backup.Source.Layout.Parents {
+		if slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(m.target, parent.Path) }) {
+			words = append(words, "parent="+strings.Join([]string{url.QueryEscape(parent.Path), parent.Owner, parent.Mode,
+				url.QueryEscape(parent.Names)}, ","))
+		}
+	}
+
+	step := f.host.step(id, missingPutScript, source.Part{}, append(words, further...)...)
+	step.Harmless, step.Finishes = false, true
+	return step
+}
+
+// leftOutOf returns the places below the members of a batch that don't come with them.
+func leftOutOf(b *batch) (paths []string) {
 	for _, p := range placesOf(b.backup) {
 		isAround := slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(m.Path, p.Path) })
 		isInside := slices.ContainsFunc(b.members, func(m gap) bool { return source.IsWithin(p.Path, m.Path) })
 		if isInside && !isAround && !slices.Contains(b.keys, p.Path) && p.Lost == nil {
-			without = append(without, p.Path)
+			paths = append(paths, p.Path)
 		}
 	}
-	entry := f.add(about(b.backup, f.shown(b, places)...), b.backup)
-	stage := path.Join(b.disk, ".alsbot-"+f.host.tag()+"-"+f.cluster.Run+"-"+strconv.Itoa(entry))
-	name := nameOfGap(f.plan.Series[entry])
-	words = append(slices.DeleteFunc(words, func(word string) bool { return word == "" }), keyed("spot", f.paths())...)
-	put := f.host.step(stepOfGap(entry, "put "+name+" in place"), missingPutScript, source.Part{}, append([]string{stage}, words...)...)
-	put.Harmless, put.Finishes = false, true
-	return []model.Step{f.unpack(b, entry, stage, without), put.Tolerated()}
+	return paths
 }
 
-// unpack returns the step that unpacks the members of a batch into a private directory, without some paths below them.
-func (f *refill) unpack(b *batch, entry int, stage string, without []string) model.Step {
-	label := "unpack " + nameOfGap(f.plan.Series[entry])
+// unpack returns the step that unpacks the members of a batch into its private directory.
+func (f *refill) unpack(b *batch) model.Step {
+	label := "unpack " + f.nameOf(b)
+	without := leftOutOf(b)
+	if len(without) > maxListed && !f.isReplacing { // What is present stays in the private directory.
+		without = nil
+	}
+
 	var paths, options, members []string
 	for _, m := range b.members {
 		paths, members = append(paths, m.Path), append(members, "--add-file="+m.Path[1:])
@@ -278,7 +424,7 @@ func (f *refill) unpack(b *batch, entry int, stage string, without []string) mod
 		}
 	}
 	if archives.HasSnapshot(b.backup) {
-		return f.host.unpackPlaces(archives.UnpackID(entry, label), b.backup, stage, paths, without, f.stale)
+		return f.host.unpackPlaces(archives.UnpackID(b.entry, label), b.backup, b.stage, paths, without, f.stale)
 	}
 	for _, name := range without {
 		options = append(options, "--exclude="+name[1:])
@@ -286,12 +432,17 @@ func (f *refill) unpack(b *batch, entry int, stage string, without []string) mod
 	for _, directory := range f.stale {
 		options = append(options, "--wildcards", "--exclude="+source.Literal(directory[1:])+"/*", "--no-wildcards")
 	}
-	argv := f.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, stage}, options, members)...)
-	return archives.UnpackStep(entry, b.backup, label, f.wanted.host, argv)
+	argv := f.host.argv(missingUnpackScript, source.Part{}, slices.Concat([]string{b.backup.Path, b.backup.SHA256, b.stage}, options, members)...)
+	return archives.UnpackStep(b.entry, b.backup, label, f.wanted.host, argv)
 }
 
 // shown returns the places by which people know a batch. A root stands for its children, and a volume without files for nothing.
-func (f *refill) shown(b *batch, members []source.Place) (places []source.Place) {
+func (f *refill) shown(b *batch) (places []source.Place) {
+	var members []source.Place
+	for _, m := range b.members {
+		members = append(members, m.Place)
+	}
+
 	for _, p := range placesOf(b.backup) {
 		isInner := slices.ContainsFunc(places, func(had source.Place) bool { return source.IsWithin(p.Path, had.Path) })
 		isMember := slices.ContainsFunc(members, func(m source.Place) bool { return m.Path == p.Path })

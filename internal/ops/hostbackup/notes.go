@@ -1,10 +1,10 @@
 package hostbackup
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
-	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/text/printed"
@@ -30,10 +30,6 @@ func addNote(notes *source.Notes, line string) {
 		notes.Add(source.NoteKind(kind), subject)
 	case "more":
 		notes.AddUnlisted(source.NoteKind(kind), int(prose.ParseBytes(subject)))
-	case "created": // A run that 1.3.0 has begun prints this line and the next.
-		notes.Add(source.Created, strings.Trim(value, `"`))
-	case "warning":
-		notes.Add(source.TarWarning, value)
 	}
 }
 
@@ -49,18 +45,8 @@ func noteListedPaths(notes *source.Notes, paths []string, res model.Result) {
 	}
 }
 
-// cures says what to do about a note of a new backup.
-var cures = map[source.NoteKind]model.Advice{
-	source.NoPath:    problems["path"].fix,
-	source.Emptied:   model.Advise("Mount or restore what is missing, and back up again."),
-	source.Live:      model.Advise("Back up such a database with a dump, as %s shows.", coverage.PageOfDumps),
-	source.NoTable:   model.Advise("Check the host's option files for ignore-table. A standby can't save unlogged tables."),
-	source.NoRoutine: model.Advise("Give the container the password of root, as %s#passwords shows.", pageOfContainers),
-	source.Torn:      model.Advise("Install sqlite3 there, and leave room for a copy of the database in /var/backups."),
-	source.Link:      model.Advise("To save what the link leads to, add the link to the source's `paths`. Otherwise, add it to its `exclude`."),
-	source.SameDisk:  model.Advise("Move the repository to another machine, and change backup.restic.repository."),
-	source.Stalled:   model.Advise("Repair the replication, or back up the primary."),
-}
+// adviceOn says what to do about a note.
+func adviceOn(n source.Note) model.Advice { return model.Advice{Text: n.Advice()} }
 
 // maxRemarks is how many notes a summary has.
 const maxRemarks = 3
@@ -74,17 +60,51 @@ type noteWriter struct {
 // write adds some notes to a verdict. lead says what they are about, and is "" if the run has only one series.
 func (w *noteWriter) write(v *model.Verdict, lead string, notes source.Notes) {
 	for _, n := range notes.AtLeast(source.Detail) {
-		isShown := n.Weight() >= source.Remark && w.remarks < maxRemarks
+		class := n.Kind.Class()
+		if n.IsIntended {
+			class = source.Detail
+		}
+
+		isShown := class >= source.Remark && w.remarks < maxRemarks
 		if isShown {
 			w.remarks++
 			v.Account.Remarks = append(v.Account.Remarks, prose.Capitalized(lead+n.String()))
 		}
 		if !isShown || n.IsCut() {
-			w.details.WriteString("\n" + prose.Capitalized(lead+n.Listing()))
+			w.list(lead, n)
 		}
-		if n.Weight() >= source.Concern {
+		if class >= source.Concern {
 			v.Concern, v.Warnings = true, append(v.Warnings, lead+n.String())
-			v.Next = v.Next.Or(cures[n.Kind])
+			v.Next = v.Next.Or(adviceOn(n))
 		}
 	}
+}
+
+// list adds a note with all its subjects to the report.
+func (w *noteWriter) list(lead string, n source.Note) {
+	w.details.WriteString("\n" + prose.Capitalized(lead+n.Listing()))
+}
+
+// writeResult is write for the notes of a run's own result. A gap among them makes a run that has succeeded unconfirmed.
+func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Notes) {
+	for _, gap := range notes.Gaps() {
+		if len(v.Account.Wrong) >= model.MaxProblems || gap.IsCut() {
+			w.list(lead, gap)
+		}
+		reportGap(v, lead+gap.String(), adviceOn(gap))
+	}
+
+	isReported := func(n source.Note) bool { return n.Kind.Class() == source.Gap && !n.IsIntended }
+	w.write(v, lead, slices.DeleteFunc(slices.Clone(notes), isReported))
+}
+
+// reportGap says that the result of a run lacks something. The first gap gives the run its next step.
+func reportGap(v *model.Verdict, what string, fix model.Advice) {
+	if v.Outcome == model.Succeeded {
+		v.Outcome, v.Next = model.Unconfirmed, fix.And(v.Next)
+		v.Account.IsIncomplete = true
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, v.Account.Result)
+	}
+	v.Concern = true
+	v.Account.Wrong = append(v.Account.Wrong, prose.Capitalized(what))
 }

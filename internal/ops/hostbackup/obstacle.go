@@ -52,6 +52,9 @@ var problems = map[string]obstacle{
 	"unreadable": {"a file can't be read now", model.Advise("Check its disk, and its owner.")},
 	"scratch":    {why: "the throw-away server didn't start"},
 	"volume":     {why: "Docker couldn't create the volume"},
+	"stop":       {why: "Docker couldn't stop the containers"},
+	"start":      {why: "its containers don't start"},
+	"replace":    {why: "the database couldn't be put in its place"},
 	"fill":       {why: "it doesn't load"},
 	"search":     {why: "the archive couldn't be searched"},
 	"unpack":     {why: "it couldn't be unpacked"},
@@ -119,6 +122,10 @@ func immovable(notes source.Notes) obstacle {
 	if tables, ok := notes.Of(source.Outside); ok {
 		return obstacle{"the live table " + tables.Names() + " has a DATA DIRECTORY, and the server would lose it in the switch",
 			model.Advise("Restore with --beside. Or dump the table if you need its rows, drop it with DROP TABLE, and restore again.")}
+	}
+	if keys, ok := notes.Of(source.Referrer); ok {
+		return obstacle{"the foreign key " + keys.Names() + " would follow its table into the old database",
+			model.Advise("Restore with --beside. Or drop that key with ALTER TABLE, restore again, and add the key afterwards.")}
 	}
 	return obstacle{}
 }

@@ -113,6 +113,13 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 	warn := func(subject, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{subject}, Text: text, Fix: fix})
 	}
+	// A restore after which new rows go astray is incomplete. One beside the live database changes no route of rows.
+	warnOfGap := func(subject, text string, fix model.Advice) {
+		warn(subject, text, fix)
+		if !r.Has(flagBeside) {
+			p.Findings[len(p.Findings)-1].Key = findingGap
+		}
+	}
 	names := func(all []string) string {
 		return prose.UpToThree(printed.QuotedNames(prose.Unique(slices.Clone(all))))
 	}
@@ -127,7 +134,7 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 	}
 	switch {
 	case state.logged != "":
-		warn("logged", "Replicas won't follow, because the binary log of "+host+" has only "+printed.QuotedName(state.logged, 120),
+		warnOfGap("logged", "Replicas won't follow, because the binary log of "+host+" has only "+printed.QuotedName(state.logged, 120),
 			model.Advise("Set them up again afterwards."))
 	case len(state.followers) > 0:
 		warn("followers", host+" has replicas, and one that filters by database won't follow: "+names(state.followers),
@@ -139,12 +146,12 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 		return
 	}
 	if all := slices.Concat(state.subscriptions, state.idle); len(all) > 0 {
-		warn("subscriptions", "The subscription "+names(all)+" stays with the old database, and new rows go there",
+		warnOfGap("subscriptions", "The subscription "+names(all)+" stays with the old database, and new rows go there",
 			model.Advise("To move it, drop it in the old database. Then empty its tables in the restored one, and create it again. "+
 				"docs/reference/restores.md has the statements."))
 	}
 	if len(state.slots) > 0 {
-		warn("slots", "The replication slot "+names(state.slots)+" stays with the old database, so its subscriber gets no new rows",
+		warnOfGap("slots", "The replication slot "+names(state.slots)+" stays with the old database, so its subscriber gets no new rows",
 			model.Advise("Create the subscription again on the subscriber, and drop the old slot."))
 	}
 }

@@ -216,9 +216,6 @@ func (r repository) obstacleOf(res model.Result) obstacle {
 	case "replaced":
 		return obstacle{name + " isn't the one that has the earlier backups", model.Advise("Mount the right one, or put it back. "+
 			"If the new one is meant, type %s yourself. No schedule takes that decision.", model.Typed("backup --node "+r.host+" @"+r.cluster))}
-	case "read":
-		unread, _ := readNotes(res).Of(source.Unread)
-		return obstacle{"restic couldn't read " + unread.Names(), model.Advise("Check the disk, or exclude those files.")}
 	}
 	switch found {
 	case isRefused:

@@ -21,6 +21,7 @@ const (
 	flagPartial = "partial"
 	flagFile    = archives.FlagFile
 	flagMissing = archives.FlagMissing
+	flagReplace = archives.FlagReplace
 )
 
 // Restore is `restore` on plain hosts.
@@ -28,7 +29,7 @@ var Restore = model.Operation{
 	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: effectOfRestore,
 	Purpose: model.RestoresBackup,
 	Kinds:   model.OnHosts, NeedsSources: true, Archives: true, AnyCluster: true,
-	Summary: "restore a database, a file, an archive, or all that a host lacks",
+	Summary: "restore a database, a stack, a folder, a file, or all that a host lacks",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +
 		"A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
@@ -37,7 +38,8 @@ var Restore = model.Operation{
 		"To get single tables back, use --beside. It loads the database as `NAME_beside_alsbot_RUN`, and replaces nothing. " +
 		"On the backup's own host, it needs no approval by default.\n" +
 		"A replica is refused: restore on its primary.\n" +
-		"Paths are unpacked into a new directory, and never over live files.\n" +
+		"Files are unpacked into a new directory. With --replace, a stack with its databases, or the folder of --of, takes the place of the " +
+		"live one. alsbot stops its containers, moves the present data aside, and starts them again. --undo puts that data back.\n" +
 		"--file unpacks only one file or folder, and needs only its room. On the backup's own host, it needs no approval by default. " +
 		"With `latest`, it takes the newest backup that has the path, and --node chooses whose backups are searched.\n" +
 		"`latest --missing` puts back each folder, volume and database of one host that is absent or empty. It overwrites nothing.\n" +
@@ -55,8 +57,9 @@ var Restore = model.Operation{
 			Help: "load the database under another name, and replace nothing"},
 		{Name: flagPartial, Label: "partial: leave out what doesn't load", Help: "leave out the objects that don't load, and list them"},
 		{Name: flagMissing, Label: "missing: put back all that the host lacks", Help: "with `latest`, put back all that is absent or empty"},
+		{Name: flagReplace, Label: "replace: put the stack or folder in place", Help: "put a stack or a folder in the place of the live one"},
 		serverFlag,
-		{Name: flagUndo, Kind: model.KindRun, Label: "Restore to undo", Help: "put back the database that this run has replaced with the backup"},
+		{Name: flagUndo, Kind: model.KindRun, Label: "Restore to undo", Help: "put back the data that this run has replaced with the backup"},
 	},
 	Checks: checksOfRestore,
 	Plan:   planRestore,
@@ -81,14 +84,32 @@ const (
 	factInto   = "into"
 )
 
-// findingRepeated is the key of the warnings that a restore's result repeats.
-const findingRepeated = "restore"
+// findingRepeated is the key of the warnings that a restore's result repeats. One with the key findingGap also makes it incomplete.
+const (
+	findingRepeated = "restore"
+	findingGap      = "restore-gap"
+)
 
-// warnOnce adds such a warning to a plan, unless the plan has its text already.
+// warnOnce adds a warning that the result repeats to a plan, unless the plan has its text already.
 func warnOnce(p *model.Plan, text string, fix model.Advice, subjects ...string) {
-	if !slices.ContainsFunc(p.Findings, func(f model.Finding) bool { return f.Text == text }) {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: subjects, Text: text, Fix: fix})
+	addOnce(p, model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: subjects, Text: text, Fix: fix})
+}
+
+func addOnce(p *model.Plan, f model.Finding) {
+	if !slices.ContainsFunc(p.Findings, func(other model.Finding) bool { return other.Text == f.Text }) {
+		p.Findings.Add(f)
 	}
+}
+
+// warnOfNote adds the warning about a note of a backup to the plan of its restore. isLive is true if the data goes into use.
+// A path that the backup lacks as a whole is no gap of that restore, because it comes from another backup or stays as it is.
+func warnOfNote(p *model.Plan, a backups.Archive, n source.Note, isLive bool, fix model.Advice) {
+	f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{a.Run, string(n.Kind)}, Fix: fix,
+		Text: "Backup " + a.Run + " of " + a.File + ": " + n.String()}
+	if isLive && n.Kind.Class() == source.Gap && !n.IsIntended && n.CanBeAccepted() {
+		f.Key = findingGap
+	}
+	addOnce(p, f)
 }
 
 // effectOfRestore returns Change for a database or a file that is set beside the live one on its own host. On another host, the
@@ -96,7 +117,7 @@ func warnOnce(p *model.Plan, text string, fix model.Advice, subjects ...string) 
 // The same holds in another container.
 func effectOfRestore(r model.Request) model.Effect {
 	mayMove := r.Has(model.FlagNode) || r.Has(flagBeside) && r.Has(flagServer) && !ofCluster.MatchString(r.Flag(flagServer))
-	if !r.Has(flagMissing) && (searchesAll(r) || isBeside(r) && !mayMove && !r.Has(flagUndo)) {
+	if !r.Has(flagMissing) && !r.Has(flagReplace) && (searchesAll(r) || isBeside(r) && !mayMove && !r.Has(flagUndo)) {
 		return model.Change
 	}
 	return model.Destroy
@@ -127,6 +148,9 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(flagMissing) {
 		return checksOfMissing(r, c)
 	}
+	if r.Has(flagReplace) {
+		return checksOfReplace(r, c)
+	}
 	if r.Has(flagFile) {
 		return checksOfFile(r, c)
 	}
@@ -150,7 +174,7 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 		case a.Source.Accounts:
 			return nil, model.Refuse(leaveOut, "--%s is for a database, and backup %s has the %s", flag, a.Run, a.File)
 		case a.Source.Database == "":
-			return nil, model.Refuse(leaveOut.And(model.Advise("Files always go into a new directory.")),
+			return nil, model.Refuse(leaveOut.And(model.Advise("Without --replace, files go into a new directory.")),
 				"--%s is for a database, and backup %s has files", flag, a.Run)
 		}
 	}
@@ -184,6 +208,9 @@ func withSuffix(database, suffix string) string {
 func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	if r.Has(flagMissing) {
 		return planMissing(r, c, rs)
+	}
+	if r.Has(flagReplace) {
+		return planReplace(r, c, rs)
 	}
 	if r.Has(flagFile) {
 		return planFile(r, c, rs)

@@ -92,11 +92,10 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
 	}
 	for _, n := range a.Notes.AtLeast(source.Concern) {
-		f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{string(n.Kind)},
-			Text: "Backup " + a.Run + ": " + n.String()}
-		if n.Weight() == source.Gap {
-			f.Fix = better
+		var fix model.Advice
+		if n.Kind.Class() == source.Gap {
+			fix = better
 		}
-		p.Findings.Add(f)
+		warnOfNote(p, a, n, a.Source.Kind.HasServers() && !r.Has(flagBeside), fix)
 	}
 }

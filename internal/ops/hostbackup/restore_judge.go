@@ -16,6 +16,9 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	if r.Has(flagMissing) {
 		return judgeMissing(c, p, rs)
 	}
+	if r.Has(flagReplace) {
+		return judgeReplace(r, c, p, rs)
+	}
 	if r.Has(flagFile) {
 		return judgeFile(r, c, p, rs)
 	}
@@ -83,12 +86,17 @@ func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 			" now, with any rows of that moment")
 	}
 	noteCreated(&v, work.Part, notes)
-	if v.Outcome == model.Succeeded {
+	hasWorked := v.Outcome == model.Succeeded
+	repeatWarnings(&v, p)
+	if hasWorked {
 		var noted noteWriter
-		noted.write(&v, "", notes)
+		if r.Has(flagBeside) { // Such a database is only for looking things up.
+			noted.write(&v, "", notes)
+		} else {
+			noted.writeResult(&v, "", notes)
+		}
 		v.Report = strings.TrimPrefix(noted.details.String(), "\n")
 	}
-	repeatWarnings(&v, p)
 	noteSweeps(&v, rs)
 	return archives.WithSupply(v.WithSummary(), c, p, rs)
 }
@@ -106,18 +114,30 @@ func restored(r model.Request, c model.Cluster, p model.Plan, on server, what st
 	if work := p.Series[0]; r.Has(flagBeside) {
 		beside := besideName(work.Part.Database, c.Run)
 		on.Part = work.Part // The last look may have failed.
-		names := []string{"{database}", databaseWord(work.Part.Database), "{from}", clientWord(beside, "OTHER_DATABASE")}
-		traits := work.Part.Kind.Traits()
 		v.Account.Result = "Loaded " + what + from
 		v.Account.Touched = []string{"It is in the database " + source.Quoted(beside) + ", and no live data was touched"}
-		v.Next = model.Advise("To bring back a dropped table, run this on %s: %s. The table comes without its grants, triggers and policies. "+
-			"When you are done, run %s.", work.Node, on.command(traits.CopyTable, names...), on.command(traits.Drop, names...))
+		v.Next = on.howToCopyTable(work.Node, beside)
 	}
 	if into := p.FactByKey(factInto).Value; into != "" {
 		v.Account.Touched = []string{"The files are in " + source.Quoted(into) + ", and no live file has changed"}
 		v.Next = model.Advise("Copy what you need with %s, and then remove that directory.", model.Typed("sudo cp -a"))
 	}
 	return v
+}
+
+// howToCopyTable says how a table comes from the database beside the live one, whether the live table is gone or damaged.
+func (s server) howToCopyTable(host, beside string) model.Advice {
+	names := []string{"{database}", databaseWord(s.Database), "{from}", clientWord(beside, "OTHER_DATABASE")}
+	traits := s.Kind.Traits()
+	copyTable := s.command(traits.CopyTable, names...)
+	drop := model.Advise("When you are done, run %s.", s.command(traits.Drop, names...))
+
+	if traits.RefillTable == "" {
+		return model.Advise("To bring back a dropped table, or to replace a damaged one, run this on %s: %s. "+
+			"The table comes without its triggers.", host, copyTable).And(drop)
+	}
+	return model.Advise("To bring back a dropped table, run this on %s: %s. The table comes without its grants, triggers and policies. "+
+		"To replace all rows of a damaged table, run %s.", host, copyTable, s.command(traits.RefillTable, names...)).And(drop)
 }
 
 // firstFailure says why a restore has stopped.
@@ -144,13 +164,18 @@ func noteCreated(v *model.Verdict, part source.Part, notes source.Notes) {
 
 // repeatWarnings adds to the result of a restore what still matters of its request's warnings.
 func repeatWarnings(v *model.Verdict, p model.Plan) {
+	hasWorked := v.Outcome == model.Succeeded
 	for _, f := range p.Findings {
 		// Nobody has seen the warnings of a restore that needed no approval.
 		isRepeated := f.Key == findingRepeated || f.Key == archives.FindingAdopted
-		if isRepeated && v.Outcome == model.Succeeded {
+		switch {
+		case hasWorked && f.Key == findingGap:
+			reportGap(v, f.Text, f.Fix)
+		case hasWorked && isRepeated:
 			v.AddRemark(f.Text, f.Fix)
 		}
-		if isRepeated || f.Key == findingNewerRows || f.Key == findingWhole {
+
+		if isRepeated || f.Key == findingGap || f.Key == findingNewerRows || f.Key == findingWhole {
 			v.Said = append(v.Said, f.Text)
 		}
 	}

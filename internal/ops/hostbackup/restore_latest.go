@@ -2,6 +2,7 @@ package hostbackup
 
 import (
 	"cmp"
+	"path"
 	"slices"
 
 	"alsbot/backups"
@@ -20,6 +21,9 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 	name := r.Flag(archives.FlagOf)
 	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
+		if r.Has(flagReplace) && !isForReplacing(a, name) {
+			return true
+		}
 		departed, _ := a.Notes.Of(source.Departed)
 		return a.Source != nil && a.Source.Layout.HasOnlyLosses() || nearest(append(a.Notes.AbsentPaths(), departed.Subjects...), name) != ""
 	})
@@ -65,6 +69,18 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 	r.Args = []string{all[0].Run}
 	return r, nil
+}
+
+// isForReplacing reports whether `latest --replace` may mean a backup. Unless a folder is named, that is no backup from after a loss,
+// such as the first one of a stack that was started without its data.
+func isForReplacing(a backups.Archive, name string) bool {
+	if a.Source == nil || a.Source.Kind.HasServers() {
+		return false
+	}
+
+	_, isHalf := a.Notes.Of(source.Unfinished)
+	hasLost := slices.ContainsFunc(a.Source.Layout.Lost(), func(p source.Place) bool { return p.Lost.NeedsYou })
+	return path.IsAbs(name) || !isHalf && !hasLost
 }
 
 // withPath leaves out the archives that have left a path to another series.

@@ -53,9 +53,10 @@ func (f *facts) stackOf(name string, last source.Layout) *stack {
 	slices.SortFunc(s.containers, func(a, b container) int { return cmp.Compare(a.name, b.name) })
 	if len(s.containers) > 0 {
 		s.project = f.projectOf(s)
+		s.project.Start = startOf(s.containers, last.Project.Start)
 	}
 	s.project.IsDown = len(s.containers) == 0
-	f.addFolder(s)
+	f.addFolder(s, last)
 	for _, c := range s.containers {
 		for _, m := range slices.SortedFunc(slices.Values(c.mounts), func(a, b containerMount) int { return cmp.Compare(a.target, b.target) }) {
 			f.addMount(s, source.Place{Path: m.source, Container: c.name, Service: c.service}, m.target)
@@ -95,7 +96,7 @@ func (f *facts) projectOf(s *stack) source.Project {
 }
 
 // addFolder adds the stack's folder, unless others use that too, and the files that Compose reads.
-func (f *facts) addFolder(s *stack) {
+func (f *facts) addFolder(s *stack, last source.Layout) {
 	switch folder := s.project.Folder; {
 	case !path.IsAbs(folder):
 	case ofSystem.MatchString(f.Real(folder)), ofMany.MatchString(f.Real(folder)), ofMany.MatchString(folder):
@@ -106,11 +107,38 @@ func (f *facts) addFolder(s *stack) {
 	for _, file := range s.project.AllFiles() {
 		f.addPlace(s, source.Place{Path: file})
 	}
-	for _, file := range s.project.Files {
-		if !f.exists(file) && s.isManaged { // Otherwise the file is lost, which is a problem by itself.
+
+	for _, file := range f.absentFiles(s.project) {
+		wasSaved := slices.ContainsFunc(last.Places, func(p source.Place) bool { return p.Path == file || p.Link == file })
+		if !wasSaved { // Otherwise the file is lost, which is a problem by itself.
 			s.leftOut.Add(source.NoProject, file)
 		}
 	}
+}
+
+// absentFiles returns the files that a stack's command names, and that the host doesn't have.
+func (f *facts) absentFiles(p source.Project) (absent []string) {
+	for _, file := range slices.Concat(p.Files, p.EnvFiles) {
+		if !f.exists(file) && f.places[file] != placeShare && file != path.Join(p.Folder, ".env") {
+			absent = append(absent, file)
+		}
+	}
+	return absent
+}
+
+// startOf counts a stack's running containers. A stack without any keeps its last start.
+func startOf(containers []container, last source.Start) source.Start {
+	running := map[string]int{}
+	for _, c := range containers {
+		if c.isUp() {
+			running[c.service]++
+		}
+	}
+
+	if len(running) > 0 {
+		last.Running = running
+	}
+	return last
 }
 
 // addMount adds a volume or a bind mount, unless that is the host's own. target is its path in the container.

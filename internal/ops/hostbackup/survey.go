@@ -29,7 +29,8 @@ const surveyLimit = 45 * time.Second
 // SurveyProbes returns the probes whose results ReadSurveys reads.
 func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []model.Step) {
 	for _, host := range hosts {
-		args := slices.Concat(strings.Fields(placeWords("path", terms[host].Paths())), keyed("root", coverage.Roots), []string{"services"})
+		asked := slices.Concat(terms[host].Paths(), mailDirectories, systemMailboxes)
+		args := slices.Concat(strings.Fields(placeWords("path", asked)), keyed("root", coverage.Roots), []string{"services"})
 		for _, s := range terms[host].Sources { // A login takes time, and matters only if a source leaves out some databases.
 			if s.Container != "" && len(s.Names)+len(s.Exclude) > 0 {
 				args = append(args, containerWord(s.Scope()))
@@ -132,7 +133,10 @@ type serverStore struct {
 }
 
 // process is a database server at work. where is "host", "guest", or the name of a container after a slash.
-type process struct{ product, where, directory string }
+type process struct {
+	product, where, directory string
+	isReplica                 bool // The server is a member of a replica set of MongoDB.
+}
 
 func (f *facts) read(line string) {
 	key, value, _ := strings.Cut(line, "=")
@@ -164,7 +168,7 @@ func (f *facts) read(line string) {
 		f.isPlaced = true
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
-			f.processes = append(f.processes, process{product, words[1], words[2]})
+			f.processes = append(f.processes, process{product, words[1], words[2], words[3] == "replica"})
 		}
 	case "place":
 		f.places[words[0]] = placeState(words[2])

@@ -230,7 +230,14 @@ var ofSystemService = regexp.MustCompile(`^/var/lib/(private/)?(` +
 	`docker|containerd|containers|kubelet|lx[cd].*|incus.*|postgresql|mysql.*|redis|valkey|mongo(db)?)$|` +
 	`^/opt/(containerd|cni|aws|google|microsoft|digitalocean|datadog-.*|puppetlabs|CrowdStrike|Elastic|splunkforwarder)$|^/home/alsbot`)
 
-// addFiles adds the places with data that are in a root, are a volume or a mount of a container, or belong to a stack or a service.
+// mailDirectories have people's mail. Only cron and the system's programs write to systemMailboxes, so those don't count as data.
+var (
+	mailDirectories = []string{"/var/mail", "/var/vmail"}
+	systemMailboxes = []string{"/var/mail/root", "/var/mail/mail", "/var/mail/nobody", "/var/mail/www-data", "/var/mail/alsbot"}
+)
+
+// addFiles adds the places with data that are in a root, are a volume or a mount of a container, have mail, or belong to a stack or
+// a service.
 func (f *facts) addFiles() {
 	users := map[string][]string{}
 	found := map[string]coverage.Item{}
@@ -252,6 +259,9 @@ func (f *facts) addFiles() {
 				found[cmp.Or(p.Link, p.Path)] = coverage.Item{}
 			}
 		}
+	}
+	for _, place := range mailDirectories {
+		found[place] = coverage.Item{}
 	}
 	for place, unit := range f.services {
 		if !ofSystemService.MatchString(place) {

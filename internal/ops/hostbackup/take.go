@@ -29,10 +29,10 @@ var Take = model.Operation{
 		"A host writes each file under a temporary name, reads it back in full, and then names it. " +
 		"Hosts work at the same time. One failure doesn't stop the other files, and fails the run.\n" +
 		"The files of an incremental source go to restic. The run then checks that repository, and applies retention to it.\n" +
-		"The result names what a file lacks, such as a table or the target of a link.\n" +
+		"A file that lacks data, such as a table or the target of a link, is incomplete. The run then ends as unconfirmed.\n" +
 		"A file is suspect if it is much smaller than usual, if it has no tables or files where some are expected, " +
 		"or if it is from a replica that receives no data.",
-	Proof:   "every file can be read to its end, and none is suspect.",
+	Proof:   "every file can be read to its end, and none is suspect or incomplete.",
 	Example: "backups take @web",
 	Asks:    "Back up {target}",
 	Flags:   model.HostsFlags(),
@@ -213,9 +213,9 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 		if l.mount != (backups.Mount{}) {
 			l.series[i].Mount = &l.mount
 		}
-		var args []string
+		args := l.pauseOptions(work.Part, c)
 		if !work.Part.Kind.HasServers() {
-			args = l.planFiles(&l.series[i], c)
+			args = append(args, l.planFiles(&l.series[i], c)...)
 		}
 		l.expect(&l.series[i], c, orphans)
 		if takesSnapshot(l.series[i]) {

@@ -58,13 +58,15 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 			}
 		}
 	}
+	part.Layout.Excluded = patterns
 	for _, pattern := range patterns {
 		args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
 	}
 	for _, p := range part.Layout.Places {
 		args = append(args, "--place="+p.Path)
 	}
-	args = append(args, l.otherPaths(*part)...)
+	work.Earlier = l.watchedPlaces(*part, source.Source{Exclude: patterns}, apart)
+	args = slices.Concat(args, mountOptions(work.Earlier), l.otherPaths(*part), l.facts.startOptions(*part))
 	for _, listed := range part.Paths {
 		if slices.Contains(coverage.Roots, listed) {
 			args = append(args, "--divide="+listed)
@@ -77,12 +79,31 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 		}
 		args = append(args, listed)
 	}
-	work.Earlier = l.watchedPlaces(*part, source.Source{Exclude: patterns}, apart)
 	return args
+}
+
+// mountOptions returns the options that ask whether the disks of some earlier places are still mounted.
+// A mount point stays a place without its disk, so that the backup sees if the files have moved there.
+func mountOptions(earlier *source.Earlier) (options []string) {
+	for _, p := range cmp.Or(earlier, &source.Earlier{}).Places {
+		if p.Mount != "" {
+			options = append(options, "--mount="+p.Mount)
+		}
+		if p.Mount == p.Path {
+			options = append(options, "--place="+p.Path)
+		}
+	}
+	return prose.Unique(options)
 }
 
 // otherPaths returns the options that name the paths of the host's other series. A link to one of those loses nothing.
 func (l *listing) otherPaths(part source.Part) (options []string) {
+	for _, c := range l.claims {
+		if c.owner.Kind.HasServers() {
+			options = append(options, "--dumped="+c.path)
+		}
+	}
+
 	for _, other := range l.series {
 		for _, covered := range other.Part.Paths {
 			if !slices.Contains(part.Paths, covered) {
@@ -106,7 +127,8 @@ func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []c
 		hasMoved := slices.ContainsFunc(apart, func(c claim) bool {
 			return !slices.Contains(last.Apart, c.label()) && source.IsWithin(c.path, p.Path)
 		})
-		return p.Since.IsZero() || hasLeftStack || hasMoved || today.ExcludedBy(p.Path) != ""
+		isWatched := !p.Since.IsZero() || p.Mount != ""
+		return !isWatched || hasLeftStack || hasMoved || today.ExcludedBy(p.Path) != ""
 	})
 	if len(places) == 0 {
 		return nil
@@ -117,6 +139,7 @@ func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []c
 // readPlaces returns the places that take.sh has printed, with what the plan knows of them. divided has the roots whose children are places.
 func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places []source.Place, divided []string) {
 	links := map[string]string{}
+	isRead := map[string]bool{}
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
 		words := strings.Split(value, " ")
@@ -124,10 +147,14 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 			links[fromHex(words[1])] = work.Part.Paths[n-1]
 		}
 		name, err := url.QueryUnescape(words[0])
-		if key != "place" || len(words) < 5 || err != nil || !isListable(name) ||
-			slices.ContainsFunc(places, func(p source.Place) bool { return p.Path == name }) {
+		if last := len(places) - 1; key == "others" && len(words) == 2 && last >= 0 && places[last].Path == name {
+			places[last].Others = prose.ParseBytes(words[1])
+		}
+		if key != "place" || len(words) < 5 || err != nil || !isListable(name) || isRead[name] {
 			continue
 		}
+		isRead[name] = true
+
 		p := source.Place{Path: name}
 		if i := slices.IndexFunc(work.Part.Layout.Places, func(planned source.Place) bool { return planned.Path == name }); i >= 0 {
 			p = work.Part.Layout.Places[i]
@@ -135,7 +162,8 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 			p.Link = links[name]
 		}
 		p.IsFile = words[1] == "f" || words[1] == "l"
-		p.HasFiles, p.Bytes = words[2] != "0", prose.ParseBytes(words[3])
+		p.Files, p.Bytes = prose.ParseBytes(words[2]), prose.ParseBytes(words[3])
+		p.HasFiles = p.Files > 0
 		if p.Mount, _ = url.QueryUnescape(words[4]); p.Mount == "/" { // The script has encoded it.
 			p.Mount = ""
 		}
@@ -151,22 +179,47 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 	return places, divided
 }
 
-// describePlaces gives a new archive its layout. It reports whether the loss of whole places explains why the archive is too small.
-func describePlaces(a *backups.Archive, work model.SeriesWork, output []byte, c model.Cluster) (isExplained bool) {
-	layout := work.Part.Layout
-	var divided []string
-	layout.Places, divided = readPlaces(work, output, c)
-	earlier := *cmp.Or(work.Earlier, &source.Earlier{})
-	if work.Part.Kind != source.Compose { // A root with too many children is one place. An absent one fails the series.
-		earlier.Places = slices.DeleteFunc(slices.Clone(earlier.Places), func(p source.Place) bool { return nearest(divided, p.Path) == "" })
+// readParents returns the folders above the places of a new archive. A container knows its users by number.
+func readParents(res model.Result, kind source.Kind) (parents []source.Folder) {
+	for _, value := range valuesOf(res, "parent") {
+		words := decodedWords(value)
+		folder := source.Folder{Path: words[0], Owner: words[1], Mode: words[2]}
+		if kind != source.Compose {
+			folder.Names = words[3]
+		}
+		parents = append(parents, folder)
 	}
+	return parents
+}
+
+// describePlaces gives a new archive its layout. It reports whether the loss of whole places explains why the archive is too small.
+func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) (isExplained bool) {
+	layout := a.Source.Layout
+	var divided []string
+	layout.Places, divided = readPlaces(work, res.Output, c)
+	layout.Parents = readParents(res, work.Part.Kind)
+
+	night := source.Night{At: c.PlannedAt(), HasShrunk: archives.DataSize(*a) < work.MinSize, IsOfStack: work.Part.Kind == source.Compose}
+	for _, value := range valuesOf(res, "unmounted") {
+		night.Unmounted = append(night.Unmounted, decodedWords(value)[0])
+	}
+
+	earlier := *cmp.Or(work.Earlier, &source.Earlier{})
+	earlier.Places = slices.DeleteFunc(slices.Clone(earlier.Places), func(p source.Place) bool {
+		if night.IsOfStack || nearest(divided, p.Path) != "" {
+			return false
+		}
+		// Outside of those, only a lost disk counts. A listed path that is absent or empty fails the series.
+		hasLostItsDisk := slices.Contains(night.Unmounted, p.Mount) || p.Lost != nil && p.Mount != ""
+		return !hasLostItsDisk || nearest(a.Notes.AbsentPaths(), cmp.Or(p.Link, p.Path)) != ""
+	})
 	if _, isBlind := a.Notes.Of(source.Unsurveyed); isBlind && len(layout.Places) == 0 {
 		earlier.Places = nil
 	}
-	hasShrunk := archives.DataSize(*a) < work.MinSize
-	layout, change := layout.After(earlier, c.PlannedAt(), hasShrunk)
+
+	layout, change := layout.After(earlier, night)
 	c.History.Sizes = []int64{change.Before}
-	layout.BeginsAnew = hasShrunk && change.HasDepartures && change.Now >= archives.MinSize(c)
+	layout.BeginsAnew = night.HasShrunk && change.HasDepartures && change.Now >= archives.MinSize(c)
 	a.Source.Layout, a.Notes = layout, a.Notes.WithLosses(layout)
 	return layout.BeginsAnew
 }

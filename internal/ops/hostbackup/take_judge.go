@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
@@ -18,51 +19,76 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT"}}
 	byNode := rs.ByNode()
-	var failed, incomplete failures
-	var noted noteWriter
-	var hosts []string
-	var bytes int64
-	var dumps []string
 	nights := judgeNights(&v, c, p, rs)
+
+	var failed, lacking failures
+	var made, verified []backups.Archive
 	for _, work := range p.Series {
 		a, seen, why := newBackup(work, byNode[work.Node], c, nights[work.Node])
 		result := backups.Failed
 		if a.Verdict != "" {
-			for _, s := range undumpedServers(p, work, byNode[work.Node]) {
-				a.Notes.Add(source.Live, s.title()+" in "+s.dir)
-				dumps = append(dumps, s.cure(work))
-			}
 			result = describe(a, seen)
 			remarkOnLosses(&v, work, a)
-			noted.write(&v, "Backup of "+a.File+" on "+work.Node+": ", slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
-			a.Notes = a.Notes.ForRecord(maxRecorded)
-			v.Archives = append(v.Archives, a)
-		}
-		switch lost := lostPaths(a); {
-		case lost.isSet():
-			incomplete.add(work, lost)
-		case why.isSet():
-			failed.add(work, why)
-		default:
-			if work.Part.Snapshot != nil {
-				nights[work.Node].warnIfUnchecked(&v)
-			}
-			hosts = append(hosts, work.Node)
-			bytes = prose.AddSizes(bytes, archives.DataSize(a))
+			made = append(made, a)
 		}
 		rows = append(rows, []string{work.Node, work.Part.Name(), result})
+
+		switch lost := lostPaths(a); {
+		case lost.isSet():
+			lacking.add(work, lost)
+		case why.isSet():
+			failed.add(work, why)
+		case !a.IsIncomplete():
+			verified = append(verified, a)
+		}
+		if work.Part.Snapshot != nil && !why.isSet() {
+			nights[work.Node].warnIfUnchecked(&v)
+		}
 	}
-	if len(hosts) > 0 {
-		v.Account.Result = fmt.Sprintf("%d of %s verified on %s, %s", len(hosts), prose.Count(len(p.Series), "backup"),
-			prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
+
+	if len(verified) > 0 {
+		v.Account.Result = countVerified(verified, len(p.Series))
 		v.Account.Touched = []string{v.Account.Result}
 	}
-	dumps = prose.Unique(dumps)
-	cure := model.Advice{Text: strings.Join(dumps[:min(len(dumps), maxRemarks)], " ")}.Or(v.Next)
+
+	// The advice of a failure comes first, then that of a gap, and then that of a remark.
+	ofRemarks := v.Next
 	v.Next = model.Advice{}
 	failed.report(&v, "No backup of")
-	incomplete.report(&v, "Incomplete backup of")
-	v.Next = v.Next.And(howToAccept(c, v.Archives)).Or(cure)
+	lacking.report(&v, "Incomplete backup of")
+
+	var noted noteWriter
+	for _, a := range made {
+		lead := "Backup of " + a.Series() + ": "
+		if a.IsIncomplete() {
+			lead = "Incomplete backup of " + a.Series() + ": "
+		}
+		noted.writeResult(&v, lead, slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
+
+		a.Notes = a.Notes.ForRecord(maxRecorded)
+		v.Archives = append(v.Archives, a)
+	}
+	v.Next = v.Next.And(howToAccept(c, made)).Or(ofRemarks)
+
+	repeatFindings(&v, p)
+	noteSweeps(&v, rs)
+	return withTable(v, rows, failed.details()+noted.details.String())
+}
+
+// countVerified sums up the backups of a run that are verified and complete.
+func countVerified(verified []backups.Archive, planned int) string {
+	var hosts []string
+	var bytes int64
+	for _, a := range verified {
+		hosts = append(hosts, a.Node)
+		bytes = prose.AddSizes(bytes, archives.DataSize(a))
+	}
+	return fmt.Sprintf("%d of %s verified on %s, %s", len(verified), prose.Count(planned, "backup"),
+		prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
+}
+
+// repeatFindings adds to the result of a backup what its plan has found out about the series.
+func repeatFindings(v *model.Verdict, p model.Plan) {
 	for _, f := range p.Findings {
 		switch f.Key {
 		case findingEnded, findingLeftOut, findingUntested, findingLimited:
@@ -73,15 +99,13 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 			v.Said = append(v.Said, f.Text)
 		}
 	}
-	noteSweeps(&v, rs)
-	return withTable(v, rows, failed.details()+noted.details.String())
 }
 
 // remarkOnLosses names the places that need a person since tonight. They fail no backup.
 func remarkOnLosses(v *model.Verdict, work model.SeriesWork, a backups.Archive) {
 	var names []string
 	for _, p := range a.Source.Layout.Lost() {
-		if p.Lost.NeedsYou && p.Lost.Backup == work.Earlier.Backup && a.Verdict == backups.Verified {
+		if p.Lost.NeedsYou && !p.Lost.IsUnmounted && p.Lost.Backup == work.Earlier.Backup && a.Verdict == backups.Verified {
 			names = append(names, p.Name())
 		}
 	}
@@ -107,7 +131,7 @@ func lostPaths(a backups.Archive) (lost obstacle) {
 	}
 	if emptied, ok := a.Notes.Of(source.Emptied); ok && (!isEmpty(a) || a.Verdict == backups.Verified) {
 		clauses = append(clauses, "a path has become empty: "+emptied.Names())
-		lost.fix = lost.fix.Or(cures[source.Emptied])
+		lost.fix = lost.fix.Or(adviceOn(emptied))
 	}
 	if len(clauses) > 0 {
 		lost.why = strings.Join(clauses, ", and ") + ". The other paths are saved"
@@ -118,20 +142,31 @@ func lostPaths(a backups.Archive) (lost obstacle) {
 	return lost
 }
 
-// howToAccept names the commands that accept those of a run's new files that have only shrunk. They get no button, because lost
-// data looks the same.
+// howToAccept names the commands that accept those of a run's new files that have only shrunk, or else those that have gaps.
+// They get no button, because lost data looks the same.
 func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
-	var commands []model.Typed
+	var shrunk, incomplete []model.Typed
 	for _, a := range made {
+		command := c.Command("backups accept", ids.OfFile(c.Run, a.Node, a.Path))
 		_, lacksPath := a.Notes.Of(source.NoPath)
-		if _, isEmptied := a.Notes.Of(source.Emptied); !lacksPath && (isEmptied || a.OnlySmall) {
-			commands = append(commands, c.Command("backups accept", ids.OfFile(c.Run, a.Node, a.Path)))
+		_, isEmptied := a.Notes.Of(source.Emptied)
+
+		switch {
+		case lacksPath:
+		case isEmptied, a.OnlySmall:
+			shrunk = append(shrunk, command)
+		case a.IsIncomplete() && slices.ContainsFunc(a.Notes.Gaps(), source.Note.CanBeAccepted):
+			incomplete = append(incomplete, command)
 		}
 	}
-	if len(commands) == 0 {
-		return model.Advice{}
+
+	switch {
+	case len(shrunk) > 0:
+		return model.Advise("If the data was removed on purpose, an approver can type %s.", shrunk)
+	case len(incomplete) > 0:
+		return model.Advise("If the gap is intended, an approver can type %s.", incomplete[:min(len(incomplete), model.MaxProblems)])
 	}
-	return model.Advise("If the data was removed on purpose, an approver can type %s.", commands)
+	return model.Advice{}
 }
 
 // newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
@@ -145,28 +180,27 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *nigh
 	case !isWhole:
 		return backups.Archive{}, seen, obstacle{why: "the host's answer couldn't be read"}
 	}
+
 	res, _ := resultOf(work, rs)
-	a.Notes = readNotes(res)
-	for _, planned := range work.Notes {
-		for _, subject := range planned.Subjects {
-			a.Notes.Add(planned.Kind, subject)
-		}
-	}
-	noteListedPaths(&a.Notes, work.Part.Paths, res)
-	readReplication(res.Output).addTo(&a.Notes)
+	addNotes(&a, work, res, c)
 	if stalled, ok := a.Notes.Of(source.Stalled); ok {
 		a.Verdict = backups.Suspect
-		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), cures[source.Stalled]}
+		return a, seen, obstacle{"the file is suspect, because " + stalled.String(), adviceOn(stalled)}
 	}
+
 	if work.Part.Snapshot != nil {
 		why = n.complete(&a, seen, c)
 		work = n.withMinSize(work)
 	}
-	if !work.Part.Kind.HasServers() && describePlaces(&a, work, res.Output, c) {
+	if !work.Part.Kind.HasServers() && describePlaces(&a, work, res, c) {
 		work.MinSize = 0
 	}
 	if !why.isSet() {
 		why = doubt(work, a)
+		if count := readRowCount(seen["contents"]); !why.isSet() && !count.created.IsZero() && count.lacksMostOf(work.Rows, work.RowsAt) {
+			why = obstacle{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
+				prose.Count(int(count.rows), "row"), work.Rows), bringBack}
+		}
 		a.OnlySmall = why.isSet()
 	}
 	if why.isSet() {
@@ -175,12 +209,35 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *nigh
 	return a, seen, why
 }
 
+// addNotes gives a new backup the notes of its plan and of its step, and marks the gaps that are intended.
+func addNotes(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) {
+	a.Notes = readNotes(res)
+	for _, planned := range work.Notes {
+		for _, subject := range planned.Subjects {
+			a.Notes.Add(planned.Kind, subject)
+		}
+	}
+	noteListedPaths(&a.Notes, work.Part.Paths, res)
+	readReplication(res.Output).addTo(&a.Notes)
+	noteLiveServers(a, work, res, c)
+	noteOverruns(a, res, c)
+	noteStart(a, res)
+
+	a.AcceptedGaps = work.AcceptedGaps
+	a.Notes = a.Notes.MarkIntended(a.AcceptedGaps, termsOn(c, work.Node).IgnoresPath)
+}
+
+// termsOn returns what backup.ignore says of a host.
+func termsOn(c model.Cluster, host string) coverage.Terms {
+	return coverage.Terms{Ignore: coverage.Patterns(c.Ignore, host)}
+}
+
 // recordOf returns the record of a new file, and whether take.sh has printed all that belongs to it.
 func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, bool) {
 	count, err := strconv.Atoi(seen["count"])
 	a := backups.Archive{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Path: work.Path, Mount: work.Mount,
 		Size: prose.ParseBytes(seen["size"]), Unpacked: prose.ParseBytes(seen["unpacked"]), SHA256: seen["sha256"], Files: strconv.Itoa(count),
-		Verdict: backups.Verified}
+		Rows: readRowCount(seen["contents"]).rows, Verdict: backups.Verified}
 	hasSnapshot := model.SHA256Pattern.MatchString(seen["snapshot"]) && model.SHA256Pattern.MatchString(seen["repository"])
 	return a, err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256) && (work.Part.Snapshot == nil || hasSnapshot)
 }
@@ -188,22 +245,23 @@ func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, b
 // isEmpty reports whether a backup has no tables, accounts or files.
 func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 
+var bringBack = model.Advise("If data is missing, bring it back, and back up again.")
+
 // doubt says why a whole file is suspect.
 func doubt(work model.SeriesWork, a backups.Archive) obstacle {
-	fix := model.Advise("If data is missing, bring it back, and back up again.")
 	if isEmpty(a) && work.HasData {
-		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", fix}
+		return obstacle{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
 	}
 	if size, least := archives.DataSize(a), work.MinSize; size < least {
 		return obstacle{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(least)),
-			fix}
+			bringBack}
 	}
 	return obstacle{}
 }
 
 // describe returns the result of a new file in a table.
 func describe(a backups.Archive, seen map[string]string) string {
-	words := a.Verdict + ", " + contents(*a.Source, seen) + ", " + prose.Size(archives.DataSize(a))
+	words := a.Word() + ", " + contents(*a.Source, seen) + ", " + prose.Size(archives.DataSize(a))
 	if archives.SnapshotOf(a) != nil {
 		words += " in restic"
 	}
@@ -212,9 +270,6 @@ func describe(a backups.Archive, seen map[string]string) string {
 	}
 	if absent := a.Notes.AbsentPaths(); len(absent) > 0 {
 		words += ", without " + source.Note{Subjects: absent}.Names()
-	}
-	if _, ok := a.Notes.Of(source.Live); ok {
-		words += ", with a running database"
 	}
 	if seen["around"] != "" {
 		words += ", without the backup directory"

@@ -137,6 +137,9 @@ func LastBackup(c model.Cluster) string {
 	if last.IsInUnreachableRepository() {
 		quality = "verified"
 	}
+	if last.IsIncomplete() {
+		quality = "usable"
+	}
 	said := fmt.Sprintf("The last %s backup is %s old (%s)", quality, prose.Age(c.Asked, last.Taken()), last.Origin())
 	if IsOldExport(c, *last) {
 		said += fmt.Sprintf(", more than the limit of %s", prose.Duration(c.MaxAge))

@@ -142,8 +142,9 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimila
 }
 
 // FlagOf chooses series by a name that Of takes. FlagBeside makes a restore load a database under another name.
-// FlagMissing makes it put back all that a host lacks.
+// FlagMissing makes it put back all that a host lacks, and FlagReplace a stack or a folder in the place of the live one.
 const (
+	FlagReplace = "replace"
 	FlagMissing = "missing"
 	FlagOf      = "of"
 	FlagBeside  = "beside"

@@ -18,7 +18,7 @@ const maxSearched = 500
 func By(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
 	searched := 0
 	err = runs.LatestHeads(tx, req.Cluster, func(r runs.Run) bool {
-		if r.State == runs.Succeeded && r.Ended.After(since) && includes(r.Request, req) {
+		if r.HasDoneItsWork() && r.Ended.After(since) && includes(r.Request, req) {
 			id = r.ID
 		}
 		searched++

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/present/series"
 	"alsbot/internal/text/prose"
@@ -29,7 +30,9 @@ func findBackups(s *search) {
 		s.addSeries(BackupFailed, one, failedWords([]series.State{one}, nil))
 	}
 	for _, one := range b.With(series.Incomplete) {
-		s.addSeries(BackupFailed, one, failedWords(nil, []series.State{one}))
+		if len(gapsOf(one)) > 0 {
+			s.addSeries(BackupFailed, one, failedWords(nil, []series.State{one})).Run = one.Run
+		}
 	}
 	s.findMissingCopies()
 	s.addClause(BackupSize, b.Size)
@@ -95,21 +98,45 @@ func andMore(all []series.State) string {
 	return fmt.Sprintf(" (also %d more series)", len(all)-1)
 }
 
+// gapsOf returns what the last backup of a series lacks. A disk that isn't mounted is left out, because that is a problem of lost data.
+func gapsOf(s series.State) source.Notes {
+	return slices.DeleteFunc(s.Good.Notes.Gaps(), func(n source.Note) bool { return n.Kind == source.Unmounted })
+}
+
 func failedWords(failed, incomplete []series.State) Words {
 	var clauses []string
-	next := model.Typed("run " + slices.Concat(failed, incomplete)[0].Run)
+	w := Words{Next: model.Typed("run " + slices.Concat(failed, incomplete)[0].Run)}
+
 	if len(failed) > 0 && failed[0].IsWhole() {
 		clauses = append(clauses, fmt.Sprintf("its last export, run %s, %s", failed[0].Run, became(failed[0])))
 		failed = failed[1:]
 	}
+
 	if len(failed) > 0 {
-		clauses = append(clauses, fmt.Sprintf("the last backup of %s %s%s", failed[0], became(failed[0]), andMore(failed)))
+		clause := fmt.Sprintf("the last backup of %s %s%s", failed[0], became(failed[0]), andMore(failed))
+		if failed[0].Trouble != "" {
+			clause += ": " + failed[0].Trouble
+			w.ByHand = failed[0].Fix
+		}
+		clauses = append(clauses, clause)
 	}
+
 	if len(incomplete) > 0 {
-		clauses = append(clauses,
-			fmt.Sprintf("the last backup of %s is incomplete%s: %s", incomplete[0], andMore(incomplete), incomplete[0].Good.Notes.Gaps()[0]))
+		first := incomplete[0]
+		gap := gapsOf(first)[0]
+		if len(clauses) == 0 {
+			w.Next = model.Typed(first.Command + " --node " + first.Host + " @" + first.Good.Cluster)
+			w.ByHand = gap.Advice()
+		}
+		if len(clauses) == 0 && gap.CanBeAccepted() {
+			w.Also = model.Typed("backups accept " + first.Good.Run + " @" + first.Good.Cluster)
+			w.ByHand = model.Advice{Text: w.ByHand}.And(model.Advise("If the gap is intended, type %s.", w.Also)).Text
+		}
+		clauses = append(clauses, fmt.Sprintf("the last backup of %s is incomplete%s: %s", first, andMore(incomplete), gap))
 	}
-	return Words{Text: strings.Join(clauses, "; "), Next: next}
+
+	w.Text = strings.Join(clauses, "; ")
+	return w
 }
 
 func joinFailed(_ List, all []Problem) Words {

@@ -36,6 +36,11 @@ func (s *search) findVanished() {
 		w.ByHand = model.Advise("Restore it while its backups are kept. If it was removed on purpose, type %s.", accept).Text
 		var name string
 		switch {
+		case loss.Places != nil && loss.Places[0].Lost.IsUnmounted:
+			first := loss.Places[0]
+			name, w.Text = first.Key(), first.Name()+" on "+a.Node+" has lost its disk: nothing is mounted at "+source.Quoted(first.Mount)
+			w.Next = s.command("backups", "take", "--node", a.Node)
+			w.ByHand = model.Advise("Mount that disk, and restart what uses it. If it was removed on purpose, type %s.", accept).Text
 		case loss.Places != nil:
 			var names []string
 			for _, p := range loss.Places {

@@ -79,7 +79,7 @@ func Of(r runs.Run) View {
 		v.Outcome = v.Later.Recorded
 		v.Headline = v.Later.Sentence
 		v.Later = Statement{}
-	case r.State == runs.Succeeded, r.State == runs.Failed:
+	case r.HasDoneItsWork(), r.State == runs.Failed:
 		v.Headline = cmp.Or(v.Summary.Sentence, v.Trouble.Sentence)
 	case r.State == runs.Unconfirmed && r.Plan != nil && len(r.Plan.Verify) > 0: // Such a summary begins with the state.
 		v.Headline = v.Summary.Sentence

@@ -28,7 +28,7 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Text: doubt})
 	}
 	if c.IsSurveyed {
-		rows = append(rows, model.Line{Small: true, Text: "Searched: databases, Docker, services, " + prose.JoinAll(coverage.Roots)})
+		rows = append(rows, model.Line{Small: true, Text: "Searched: databases, Docker, services, mail, " + prose.JoinAll(coverage.Roots)})
 	}
 	if len(c.LeftOut) > 0 {
 		rows = append(rows, model.Line{Small: true, Text: "Left out on purpose: " + prose.UpToThree(c.LeftOut)})

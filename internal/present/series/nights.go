@@ -16,13 +16,15 @@ const nightsShown = 14
 
 // The signs of a night.
 const (
-	nightGood   = "✓"
-	nightFailed = "✗"
-	nightEmpty  = "·"
+	nightGood    = "✓"
+	nightPartial = "△"
+	nightFailed  = "✗"
+	nightEmpty   = "·"
 )
 
 // NightsLegend explains the signs.
-const NightsLegend = "Last 14 nights (" + nightGood + " good, " + nightFailed + " failed, " + nightEmpty + " none)"
+const NightsLegend = "Last 14 nights (" + nightGood + " good, " + nightPartial + " incomplete, " + nightFailed + " failed, " +
+	nightEmpty + " none)"
 
 // Nights has a sign for each of the last nights of each series, the oldest first. The key is a host and the name of a file. Both are ""
 // for the exports of an ALS cluster.
@@ -46,10 +48,8 @@ func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 		if signs[key] == nil {
 			signs[key] = slices.Repeat([]string{nightEmpty}, nightsShown)
 		}
-		if a.Verdict == backups.Verified && !a.FailedRehearsal() {
-			signs[key][night] = nightGood
-		} else if signs[key][night] == nightEmpty {
-			signs[key][night] = nightFailed
+		if sign := signOf(a); slices.Index(signsByRank, sign) < slices.Index(signsByRank, signs[key][night]) {
+			signs[key][night] = sign
 		}
 		return true
 	})
@@ -58,6 +58,19 @@ func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 		nights[key] = strings.Join(some, "")
 	}
 	return nights, err
+}
+
+// signsByRank has the signs, the best first. The best backup of a night gives it its sign.
+var signsByRank = []string{nightGood, nightPartial, nightFailed, nightEmpty}
+
+func signOf(a backups.Archive) string {
+	switch {
+	case a.Verdict != backups.Verified, a.FailedRehearsal():
+		return nightFailed
+	case a.IsIncomplete():
+		return nightPartial
+	}
+	return nightGood
 }
 
 // OfExports returns the signs of an ALS cluster's exports, or "".

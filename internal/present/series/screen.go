@@ -111,7 +111,7 @@ func (st Standing) row(s State) model.Line {
 	}
 	add(s.Good.Unseen() != "", "out of reach")
 	add(has(Overdue), "overdue")
-	add(has(Incomplete), "lacks data")
+	add(has(Incomplete), backups.Incomplete)
 	facts = append(facts, st.copyWords(s))
 	if s.Copies() < len(s.Locations) && s.Good.OnNode() && s.Good.Away.IsZero() {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)

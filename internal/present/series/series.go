@@ -30,6 +30,8 @@ type State struct {
 	// Last is the state of the newest backup, such as verified, failed or missing, and Run is its run. Both are "" without any.
 	Last string `json:"last,omitempty"`
 	Run  string `json:"run,omitempty"`
+	// Trouble and Fix are those of the newest backup, if that couldn't be tried.
+	Trouble, Fix string `json:"-"`
 	// LastAt is when the newest backup has ended.
 	LastAt time.Time `json:"last_at,omitzero"`
 	// Due is the time from which the series is overdue. It is zero if nobody expects a new backup.
@@ -119,6 +121,7 @@ func stateOf(one backups.Archive, records []backups.Archive) State {
 	for _, a := range records {
 		s.Last, s.Run = a.Word(), a.Of
 		s.LastAt = a.At
+		s.Trouble, s.Fix = a.Trouble, a.Fix
 		if a.Good() {
 			a.Core = nil
 			s.Good, s.Last = &a, a.Verdict

@@ -65,7 +65,7 @@ func (st Standing) Has(s State, f Fault) bool {
 	case Overdue:
 		return s.IsOverdue(st.Now)
 	case Incomplete:
-		return s.Good != nil && s.Last == backups.Verified && len(s.Good.Notes.Gaps()) > 0
+		return s.Good != nil && s.Last == backups.Verified && s.Good.IsIncomplete()
 	case Uncopied: // A file that somebody has once produced by hand needs no copy.
 		return s.Good != nil && (!s.Due.IsZero() || s.Good.Source != nil) && len(s.Behind(st.Now)) > 0
 	case Doubtful:
@@ -105,11 +105,15 @@ func (st Standing) IsCritical(s State) bool {
 	return s.Good == nil || st.Now.Sub(s.Good.At) > 2*st.Limit
 }
 
-// Verified returns the series whose newest backup is verified, within reach, and not overdue.
-func (st Standing) Verified() []State {
-	return slices.DeleteFunc(slices.Clone(st.Series), func(s State) bool {
-		return s.Last != backups.Verified || s.Good == nil || s.IsOverdue(st.Now) || st.Has(s, OutOfReach)
-	})
+// Verified returns the series whose newest backup is verified, complete, within reach, and not overdue.
+func (st Standing) Verified() (verified []State) {
+	for _, s := range st.Series {
+		isRecent := s.Last == backups.Verified && s.Good != nil && !s.IsOverdue(st.Now)
+		if isRecent && !st.Has(s, OutOfReach) && !st.Has(s, Incomplete) {
+			verified = append(verified, s)
+		}
+	}
+	return verified
 }
 
 // Copies returns the lowest number of copies that the last good backup of a series has.

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/gate/followup"
+	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
@@ -22,19 +23,20 @@ import (
 // acceptCommand can't collide with a procedure, because its name begins with that of the command `backups`.
 var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, op: model.Operation{
 	Name:    "backups accept",
-	Summary: "accept a backup that is smaller because the data has shrunk, or the last one of data that is gone",
+	Summary: "accept a backup that is smaller or incomplete, or data that is gone",
 	Listing: model.Listing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
-	Detail: "Only an approver can accept a backup, and only if its small size or a path that has become empty is all that is wrong. " +
-		"Without Slack, an operator can.\n" +
-		"The backup then counts as verified. " +
+	Detail: "Only an approver can accept a backup. Without Slack, an operator can. The audit log records who has accepted it.\n" +
+		"A suspect backup can be accepted if its small size, or a path that has become empty, is all that is wrong. It then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
-		"For files, that size stays normal, and a path that has become empty may be empty from then on. The audit log records who accepted the backup.\n" +
+		"For files, that size stays normal, and a path that has become empty may be empty from then on.\n" +
+		"For an incomplete backup, this says that its gaps are intended. Later backups of its series may have the same gaps, but no others.\n" +
 		"For the last backup of a database, a stack or a folder that has vanished, this says that the loss is meant, and ends that problem.",
 	Example: "backups accept k3v9t2",
-	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
+	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect or incomplete backup, as `backups` shows it"}},
 }}
 
-// acceptBackup makes a verified backup of one that is suspect only because of its size, and lets its emptied paths be empty.
+// acceptBackup makes a verified backup of one that is suspect only because of its size. It also lets its emptied paths be empty,
+// and accepts its gaps.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	if c.req.Group != "" {
@@ -57,6 +59,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	}
 	var b runs.Backup
 	var emptied source.Note
+	var gaps source.Notes
 	var counted followup.Backups // A backup that was verified before has had its copies and its retention.
 	cluster := maker.Request.Cluster
 	_, err = c.Ledger.Transition(ctx, maker.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
@@ -64,6 +67,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 		emptied, _ = b.Notes.Of(source.Emptied)
+		gaps = acceptableGaps(b)
 		if b.Verdict != backups.Verified {
 			b.Verdict = backups.Verified
 			b.AcceptedBy = c.By.Name()
@@ -76,7 +80,8 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			} else if old.Series() != b.Series() || old.At.Before(b.At) || old.Verdict != backups.Verified {
 				return old, false
 			}
-			old.Notes = old.Notes.AllowingEmpty(emptied.Subjects)
+			old.AcceptedGaps = old.AcceptedGaps.With(gaps)
+			old.Notes = old.Notes.AllowingEmpty(emptied.Subjects).MarkIntended(old.AcceptedGaps, coverage.Terms{}.IgnoresPath)
 			return old, true
 		}); err != nil {
 			return err
@@ -88,6 +93,9 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(archives.DataSize(b)))
 		if len(emptied.Subjects) > 0 {
 			detail += ", with no files in " + emptied.Names()
+		}
+		for _, gap := range gaps {
+			detail += "; " + gap.String()
 		}
 		if c.req.Reason != "" {
 			detail += ": " + c.req.Reason
@@ -106,7 +114,28 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	if b.AcceptedBy != "" {
 		text += " Later backups are compared with its size, " + prose.Size(archives.DataSize(b)) + "."
 	}
+	for _, gap := range gaps {
+		text += " This gap is intended from now on: " + gap.String() + "."
+		if gap.IsAcceptedAsAKind() {
+			text += " That covers all gaps of this kind in " + b.Series() + "."
+		}
+	}
 	return reply.Answer{Public: true, Text: text}, nil
+}
+
+// acceptableGaps returns the gaps that accepting a backup settles. Accepting the size of a suspect backup settles none, because its
+// result hasn't asked about them.
+func acceptableGaps(b runs.Backup) (gaps source.Notes) {
+	if !b.IsIncomplete() {
+		return nil
+	}
+
+	for _, gap := range b.Notes.Gaps() {
+		if gap.CanBeAccepted() {
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
 }
 
 // makerOf returns the run that made a backup. People who may not see its cluster are told that there is no such backup.
@@ -148,6 +177,10 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 	if _, isEmptied := b.Notes.Of(source.Emptied); isEmptied && b.Verdict == backups.Verified {
 		return b, nil
 	}
+	if len(acceptableGaps(b)) > 0 {
+		return b, nil
+	}
+
 	later := slices.IndexFunc(all, func(o runs.Backup) bool {
 		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
 	})
@@ -159,6 +192,10 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 	switch {
 	case err != nil:
 		return b, err
+	case b.IsIncomplete():
+		gap := b.Notes.Gaps()[0]
+		why = "this gap of backup " + id + " can't be accepted: " + gap.String()
+		next = model.Advice{Text: gap.Advice()}
 	case b.AcceptedBy != "":
 		why = b.AcceptedBy + " has already accepted backup " + id
 	case b.Verdict == backups.Verified:

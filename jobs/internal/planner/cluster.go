@@ -88,6 +88,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	}
 	if op.Archives {
 		cluster.Sources = configured.Sources(c)
+		cluster.Ignore, cluster.MaxPause = c.Backup.Ignore, c.Backup.MaxPause
 		cluster.Recipients = c.Backup.AgeRecipients
 		for _, dir := range c.Backup.Fetch {
 			cluster.CopyTo = append(cluster.CopyTo, offsite.Room(ctx, p.Config, dir))

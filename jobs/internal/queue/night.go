@@ -326,7 +326,7 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 		return gate.Leader{Bad: "the run on a cluster before this one is no longer on record"}, nil
 	case !r.State.Final():
 		return gate.Leader{Open: true}, nil
-	case r.State != runs.Succeeded:
+	case !r.HasDoneItsWork():
 		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
 	}
 	return succeeded(r), nil

@@ -141,11 +141,20 @@ func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string)
 	})
 }
 
-// succeed ends a sequence whose members have all succeeded.
+// succeed ends a sequence whose members have all done their work.
 func succeed(_ store.Tx, seq *runs.Run) error {
 	seq.State = runs.Succeeded
 	seq.Remark = ""
 	seq.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
+
+	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.State != runs.Succeeded }); i >= 0 {
+		m := seq.Members[i]
+		seq.State, seq.Verdict.Outcome = runs.Unconfirmed, model.Unconfirmed
+		seq.Verdict.Summary += fmt.Sprintf(" The backup of @%s is incomplete.", m.Cluster)
+		seq.Next = model.Advise("To see what it lacks, type %s.", model.Typed("run "+m.Run))
+		return nil
+	}
+
 	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Warned }); i >= 0 {
 		seq.Verdict.Concern = true
 		seq.Verdict.Summary += fmt.Sprintf(" @%s is %s.", seq.Members[i].Cluster, seq.Members[i].Note)

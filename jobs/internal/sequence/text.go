@@ -22,6 +22,7 @@ func standing(m runs.Member, r runs.Run, a *runs.Approval, waits string) runs.Me
 	m.Note = noteOn(r, a, waits)
 	m.Began = !r.Started.IsZero()
 	m.Warned = r.Verdict != nil && r.Verdict.Concern
+	m.IsIncomplete = r.IsIncompleteBackup()
 	return m
 }
 

@@ -5,5 +5,6 @@
 . backup/parts/container_work.sh
 . backup/mariadb/parts/server.sh
 . backup/mariadb/parts/dump.sh
+. backup/mariadb/parts/apart.sh
 enter_container
 . backup/parts/take.sh

@@ -8,7 +8,8 @@
 stage=$1
 shift
 trap 'as root rm -rf --one-file-system -- "$stage"' EXIT
-as root test -f "$stage/whole" || fail unpack
+earlier=$(printf '%s\n' "$@" | sed -n 's/^undo=//p')
+[ -n "$earlier" ] || as root test -f "$stage/whole" || fail unpack
 patience=60
 for word; do
 	value=${word#*=}
@@ -28,6 +29,9 @@ for word; do
 		;;
 	esac
 done
-as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/missing/perl/bare.pl) -e $(cat backup/missing/perl/put.pl) \
-	-- "$stage/tree" "$@" 2>"$temp/errors" || fail switch "$(cat "$temp/errors")"
-must switch as root sync -f -- "$stage"
+
+# alsbot would lose its own login with the files in .ssh.
+as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/missing/perl/bare.pl) -e $(cat backup/missing/perl/merge.pl) \
+	-e $(cat backup/missing/perl/swap.pl) -e $(cat backup/missing/perl/put.pl) \
+	-- "$stage/tree" "$@" "keep=^$(printf %s "$HOME/.ssh" | sed 's,[^[:alnum:]/],.,g')\$" 2>"$temp/errors" || fail switch "$(cat "$temp/errors")"
+must switch as root sync -f -- "${stage%/*}/"

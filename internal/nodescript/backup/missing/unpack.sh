@@ -26,7 +26,7 @@ must cleanup as root rm -rf --one-file-system -- "$stage"
 must directory as root mkdir -m 700 -- "$stage" "$stage/tree"
 printf '%s\0' --anchored "$@" >"$try/arguments"
 unpack() {
-	as root xargs -0 -x -s 1000000 -a "$try/arguments" tar --acls --xattrs --xattrs-include='*' -xpzf - --warning=no-timestamp \
+	as root xargs -0 -x -s 1000000 -a "$try/arguments" tar --acls --xattrs --xattrs-include='*' "$zip" -xpf - --warning=no-timestamp \
 		-C "$stage/tree" --no-wildcards --no-unquote
 }
 through unpack

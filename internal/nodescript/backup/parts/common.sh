@@ -16,12 +16,27 @@ kind=$4 server=$5 name=$6
 shift 6
 temp=$dir/.alsbot-$tag-$run
 staging=alsbot_loading_$run
+# This file lists the containers that a restore has stopped, and that none has started again.
+stopped_containers=$dir/.alsbot-stopped-$tag
 # container.sh sets this variable for a server in a container.
 container_id=
 
 say() { printf '%s=%s\n' "$1" "$2"; }
 hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
 bytes() { stat -c %s -- "$1"; }
+
+# The rows of a table are counted up to this number, so that a large database costs no time. Package source has it too.
+most_counted=10000
+# sum_but_last prints the sum of the numbers on its input, without the last one, and then that last one.
+sum_but_last() { awk '{ sum += last; last = $1 } END { printf "%.0f %.0f\n", sum, last }'; }
+
+# Only these lines know how backups are compressed. tar gets $zip as an option. decompress lets plain text pass.
+zip=--gzip
+compress() { gzip; }
+decompress() { gzip -dcf; }
+
+# now prints the time in milliseconds.
+now() { date +%s%3N; }
 
 # complaint TEXT prints the first error in a program's output. The other lines may quote rows or passwords.
 complaint() {

@@ -31,8 +31,7 @@ list_docker() {
 	inspect container "$format" $(echo "$ids" | sort -u)
 }
 
-# list_stacks also prints the networks, and adds a word to $server for each container of a stack in which a database server runs.
-# Its arguments are those of places.pl.
+# list_stacks also prints the networks and the places. Its arguments are those of places.pl.
 list_stacks() {
 	facts=$(exec 2>/dev/null && list_docker &&
 		{ ! docker_is_on || ask_docker network ls --format 'network={{urlquery .Name}} {{urlquery (.Label "com.docker.compose.project")}}'; }) ||
@@ -40,6 +39,10 @@ list_stacks() {
 	facts=$(printf '%s\n' "$facts" && printf '%s\n' "$facts" | as root timeout -s KILL 30 perl -e $(cat backup/perl/walk.pl) \
 		-e $(cat backup/perl/stack_files.pl) -e $(cat backup/perl/places.pl) -- "$@" | sed 's/^complete=/placed=/')
 	printf '%s\n' "$facts"
+}
+
+# add_stack_servers adds a word to $server for each container of a stack in which list_stacks has found a database server.
+add_stack_servers() {
 	for word in $(printf '%s\n' "$facts" | awk -F '[= ]' '
 		$1 == "container" { name = $2 }
 		$1 == "stack" && $4 == "False" { is_of_stack[name] = 1 }

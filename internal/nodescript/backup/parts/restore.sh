@@ -21,6 +21,16 @@ fill() {
 	count
 }
 
+# replace FROM KEPT ASIDE is switch for one database of a stack. It does nothing if an undo finds no database FROM.
+replace() {
+	found=$(name=$1 && exists) || return
+	[ "$found" != 0 ] || { [ "$1" != "$staging" ] && return; } || { echo 'the loaded database is gone' && return 1; }
+	switch "$@" && count
+}
+
+# Each database of a stack has a run ID of its own, for which nothing has made a directory.
+case $1 in load | replace) must directory mkdir -p -- "$temp" ;; esac
+
 # The plan has only estimated the room. This process drops what is being loaded before the disk of the live data is full.
 if { [ "$1" = load ] || [ "$1" = fill ]; } && disk=$(data_dir 2>/dev/null); then
 	while sleep 1 && kill -0 $$; do
@@ -29,7 +39,7 @@ if { [ "$1" = load ] || [ "$1" = fill ]; } && disk=$(data_dir 2>/dev/null); then
 	trap 'kill $!' EXIT
 fi
 # A failover may have happened while the backup was loaded.
-if [ "$1" = switch ] || [ "$1" = set_beside ] || [ "$1" = fill ]; then
+if [ "$1" = switch ] || [ "$1" = set_beside ] || [ "$1" = fill ] || [ "$1" = replace ]; then
 	[ "$(replication 2>/dev/null | grep -E '^(readonly|source)=' | cut -d = -f 1 | sort -u | wc -l)" -lt 2 ] || fail replica
 fi
 must "$1" "$@"

@@ -1,8 +1,8 @@
 # Writes one backup under a temporary name, reads all of it back, and then gives it its name.
 # shellcheck disable=SC2154 # The files before this one set the variables.
-file=$1 most=$2
+backup_file=$1 most=$2
 shift 2
-part=$temp/${file##*/}
+part=$temp/${backup_file##*/}
 trap 'rm -f -- "$part"' EXIT
 trap 'exit 143' TERM
 must directory touch -- "$part"
@@ -22,19 +22,25 @@ store() {
 	done
 }
 
+# write_file COMMAND... writes the file from its beginning.
+# The shell reports only the last status of a pipe, so the command prints a line when it has succeeded.
+write_file() {
+	: >"$part"
+	said=$({ { "$@" && echo alsbot-dumped >&2; } | store; } 2>&1)
+	case $?:$said in
+	0:*alsbot-dumped) notes "$said" ;;
+	3:*) fail room ;;
+	4:*) fail size ;;
+	*) fail dump "$said" ;;
+	esac
+	[ -s "$part" ] || fail damaged 'the file is empty'
+}
+
 measure "$@"
 replication 2>/dev/null || say replication unread
 tables >"$temp/tables" 2>/dev/null || say note "uncompared $name"
-# The shell reports only the last status of a pipe, so the dump prints a line when it has succeeded.
-said=$({ { dump "$@" && echo alsbot-dumped >&2; } | store; } 2>&1)
-case $?:$said in
-0:*alsbot-dumped) notes "$said" ;;
-3:*) fail room ;;
-4:*) fail size ;;
-*) fail dump "$said" ;;
-esac
+save
 
-[ -s "$part" ] || fail damaged 'the file is empty'
 { sha256sum <"$part" && sync -- "$part"; } >"$temp/sum" &
 summing=$!
 : >"$temp/saved"
@@ -47,9 +53,9 @@ wait $summing || fail dump 'the file could not be written to disk'
 awk -F '\t' 'FILENAME == ARGV[1] { saved[$0]; next } !($1 in saved)' "$temp/saved" "$temp/tables" >"$temp/lacking"
 [ ! -s "$temp/lacking" ] || notes "$({ tables 2>/dev/null || cat "$temp/tables"; } | grep -Fxf "$temp/lacking" | cut -f 2-)"
 
-must directory mv -T -- "$part" "$file"
+must directory mv -T -- "$part" "$backup_file"
 sync -- "$dir"
 [ ! -f "$temp/places" ] || cat -- "$temp/places"
 say roomleft "$(room "$dir")"
-say size "$(bytes "$file")"
+say size "$(bytes "$backup_file")"
 say sha256 "$(cut -b 1-64 "$temp/sum")"

@@ -3,6 +3,7 @@
 . backup/parts/common.sh
 . backup/paths/parts/server.sh
 . backup/paths/parts/measure.sh
+. backup/paths/parts/copies.sh
 . backup/paths/parts/dump.sh
 . backup/paths/parts/live.sh
 . backup/parts/take.sh

@@ -17,6 +17,15 @@ for (@ARGV, @facts) {
   $container_with{readlink "./proc/$2/ns/mnt"} = $1 if /^container=(\S+) ([1-9]\d*)/;
 }
 
+# is_in_replica_set reads the arguments of a MongoDB, and its config.
+sub is_in_replica_set {
+  my $pid = shift;
+  my $arguments = join "", lines_of("./proc/$pid/cmdline");
+  my ($config) = $arguments =~ m{\0(?:-f|--config)[\0=](/[^\0]*)};
+  my @lines = $config && -f "./proc/$pid/root$config" ? lines_of("./proc/$pid/root$config") : ();
+  $arguments =~ /\0--replSet/ or grep /^[^#]*replSet/, @lines;
+}
+
 my %printed;
 opendir my $processes, "./proc";
 for my $pid (grep /^\d+$/, readdir $processes) {
@@ -27,7 +36,7 @@ for my $pid (grep /^\d+$/, readdir $processes) {
   my ($directory, $mounts, $pids) = @targets;
   my $where = $container_with{$mounts} // ($pids eq readlink("./proc/self/ns/pid") ? "host" : "guest");
   $places{$directory} = 1 if $where eq "host";
-  my $line = "process=$name $where " . encoded($directory) . "\n";
+  my $line = "process=$name $where " . encoded($directory) . ($name eq "mongod" && is_in_replica_set($pid) ? " replica\n" : "\n");
   print $line unless $printed{$line}++;
 }
 

@@ -89,3 +89,20 @@ sub has_data {
   }
   return 0;
 }
+
+# is_listable reports whether a record can hold a path.
+sub is_listable { my $path = shift; $path !~ /[\x00-\x1f\x7f]/ && utf8::decode($path) }
+
+# identities_of returns "INODE-BIRTH" for each path, or "" if it is gone. A filesystem gives the number of a removed directory to the
+# next new one, so the time of birth belongs to it. That time is 0 where the filesystem has none.
+sub identities_of {
+  my @paths = @_;
+  my %identity;
+  local $/ = "\0";
+  for (my $first = 0; $first < @paths; $first += 200) {
+    my @some = grep { defined and lstat } @paths[$first .. $first + 199] or next;
+    open my $stat, "-|", "stat", "--printf", '%i-%W %n\0', "--", @some or next;
+    /^(\S+) (.*)\0/s and $identity{$2} = $1 while <$stat>;
+  }
+  map { $identity{$_} // "" } @paths;
+}

@@ -6,6 +6,7 @@
 . backup/parts/common.sh
 . backup/paths/parts/server.sh
 . backup/paths/parts/measure.sh
+. backup/paths/parts/copies.sh
 . backup/paths/parts/live.sh
 . backup/restic/parts/restic.sh
 receipt=$1 address=$2 local=$3 expected=$4 host=$5 reads=$6
@@ -21,14 +22,13 @@ write_exclusions() {
 	{
 		printf '%s\0' "$dir"
 		[ ! -s "$temp/intricate" ] || walk_without "$temp/intricate" -print0 -false <"$temp/paths"
-		awk '{ print $0 "-wal"; print $0 "-shm"; print $0 "-journal" }' "$temp/copied" | tr '\n' '\0'
+		tr '\n' '\0' <"$temp/journals"
 	} | perl -e $(cat backup/restic/perl/patterns.pl) >>"$temp/exclusions"
 }
 
 # back_up OPTION... runs restic, and prints a note for each file that the snapshot lacks. It writes restic's summary, its other errors
 # and its status into $temp. All else is dropped on the way, because restic 0.12.1 prints its progress in spite of --quiet.
 back_up() {
-	started=$(date +%s)
 	{
 		{
 			restic backup --json --quiet --host "$host" --tag alsbot --exclude-file "$temp/exclusions" "$@" 2>&3 3>&-
@@ -37,26 +37,49 @@ back_up() {
 	} 3>&1 | as root perl -e $(cat backup/restic/perl/errors.pl) "$started" 2>"$temp/errors"
 }
 
-# save takes the snapshot. A copied database takes the place of the live file.
-save() {
-	survey
-	# Without a private mount, a database is read as it stands.
-	if as root unshare --mount true 2>/dev/null; then copy_databases; else work= && skip_copies; fi
+# restic sees a copy through a mount over its original, which needs a private namespace.
+can_use_copies() { as root unshare --mount true 2>/dev/null; }
+
+# take_snapshot runs in a subshell, so only this call of restic gets the copies.
+take_snapshot() {
 	write_exclusions || return
 	if [ -s "$temp/copied" ]; then
 		as root cp -- "$temp/copied" "$work/copied" || return
 		wrapper='unshare --mount' overlays=$work
 	fi
+
 	if [ "$reads" = all ]; then set -- --force --; else set -- --; fi
 	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
 	back_up "$@" || { cat "$temp/errors" && return 1; }
-	[ -z "$work" ] || discard "$work"
-	note_torn
 }
 
-skip_copies() {
-	: >"$temp/copied"
-	while IFS=' ' read -r _ _ file; do printf '%s %s\n' "$(marks "$file" </dev/null)" "$file"; done <"$temp/databases" >"$temp/uncopied"
+# read_files sets $snapshot. That is surplus until it gets a receipt, so that no failure and no second reading leaves one behind.
+read_files() {
+	started=$(date +%s)
+	must dump take_snapshot
+	errors=$(cat "$temp/errors") short=$(figure snapshot_id) snapshot=
+	if [ -n "$short" ]; then
+		list_snapshots
+		snapshot=$(printf '%s\n' "$snapshots" | grep -m 1 "^$short") && echo "$snapshot" >>"$surplus_snapshots"
+	fi
+
+	# With status 3, the snapshot lacks some files, which have their notes. restic skips a whole path in silence.
+	# An error in JSON that is left here has a form that errors.pl doesn't know.
+	case $(cat "$temp/status"):$errors in
+	*'does not exist, skipping'* | *'"message_type":"error"'*) refuse backup "$errors" ;;
+	0:* | 3:*) ;;
+	*) refuse backup "$errors" ;;
+	esac
+	[ -n "$snapshot" ] || refuse backup 'the repository lacks the new snapshot'
+}
+
+# restic doesn't notice that a file changes. So compare_saved takes each large one that was written to since the start.
+# restic reads a small file at once.
+compare_saved() {
+	walk -type f -size +1024k -newermt "@$started" -print0 <"$temp/paths" | worth_comparing "$started" | tr '\n\0' '?\n' |
+		while IFS= read -r file; do
+			restic --no-lock dump "$snapshot" "$file" | as root perl -e "$comparer" "$file"
+		done
 }
 
 figure() { sed -n 's/.*"message_type":"summary".*"'"$1"'":"\{0,1\}\([0-9a-f]*\).*/\1/p' "$temp/summary"; }
@@ -69,21 +92,9 @@ measure "$@"
 [ -z "$local" ] || while IFS= read -r path; do
 	[ "$(as root stat -L -c %d -- "$local" "$path" </dev/null | uniq | wc -l)" != 1 ] || say note "same-disk $path"
 done <"$temp/paths"
-must dump save
+save
 
-# With status 3, the snapshot lacks some files. That is no fault if they were deleted while restic ran. It skips a whole path in silence.
-# An error in JSON that is left here has a form that errors.pl doesn't know.
-errors=$(cat "$temp/errors")
-case $(cat "$temp/status"):$errors in
-*'does not exist, skipping'* | *'"message_type":"error"'*) refuse backup "$errors" ;;
-0:* | 3:*) ;;
-*) refuse backup "$errors" ;;
-esac
-! printf '%s\n' "$said" | grep -q '^note=unread ' || fail restic-read
-
-short=$(figure snapshot_id)
-list_snapshots
-snapshot=$(printf '%s\n' "$snapshots" | grep -m 1 "^${short:-none}") || refuse backup 'the repository lacks the new snapshot'
+must directory sed -i "/^$snapshot\$/d" "$surplus_snapshots"
 part=$temp/${receipt##*/}
 {
 	say address "$address" && say repository "$id" && say snapshot "$snapshot" &&

@@ -20,6 +20,8 @@ if ! report=$(restic check --quiet ${portion:+"--read-data-subset=$portion"} 2>&
 fi
 say checked yes
 
+# shellcheck disable=SC2046 # The file has one ID in each line.
+set -- "$@" $(grep -sx '[0-9a-f]\{64\}' "$surplus_snapshots")
 if [ $# -gt 0 ]; then
 	# An adopted record may name any snapshot, so only those with alsbot's marks count.
 	ask forget --no-lock snapshots --json --host "$host" --tag alsbot
@@ -37,6 +39,8 @@ if [ $# -gt 0 ]; then
 	for snapshot; do if is_listed "$snapshot"; then say kept "$snapshot"; else say forgotten "$snapshot"; fi; done
 	quote "$report"
 fi
+rm -f -- "$surplus_snapshots"
+
 if [ "$space" != keep ] && [ "$(find "$dir/" -maxdepth 1 -name "$host-*-$run.restic" | wc -l)" -ge "$space" ]; then
 	ask prune prune --quiet
 	say pruned yes

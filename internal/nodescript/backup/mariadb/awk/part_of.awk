@@ -3,6 +3,8 @@
 function wants(part) { return index(wanted, " " part " ") }
 /^DELIMITER / { body = $2 == ";;" }
 body { if (wants(part)) print; next }
+# A file may have several dumps, and each has a head.
+/^-- (MariaDB|MySQL) dump / { part = ""; complete = 0 }
 /^-- (Table structure for table|Dumping data for table|Sequence structure for) / { part = "table" }
 /^-- Temporary (table|view) structure for / { part = "standin" }
 match($0, /^-- failed on view (`[^`]*`)+/) { failed[substr($0, 19, RLENGTH - 18)] }

@@ -11,7 +11,21 @@ measure() {
 		select 1 from information_schema.routines where routine_schema = database() having count(*) > $limit" 2>/dev/null)" ] ||
 			fail limit "$limit"
 	say unpacked "$(sql "$name" -e "select sum(data_length + index_length) $own_tables" 2>/dev/null)"
-	notes "$(sql "$name" -e "select concat('note=history ', table_name) $own_tables and table_type = 'SYSTEM VERSIONED'" 2>/dev/null)"
+	say contents "$(count_rows 2>/dev/null </dev/null)"
+	choose_history
+	choose_parts "$@"
+}
+
+# choose_history sets $history to the option that saves the old versions of rows. The dumper can't do that for a table that is
+# versioned by transaction, and then fails.
+choose_history() {
+	history=
+	versioned=$(sql "$name" -e "select concat('note=history ', table_name) $own_tables and table_type = 'SYSTEM VERSIONED'" 2>/dev/null)
+	[ -n "$versioned" ] || return 0
+
+	obstacles=$(sql "$name" -e "select @@system_versioning_insert_history from dual where false; select 1 from information_schema.columns
+		where table_schema = database() and data_type = 'bigint' and generation_expression = 'ROW START'" 2>&1)
+	if [ -z "$obstacles" ] && client "$dumper" --help | grep -q -e --dump-history; then history=--dump-history; else notes "$versioned"; fi
 }
 
 # tables leaves out those that only show the rows of other tables.
@@ -20,23 +34,35 @@ tables() {
 		and table_type not in ('SEQUENCE', 'TEMPORARY') and upper(coalesce(engine, '')) not in ('MRG_MYISAM', 'FEDERATED', 'SPIDER')"
 }
 
+save() {
+	: >"$temp/overrun"
+	write_file dump
+	cat "$temp/overrun"
+}
+
+# packed COMMAND... compresses what a command prints, and fails if that command does.
+packed() { { { "$@" 3>&- || echo failed >&3; } | compress >&4 3>&- || echo failed >&3; } 3>&1 | { ! grep -q .; }; } 4>&1
+
 # dump leaves out all routines if the login may not read one of them, because the dumper would save nothing.
 dump() {
-	set --
+	[ -n "$name" ] || { packed dump_users; return; }
+
+	# shellcheck disable=SC2086 # $history is one option, or none.
+	set -- $history
 	if [ "$rights" = limited ]; then
 		routines='from information_schema.routines where routine_schema = database()'
 		lacking=$(sql "$name" -e "select concat('note=routine ', routine_name) $routines
 			and exists (select 1 $routines and routine_definition is null)") || return
-		[ -z "$lacking" ] || { printf '%s\n' "$lacking" >&2 && set -- --skip-routines; }
+		[ -z "$lacking" ] || { printf '%s\n' "$lacking" >&2 && set -- "$@" --skip-routines; }
 	fi
-	rm -f -- "$temp/dumped"
-	{ if [ -z "$name" ]; then dump_users; else dump_database "$name" "$@"; fi && : >"$temp/dumped"; } | gzip && [ -e "$temp/dumped" ]
+
+	if [ -s "$temp/apart" ]; then dump_in_parts "$@"; else packed dump_database "$name" "$@"; fi
 }
 
 # inspect reads a whole dump. The servers would load one that is cut between two tables without an error.
 inspect() {
-	{ gzip -dc <"$1" && echo complete; } | cut -b 1-300 | saved=$temp/saved awk -v users="${name:+no}" '
-		users != "no" && /^CREATE / || /^-- Table structure for table / { count++ }
+	{ decompress <"$1" && echo complete; } | cut -b 1-300 | saved=$temp/saved awk -v users="${name:+no}" '
+		users != "no" && /^CREATE / || /^-- Table structure for table / && !seen[$0]++ { count++ }
 		/^-- Dumping data for table / { print substr($0, 27) >ENVIRON["saved"] }
 		{ before = last; last = $0 }
 		END { if (last != "complete" || before !~ /^-- Dump completed/) { print "its end is missing"; exit 1 }; printf "count=%d\n", count }'

@@ -83,7 +83,7 @@ scratch_failed() {
 # its definition in a comment of its standin.
 # A "default" is one that uses a sequence. It names the live database, so it is set when the table is there.
 part_of() {
-	gzip -dcf <"$2" | awk -v wanted=" $1 " -f backup/mariadb/awk/part_of.awk scratch="${scratch:+yes}"
+	decompress <"$2" | awk -v wanted=" $1 " -f backup/mariadb/awk/part_of.awk scratch="${scratch:+yes}"
 }
 objects_only='default trigger standin event routine view'
 
@@ -117,7 +117,7 @@ grant() { attempt mysql --force "$@" && forgive '1146|1305|1054' && blame skippe
 add_users() {
 	names="select concat('note=created ', trim(trailing '@' from concat(user, '@', host))) from mysql.user"
 	sql mysql -e "$names" >"$temp/names" && sql mysql -e "select hex(concat(user, '@', host)) from mysql.user" >"$temp/accounts" &&
-		gzip -dc <"$1" >"$temp/users" || return
+		decompress <"$1" >"$temp/users" || return
 	on=" $(quoted "$name")." used=$(tables_of "$name" 2>/dev/null | head -n 1) awk -f backup/mariadb/awk/missing_users.awk \
 		"$temp/accounts" "$temp/users" >"$temp/users.sql" || return
 	[ -s "$temp/users.sql" ] || return 0
@@ -172,8 +172,7 @@ load_tables() {
 		# A throw-away server has no names of time zones.
 		sed -i "s/^\(\/\*!50003 SET time_zone  *= \)'[A-Za-z][^']*'/\1'SYSTEM'/" "$temp/objects.sql" && add_neighbours
 	else
-		sql "$staging" -e "select concat('note=float ', table_name, '.', column_name) from information_schema.columns
-			where table_schema = database() and data_type = 'float'" && { [ -n "$partial$beside" ] || try_views; }
+		[ -n "$partial$beside" ] || try_views
 	fi
 }
 
@@ -357,8 +356,8 @@ drop_database() { sql mysql -e "drop database if exists $(quoted "$name")" && rm
 # fill_in_place DUMP loads a dump with the rights of the application's user, who can create no other database. Its objects then belong
 # to that user. A table marks the database until the load is complete. After a failure, the database is empty again.
 fill_in_place() {
-	gzip -t -- "$1" && sql "$name" -e 'create table alsbot_unfinished (n int primary key)' || return
-	{ gzip -dc -- "$1" && echo 'drop table alsbot_unfinished;'; } | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//; /^GRANT /d' |
+	decompress <"$1" >/dev/null && sql "$name" -e 'create table alsbot_unfinished (n int primary key)' || return
+	{ decompress <"$1" && echo 'drop table alsbot_unfinished;'; } | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//; /^GRANT /d' |
 		sql "$name" && return
 	{
 		views_of "$name" | sed 's/.*/drop view &;/'

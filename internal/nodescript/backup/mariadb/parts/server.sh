@@ -17,6 +17,7 @@ choose_dialect() {
 choose_dialect
 
 # client PROGRAM ARGUMENT... runs a program against the live server, or against the throw-away one.
+# It ends the program after $deadline seconds, if that is set.
 client() (
 	program=$1
 	shift
@@ -27,7 +28,9 @@ client() (
 	elif [ -n "$container_id" ]; then
 		set -- --host=localhost "--user=$login_name" "$@"
 	fi
-	if [ -n "$container_id" ]; then client_inside "$program" "$@"; else as root "$program" "$@"; fi
+	set -- "$program" "$@"
+	[ -z "${deadline-}" ] || set -- timeout "$((deadline > 0 ? deadline : 1))" "$@"
+	if [ -n "$container_id" ]; then client_inside "$@"; else as root "$@"; fi
 )
 
 # sql DATABASE [OPTION...] runs the statements of its input.
@@ -53,18 +56,34 @@ count_own_tables() {
 		where table_schema = database()"
 }
 
+# count_rows prints how many rows the database $name has, up to $most_counted of each table, and when its oldest table was created.
+count_rows() {
+	counts=$(sql "$name" -e "select 'set lock_wait_timeout = 5;'; select concat('select count(*) from (select 1 from ', $(quoting table_name),
+		' limit $most_counted) t;') $own_tables and table_type not in ('SEQUENCE', 'TEMPORARY') and upper(engine) not in ('FEDERATED', 'SPIDER');
+		select concat('select ', floor(coalesce(unix_timestamp(min(create_time)), 0)), ';') $own_tables") &&
+		counts=$(printf '%s\n' "$counts" | sql "$name") && printf '%s\n' "$counts" | sum_but_last
+}
+
 data_dir() { sql mysql -e 'select @@datadir'; }
 
-# dump_database NAME [OPTION...] writes a dump that doesn't choose a database, so loading it can't overwrite another one.
+# run_dumper OPTION... -- DATABASE [TABLE...] writes a dump that doesn't choose a database, so loading it can't overwrite another one.
 # Most options undo what an option file may have set. The limit in --where overrides the server's sql_select_limit.
+run_dumper() {
+	if [ "$kind" = mysql ]; then set -- --loose-set-gtid-purged=OFF --loose-source-data=0 "$@"; else set -- --master-data=0 "$@"; fi
+	client "$dumper" --opt --default-character-set=utf8mb4 --max-allowed-packet=1G --single-transaction --no-tablespaces \
+		--routines --events --triggers --hex-blob --comments --quote-names --tz-utc --skip-databases --skip-no-data \
+		--skip-no-create-info --skip-force --skip-order-by-primary '--where=1 limit 18446744073709551615' "$@"
+}
+
+print_character_set() {
+	sql "$1" -e "select concat('ALTER DATABASE CHARACTER SET ', @@character_set_database, ' COLLATE ', @@collation_database, ';')"
+}
+
+# dump_database NAME [OPTION...] dumps a whole database.
 dump_database() {
 	dumped=$1
 	shift
-	if [ "$kind" = mysql ]; then set -- --loose-set-gtid-purged=OFF --loose-source-data=0 "$@"; else set -- --master-data=0 "$@"; fi
-	sql "$dumped" -e "select concat('ALTER DATABASE CHARACTER SET ', @@character_set_database, ' COLLATE ', @@collation_database, ';')" &&
-		client "$dumper" --opt --default-character-set=utf8mb4 --max-allowed-packet=1G --single-transaction --no-tablespaces \
-			--routines --events --triggers --hex-blob --comments --quote-names --tz-utc --skip-databases --skip-no-data \
-			--skip-no-create-info --skip-force --skip-order-by-primary '--where=1 limit 18446744073709551615' "$@" -- "$dumped"
+	print_character_set "$dumped" && run_dumper "$@" -- "$dumped"
 }
 
 # dump_users writes each account's statements behind a line with its name. All accounts are created before the first grant.
@@ -146,8 +165,16 @@ outside() {
 			and filename like '/%' and locate(@@datadir, filename) <> 1" 2>/dev/null
 }
 
+# referrers prints the foreign keys that other databases have to the live tables. Such a key would follow its table out of the database.
+referrers() {
+	sql "$name" -e "select concat(constraint_name, ' of ', constraint_schema, '.', table_name) from information_schema.referential_constraints
+		where cast(unique_constraint_schema as binary) = database() and cast(constraint_schema as binary) <> database()
+			and constraint_schema not regexp '(^alsbot_loading|_before_alsbot|_beside_alsbot)_[a-z0-9]{10}\$'
+			and referenced_table_name in (select table_name $own_tables)" 2>/dev/null
+}
+
 # immovable PATTERN prints a note for each live table that a switch would fail on, or lose.
-immovable() { unreadable "$1" | sed 's/^/note=damaged /' && outside | sed 's/^/note=outside /'; }
+immovable() { unreadable "$1" | sed 's/^/note=damaged /' && outside | sed 's/^/note=outside /' && referrers | sed 's/^/note=referrer /'; }
 
 look() {
 	daemon=$(command -v mariadbd || command -v mysqld) || return 0

@@ -1,42 +1,51 @@
-# Moves unpacked places to their live paths, and prints "put=PATH done|taken" for each. It replaces only a page of welcome.
-# The arguments are the unpacked tree, and then spot=PATH for each known place, and put=FROM:TO for each one to move.
+# Moves unpacked places to their live paths, and prints "put=PATH done|taken|untouched" for each. The first argument is the unpacked tree.
+# The others are these words:
+#   put=FROM:TO                     a place to move
+#   spot=PATH                       a known place, whose files don't count for the place around it
+#   fill=PATH                       a place that has files, and gets only the children that it lacks
+#   parent=PATH,OWNER,MODE,NAMES    a folder above the places
+#   aside=DIRECTORY                 where the present data goes. Without this word, a place with files is taken, and stays as it is.
+#   keep=EXPRESSION                 the paths that stay in place all the same
+#   undo=DIRECTORY                  where an earlier run has set aside the data that comes back, in the place of the tree
 my ($tree, @words) = @ARGV;
-my %spots = map { /^spot=(.*)/ ? (decoded($1) => 1) : () } @words;
-sub must { $_[0] or die "$_[1]: $!\n" }
+sub values_of { my $key = shift; map { /^$key=(.*)/ } @words }
 
-# merge renames what it can. A folder that exists stays the same one, because it may be mounted somewhere.
-# Such a folder has the marker until all is in it, so that half a folder never counts as present.
-sub merge {
+my %spots = map { decoded($_) => 1 } values_of("spot");
+my %is_filled = map { decoded($_) => 1 } values_of("fill");
+my %parents = map { my ($path, @facts) = map decoded($_), split /,/; $path => \@facts } values_of("parent");
+my ($aside) = map decoded($_), values_of("aside");
+my ($earlier) = map decoded($_), values_of("undo");
+@kept_patterns = map { my $expression = decoded($_); qr/$expression/s } values_of("keep");
+
+sub is_free { state_of($_[0], \%spots) =~ /^(absent|empty|unfinished)/ }
+
+sub put {
   my ($from, $to) = @_;
-  lstat $from;
-  my $is_folder = -d _;
-  if (lstat $to and !($is_folder and -d _)) {
-    (-d _ ? rmdir $to : is_welcome($to, -s _) && unlink $to) or return;
+  my $parent = $to =~ s{/[^/]*\z}{}r || "/";
+  return "untouched" if $earlier and !lstat "$earlier/begun$to.mark";
+  return "taken" if (resolve($parent))[0] ne $parent or !$aside && !$is_filled{$to} && !is_free($to);
+  make_parents($to, \%parents);
+
+  my @in_the_way;
+  if ($earlier) {
+    @in_the_way = swap_back($earlier, $to, $aside);
+  } elsif ($aside) {
+    @in_the_way = swap($from, $to, $aside);
+  } elsif ($is_filled{$to}) {
+    is_free("$to/$_") and merge("$from/$_", "$to/$_") for names_in($from);
+  } else {
+    merge($from, $to);
   }
-  return must(rename($from, $to), $to) unless lstat $to;
-  my @times = (lstat $from)[8, 9];
-  must(mkdir("$to/$marker") || $!{EEXIST}, $to);
-  must(opendir(my $entries, $from), $from);
-  merge("$from/$_", "$to/$_") for grep { $_ ne "." and $_ ne ".." and $_ ne $marker } readdir $entries;
-  # What is left had a live counterpart. cp then copies only the folder's owner, mode and ACL.
-  must(opendir($entries, $from), $from);
-  my @left = map "$from/$_", grep { $_ ne "." and $_ ne ".." } readdir $entries;
-  (!@left or system("rm", "-rf", "--one-file-system", "--", @left) == 0) and system("cp", "-aT", "--", $from, $to) == 0
-    or die "$to: its owner couldn't be set\n";
-  must(rmdir("$to/$marker"), $to);
-  utime @times, $to;
+
+  mkdir "$parent/alsbot-replaced" if $to =~ m{/volumes/[0-9a-f]{64}/_data\z};
+  @in_the_way ? "taken" : "done";
 }
 
-umask 022;
-for (@words) {
-  my ($from, $to) = map decoded($_), /^put=([^:]*):(.*)/ or next;
-  my $parent = $to =~ s{/[^/]*\z}{}r || "/";
-  lstat "$tree$from" or die "the archive lacks $from\n";
-  my $is_free = (resolve($parent))[0] eq $parent && state_of($to, \%spots) =~ /^(absent|empty|unfinished)/;
-  if ($is_free) {
-    system("mkdir", "-p", "--", $parent) == 0 or die "$parent couldn't be created\n";
-    merge("$tree$from", $to);
-    mkdir "$parent/alsbot-replaced" if $to =~ m{/volumes/[0-9a-f]{64}/_data\z};
-  }
-  print "put=", encoded($to), $is_free ? " done\n" : " taken\n";
+$| = 1;
+my @places = map [map decoded($_), split /:/], values_of("put");
+$earlier or lstat "$tree$_->[0]" or die "the archive lacks $_->[0]\n" for @places;
+for my $place (@places) {
+  my ($from, $to) = @$place;
+  my $result = put("$tree$from", $to);
+  print "put=", encoded($to), " $result\n";
 }

@@ -1,4 +1,6 @@
 # The functions that find running database servers whose files tar would read. Such a copy mixes several moments.
+# The option --dumped=DIRECTORY says that the run dumps the server of that directory. --pause=CONTAINER gets a server's files copied
+# while it is paused, for --max-pause=SECONDS at most. --time=CONTAINER only measures such a copy.
 # shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl gets its program in quotes.
 
 # This program of root's prints "KIND PID DEVICE:INODE" for each running server and its data directory. The inode is the same inside
@@ -58,14 +60,69 @@ reach() {
 	esac | grep -m 1 . || echo other:
 }
 
-# live_servers prints "live=KIND REACH DIRECTORY" for each running server that has files in the archive.
+# begin_pause PID freezes the cgroup of a process. Unlike `docker pause`, that leaves a container healthy. A unit of systemd does it,
+# and ends the pause in time whatever becomes of this script. A container that somebody else has paused stays so.
+begin_pause() {
+	cgroup=/sys/fs/cgroup$(as root sed -n 's/^0:://p' "/proc/$1/cgroup") guard=
+	[ -f "$cgroup/cgroup.freeze" ] || return
+	if ! is_paused; then
+		guard=alsbot-pause-$run-$1
+		as root systemd-run -q --collect --unit "$guard" -p "WorkingDirectory=$cgroup" -p "ExecStopPost=/bin/sh -c 'echo 0 >cgroup.freeze'" \
+			/bin/sh -c "echo 1 >cgroup.freeze && exec sleep $(marked max-pause)" || return
+	fi
+	for _ in $(seq 250); do is_paused && return; sleep 0.02; done
+	return 1
+}
+is_paused() { grep -qx 'frozen 1' "$cgroup/cgroup.events"; }
+end_pause() { [ -z "$guard" ] || as root systemctl stop "$guard"; }
+
+# copy_paused CONTAINER PID DIRECTORY copies the files of a server, and fails unless they are of one moment.
+# If the time was too short, it prints "overrun=CONTAINER MILLISECONDS". Compression comes after the pause.
+copy_paused() {
+	copy=$work/tree$3 is_whole='' guard=''
+	can_use_copies && has_room_for "$3" && as root mkdir -p -- "${copy%/*}" || { say roomless "$1" && return 1; }
+	# The pause is shorter with the files in the cache.
+	as root find "$3" -xdev -type f -exec cat -- {} + >/dev/null
+
+	begun=$(now)
+	if grep -qxF "time=$1" "$temp/marks"; then
+		as root cp -aT --reflink=auto -- "$3" "$copy"
+		say overrun "$1 $(($(now) - begun))"
+	elif begin_pause "$2"; then
+		as root cp -aT --reflink=auto -- "$3" "$copy" && is_whole=yes
+		is_paused || { is_whole='' && say overrun "$1 $(($(now) - begun))"; }
+	fi
+	end_pause
+
+	[ -n "$is_whole" ] || { as root rm -rf -- "$copy"; return 1; }
+	printf '%s\n' "$3" | walk_without "$temp/excluded" -print0 -false | sed -z "s,^,$work/tree," | as root xargs -0r rm -rf --
+	printf '%s\n' "$3" >>"$temp/copied"
+	say note "paused $1"
+}
+
+# is_listed_whole DIRECTORY reports whether a directory is one of the archive's paths, or is below one.
+is_listed_whole() {
+	while IFS= read -r path; do case $1/ in "${path%/}"/*) return 0 ;; esac; done <"$temp/paths"
+	return 1
+}
+
+# live_servers prints "live=KIND REACH DIRECTORY" for each running server that has files in the archive, unless it could be paused.
 # It goes by the files of the data, because a pattern such as *.pid may exclude the lock file.
 live_servers() {
+	: >"$temp/running"
 	running=$(as root perl -e "$server_finder") || say note 'unsurveyed perl'
 	[ -n "$running" ] || return 0
 	walk '(' -name PG_VERSION -o -name ibdata1 -o -name '*.ibd' -o -name '*.M[AY]D' -o -name '*.wt' ')' -printf '%h\0' <"$temp/paths" |
 		as root perl -e "$server_matcher" "$running" >"$temp/live" || say note 'unsurveyed perl'
+
 	while read -r product pid directory; do
-		say live "$product $(reach "$product" "$pid" "$directory" </dev/null 2>/dev/null) $directory"
+		{
+			way=$(reach "$product" "$pid" "$directory")
+			if grep -qxF -e "pause=${way#container:}" -e "time=${way#container:}" "$temp/marks" && is_listed_whole "$directory"; then
+				! copy_paused "${way#container:}" "$pid" "$directory" || continue
+			fi
+			printf '%s\n' "$directory" >>"$temp/running"
+			grep -qxF "dumped=$directory" "$temp/marks" || say live "$product $way $directory"
+		} </dev/null 2>/dev/null
 	done <"$temp/live"
 }

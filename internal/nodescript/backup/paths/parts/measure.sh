@@ -3,6 +3,7 @@
 # --skip-shares leaves out the mounts of file servers, and Docker's images.
 # --place=PATH makes a path below the listed ones a place of its own, and
 # --divide=PATH does that for each direct child of a listed path. A stack may lack any of its paths.
+# --mount=PATH asks whether a disk is still mounted there. live.sh and start.pl describe the other options, which become marks too.
 # Each path may have one of the options of check_empty before it.
 # shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl and sh get programs in quotes.
 
@@ -19,7 +20,8 @@ measure() {
 		case $path in
 		--exclude=*) printf '%s\n' "${path#*=}" >>"$temp/patterns" ;;
 		--also=*) as root readlink -e -- "${path#*=}" >>"$temp/covered" ;;
-		--place=*) printf '%s\n' "${path#--}" >>"$temp/marks" ;;
+		--dumped=*) printf '%s\n' "${path#--}" >>"$temp/marks" && printf '%s\n' "${path#*=}" >>"$temp/covered" ;;
+		--place=* | --mount=* | --pause=* | --time=* | --max-pause=* | --stack-*) printf '%s\n' "${path#--}" >>"$temp/marks" ;;
 		--divide=*) printf 'divide=%s\n' "$(as root readlink -m -- "${path#*=}")" >>"$temp/marks" ;;
 		--skip-shares) skips_shares=yes ;;
 		*) set -- "$@" "$path" ;;
@@ -47,7 +49,23 @@ measure() {
 		[ "$kind" = compose ] || check_empty "$number" "$real" "$option"
 	done
 	[ -s "$temp/paths" ] || fail path "${absent# }"
+
+	# These directories have the unfinished work of runs, and the data that a restore has replaced.
+	printf '%s\n' ".alsbot-$tag-*" '.alsbot-replaced-*' >>"$temp/excluded"
+	begin_copies
 	live_servers
+	must dump survey
+	check_start
+}
+
+# marked KEY prints the values of the options with that name.
+marked() { sed -n "s/^$1=//p" "$temp/marks"; }
+
+# check_start prints how a stack was started, if the plan asks for that.
+check_start() {
+	grep -q '^stack-container=' "$temp/marks" || return 0
+	# shellcheck disable=SC2046 # The files' texts come in quotes.
+	as root timeout 120 perl -e $(cat backup/perl/walk.pl) -e $(cat backup/paths/perl/start.pl) <"$temp/marks" || say note "uncomposed status $?"
 }
 
 # exclude_shares PATH leaves out the shares below a path. It touches none of them, because a share may hang.
@@ -89,7 +107,7 @@ check_empty() {
 	[ -z "$(printf '%s\n' "$2" | walk ! -type d -printf . -quit)" ] || return 0
 	case $3 in
 	--had-files) false ;;
-	--compare=*) [ -f "${3#*=}" ] && ! { tar -tzf - --no-unquote -- "${2#/}" <"${3#*=}" || echo unread; } 2>/dev/null | grep -qv '/$' ;;
+	--compare=*) [ -f "${3#*=}" ] && ! { tar "$zip" -tf - --no-unquote -- "${2#/}" <"${3#*=}" || echo unread; } 2>/dev/null | grep -qv '/$' ;;
 	esac || { say listed "emptied $1" && return; }
 	say listed "empty $1"
 }
@@ -99,65 +117,6 @@ survey() {
 	# shellcheck disable=SC2046 # The files' texts come in quotes.
 	walk -printf '%d %y %s %p\0' <"$temp/paths" | as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/paths/perl/contents.pl) \
 		"$(cat "$temp/covered")" "$(cat "$temp/marks")" "$kind" >"$temp/contents" || note unsurveyed perl
-	sed -n '/^place=/p' "$temp/contents" >"$temp/places"
+	sed -En '/^(place|parent|others|unmounted)=/p' "$temp/contents" >"$temp/places"
 	sed -n 's/^sqlite=//p' "$temp/contents" >"$temp/databases"
-}
-
-# This program of root's makes a consistent copy of a SQLite database, below the directory $work/tree.
-# SQLite runs as the file's owner, so that the files which it creates beside the database belong to that user.
-# An owner who can't reach the file, as in a volume of Docker, gets its directory through a private mount.
-copier='
-	uid=$1 gid=$2 file=$3 work=$4 private=$5
-	as_owner() { setpriv --reuid "$uid" --regid "$gid" --clear-groups env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"; }
-	from=$file copy=$work/copy/database
-	rm -rf -- "$work/copy" && install -d -m 700 -o "$uid" -g "$gid" "$work/copy" && mkdir -p "$work/from" "$work/tree${file%/*}" || exit
-	if ! as_owner test -r "$file"; then
-		[ -n "$private" ] && mount --bind "${file%/*}" "$work/from" && from=$work/from/${file##*/} || exit
-	fi
-	# Outside a transaction, the copy would begin again after each write.
-	if as_owner sh -c "command -v sqlite3"; then
-		as_owner sqlite3 -init /dev/null -readonly -bail -cmd ".timeout 30000" "$from" begin "select count(*) from sqlite_master" ".backup $copy"
-	else
-		as_owner python3 -I -c "import pathlib, sqlite3, sys
-live = sqlite3.connect(pathlib.Path(sys.argv[1]).as_uri() + \"?mode=ro\", uri=True, timeout=30, isolation_level=None)
-live.execute(\"begin\")
-live.execute(\"select count(*) from sqlite_master\").fetchall()
-copy = sqlite3.connect(sys.argv[2])
-live.backup(copy)
-copy.close()" "$from" "$copy"
-	fi || exit
-	# Root must not set the attributes, because the owner can replace both files at any time.
-	as_owner cp --attributes-only --preserve=all -- "$from" "$copy" || exit
-	made=$work/tree$file
-	mv -T -- "$copy" "$made" && [ "$(stat -c %u:%F -- "$made")" = "$uid:regular file" ] || { rm -rf -- "$made"; exit 1; }'
-
-# marks FILE prints what changes when somebody writes to a SQLite database.
-marks() { as root stat -c '%s %y' -- "$1" "$1-wal" "$1-journal" 2>/dev/null | grep -v '^0 ' | cksum; }
-
-# copy_databases lists the databases that it has copied in $temp/copied, and the others with their marks in $temp/uncopied.
-copy_databases() {
-	: >"$temp/copied"
-	: >"$temp/uncopied"
-	work=
-	[ -s "$temp/databases" ] || return 0
-	work=$(as root mktemp -d "/var/backups/.alsbot-$tag-$run-XXXXXX") && as root chmod 711 "$work"
-	private='unshare --mount'
-	as root unshare --mount true 2>/dev/null || private=
-	while IFS=' ' read -r uid gid file; do
-		size=$(as root stat -c %s -- "$file" "$file-wal" 2>/dev/null | awk '{ size += $1 } END { printf "%.0f\n", size }')
-		# shellcheck disable=SC2086 # $private has two words, or none.
-		if [ -n "$work" ] && [ "$(room /var/backups)" -gt "$size" ] &&
-			as root $private sh -c "$copier" copier "$uid" "$gid" "$file" "$work" "$private" >/dev/null 2>&1; then
-			printf '%s\n' "$file" >>"$temp/copied"
-		else
-			printf '%s %s\n' "$(marks "$file")" "$file" >>"$temp/uncopied"
-		fi </dev/null
-	done <"$temp/databases"
-}
-
-# note_torn names the databases without a copy that have changed since copy_databases.
-note_torn() {
-	while IFS=' ' read -r sum size file; do
-		[ "$(marks "$file" </dev/null)" = "$sum $size" ] || note torn "$file"
-	done <"$temp/uncopied"
 }

@@ -2,42 +2,56 @@
 # lines place=PATH and divide=PATH, and the kind of the source.
 #
 # It prints "place=PATH TYPE FILES BYTES MOUNT INODE" for each place, without the places below it. A place is a listed path, a marked one,
-# a mount point, or a child of a divided path. It notes the links that lead out of all sources, apart from those into the system's
-# own directories. It prints "sqlite=UID GID PATH" for each SQLite database. Such a file has whole pages, so few files are opened.
+# a mount point, or a child of a divided path. "others=PATH COUNT" counts the children of such a path that are no places, and
+# "parent=PATH UID:GID MODE USER:GROUP" describes each folder above a place. "unmounted=PATH" answers a line mount=PATH.
+#
+# It notes the links that lead out of all sources, apart from those into the system's own directories, and the places that a restore
+# has left unfinished. It prints "sqlite=UID GID PATH" for each SQLite database. Such a file has whole pages, so few files are opened.
 use Cwd;
 use Fcntl;
 my $covered = join "|", map { quotemeta } split /\n/, shift;
 my %is_marked = map { $_ => 1 } split /\n/, shift;
 my $kind = shift;
-my $known = qr{^($covered|/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev|var/lib/sgml-base))(/|$)};
-my $most_children = 400;
+my $system = qr{/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev|tmp|var/(log|cache|tmp|lib/sgml-base))};
+my $known = qr{^($covered|$system)(/|$)};
 
-# A root whose children are too many for a record, or have names that a record can't hold, stays one place.
+# A root whose children are too many for a record stays one place.
 sub can_divide {
+  my $most_children = 1000;
   opendir my $entries, shift or return;
-  for (1 .. $most_children + 3) {
-    my $name = readdir($entries) // return 1;
-    return if $name =~ /[\x00-\x1f\x7f]/ or !utf8::decode($name);
-  }
+  defined readdir $entries or return 1 for 1 .. $most_children + 3;
   return;
 }
 
-my (@places, @open, $divides);
+my (@places, @open, $is_root, $divides);
 $/ = "\0";
 while (<STDIN>) {
   chomp;
   my ($depth, $type, $size, $path) = split / /, $_, 4;
   pop @open while @open and $open[-1]{depth} >= $depth;
-  $divides = $is_marked{"divide=$path"} && can_divide($path) if $depth == 0;
-  if ($depth == 0 or $type =~ /[dfl]/ and ($depth == 1 && $divides or $is_marked{"place=$path"} or $filesystem{$path})) {
+  if ($depth == 0) {
+    $is_root = $is_marked{"divide=$path"};
+    $divides = $is_root && can_divide($path);
+  }
+
+  my $is_child = $depth == 1 && $is_root;
+  my $is_place = $is_child && $divides || $is_marked{"place=$path"} || $filesystem{$path};
+  if ($path =~ m{/\.alsbot-unfinished\z}) {
+    print STDERR "note=unfinished $open[-1]{path}\n";
+  } elsif ($depth == 0 or $type =~ /[dfl]/ and $is_place and is_listable($path)) {
     push @open, {path => $path, depth => $depth, type => $depth == 0 && $divides ? "divided" : $type, files => 0, bytes => 0};
     push @places, $open[-1];
+  } elsif ($is_child and $type =~ /[dfl]/) {
+    $open[0]{others}++;
   }
+
   next if $type ne "f" and $type ne "l";
   unless (is_welcome($path, $size)) { $open[-1]{files}++; $open[-1]{bytes} += $size }
   next unless $type eq "l" or $size and $size % 512 == 0;
   (my $shown = $path) =~ tr/\x00-\x1f/?/;
   if ($type eq "l") {
+    # These links lead to programs.
+    next if $path =~ m{^/etc/alternatives/};
     my $target = readlink($path) =~ m{^/|\.\.} && Cwd::abs_path($path);
     # In a stack, an absolute link leads to a path inside its container.
     next if $kind eq "compose" and readlink($path) =~ m{^/} and $open[-1]{depth} + ($open[-1]{path} =~ m{/_data\z}) > 0;
@@ -52,9 +66,19 @@ while (<STDIN>) {
 }
 
 $/ = "\n";
+my @identities = identities_of(map $_->{path}, @places);
+my %is_parent;
 for my $place (@places) {
-  my $inode = "";
-  # A filesystem gives the number of a removed directory to the next new one, so the time of birth belongs to it.
-  if ($kind eq "compose" and open my $stat, "-|", "stat", "-c", "%i-%W", "--", $place->{path}) { chomp($inode = <$stat> // "") }
-  print join(" ", "place=" . encoded($place->{path}), @$place{qw(type files bytes)}, encoded(mount_of($place->{path})), $inode), "\n";
+  my $path = $place->{path};
+  print join(" ", "place=" . encoded($path), @$place{qw(type files bytes)}, encoded(mount_of($path)), shift @identities), "\n";
+  print "others=", encoded($path), " $place->{others}\n" if $place->{others};
+  $is_parent{$path} = 1 while $path =~ s{/[^/]*\z}{} and $path ne "";
 }
+
+for my $path (sort keys %is_parent) {
+  my ($mode, $uid, $gid) = (lstat $path)[2, 4, 5] or next;
+  my $names = join ":", map encoded($_), scalar getpwuid $uid, scalar getgrgid $gid;
+  printf "parent=%s %d:%d %o %s\n", encoded($path), $uid, $gid, $mode & 07777, $names;
+}
+
+print "unmounted=", encoded($_), "\n" for grep { !$filesystem{$_} } map /^mount=(.*)/, keys %is_marked;

@@ -2,7 +2,9 @@
 # shellcheck disable=SC2154,SC2034 # The files before this one share the variables.
 
 measure() {
-	[ -z "$name" ] || say unpacked "$(echo "select pg_database_size(:'name')" | sql template1 2>/dev/null)"
+	[ -n "$name" ] || return 0
+	say unpacked "$(echo "select pg_database_size(:'name')" | sql template1 2>/dev/null)"
+	say contents "$(count_rows 2>/dev/null </dev/null)"
 }
 
 # tables also lists the tables of extensions that have rows. pg_dump saves those only if their extension asks for it.
@@ -14,6 +16,8 @@ where c.relkind = 'r' and c.relpersistence <> 't' and c.oid >= 16384
 	and case when e.objid is null then true else pg_relation_size(c.oid) > 0 end
 SQL
 }
+
+save() { write_file dump; }
 
 dump() {
 	if [ -z "$name" ]; then

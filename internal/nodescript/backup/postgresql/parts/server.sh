@@ -78,6 +78,20 @@ select count(*) from pg_class c where relkind in ('r', 'p', 'v', 'm', 'f') and r
 SQL
 }
 
+# count_rows prints how many rows the database $name has, up to $most_counted of each table, and when it was created.
+# Only a superuser can read that time.
+count_rows() { counts=$(count_each_table) && printf '%s\n' "$counts" | sum_but_last; }
+count_each_table() {
+	sql "$name" -v "most=$most_counted" <<'SQL'
+set lock_timeout = '5s';
+select format('select count(*) from (select from only %s limit %s) t', oid::regclass, :most) from pg_class c
+where relkind = 'r' and relpersistence <> 't' and oid >= 16384 and (relpersistence <> 'u' or not pg_is_in_recovery())
+	and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e') \gexec
+select case current_setting('is_superuser') when 'off' then 'select 0' else format('select extract(epoch from modification)::bigint
+	from pg_stat_file(%L)', regexp_replace(pg_relation_filepath('pg_class'), '[^/]*$', 'PG_VERSION')) end \gexec
+SQL
+}
+
 look_at_databases() { list databases && { replication </dev/null 2>/dev/null || say replication unread; }; }
 
 look() {

@@ -5,6 +5,8 @@ exec </dev/null
 launcher=$(cat backup/restic/perl/launch.pl)
 # restic's own default is in root's home directory, which another source may archive.
 cache=/var/cache/restic
+# This file has the IDs of the snapshots that alsbot has taken, and has no use for.
+surplus_snapshots=$dir/.alsbot-surplus-$tag
 # $wrapper is a command that runs the launcher, and $overlays is the launcher's first argument.
 wrapper='' overlays=''
 

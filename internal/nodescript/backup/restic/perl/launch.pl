@@ -1,5 +1,5 @@
 # Runs restic with the variables in the one line of its input. They come that way because sudo writes arguments and variables into its log.
-# The first argument is "", or a directory with copies of SQLite databases. Each copy is then mounted over its live file.
+# The first argument is "", or a directory with the copies of copies.sh. Each copy is then mounted over its original.
 use Fcntl;
 my $work = shift;
 my $variables = <STDIN>;
@@ -12,7 +12,7 @@ if ($work ne "") {
     my $only_path = 010000000;
     sysopen my $file, $live, $only_path | O_NOFOLLOW or next;
     my $opened = "/proc/$$/fd/" . fileno $file;
-    -f $file and readlink($opened) eq $live or next;
+    -f $file || -d _ and readlink($opened) eq $live or next;
     # Since util-linux 2.39, mount uses a system call that doesn't follow a link in /proc. The variable asks for the older call.
     local $ENV{LIBMOUNT_FORCE_MOUNT2} = "always";
     my $copy = "$work/tree$live";
