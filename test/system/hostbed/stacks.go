@@ -18,6 +18,12 @@ func (n *Node) AddCompose(version string) {
 	n.Run(`mkdir -p /usr/libexec/docker/cli-plugins; ln -s "/opt/compose$1/bin/docker-compose" /usr/libexec/docker/cli-plugins/`, version)
 	n.BuildImage("postgres:15")
 	n.BuildImage("mariadb:10.11")
+	n.AddApplication()
+}
+
+// AddApplication gives a node of NewContainers the image app, whose containers only sleep.
+func (n *Node) AddApplication() {
+	n.bed.t.Helper()
 	n.Run(stacksScript, "image")
 }
 

@@ -52,9 +52,15 @@ func NewServers(t testing.TB, suite string, names ...string) *Bed {
 // keepalived and ModemManager are installed, and disabled.
 func NewContainers(t testing.TB, suite string, names ...string) *Bed {
 	t.Helper()
-	packages := systemdPackages + serverPackages + containerPackages
+	return NewContainersWith(t, suite, "", names...)
+}
+
+// NewContainersWith is NewContainers for nodes with some further packages.
+func NewContainersWith(t testing.TB, suite, further string, names ...string) *Bed {
+	t.Helper()
+	packages := systemdPackages + serverPackages + containerPackages + further
 	if suite != "bookworm" { // Later releases have the client in a package of its own.
-		packages += "docker-cli"
+		packages += " docker-cli"
 	}
 	return newSystemd(t, "containers", suite, packages, names)
 }

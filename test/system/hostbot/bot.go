@@ -40,7 +40,7 @@ type Options struct {
 	Systemd string
 	// Servers makes them those of hostbed.NewServers, and Containers those of hostbed.NewContainers.
 	Servers, Containers bool
-	// Databases makes them those of hostbed.NewDatabases, with the further Packages.
+	// Databases makes them those of hostbed.NewDatabases. Those, and hosts with Containers, get the further Packages.
 	Databases bool
 	Packages  string
 	// InUse makes them those of hostbed.NewInUse, whatever Systemd says.
@@ -99,7 +99,7 @@ func newBed(t testing.TB, o Options, names []string) *hostbed.Bed {
 		return hostbed.NewDatabases(t, o.Systemd, o.Packages, names...)
 	}
 	if o.Containers {
-		return hostbed.NewContainers(t, o.Systemd, names...)
+		return hostbed.NewContainersWith(t, o.Systemd, o.Packages, names...)
 	}
 	if o.Servers {
 		return hostbed.NewServers(t, o.Systemd, names...)
