@@ -243,6 +243,19 @@ func (a Archive) Word() string {
 	if a.Verdict == Verified && a.FailedRehearsal() {
 		return "unloadable"
 	}
+	return a.VerdictWord()
+}
+
+// Quality returns the adjective for a backup that is Good, as in "the last good one".
+func (a Archive) Quality() string {
+	if a.IsIncomplete() {
+		return "usable"
+	}
+	return "good"
+}
+
+// VerdictWord returns the verdict as people read it, which tells an incomplete backup from a verified one.
+func (a Archive) VerdictWord() string {
 	if a.IsIncomplete() {
 		return Incomplete
 	}

@@ -100,7 +100,7 @@ func (w *sectionWriter) backupLine(d Day, headline Concern) string {
 		good = "no good one"
 	case d.Backup == nil:
 	case d.failedBackup(w.now) != nil, trouble != "" && (d.IsHosts() || st.Series[0].IsOverdue(w.now)):
-		good = "last good one " + roughAge(w.now, d.Backup.Taken()) + " old"
+		good = "last " + d.Backup.Quality() + " one " + roughAge(w.now, d.Backup.Taken()) + " old"
 	default:
 		b := d.Backup
 		good = "verified " + atTime(b.Taken(), w.now) + b.LeftOut() + w.extent(archives.DataSize(*b), st.Copies(), d.Places, headline)

@@ -46,7 +46,7 @@ func (d Day) backupWords(now time.Time) string {
 	if d.Backup == nil {
 		return text + "there is no good one"
 	}
-	return text + "the last good one: " + d.goodBackup(now)
+	return text + "the last " + d.Backup.Quality() + " one: " + d.goodBackup(now)
 }
 
 // seriesWords says how the backups of several series stand: "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
@@ -64,7 +64,7 @@ func (d Day) seriesWords(now time.Time) string {
 func (d Day) goodBackup(now time.Time) string {
 	b := d.Backup
 	text := timeWords(b.Taken(), now, "") + ", " + prose.Age(now, b.Taken()) + " old" + b.LeftOut() + ", " +
-		prose.Size(archives.DataSize(*b)) + ", verified"
+		prose.Size(archives.DataSize(*b)) + ", " + b.VerdictWord()
 	if !b.Restored.IsZero() {
 		text += ", restored in a rehearsal" + archives.WhatWasRead(*b)
 	}

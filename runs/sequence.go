@@ -44,15 +44,18 @@ type Place struct {
 	// Unattended is true if it was requested when one of those had succeeded.
 	Early      bool `json:"early,omitempty"`
 	Unattended bool `json:"unattended,omitempty"`
+	// FollowsGap is true if the member before this one has made an incomplete backup.
+	FollowsGap bool `json:"follows_gap,omitempty"`
 }
 
 // String returns the place as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
 func (p Place) String() string {
 	text := fmt.Sprintf("%d of %d in @%s", p.Nth, p.Of, p.Group)
+	followsSuccess := !p.Early && !p.FollowsGap
 	switch {
-	case p.Early && p.After != "":
+	case !followsSuccess && p.After != "":
 		return text + "; it follows @" + p.After
-	case p.Early:
+	case !followsSuccess:
 		return text + "; it follows the cluster before it"
 	case p.After != "":
 		return text + "; @" + p.After + " has succeeded"

@@ -226,7 +226,7 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 		where = "backup " + w.Backup.Run + ", of which only copies are left"
 	}
 	return finding{
-		text: fmt.Sprintf("the last verified backup of %s is %s old%s: %s", w.Name, old, w.Backup.LeftOut(), where),
+		text: fmt.Sprintf("the last %s backup of %s is %s old%s: %s", w.Backup.VerdictWord(), w.Name, old, w.Backup.LeftOut(), where),
 		perf: fmt.Sprintf("age=%.0fs;%.0f;%.0f;0 size=%dB;;;0", age.Seconds(), w.Limit.Seconds(), 2*w.Limit.Seconds(),
 			archives.DataSize(*w.Backup)),
 	}

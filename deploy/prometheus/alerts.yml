@@ -58,7 +58,7 @@ groups:
         expr: alsbot_backup_level < 2
         labels: {severity: warning}
         annotations:
-          summary: "The newest backup of @{{ $labels.cluster }} has failed, is suspect or is damaged."
+          summary: "The newest backup of @{{ $labels.cluster }} has failed, or is suspect, incomplete or damaged."
           runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
       - alert: AlsbotClusterConcern
         expr: alsbot_watch_seconds{kind!~"backup|node"} > 3600

@@ -59,8 +59,8 @@ var (
 	backupAge = desc("backup_age_seconds", "Age of the last verified backup, or of the most overdue series on plain hosts. "+
 		"Absent if the cluster has no verified backup.", "cluster")
 	backupMax   = desc("backup_max_age_seconds", "Age at which a backup is overdue (`backup.max_age` in the config).", "cluster")
-	backupLevel = desc("backup_level", "State of the newest backup: 0 is failed, damaged or unreachable, 1 is suspect, 2 is verified, "+
-		"3 is restored in a rehearsal. Absent if the cluster has no backup.", "cluster")
+	backupLevel = desc("backup_level", "State of the newest backup: 0 is failed, damaged or unreachable, 1 is suspect or incomplete, "+
+		"2 is verified, 3 is restored in a rehearsal. Absent if the cluster has no backup.", "cluster")
 	backupSize   = desc("backup_bytes", "Size of the last verified backup.", "cluster")
 	backupCopies = desc("backup_copies", "Number of undamaged copies of the last verified backup that alsbot can reach. "+
 		"The archive on the node isn't counted.", "cluster")
@@ -325,6 +325,10 @@ func worstLevel(c report.Cluster, st series.Standing) float64 {
 	}
 
 	worst := level(*c.Newest)
+	if len(st.With(series.Incomplete)) > 0 {
+		worst = min(worst, 1)
+	}
+
 	for _, one := range st.With(series.Failed, series.Suspect, series.Unloadable) {
 		if c.IsHosts() {
 			worst = min(worst, level(runs.Backup{Verdict: one.Last}))

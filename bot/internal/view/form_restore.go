@@ -25,7 +25,7 @@ const (
 var ways = []struct{ name, label, does string }{
 	{wayFile, "One file or folder", "It is unpacked into a new directory. Nothing is replaced."},
 	{wayTables, "Rows or tables of a database", "The backup is loaded beside the live database. Nothing is replaced."},
-	{wayWhole, "A whole backup", "A database replaces the live one. Files go into a new directory."},
+	{wayWhole, "A whole backup", "A database replaces the live one. Files do so only with --replace."},
 }
 
 // WithInputs returns a renderer for a form in which a person has entered something.

@@ -94,6 +94,10 @@ func sequenceLabel(r runs.Run) (icon, words string) {
 	icon, _ = runview.OfState(r.State)
 	i := r.Turn()
 	if i == len(r.Members) {
+		if r.State == runs.Unconfirmed {
+			return icon, "Not all backups are complete"
+		}
+
 		if slices.ContainsFunc(r.Members, hasWarning) {
 			icon = concernIcon
 		}

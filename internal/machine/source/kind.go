@@ -47,8 +47,9 @@ var kinds = map[Kind]Traits{
 		Superuser: "the superuser", LoginVariable: "PGPASSWORD",
 		Promote:   "<psql> -c 'select pg_promote()' template1",
 		CopyTable: "<pg_dump> -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 {database}",
-		RefillTable: "<pg_dump> -a -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 -c 'set session_replication_role = replica' " +
-			"-c 'delete from TABLE' -f - {database}",
+		// If the dump fails, nothing is committed.
+		RefillTable: "{ echo 'begin; set session_replication_role = replica; delete from TABLE;'; " +
+			"<pg_dump> -a -t TABLE {from} && echo 'commit;'; } | <psql> -v ON_ERROR_STOP=1 {database}",
 		Drop: "<dropdb> {from}",
 		Load: "sudo cat {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",
 	},

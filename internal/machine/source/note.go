@@ -34,6 +34,7 @@ const (
 	Stalled      NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
 	Link         NoteKind = "link"         // A link leads to something that no source has.
 	NoAccount    NoteKind = "account"      // An account couldn't be read.
+	Inactive     NoteKind = "inactive"     // An account is left out, because the server itself ignores it.
 	Unsurveyed   NoteKind = "unsurveyed"   // The search for links and databases has failed.
 	Uncompared   NoteKind = "uncompared"   // The server's list of tables couldn't be read.
 	Idle         NoteKind = "idle"         // A primary's subscription or source delivered no data.
@@ -143,6 +144,7 @@ var meanings = []meaning{
 	{kind: Idle, class: Concern, words: "its server receives no data from %s"},
 	{kind: NoFolder, class: Remark, words: "it has only the stack's own files and mounts from %s"},
 	{kind: OfAlsbot, class: Remark, words: "it lacks all that is in %s, because alsbot keeps its own files there"},
+	{kind: Inactive, class: Remark, words: "it lacks these accounts, which the server itself ignores: %s"},
 	// A place that was deleted is a problem of its own. The backup has all that the host has.
 	{kind: Departed, class: Detail, words: "it lacks what earlier backups have: %s"},
 	// The search for data without a backup reports a share, and a mount of the host's own, if they have data.

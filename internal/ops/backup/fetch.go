@@ -257,7 +257,7 @@ func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	}
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	got := backups.Archive{Run: a.Run}
-	rows := [][]string{{"archive", a.Place()}, {"verdict", a.Verdict}, {"sha256", a.SHA256}}
+	rows := [][]string{{"archive", a.Place()}, {"verdict", a.VerdictWord()}, {"sha256", a.SHA256}}
 	var missed []string
 	for i, s := range p.Steps {
 		res, _ := rs.Of(fetchStep(i), "")

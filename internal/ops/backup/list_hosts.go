@@ -49,7 +49,9 @@ func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Archives: news}
 
 	v.Account.Result = archives.LastBackup(c)
-	newest := slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestGood(c)), backups.Archive.IsInUnreachableRepository)
+	newest := slices.DeleteFunc(archives.OfPresentSeries(c, archives.NewestGood(c)), func(a backups.Archive) bool {
+		return a.IsInUnreachableRepository() || a.IsIncomplete()
+	})
 	if len(newest) > 1 {
 		oldest := newest[len(newest)-1]
 		v.Account.Result = fmt.Sprintf("%d series have a good backup. The oldest is that of %s: %s old.", len(newest), oldest.Series(),

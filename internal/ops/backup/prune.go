@@ -92,7 +92,7 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	for _, a := range going {
 		bytes = prose.AddSizes(bytes, a.Size)
 		p.Facts = append(p.Facts, model.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
-			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.FormatTime(a.Taken()), prose.Size(a.Size))})
+			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.VerdictWord(), c.FormatTime(a.Taken()), prose.Size(a.Size))})
 	}
 	p.Facts = append(p.Facts, model.Fact{Key: "total", Name: "in all",
 		Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"), prose.Size(bytes))})

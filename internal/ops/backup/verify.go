@@ -173,7 +173,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		v.Summary = fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
 	}
 	v.Report = prose.Table([][]string{
-		{"verdict", a.Verdict}, {"read", where}, {"taken", c.FormatTime(a.Taken())},
+		{"verdict", a.VerdictWord()}, {"read", where}, {"taken", c.FormatTime(a.Taken())},
 		{"size", fmt.Sprintf("%s (%s bytes)", prose.Size(a.Size), humanize.Comma(a.Size))},
 		{"files", printed.Printable(cmp.Or(seen["files"], a.Files), 20)}, {"sha256", a.SHA256}})
 	return v

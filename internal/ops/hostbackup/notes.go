@@ -74,7 +74,7 @@ func (w *noteWriter) write(v *model.Verdict, lead string, notes source.Notes) {
 			w.list(lead, n)
 		}
 		if class >= source.Concern {
-			v.Concern, v.Warnings = true, append(v.Warnings, lead+n.String())
+			v.Concern, v.Warnings = true, append(v.Warnings, prose.Capitalized(lead)+n.String())
 			v.Next = v.Next.Or(adviceOn(n))
 		}
 	}
@@ -87,11 +87,16 @@ func (w *noteWriter) list(lead string, n source.Note) {
 
 // writeResult is write for the notes of a run's own result. A gap among them makes a run that has succeeded unconfirmed.
 func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Notes) {
+	leadOfGap := lead
+	if lead != "" {
+		leadOfGap = "incomplete " + lead
+	}
+
 	for _, gap := range notes.Gaps() {
 		if len(v.Account.Wrong) >= model.MaxProblems || gap.IsCut() {
-			w.list(lead, gap)
+			w.list(leadOfGap, gap)
 		}
-		reportGap(v, lead+gap.String(), adviceOn(gap))
+		reportGap(v, leadOfGap+gap.String(), adviceOn(gap))
 	}
 
 	isReported := func(n source.Note) bool { return n.Kind.Class() == source.Gap && !n.IsIntended }

@@ -17,7 +17,7 @@ var programInTemplate = regexp.MustCompile(`<[\w-]+>`)
 // command fills in one of the commands of a kind of source. The values follow their placeholders, and are words for a shell.
 func (s server) command(template string, values ...string) model.Typed {
 	text := programInTemplate.ReplaceAllStringFunc(template, func(program string) string {
-		isFirstOfPipe := strings.HasPrefix(template, program) && strings.Contains(template, " | ")
+		isFirstOfPipe := strings.Index(template, program) < strings.Index(template, " | ")
 		return s.client(strings.Trim(program, "<>"), !isFirstOfPipe)
 	})
 	return model.Typed(strings.NewReplacer(values...).Replace(text))

@@ -59,10 +59,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 
 	var noted noteWriter
 	for _, a := range made {
-		lead := "Backup of " + a.Series() + ": "
-		if a.IsIncomplete() {
-			lead = "Incomplete backup of " + a.Series() + ": "
-		}
+		lead := "backup of " + a.Series() + ": "
 		noted.writeResult(&v, lead, slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
 
 		a.Notes = a.Notes.ForRecord(maxRecorded)

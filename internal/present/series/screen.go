@@ -101,7 +101,7 @@ func (st Standing) row(s State) model.Line {
 	}
 	age := prose.Age(later(st.Now, s.Good.At), s.Good.At) + " old"
 	if len(facts) > 0 {
-		age = facts[0] + "; the last good one is " + age
+		age = facts[0] + "; the last " + s.Good.Quality() + " one is " + age
 	}
 	facts = []string{age}
 	add := func(holds bool, words string) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +43,9 @@ func TestAnIncompleteBackupIsOneProblemAndStopsNothing(t *testing.T) {
 		m.matches(m.runsOf("backups fetch"), "^succeeded succeeded$")
 		m.matches(m.runsOf("os reboot"), "^succeeded succeeded$")
 		m.matches(m.concerns(), `^the last backup of /srv/shop on web1 is incomplete: .*moved -> .*\[backups take --node web1 @web\]\n$`)
-		m.told(0, "verified|all is well")
+		if praise := regexp.MustCompile(`.*(verified|good one|all is well).*`).FindString(m.Transcript()); praise != "" {
+			t.Errorf("Slack shows %q", praise)
+		}
 
 		m.do("backups", runs.Succeeded)
 		m.See("△△ .*incomplete")
@@ -50,7 +53,6 @@ func TestAnIncompleteBackupIsOneProblemAndStopsNothing(t *testing.T) {
 		m.matches(m.concerns(), "^$")
 		m.Sleep(day)
 		m.matches(m.runsOf("backups take"), "^succeeded unconfirmed")
-		t.Log(m.Transcript())
 	})
 }
 
@@ -69,7 +71,7 @@ func TestAGroupGoesOnAfterAnIncompleteBackup(t *testing.T) {
 		r := m.do("backup @both", runs.Unconfirmed)
 		m.matches(r.Verdict.Summary, "The backup of @web is incomplete")
 		m.matches(string(r.Members[1].State), "succeeded")
-		t.Log(m.Transcript())
+		m.See("Cluster 2 of 2 in @both; it follows @web")
 	})
 }
 
@@ -98,6 +100,5 @@ func TestDamagedCopiesAreFoundWithinAWeekAndReplaced(t *testing.T) {
 		for _, b := range m.recorded()[:5] {
 			m.do("backups verify "+b.Run+" --copy alsbot", runs.Succeeded)
 		}
-		t.Log(m.Transcript())
 	})
 }

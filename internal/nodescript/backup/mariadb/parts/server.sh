@@ -100,7 +100,9 @@ dump_users() {
 			concat('show create user ', who, ';'))) $accounts where cast(who as binary) <> 'PUBLIC';
 		select concat(mark, 'show grants for ', who, ';') $accounts" >"$temp/show.sql" || return
 	{ sql mysql --force <"$temp/show.sql" 2>&1 >"$temp/users" || echo "status $?"; } | sort_errors || return
-	blame account cat "$temp/show.sql" >&2
+	blame account cat "$temp/show.sql" >"$temp/blamed"
+	# The server itself ignores an account for a host name, if it resolves no names.
+	sed -E 's/^note=account (.*): (Can.t find any matching row|There is no such grant).*/note=inactive \1/' "$temp/blamed" >&2
 	sed '/^-- /!s/$/;/' "$temp/users" && echo '-- Dump completed'
 }
 

@@ -44,7 +44,7 @@ compare_saved() {
 
 # inspect counts the bytes that tar reads, because a sparse file takes less room than its size.
 inspect() {
-	{ tar "$zip" -tf - --totals -P <"$1" 2>"$temp/totals" && echo /; } | totals=$temp/totals awk '
+	{ tar -tf - "$zip" --totals -P <"$1" 2>"$temp/totals" && echo /; } | totals=$temp/totals awk '
 		{ entries++; files += !/\/$/; last = $0 }
 		END {
 			while ((getline line <ENVIRON["totals"]) > 0) if (split(line, words) > 3 && line ~ /^Total bytes/) size = words[4]; else print line
