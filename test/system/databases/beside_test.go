@@ -94,10 +94,10 @@ func TestOneObjectDoesNotCostTheDatabase(t *testing.T) {
 	second := s.do("restore "+id[wiki], runs.Failed, "view abroad: Table 'other.t'", "still live as wiki")
 	s.equal("the live data", shopOf(n)+mariadb(n, "wiki", "show full tables; show triggers; checksum table pages")+leftovers(n), live)
 
-	s.do(first.Next.Commands[0], runs.Succeeded, "Left out: .rows of public.odd", "empty until you refresh them: .public.shares: division",
+	s.do(first.Next.Commands[0], runs.Unconfirmed, "Left out: .rows of public.odd", "empty until you refresh them: .public.shares: division",
 		"Skipped: .GRANT SELECT ON TABLE public.orders TO visitor")
 	s.equal("the orders", psql(n, "shop", "select count(*), has_table_privilege('clerks', 'orders', 'select') from orders"), "5000|t")
-	s.do(second.Next.Commands[0], runs.Succeeded, "Left out: .view abroad")
+	s.do(second.Next.Commands[0], runs.Unconfirmed, "Left out: .view abroad")
 	s.equal("the pages", mariadb(n, "wiki", "select count(*) from pages; select * from largest; show tables like 'abroad'"), "5000\n10000")
 }
 

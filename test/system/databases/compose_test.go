@@ -161,8 +161,9 @@ func TestStacksOnTheirBadNights(t *testing.T) {
 volumes: {notes: {}}' >docker-compose.yml; docker compose -p wiki up -d; cd /; rm -r /data
 		docker exec wiki-app-1 sh -c 'echo page >/data/page'
 		echo 'local all all reject' >/var/lib/docker/volumes/shop_db/_data/pg_hba.conf; docker kill -s HUP shop-db-1`)
-	s.do("backup", runs.Succeeded, "stack wiki on web1: it lacks the Compose file.*/data/compose/7/docker-compose.yml",
-		"stack shop on web1: these databases were running")
+	managed := s.do("backup", runs.Unconfirmed, "stack wiki on web1: it lacks these files of Compose.*/data/compose/7/docker-compose.yml",
+		"stack shop on web1: these containers were paused")
+	s.accepts(s.advised(managed, "backups accept \\w+"), "This gap is intended")
 
 	n.Run("pkill -STOP dockerd")
 	s.do("backup", runs.Failed, "Docker doesn't answer")

@@ -174,7 +174,7 @@ func TestRootsPasswordIsRandomOrStale(t *testing.T) {
 		s.quietly("backup")
 		s.quietly("backups rehearse latest")
 		p.run(n, "app", "set global read_only = 1")
-		s.do("backup", runs.Succeeded, "its server is read-only, and its replication couldn't be checked")
+		s.do("backup", runs.Unconfirmed, "its server is read-only, and its replication couldn't be checked")
 		p.run(n, "app", "set global read_only = 0; drop table marks")
 		s.follow(s.do("restore latest", runs.Failed, "A restore needs a superuser"))
 		s.equal("the rows after the command by hand", p.run(n, "app", "select n from above"), "3")
@@ -214,7 +214,7 @@ func TestTheNamedUserOfPostgreSQLIsNoSuperuser(t *testing.T) {
 	s.do("restore latest", runs.Succeeded)
 	n.Run("echo 'local all postgres peer' >/var/lib/docker/volumes/shop/_data/pg_hba.conf")
 	recreate("postgres:15")
-	paste(n, s.do("restore latest --beside", runs.Succeeded).Next.Commands[1])
+	paste(n, s.do("restore latest --beside", runs.Succeeded).Next.Commands[2])
 	s.isClean(n)
 }
 

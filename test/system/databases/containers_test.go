@@ -71,7 +71,7 @@ func TestAwkwardDatabasesOfPostgreSQLComeBackInAContainer(t *testing.T) {
 		create or replace function fits(int) returns bool immutable language sql as 'select false'`)
 	id := ids(s.do("backup", runs.Succeeded))["app ("+p.title+")"]
 	s.do("backups rehearse "+id, runs.Failed, "doesn't load.*odd")
-	s.do(s.do("restore "+id, runs.Failed, "still live").Next.Commands[0], runs.Succeeded, "Left out.*odd")
+	s.do(s.do("restore "+id, runs.Failed, "still live").Next.Commands[0], runs.Unconfirmed, "Left out.*odd")
 	s.isClean(n)
 }
 
@@ -102,7 +102,7 @@ func TestAwkwardDatabasesOfBothDialectsComeBackInAContainer(t *testing.T) {
 		s.equal("the databases beside", p.run(n, "mysql", "show databases like '%beside%'"), "")
 
 		p.run(n, "mysql", "drop view objects.abroad; drop database large")
-		s.do(s.do("restore latest --of objects", runs.Failed, "abroad").Next.Commands[0], runs.Succeeded, "Left out.*abroad")
+		s.do(s.do("restore latest --of objects", runs.Failed, "abroad").Next.Commands[0], runs.Unconfirmed, "Left out.*abroad")
 	})
 }
 

@@ -43,7 +43,7 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 			stat -c %U "$f"; sqlite3.real "$f" 'pragma journal_mode' 'pragma integrity_check' 'select sum(n) from accounts'
 		done | xargs`
 	for _, copier := range []string{"sqlite3", "python3"} {
-		s.do("backup", runs.Succeeded, `links, but not what they lead to: ./srv/app/uploads -> /data/uploads.\. .*add the link`)
+		s.do("backup", runs.Unconfirmed, `links, but not what they lead to: ./srv/app/uploads -> /data/uploads.\. .*add the link`)
 		unpacked := s.do("restore latest --of /srv/app", runs.Succeeded, "/srv/app/uploads -> /data/uploads")
 		s.equal("the copies by "+copier, n.Run(databases, unpacked.ID),
 			"user:backup:r--\nwww-data wal ok 0 www-data delete ok 0 www-data wal ok 0")
@@ -52,14 +52,14 @@ func TestAnArchiveLeavesOutNothingInSilence(t *testing.T) {
 		n.Run("rm /usr/bin/" + copier)
 	}
 	s.do("backups rehearse latest", runs.Succeeded)
-	s.do("backup", runs.Succeeded, "SQLite databases have changed while they were read.*old.db", "Install sqlite3")
+	s.do("backup", runs.Unconfirmed, "SQLite databases have changed while they were read.*old.db", "Install sqlite3")
 	s.says("is incomplete.*SQLite database", "nagios", "backup")
 	s.equal("what is left", leftovers(n), "")
 
-	whole := ids(s.do("backup", runs.Succeeded))["/data/own + /etc"]
+	whole := ids(s.do("backup", runs.Unconfirmed))["/data/own + /etc"]
 	n.Run("rm -r /data/own")
 	s.says("/data/own doesn't exist on web1", "check", "--connect")
-	s.do("backup", runs.Failed, "a path doesn't exist: /data/own. The other paths are saved", "verified, .* without /data/own")
+	s.do("backup", runs.Failed, "a path doesn't exist: /data/own. The other paths are saved", "incomplete, .* without /data/own")
 	unpacked := s.do("restore latest --of /etc", runs.Succeeded, "it lacks these paths.*/data/own", "without that fault is "+whole)
 	n.Run("cmp /etc/passwd /var/backups/alsbot/restored-$1/etc/passwd", unpacked.ID)
 	s.do("restore latest --of /data/own", runs.Succeeded, "^Restored [^.]*\\. The files are in [^.]*\\. Copy")

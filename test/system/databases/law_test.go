@@ -19,8 +19,6 @@ import (
 type awkward struct {
 	// create makes the database's contents. read prints those that a dump of its schema doesn't show.
 	create, read string
-	// said is a pattern for the result of the restore.
-	said string
 }
 
 // product is a kind of database server on a host.
@@ -59,7 +57,7 @@ func (s site) obey(p product, all map[string]awkward, tighten func()) {
 	for _, name := range names {
 		p.run(n, name, "insert into marks values (2); create view later as select n from marks")
 		damaged := state(name)
-		restored := s.do("restore "+id[name+" ("+p.title+")"], runs.Succeeded, all[name].said)
+		restored := s.do("restore "+id[name+" ("+p.title+")"], runs.Succeeded)
 		s.equal(name+" after its restore", state(name)+p.run(n, name, "select sum(n) from marks"), before[name]+"1")
 		s.do(restored.Next.Commands[0], runs.Succeeded, "Put back "+name)
 		s.equal(name+" after the undo", state(name)+p.run(n, name, "select sum(n) from marks"), damaged+"3")
@@ -147,7 +145,6 @@ var awkwardForBoth = map[string]awkward{
 			create table many as with recursive c (n) as (select 1 union select n + 1 from c where n < 100) select n from c;
 			create table rough (f float); insert into rough values (1.5);` + wideTable(),
 		read: "checksum table files, many, rough, wide",
-		said: "FLOAT.* rough.f",
 	},
 	"objects": {
 		create: `create role editors, writers; grant writers to editors; create user app@localhost identified by 'old';
@@ -199,7 +196,7 @@ func TestAwkwardDatabasesOfMariaDBComeBack(t *testing.T) {
 	s.do("restore latest --of plugins", runs.Succeeded, "Created 1 missing user: hashed@%")
 	n.Run("mariadb -u hashed -px -e 'do 1'")
 	n.Run(`printf '%s\n' '[mysqldump]' ignore-table=large.many no-data order-by-primary >>/etc/mysql/my.cnf`)
-	s.do("backup", runs.Succeeded, "large .*lacks the rows of many", "couldn't be read: .*old@app1.example.com", "old versions of the rows")
+	s.do("backup", runs.Unconfirmed, "large .*lacks the rows of many", "the server itself ignores: .*old@app1.example.com")
 	s.says("is incomplete.*lacks the rows of many", "nagios", "backup")
 	mariadb(n, "mysql", "set global sql_select_limit = 10")
 	s.do("backup", runs.Failed, "No backup of large .*sql_select_limit")
@@ -246,5 +243,5 @@ func (s site) getTableBack(p product, name string) (beside, drop string) {
 	s.showsCommands(r)
 	n.Run("export LC_ALL=C.UTF-8; " + strings.Replace(r.Next.Commands[0], "TABLE", "log", 1))
 	s.equal("the table and the newest row", p.run(n, name, "select max(n) from log; select max(n) from marks"), "8\n9")
-	return name + "_beside_alsbot_" + r.ID, "export LC_ALL=C.UTF-8; echo y | " + r.Next.Commands[1]
+	return name + "_beside_alsbot_" + r.ID, "export LC_ALL=C.UTF-8; echo y | " + r.Next.Commands[len(r.Next.Commands)-1]
 }

@@ -17,7 +17,7 @@ func TestARunningDatabaseBelowPathsIsNamed(t *testing.T) {
 	n := s.web1
 	mariadb(n, "mysql", "create database wiki; create table wiki.pages select 1 n")
 	const warning = `were running .*MariaDB in /var/lib/mysql.*PostgreSQL \d+/main in /var/lib/postgresql/\d+/main`
-	r := s.do("backup", runs.Succeeded, warning)
+	r := s.do("backup", runs.Unconfirmed, warning)
 	s.says("is incomplete.*"+warning, "nagios", "backup")
 	s.do("backups rehearse latest", runs.Succeeded, warning)
 	s.do("restore latest", runs.Succeeded, warning)
@@ -47,7 +47,7 @@ func TestTheAdviceForAContainerAndForMongoDBWorks(t *testing.T) {
 		docker exec shop-db-1 psql -U postgres -c 'create table orders as select 42 n'
 		ln -s /opt/mongodb/bin/mongo* /usr/local/bin; systemd-run -q mongod --dbpath /srv/mongo
 		echo '{"_id":42}' | mongoimport -d shop -c orders`)
-	r := s.do("backup", runs.Succeeded, "MongoDB in /srv/mongo", "PostgreSQL of the container shop-db-1 in /var/lib/docker/volumes/shop/",
+	r := s.do("backup", runs.Unconfirmed, "MongoDB in /srv/mongo", "PostgreSQL of the container shop-db-1 in /var/lib/docker/volumes/shop/",
 		"remove /srv/mongo from `paths`")
 
 	o.Cluster = options(1, "sources: [{paths: /var/lib/docker/volumes}, "+s.advised(r, `\{postgresql.*?\}`)+"]").Cluster

@@ -51,13 +51,13 @@ func TestAStandbyAndASubscriberOfPostgreSQL(t *testing.T) {
 	id = ids(s.do("backup", runs.Succeeded))
 	psql(n, "shop", "insert into orders values (2)")
 	arrived("3")
-	restored := s.do("restore "+id[standby], runs.Succeeded, "^Restored.*subscription feed stays with the old database.*To move it")
+	restored := s.do("restore "+id[standby], runs.Unconfirmed, "^The subscription feed stays with the old database.*To move it")
 	// These are the statements of the manual.
 	other("shop_before_alsbot_"+restored.ID, "drop subscription feed")
 	other("shop", "alter subscription feed set (slot_name = none); drop subscription feed; truncate orders;"+subscribe)
 	psql(n, "shop", "insert into orders values (4)")
 	arrived("7")
-	s.do("restore "+id[shop], runs.Succeeded, "^Restored.*slot feed stays with the old database")
+	s.do("restore "+id[shop], runs.Unconfirmed, "^The .*slot feed stays with the old database")
 }
 
 func TestAReplicaAndAPrimaryOfMariaDB(t *testing.T) {
@@ -72,7 +72,7 @@ func TestAReplicaAndAPrimaryOfMariaDB(t *testing.T) {
 	other := func(sql string) string { return n.Run(`mariadb -S /tmp/other -NBe "$1"`, sql) }
 	const copier = "set sql_log_bin = 0; create user copier identified by 'x'; grant replication slave on *.* to copier; set sql_log_bin = 1;"
 	const follow = "change master to master_host = '127.0.0.1', master_user = 'copier', master_password = 'x', master_port = "
-	other(copier + "create database wiki; create table wiki.pages select 1 n")
+	other(copier + "create database wiki; create table wiki.pages select 1 n; create table wiki.users select 1 n")
 	mariadb(n, "mysql", copier+"set global read_only = 1;"+follow+"3307; start slave")
 	s.Await("the replica's data", func() bool {
 		return mariadb(n, "mysql", "select table_rows from information_schema.tables where table_name = 'pages'") == "1"
@@ -98,5 +98,5 @@ func TestAReplicaAndAPrimaryOfMariaDB(t *testing.T) {
 	s.do("restore "+id, runs.Succeeded, "has replicas, and one that filters by database won't follow: localhost")
 	s.Await("the restore on the replica", func() bool { return other("select sum(n) from wiki.pages") == "1" })
 	serveLog(n, "mariadb", "binlog-do-db=wiki")
-	s.do("restore "+id, runs.Succeeded, "Replicas won't follow, because the binary log of web1 has only wiki")
+	s.do("restore "+id, runs.Unconfirmed, "Replicas won't follow, because the binary log of web1 has only wiki")
 }

@@ -87,7 +87,7 @@ func TestASnapshotHasWhatAnArchiveWouldHave(t *testing.T) {
 		s.intercept("backup", fmt.Sprintf(failsToStat, "ENOENT"))
 		s.do("backup", runs.Succeeded)
 		s.intercept("backup", fmt.Sprintf(failsToStat, "EIO"))
-		s.do("backup", runs.Failed, "restic couldn't read /srv/photos/draft1")
+		s.do("backup", runs.Unconfirmed, "restic couldn't read: /srv/photos/draft1")
 		s.keepsSecrets()
 	})
 }

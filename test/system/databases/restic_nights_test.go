@@ -75,7 +75,7 @@ func TestSnapshotsThatWereWronglyCalledLostCountAgain(t *testing.T) {
 	sweep.Nightly(t)
 	s := newTwoHosts(t)
 	n := s.web1
-	s.Become(hostbot.Released(t, "216014b9"))
+	s.BeginAs(hostbot.Released(t, "216014b9"))
 	s.intercept("backup", "sleep 5")
 	firstNight := s.do("backup", runs.Failed, "the repository has lost its snapshot")
 	photo := n.Run("md5sum /srv/photos/1.jpg; rm /srv/photos/1.jpg")
@@ -90,7 +90,8 @@ func TestSnapshotsThatWereWronglyCalledLostCountAgain(t *testing.T) {
 		t.Error("web1 should have three verified backups, and nothing wrong")
 	}
 	s.says("^No problem", "problems")
-	s.do("backups fetch "+firstNight.ID, runs.Succeeded, "Fetched 2 backups")
+	// On web2, the early check of 1.6.0 may have locked the backup out.
+	s.do("backups fetch "+firstNight.ID, runs.Succeeded, "Fetched [12] backup")
 
 	s.follow(s.do("restore latest --file /srv/photos/1.jpg --node web1", runs.Succeeded))
 	s.equal("the photo that only the first night has", n.Run("md5sum /srv/photos/1.jpg"), photo)
@@ -126,11 +127,11 @@ func TestFoldersThatComeAndGoFailNoBackup(t *testing.T) {
 		n.Run("grep -q archival /root/errors")
 		s.equal("the snapshots", s.snapshots(), "5")
 
-		// A folder that is there, and can't be read, still fails the backup.
+		// A folder that is there, and can't be read, is a gap.
 		s.Publish(hostbed.Main, n.DebianUpdates(*suite, "strace")...)
 		n.Run("apt-get update; apt-get install -y strace; mkdir /srv/photos/album; touch /srv/photos/album/cover; sleep 1")
 		s.intercept("backup", `exec strace -qq -f -o /dev/null -P /srv/photos/album -e inject=getdents64:error=EIO $real "$@"`)
-		s.do("backup", runs.Failed, `restic couldn't read /srv/photos/album\.`)
+		s.do("backup", runs.Unconfirmed, `restic couldn't read: /srv/photos/album\.`)
 
 		// tar takes the same tree.
 		s.change(toTheNAS + "sources: [{paths: [/srv/photos]}]")

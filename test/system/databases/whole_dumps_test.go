@@ -172,6 +172,12 @@ func TestTheRecipeReplacesADamagedTable(t *testing.T) {
 		paste(n, strings.ReplaceAll(r.Next.Commands[command], "TABLE", "marks"))
 		s.equal("the rows of "+p.title, p.run(n, "shop", "select n from total; select count(*) from log"), "3\n2")
 	}
+
+	// A table that the backup lacks keeps its rows.
+	psql(n, "shop", "create table newer as select 1 n")
+	refill := s.do("restore --beside "+id["shop ("+onPostgreSQL.title+")"], runs.Succeeded).Next.Commands[1]
+	n.Run(strings.ReplaceAll(refill, "TABLE", "newer"))
+	s.equal("the newer table", psql(n, "shop", "table newer"), "1")
 }
 
 func TestAStoppedServerIsNamed(t *testing.T) {

@@ -198,6 +198,13 @@ func (b *Bot) Become(program string) {
 	b.Restart()
 }
 
+// BeginAs starts over with an earlier release. It gets an empty store, because it can't open that of a later one.
+func (b *Bot) BeginAs(program string) {
+	b.t.Helper()
+	b.LoseMachine(program)
+	b.Restart()
+}
+
 // Reconfigure restarts alsbot with the config of other options. They may have fewer hosts, but no others.
 func (b *Bot) Reconfigure(o Options) {
 	b.t.Helper()

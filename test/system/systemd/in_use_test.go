@@ -143,7 +143,7 @@ func TestAWorkersTypoCostsNoOtherService(t *testing.T) {
 func TestARepairThatAnEarlierReleaseHasBegunGoesOn(t *testing.T) {
 	sweep.Nightly(t)
 	s := newInUse(t, brief+undoing)
-	s.Become(hostbot.Released(t, "36c3e8ee"))
+	s.BeginAs(hostbot.Released(t, "36c3e8ee"))
 	before := s.web1.Working()
 	s.Publish(hostbed.Security, s.Cart("2", false))
 	s.Publish(hostbed.Security, s.web1.Repack("nginx", ""), s.web1.Repack("nginx-common", ""), s.web1.Repack("rsyslog", ""))
