@@ -69,8 +69,8 @@ type Archive struct {
 	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
 	// Overruns has the time that a pause or a lock would have needed, for each that didn't fit. The key is a container, or "tables".
 	Overruns map[string]time.Duration `json:"overruns,omitempty"`
-	// Rows counts the rows of a database, up to source.MaxCounted in each table. It is 0 in the records of 1.6.0.
-	Rows int64 `json:"rows,omitempty"`
+	// Rows counts the rows of a database, up to source.MaxCounted in each table. It is nil if they weren't counted.
+	Rows *int64 `json:"rows,omitempty"`
 	// Trouble says, as a clause, why a backup couldn't even be tried. Fix says in whole sentences what to do about that.
 	Trouble string `json:"trouble,omitempty"`
 	Fix     string `json:"fix,omitempty"`

@@ -37,11 +37,10 @@ func (c *Config) Digest() (string, error) {
 		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {
 			roll.Observe = 0
 		}
-		switch pause := &told.Clusters[i].Backup.MaxPause; *pause {
-		case 0:
-			*pause = -1
-		case usualPause:
-			*pause = 0
+		if backup := &told.Clusters[i].Backup; backup.MaxPause == 0 {
+			backup.MaxPause = -1 // In the digest, zero stands for the usual value.
+		} else if backup.MaxPause == usualPause {
+			backup.MaxPause = 0
 		}
 		limits := &told.Clusters[i].OS
 		if limits.MaxAge == usualFixAge {

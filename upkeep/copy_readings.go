@@ -24,11 +24,13 @@ const readEvery = 7*24*time.Hour - 2*time.Hour
 // readWeekly reads the newest copy of each series in a location, if that is due. The first week begins with the location's first copy.
 func (u *copyKeeper) readWeekly(ctx context.Context, s *census) error {
 	isFirst := s.known.Read.IsZero()
-	if len(s.there) == 0 || !isFirst && s.now.Sub(s.known.Read).Abs() < readEvery {
+	isDue := isFirst || s.now.Sub(s.known.Read).Abs() >= readEvery
+	if !isDue || len(s.there) == 0 {
 		return nil
 	}
 
 	if !isFirst {
+		// What was found before an error is recorded too.
 		found, err := readNewest(ctx, s)
 		if err := errors.Join(err, u.tellOfCopies(ctx, s.cluster, found, damageAlert(s, found), "", s.now)); err != nil {
 			return err

@@ -63,7 +63,7 @@ type Backup struct {
 	Source    *source.Part `json:"source,omitempty"`
 	Files     string       `json:"files,omitempty"`
 	Unpacked  int64        `json:"unpacked,omitempty"`
-	Rows      int64        `json:"rows,omitempty"`
+	Rows      *int64       `json:"rows,omitempty"`
 	Gaps      source.Notes `json:"gaps,omitempty"`
 
 	// Only the exports of ALS have these fields.

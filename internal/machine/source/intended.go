@@ -16,10 +16,10 @@ func (accepted AcceptedGaps) With(gaps Notes) AcceptedGaps {
 	all := slices.Clone(Notes(accepted))
 	for _, n := range gaps {
 		old, isKnown := all.Of(n.Kind)
-		isWholeKind := n.IsAcceptedAsAKind() || isKnown && len(old.Subjects) == 0
+		wasWholeKind := isKnown && len(old.Subjects) == 0
 
 		merged := Note{Kind: n.Kind}
-		if !isWholeKind {
+		if !wasWholeKind && !n.IsAcceptedAsAKind() {
 			merged.Subjects = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Subjects, n.Subjects))))
 		}
 

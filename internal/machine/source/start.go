@@ -32,7 +32,8 @@ func (s Start) WithProfiles(services map[string][]string) Start {
 	for _, mayStartMore := range []bool{false, true} {
 		for _, name := range names {
 			isNeeded := slices.ContainsFunc(services[name], func(service string) bool { return !isStopped(service) && !isCovered[service] })
-			if !isNeeded || !mayStartMore && slices.ContainsFunc(services[name], isStopped) {
+			startsTooMuch := !mayStartMore && slices.ContainsFunc(services[name], isStopped)
+			if !isNeeded || startsTooMuch {
 				continue
 			}
 

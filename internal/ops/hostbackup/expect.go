@@ -24,8 +24,8 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 	if len(earlier) > 0 {
 		work.AcceptedGaps = earlier[0].AcceptedGaps
 	}
-	if len(earlier) > 0 && earlier[0].Rows > 0 {
-		work.Rows, work.RowsAt = earlier[0].Rows, earlier[0].At
+	if len(earlier) > 0 && earlier[0].Rows != nil {
+		work.Rows, work.RowsAt = *earlier[0].Rows, earlier[0].At
 	}
 
 	// An archive is compressed, and the size of a snapshot is that of its files.

@@ -136,15 +136,18 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 		}
 		part.Server = source.ServerIn(cmp.Or(c.name, part.Container()))
 	}
+
 	s, why := f.host.serverFor(part, "")
 	if !why.isSet() {
 		part.Server, why = s.Server, s.obstacle
 	}
+
 	tables, isCounted := s.tables[part.Database]
 	exists := slices.Contains(s.databases, part.Database)
 	byItself := model.Advise("To see what can be done, type %s.", f.cluster.Command("restore", a.Run))
 	wasTaken := isTaken[part.Name()]
 	isTaken[part.Name()] = true
+
 	switch {
 	case wasTaken:
 	case why.isSet():
@@ -154,7 +157,7 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 	case tables < 0:
 		f.refuse(part, obstacle{"an earlier load has broken off, and left the table alsbot_unfinished",
 			model.Advise("If nobody has used that database since, drop all its tables. Otherwise drop only that one.")})
-	case tables > 0 && s.rows[part.Database].lacksMostOf(max(a.Rows, 1), a.Taken()):
+	case tables > 0 && s.rows[part.Database].lacksMostOf(leastRows(a), a.Taken()):
 		f.refuse(part, f.hasTooFewRows(a, s.rows[part.Database]))
 	case tables > 0:
 		f.skipPresent(part)
@@ -172,11 +175,11 @@ func (f *refill) lackedDatabase(a backups.Archive, isTaken map[string]bool) (par
 
 // hasTooFewRows is the obstacle of a database that was created after its backup, and lacks most of that backup's rows.
 func (f *refill) hasTooFewRows(a backups.Archive, live rowCount) obstacle {
-	saved := "the backup has " + strconv.FormatInt(a.Rows, 10)
+	saved := "the backup has " + strconv.FormatInt(leastRows(a), 10)
 	switch {
-	case a.Rows == 0:
+	case a.Rows == nil:
 		saved = "the backup has " + prose.Size(a.Size)
-	case a.Rows >= source.MaxCounted:
+	case *a.Rows >= source.MaxCounted:
 		saved += " or more"
 	}
 	return obstacle{"it was created after its backup, and has " + prose.Count(int(live.rows), "row") + " where " + saved,

@@ -318,7 +318,8 @@ func (f *replacer) mountsReplacedData(c container) bool {
 		isKept := source.Source{Exclude: f.kept}.ExcludedBy(real+"/") != ""
 		for _, b := range f.batches {
 			isReplaced := slices.ContainsFunc(b.members, func(g gap) bool {
-				return source.IsWithin(real, g.target) || m.isWritable && source.IsWithin(g.target, real) && !ofSystem.MatchString(real)
+				writesAboveIt := m.isWritable && source.IsWithin(g.target, real) && !ofSystem.MatchString(real)
+				return source.IsWithin(real, g.target) || writesAboveIt
 			})
 			if isReplaced && !isKept {
 				return true
@@ -336,7 +337,8 @@ func (f *replacer) isServer(c container) bool {
 // keeps running unless its own mounts are.
 func (f *replacer) isAffected(c container) bool {
 	isOfStack := f.what.isWholeStack() && c.stack == f.what.backup.Source.Stack
-	return f.mountsReplacedData(c) || isOfStack && !f.isServer(c)
+	isApplication := isOfStack && !f.isServer(c)
+	return isApplication || f.mountsReplacedData(c)
 }
 
 // isHome reports whether the data goes to the host that it is from. Elsewhere, a second copy of an application must not start by itself.

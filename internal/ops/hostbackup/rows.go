@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/backups"
 	"alsbot/internal/text/prose"
 )
 
@@ -20,6 +21,22 @@ type rowCount struct {
 func readRowCount(value string) rowCount {
 	rows, seconds, isKnown := strings.Cut(value, " ")
 	return rowCount{isKnown: isKnown, rows: prose.ParseBytes(rows), created: timeOf(seconds)}
+}
+
+// forRecord returns the count as a backup's record has it.
+func (c rowCount) forRecord() *int64 {
+	if !c.isKnown {
+		return nil
+	}
+	return &c.rows
+}
+
+// leastRows returns the rows of a backup. If they weren't counted, it takes for granted that there was one.
+func leastRows(a backups.Archive) int64 {
+	if a.Rows == nil {
+		return 1
+	}
+	return *a.Rows
 }
 
 // timeOf reads a time that a script has printed in seconds. Its 0 stands for an unknown time.

@@ -234,7 +234,7 @@ func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, b
 	count, err := strconv.Atoi(seen["count"])
 	a := backups.Archive{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Path: work.Path, Mount: work.Mount,
 		Size: prose.ParseBytes(seen["size"]), Unpacked: prose.ParseBytes(seen["unpacked"]), SHA256: seen["sha256"], Files: strconv.Itoa(count),
-		Rows: readRowCount(seen["contents"]).rows, Verdict: backups.Verified}
+		Rows: readRowCount(seen["contents"]).forRecord(), Verdict: backups.Verified}
 	hasSnapshot := model.SHA256Pattern.MatchString(seen["snapshot"]) && model.SHA256Pattern.MatchString(seen["repository"])
 	return a, err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256) && (work.Part.Snapshot == nil || hasSnapshot)
 }

@@ -77,8 +77,9 @@ func noteStart(a *backups.Archive, res model.Result) {
 
 	const noProgram = "127"
 	isRefused := status != ""
+	hasRefusedFiles := isRefused && status != noProgram
 	switch {
-	case len(unset) > 0 && (differs || isRefused && status != noProgram):
+	case len(unset) > 0 && (differs || hasRefusedFiles):
 		for _, name := range unset {
 			a.Notes.Add(source.NoVariable, name)
 		}

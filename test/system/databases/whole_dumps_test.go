@@ -194,3 +194,15 @@ func TestAStoppedServerIsNamed(t *testing.T) {
 	paste(s.web1, r.Next.Commands[0])
 	s.quietly("backup")
 }
+
+func TestADatabaseWithoutRowsIsNotMissingAfterItsRestore(t *testing.T) {
+	sweep.Nightly(t)
+	s := newSite(t, 1, "sources: [{postgresql: [shop]}]")
+	psql(s.web1, "postgres", "create database shop")
+	psql(s.web1, "shop", "create table orders (n int)")
+	s.do("backup", runs.Succeeded)
+
+	psql(s.web1, "postgres", "drop database shop")
+	s.do("restore latest --missing", runs.Succeeded, "1 database")
+	s.do("restore latest --missing", runs.Succeeded, "No data is missing")
+}

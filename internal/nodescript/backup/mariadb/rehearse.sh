@@ -5,5 +5,5 @@
 . backup/parts/container_work.sh
 . backup/mariadb/parts/server.sh
 . backup/mariadb/parts/load.sh
-enter_container
+enter_container ''
 . backup/parts/rehearse.sh

@@ -6,5 +6,5 @@
 . backup/mariadb/parts/server.sh
 . backup/mariadb/parts/dump.sh
 . backup/mariadb/parts/apart.sh
-enter_container
+enter_container ''
 . backup/parts/take.sh

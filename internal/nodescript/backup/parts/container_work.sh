@@ -4,12 +4,12 @@ throwaway=alsbot-rehearsal-$tag-$run-$$-db
 
 say_state() { say container "$1 $kind ${server#docker/}"; }
 
-# enter_container [FLAGS] logs in if the server is in a container. It marks the sessions that follow, so that release can end them.
+# enter_container FLAGS logs in if the server is in a container. It marks the sessions that follow, so that release can end them.
 # With "await" among the flags, the server has just been started, and gets some minutes.
 enter_container() {
 	[ "${server%%/*}" = docker ] || return 0
 	patience=60 refusal=''
-	case ${1-} in *await*) tries=120 ;; *) tries=1 ;; esac
+	case $1 in *await*) tries=120 ;; *) tries=1 ;; esac
 	until connect </dev/null; do
 		case $state in starting | refused) tries=$((tries - 1)) ;; *) tries=0 ;; esac
 		[ $tries -gt 0 ] || { say_state "$state" && container_id='' && fail container "$refusal"; }

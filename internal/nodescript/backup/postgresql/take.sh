@@ -5,5 +5,5 @@
 . backup/parts/container_work.sh
 . backup/postgresql/parts/server.sh
 . backup/postgresql/parts/dump.sh
-enter_container
+enter_container ''
 . backup/parts/take.sh

@@ -66,6 +66,7 @@ close_gate() {
 	rm -f -- "$temp/opening"
 	{
 		echo "set lock_wait_timeout = $most_pause, @begun = now(6) /*M!100101 , max_statement_time = $most_pause */; do get_lock('$gate', 0);"
+		# shellcheck disable=SC2016 # The backquotes are those of SQL.
 		sed -n 's/`/``/g; s/^rough \(.*\)/`\1` read,/p' "$temp/apart" | sed '1s/^/lock tables /; $s/,$/;/'
 		echo "set wait_timeout = greatest(1, $most_pause - timestampdiff(second, @begun, now(6))); select 'closed';"
 		until [ -e "$temp/opening" ] || ! kill -0 $$; do sleep 0.02; done

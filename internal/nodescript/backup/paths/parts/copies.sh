@@ -102,6 +102,8 @@ worth_comparing() {
 	# shellcheck disable=SC2046 # The file's text comes in quotes.
 	as root perl -e $(cat backup/paths/perl/changed.pl) "$(cat "$temp/copied" "$temp/running" && cut -d ' ' -f 3- "$temp/uncopied")" "$@"
 }
+
+# shellcheck disable=SC2034 # The callers' compare_saved runs it.
 comparer=$(cat backup/paths/perl/compare.pl)
 
 # save reads the files. If one was rewritten meanwhile, it reads them again with a quiet copy of that file, up to three times.

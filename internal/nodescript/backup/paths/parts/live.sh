@@ -80,7 +80,7 @@ end_pause() { [ -z "$guard" ] || as root systemctl stop "$guard"; }
 # If the time was too short, it prints "overrun=CONTAINER MILLISECONDS". Compression comes after the pause.
 copy_paused() {
 	copy=$work/tree$3 is_whole='' guard=''
-	can_use_copies && has_room_for "$3" && as root mkdir -p -- "${copy%/*}" || { say roomless "$1" && return 1; }
+	{ can_use_copies && has_room_for "$3" && as root mkdir -p -- "${copy%/*}"; } || { say roomless "$1" && return 1; }
 	# The pause is shorter with the files in the cache.
 	as root find "$3" -xdev -type f -exec cat -- {} + >/dev/null
 
