@@ -73,6 +73,13 @@ func (s *stage) connect() *stage {
 	return s
 }
 
+// disconnect waits until Slack has noticed, because it would send the next command to a socket that is closing.
+func (s *stage) disconnect() {
+	s.Helper()
+	s.session.Close()
+	s.until(func() bool { return s.ws.Sockets() == 0 })
+}
+
 func (s *stage) wait() *stage {
 	ctx, cancel := context.WithCancel(s.ctx)
 	s.ctrlC, s.told = cancel, make(chan string, 100)
@@ -183,7 +190,8 @@ func TestTheCodeEnds(t *testing.T) {
 	if _, err := s.result(); err == nil {
 		t.Error("guessing has no end")
 	}
-	s.session.Close()
+
+	s.disconnect()
 	s.connect().session.expires = time.Now().Add(10 * time.Millisecond)
 	if _, err := s.wait().result(); err == nil || !strings.Contains(err.Error(), "expired") {
 		t.Error(err)
@@ -202,7 +210,7 @@ func TestCtrlCWhileSlackIsSilentAndASecondCall(t *testing.T) {
 	if _, err := s.result(); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
-	s.session.Close()
+	s.disconnect()
 	s.connect().wait().refused(ann, ops, old, "wrong code")
 	s.say(ann, ops, s.session.Line())
 	if _, err := s.result(); err != nil {
