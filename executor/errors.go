@@ -165,7 +165,8 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		e.symptom = "accepts connections, but its sshd doesn't answer"
 		e.Next = "check that the port is sshd's and the node isn't overloaded"
 	// The library may pass on only the text of a failed read or write.
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.EPIPE), strings.Contains(err.Error(), syscall.ECONNRESET.Error()):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrClosedPipe), errors.Is(err, syscall.EPIPE),
+		strings.Contains(err.Error(), syscall.ECONNRESET.Error()):
 		e.Cause = "the other side closed the connection during the SSH handshake"
 		e.symptom = closesEarly
 		e.Next = "check that the port is sshd's, and that the node lets this host in " +
