@@ -356,7 +356,7 @@ func TestADamagedCopyReplacesNoOther(t *testing.T) {
 	v.Open() // looks after the house at once
 	v.Eventually("backups", "the word that the copy is damaged", func(tx store.Tx) (bool, error) {
 		b, err := enginetest.FindBackup(tx, last.Run)
-		return len(b.Copies) > 0 && b.Copies[0].Seen == backups.Altered, err
+		return len(b.Copies) > 0 && b.Copies[0].Seen == backups.Damaged, err
 	})
 	if b := v.Archive(first.Run); len(b.Copies) != 1 {
 		t.Errorf("the good one is gone: %+v", b)
