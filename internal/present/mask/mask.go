@@ -20,7 +20,22 @@ type Cleaner struct {
 
 // Text cleans text of several lines.
 func (c Cleaner) Text(s string) string {
-	return showHidden(c.secrets.mask(&multilineSecrets{}, normalizeNewlines(printed.StripANSI(s))))
+	return c.text(&multilineSecrets{}, s)
+}
+
+func (c Cleaner) text(open *multilineSecrets, s string) string {
+	return showHidden(c.secrets.mask(open, normalizeNewlines(printed.StripANSI(s))))
+}
+
+// Secrets only masks. A text without a secret keeps each byte, so it may still control a terminal.
+func (c Cleaner) Secrets(s string) string { return c.onlySecrets(&multilineSecrets{}, s) }
+
+func (c Cleaner) onlySecrets(open *multilineSecrets, s string) string {
+	plain := printed.StripANSI(s) // A colour may stand between a name and its value.
+	if masked := c.secrets.mask(open, plain); masked != plain {
+		return masked
+	}
+	return s
 }
 
 // Command cleans a command that people are asked to approve. It masks only the known secrets, because approvers must see exactly

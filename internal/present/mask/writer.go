@@ -3,20 +3,23 @@ package mask
 import (
 	"bytes"
 	"io"
-
-	"alsbot/internal/text/printed"
 )
 
 // writer cleans output that is too long to hold in memory. It cleans whole lines, and splits a line only if it is very long.
 type writer struct {
-	cleaner Cleaner
-	to      io.Writer
-	open    multilineSecrets
-	buf     []byte
+	clean func(*multilineSecrets, string) string
+	to    io.Writer
+	open  multilineSecrets
+	buf   []byte
 }
 
 // Writer returns a writer that cleans what it gets and passes it on to w. Close flushes the rest.
-func (c Cleaner) Writer(w io.Writer) io.WriteCloser { return &writer{cleaner: c, to: w} }
+func (c Cleaner) Writer(w io.Writer) io.WriteCloser { return &writer{clean: c.text, to: w} }
+
+// SecretsWriter is Writer for the method Secrets.
+func (c Cleaner) SecretsWriter(w io.Writer) io.WriteCloser {
+	return &writer{clean: c.onlySecrets, to: w}
+}
 
 const (
 	chunkSize     = 64 << 10  // The buffer is cleaned, up to its last newline, once it has this size.
@@ -63,7 +66,6 @@ func (w *writer) flush(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
-	text := w.cleaner.secrets.mask(&w.open, normalizeNewlines(printed.StripANSI(string(p))))
-	_, err := io.WriteString(w.to, showHidden(text))
+	_, err := io.WriteString(w.to, w.clean(&w.open, string(p)))
 	return err
 }
