@@ -103,9 +103,12 @@ clusters:
       # Default: no copies. See docs/reference/copies.md.
       fetch: ""               # e.g. /mnt/nas/alsbot
       # Public keys for the encryption tool age; `age-keygen` makes a key pair. alsbot encrypts each
-      # copy with these keys. Reading a copy then takes one of the private keys. Default: copies
-      # aren't encrypted.
+      # copy with these keys. Reading a copy then takes one of the private keys. `fetch` needs either
+      # this key or `encrypt: false`. Default: none.
       age_recipients: []      # e.g. [age1…]
+      # With false, alsbot writes copies without encryption. Whoever can read them then has the hosts'
+      # passwords and keys. Default: true.
+      encrypt: true
       # The private key that lets alsbot read encrypted copies. Writing copies doesn't need it. To
       # keep it out of this file, set ALSBOT_CLUSTERS__0__BACKUP__AGE_IDENTITY. Default: none.
       age_identity: ""
@@ -347,8 +350,8 @@ notify:
     #   unreachable, roles_down     an automatic check (`watch`) raised this alert
     #   problem                     anything else needs a person; a mail target with daily gets it too
     #   daily                       a schedule with `command: daily` made the daily report
-    # Default: [failed, lost, unconfirmed, missed, overdue, slack_away].
-    on: []                  # e.g. [failed, lost, overdue, unreachable, roles_down, problem, slack_away]
+    # Default: every event except daily.
+    on: [failed, lost, unconfirmed, missed, overdue, slack_away, unreachable, roles_down, problem]
     # The clusters or groups whose events this target receives. Default: all.
     clusters: []            # e.g. [production]
 
@@ -366,6 +369,9 @@ admin:
   socket: alsbot.sock
   # The address at which alsbot serves /healthz, /readyz and /metrics. Default: 127.0.0.1:9464.
   listen: 127.0.0.1:9464
+  # setup writes true here if it has made the key of the copies, and nobody has confirmed that the key
+  # is saved elsewhere. That is a problem until `alsbot setup --keys-saved`. Default: false.
+  keys_unsaved: false
 
 # The store is alsbot's database of runs, backups and audit entries.
 # See docs/reference/operating.md.
@@ -379,8 +385,11 @@ store:
   snapshots:
     # Directories or s3://bucket/prefix that outlast this machine. Default: [], which writes none.
     to: []                  # e.g. [/mnt/nas/alsbot]
-    # The age public keys to which snapshots are encrypted. Default: [], which doesn't encrypt them.
+    # The age public keys to which snapshots are encrypted. `to` needs either this key or
+    # `encrypt: false`. Default: none.
     age_recipients: []
+    # With false, alsbot writes snapshots without encryption. Default: true.
+    encrypt: true
     # The secret key with which alsbot reads them, e.g. file:/etc/alsbot/age.key. Default: "".
     age_identity: ""
     # How many snapshots stay in each location. Default: 14.

@@ -17,6 +17,7 @@ import (
 	"alsbot/app/internal/metrics"
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/present/mask"
 	"alsbot/jobs"
 	"alsbot/report"
 	"alsbot/runs"
@@ -30,9 +31,12 @@ type admin struct {
 	app     *App
 	metrics *metrics.Set
 	reload  func() error
+	cleaner mask.Cleaner
 }
 
-func newAdmin(a *App, m *metrics.Set) *admin { return &admin{app: a, metrics: m} }
+func newAdmin(a *App, m *metrics.Set) *admin {
+	return &admin{app: a, metrics: m, cleaner: mask.NewCleaner(a.cfg.Secrets()...)}
+}
 
 // VersionHeader is the header in which a command line says its version.
 const VersionHeader = "Alsbot-Version"
@@ -164,28 +168,9 @@ func (ad *admin) local() http.Handler {
 				return err
 			})
 		}
-		reply(w, withoutScriptsIfHuge(withWholeReport(run), r.URL.Query().Has("brief")), err)
+		reply(w, withoutScriptsIfHuge(withWholeReport(ad.masked(run)), r.URL.Query().Has("brief")), err)
 	})
-	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
-		if _, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id")); err != nil {
-			reply(w, nil, err)
-			return
-		}
-		var err error
-		switch query := r.URL.Query(); {
-		case query.Has("plain"):
-			err = e.WritePlainOutput(r.Context(), r.PathValue("id"), w)
-		case query.Has("failed"):
-			err = e.WriteFailedOutput(r.Context(), r.PathValue("id"), w)
-		default:
-			withoutLabels := !query.Has("marked")
-			err = e.WriteOutput(r.Context(), r.PathValue("id"), w, withoutLabels)
-		}
-		if err != nil {
-			ad.app.log.Error("sending output to the command line", "run", r.PathValue("id"), "error", err)
-			panic(http.ErrAbortHandler) // a partial output must not look complete
-		}
-	})
+	mux.HandleFunc("GET /runs/{id}/output", ad.output)
 	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
 		bytes, err := e.Written(r.Context(), r.PathValue("id"))
 		reply(w, bytes, err)
@@ -201,6 +186,10 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
 		cores, err := ad.app.cores(r.Context())
 		reply(w, cores, err)
+	})
+	mux.HandleFunc("GET /plain", func(w http.ResponseWriter, r *http.Request) {
+		plain, err := readPlainFiles(r.Context(), ad.app.cfg, ad.app.store)
+		reply(w, plain, err)
 	})
 	mux.HandleFunc("GET /installation", func(w http.ResponseWriter, r *http.Request) {
 		id, err := runs.Installation(r.Context(), ad.app.store)
@@ -247,7 +236,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
 	for i := range found.Runs {
-		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(found.Runs[i]), q.Has("brief"))
+		found.Runs[i] = withoutScriptsIfHuge(withWholeReport(ad.masked(found.Runs[i])), q.Has("brief"))
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 	reply(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))

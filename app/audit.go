@@ -21,11 +21,15 @@ func LocalUser() runs.Principal {
 // noteStart records the start and the config's digest in the audit log. A failure is only logged, so that a full store doesn't stop
 // the work in progress.
 func (a *App) noteStart(ctx context.Context) {
+	for _, b := range a.cfg.Broken {
+		a.log.Error(b.Says())
+	}
+
 	digest, err := a.cfg.Digest()
 	if err == nil {
 		err = a.note(ctx, runs.Entry{By: runs.System, Action: "started", Detail: fmt.Sprintf("version %s, config sha256 %s", Version(), digest)})
 	}
-	err = errors.Join(err, a.noteConfig(ctx), a.noteBroken(ctx))
+	err = errors.Join(err, a.noteConfig(ctx))
 	if err != nil && ctx.Err() == nil {
 		a.log.Error("noting the start in the audit log", "error", err)
 	}

@@ -85,6 +85,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	}
 	c.store(ctx, cfg, connect)
 	c.snapshots(ctx, cfg, connect)
+	c.encryption(ctx, cfg)
 	for _, warning := range offsite.UnitWarnings(ctx, cfg) {
 		c.say("warn", "service", "%s", warning)
 	}

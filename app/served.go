@@ -1,9 +1,7 @@
 package app
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 
@@ -58,27 +56,4 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 // tellChannels posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.
 func tellChannels(tx store.Tx, cfg *config.Config, text string) error {
 	return announce.Everywhere(tx, cfg, runs.Outgoing{Text: text})
-}
-
-// noteBroken tells the channels and the log which schedules don't run, because
-// of mistakes in the config.
-func (a *App) noteBroken(ctx context.Context) error {
-	return a.store.Update(ctx, func(tx store.Tx) (err error) {
-		for _, b := range a.cfg.Broken {
-			a.log.Error(b.Says())
-			told := map[string]bool{}
-			for _, name := range a.cfg.ClustersOf(b.Schedule) {
-				cluster, ok := a.cfg.Cluster(name)
-				if !ok {
-					cluster = a.cfg.Clusters[0]
-				}
-				if channel := cmp.Or(b.Channel, cluster.Channel); !told[channel] {
-					told[channel] = true
-					err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster.Name,
-						Origin: runs.Origin{Channel: b.Channel}, Text: "⚠️ " + b.Says()}))
-				}
-			}
-		}
-		return err
-	})
 }

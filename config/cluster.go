@@ -25,6 +25,7 @@ func (c Cluster) check(r *report, p string) {
 	c.checkNodes(r, p+".nodes")
 	c.checkSharable(r, p)
 	c.checkKeepOnHost(r, p+".backup.keep_on_host")
+	r.checkEncrypt(p+".backup", c.Backup.AgeRecipients, c.Backup.Encrypt)
 }
 
 // checkSharable checks the optional keys that `defaults` may have too.

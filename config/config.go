@@ -87,6 +87,8 @@ type Admin struct {
 	Listen string            `koanf:"listen"`
 	Socket string            `koanf:"socket"`
 	Users  map[string]string `koanf:"users"` // Users maps users of the alsbot host to their Slack user IDs.
+	// KeysUnsaved is true from when setup has made the key of the copies, until somebody confirms that it is saved elsewhere.
+	KeysUnsaved bool `koanf:"keys_unsaved" json:",omitempty"`
 }
 
 // Store sets where alsbot keeps its records.
@@ -106,7 +108,8 @@ type Snapshots struct {
 	// Snapshots are encrypted to AgeRecipients if there are any. AgeIdentity decrypts them.
 	AgeRecipients []string `koanf:"age_recipients"`
 	AgeIdentity   Secret   `koanf:"age_identity"`
-	Keep          int      `koanf:"keep"` // Keep is how many snapshots stay in each location.
+	Encrypt       *bool    `koanf:"encrypt" json:",omitempty"` // Only false has an effect: it allows plain snapshots.
+	Keep          int      `koanf:"keep"`                      // Keep is how many snapshots stay in each location.
 }
 
 // Etcd applies to engine etcd only.
@@ -191,6 +194,7 @@ type Backup struct {
 	// decrypts them.
 	AgeRecipients []string `koanf:"age_recipients"`
 	AgeIdentity   Secret   `koanf:"age_identity"`
+	Encrypt       *bool    `koanf:"encrypt" json:",omitempty"` // Only false has an effect: it allows plain copies.
 
 	Keep    Keep          `koanf:"keep"`
 	MaxAge  time.Duration `koanf:"max_age"`

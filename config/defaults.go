@@ -15,7 +15,7 @@ var defaults = map[string]any{
 	"admin": map[string]any{"listen": "127.0.0.1:9464", "socket": "alsbot.sock"},
 	"store": map[string]any{
 		"engine": "bolt", "path": "alsbot.db", "keep_runs": "2160h", "etcd": map[string]any{"prefix": "/alsbot/", "lease": "10s"},
-		"snapshots": map[string]any{"keep": 14},
+		"snapshots": map[string]any{"keep": 14, "encrypt": true},
 	},
 	"approval": map[string]any{"effects": []any{"restart", "destroy"}, "expires_after": "1h", "quorum": 1},
 
@@ -44,7 +44,7 @@ var elementDefaults = map[reflect.Type]map[string]any{
 		"kind": KindALS, "kato": "kato", "generation": "auto", "runs_dir": ".alsbot/runs", "zone": "UTC", "reads": ReadsPrivate,
 		"backup": map[string]any{
 			"keep":    map[string]any{"daily": 7, "weekly": 4, "monthly": 12},
-			"max_age": "26h", "max_size": "1TiB", "band": 0.5, "max_pause": usualPause.String(),
+			"max_age": "26h", "max_size": "1TiB", "band": 0.5, "max_pause": usualPause.String(), "encrypt": true,
 		},
 		"os": map[string]any{
 			"changelogs": true, "max_age": usualFixAge.String(), "undo_within": usualUndoWithin.String(), "on_failure": stopOnFailure,

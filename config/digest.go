@@ -32,6 +32,9 @@ func (c *Config) Digest() (string, error) {
 	if len(c.Store.Snapshots.To) == 0 {
 		told.Store.Snapshots = Snapshots{}
 	}
+	if !allowsPlain(c.Store.Snapshots.Encrypt) {
+		told.Store.Snapshots.Encrypt = nil
+	}
 	told.Clusters = slices.Clone(c.Clusters)
 	for i := range told.Clusters {
 		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {
@@ -41,6 +44,9 @@ func (c *Config) Digest() (string, error) {
 			backup.MaxPause = -1 // In the digest, zero stands for the usual value.
 		} else if backup.MaxPause == usualPause {
 			backup.MaxPause = 0
+		}
+		if backup := &told.Clusters[i].Backup; !allowsPlain(backup.Encrypt) {
+			backup.Encrypt = nil
 		}
 		limits := &told.Clusters[i].OS
 		if limits.MaxAge == usualFixAge {

@@ -8,6 +8,15 @@ func (b Backup) FilesOnHost() int {
 	return *b.KeepOnHost
 }
 
+// KeepOnHostNow returns the keep_on_host that applies to a cluster, or 0. While the key of its copies may exist only on the alsbot host,
+// no backup is left to those copies.
+func (c *Config) KeepOnHostNow(cl Cluster) int {
+	if c.Admin.KeysUnsaved && len(cl.Backup.AgeRecipients) > 0 {
+		return 0
+	}
+	return cl.Backup.FilesOnHost()
+}
+
 // checkKeepOnHost checks what keep_on_host needs from the other keys. It is only for whole clusters, because `defaults` may leave those
 // keys to them.
 func (c Cluster) checkKeepOnHost(r *report, p string) {

@@ -33,19 +33,24 @@ type reader struct {
 // it returns a Config without those, which lists them as Broken. checks find the
 // mistakes that only other packages can tell; they get a Config that may have others.
 func Load(path string, environ []string, checks ...func(*Config) []Problem) (*Config, error) {
-	return load(path, environ, func(r *reader, c *Config) {
-		for _, check := range checks {
-			for _, p := range check(c) {
-				r.add(p.Path, "%s", p.Text)
-			}
-		}
-	})
+	return load(path, environ, func(r *reader, c *Config) { r.apply(checks, c) })
 }
 
 // LoadWithoutSecrets is like Load but allows missing secrets: a supervisor may
 // give them to the bot only.
-func LoadWithoutSecrets(path string, environ []string) (*Config, error) {
-	return load(path, environ, (*reader).forgiveMissing)
+func LoadWithoutSecrets(path string, environ []string, checks ...func(*Config) []Problem) (*Config, error) {
+	return load(path, environ, func(r *reader, c *Config) {
+		r.forgiveMissing(c)
+		r.apply(checks, c)
+	})
+}
+
+func (r *reader) apply(checks []func(*Config) []Problem, c *Config) {
+	for _, check := range checks {
+		for _, p := range check(c) {
+			r.add(p.Path, "%s", p.Text)
+		}
+	}
 }
 
 // forgiveMissing removes the problems about missing secrets.

@@ -30,10 +30,8 @@ const (
 )
 
 var (
-	defaultEvents = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
-	// watchEvents go only to targets that list them: most clusters have another monitor that already pages for these.
-	watchEvents = []string{OnUnreachable, OnRolesDown}
-	events      = slices.Concat(defaultEvents, watchEvents, []string{OnDaily, onProblem})
+	defaultEvents = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway, OnUnreachable, OnRolesDown, onProblem}
+	events        = append(slices.Clone(defaultEvents), OnDaily)
 )
 
 // onProblem is the event of the problems that have none of their own.

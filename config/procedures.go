@@ -250,3 +250,8 @@ func (c *Config) warnProcedures() {
 		}
 	}
 }
+
+// HasProcedure reports whether the config defines an operation with a name.
+func (c *Config) HasProcedure(name string) bool {
+	return slices.ContainsFunc(c.Procedures, func(p Procedure) bool { return p.Name == name })
+}

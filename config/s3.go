@@ -76,6 +76,7 @@ func (s Snapshots) check(r *report) {
 	const p = "store.snapshots"
 	s.To.check(r, p+".to")
 	Backup{AgeRecipients: s.AgeRecipients, AgeIdentity: s.AgeIdentity}.checkAge(r, p)
+	r.checkEncrypt(p, s.AgeRecipients, s.Encrypt)
 	if s.Keep < 1 {
 		r.add(p+".keep", "must be at least 1, such as 14")
 	}

@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Watch sets how alsbot checks the clusters' contact and roles by itself.
 type Watch struct {
@@ -28,10 +31,14 @@ func (c *Config) warnWatch() {
 	if every := c.Watch.Every; every > 0 && every < shortWatchEvery {
 		c.warnf("watch.every: is only %s: a role that is starting, or a short network failure, can cause an alert", every)
 	}
-	const anyCluster = ""
-	for _, event := range watchEvents {
-		if names := c.Notified(event, anyCluster); c.Watch.Every == 0 && len(names) > 0 {
-			c.warnf("watch.every: is 0, which turns the checks off: %s never gets the event %s", names[0], event)
+	if c.Watch.Every != 0 {
+		return
+	}
+
+	for _, event := range []string{OnUnreachable, OnRolesDown} {
+		asksForIt := func(n Notify) bool { return slices.Contains(n.On, event) && !slices.Equal(n.On, defaultEvents) }
+		if i := slices.IndexFunc(c.Notify, asksForIt); i >= 0 {
+			c.warnf("watch.every: is 0, which turns the checks off: %s never gets the event %s", c.Notify[i].Name, event)
 		}
 	}
 }

@@ -13,10 +13,12 @@ const pager = `notify:
   - {name: pager, url: "https://a.example/pager", on: [unreachable, roles_down]}
 `
 
-func TestAlertsGoOnlyToTargetsThatListThem(t *testing.T) {
+func TestATargetWithoutOnGetsEveryEventButTheReport(t *testing.T) {
 	c := load(t, minimal+pager)
-	for _, event := range []string{config.OnUnreachable, config.OnRolesDown} {
-		if got := c.Notified(event, "prod"); !slices.Equal(got, []string{"pager"}) {
+	for event, want := range map[string][]string{
+		config.OnUnreachable: {"all", "pager"}, config.OnRolesDown: {"all", "pager"}, "problem": {"all"}, "failed": {"all"}, config.OnDaily: nil,
+	} {
+		if got := c.Notified(event, "prod"); !slices.Equal(got, want) {
 			t.Errorf("%s goes to %q", event, got)
 		}
 	}

@@ -20,7 +20,7 @@ func TestAnExportReplacesNoOtherBackup(t *testing.T) {
 	must(t, err)
 	dir := t.TempDir()
 	h := enginetest.New(t, func(c *config.Config) {
-		c.Clusters[0].Backup.Fetch = []string{dir}
+		c.Clusters[0].Backup.Fetch, c.Clusters[0].Backup.Encrypt = []string{dir}, new(false)
 		c.Clusters[0].Backup.AgeRecipients = []string{key.Recipient().String()}
 		c.Clusters[0].Backup.AgeIdentity = config.Secret(key.String())
 	})

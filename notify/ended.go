@@ -13,7 +13,6 @@ import (
 	"alsbot/internal/gate/pings"
 	"alsbot/internal/model"
 	"alsbot/internal/present/alert"
-	"alsbot/internal/present/mask"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/text/prose"
 	"alsbot/runs"
@@ -29,7 +28,7 @@ func Ended(cfg *config.Config) runs.EndHook {
 		bad = errors.Join(bad, unread, unknown)
 		failsAgain := isMadeUp && r.State == runs.Failed // Monitors have heard of this time's failure.
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) && !pings.IsEarly(*r) && !failsAgain {
-			bad = errors.Join(bad, pings.End(tx, cfg, r, notificationOf(cfg, r)))
+			bad = errors.Join(bad, pings.End(tx, cfg, r, notificationOf(r)))
 		}
 		// A run that has missed its time has an alarm of its own.
 		if call.Waits || answered(r) && (!call.Due || r.MissedItsTime()) {
@@ -52,12 +51,21 @@ func Ended(cfg *config.Config) runs.EndHook {
 		if r.By.Source == runs.FromSchedule {
 			return errors.Join(bad, notifyOfSchedule(tx, cfg, call, targets))
 		}
-		return errors.Join(bad, runs.Notify(tx, notificationOf(cfg, r), targets...))
+		return errors.Join(bad, runs.Notify(tx, notificationOf(r), targets...))
 	}
 }
 
-func notificationOf(cfg *config.Config, r *runs.Run) runs.Notification {
-	return runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r), Detail: detailOf(cfg, r)}
+func notificationOf(r *runs.Run) runs.Notification {
+	n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r)}
+	if r.State == runs.Succeeded || r.Effect == model.Read {
+		return n
+	}
+
+	n.HasOutput = r.Verdict != nil && r.Verdict.Report != ""
+	if next := runview.Of(*r).Next; !next.Empty() {
+		n.Detail = prose.Sentence(next.Text)
+	}
+	return n
 }
 
 // tellLog reports that a run has failed, or that its schedule works again. Without Slack, no message of the run says so, and the
@@ -92,7 +100,7 @@ const almostDay = 23 * time.Hour
 // once a day, and of the recovery. The daily report takes the place of that number for those who get it by mail.
 func notifyOfSchedule(tx store.Tx, cfg *config.Config, call calls.Call, targets []string) (err error) {
 	r := call.About
-	n := notificationOf(cfg, r)
+	n := notificationOf(r)
 	schedule := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
 	if r.State == runs.Succeeded {
 		for _, t := range cfg.Notify {
@@ -143,27 +151,4 @@ func textOf(r *runs.Run) string {
 		text += ". " + why
 	}
 	return text
-}
-
-// maxDetail limits the report in a mail, in bytes. `run ID` has the whole of it.
-const maxDetail = 4000
-
-// detailOf returns the report and the next steps of a change that didn't succeed, with secrets masked.
-func detailOf(cfg *config.Config, r *runs.Run) string {
-	if r.State == runs.Succeeded || r.Effect == model.Read {
-		return ""
-	}
-	var parts []string
-	clean := mask.NewCleaner(cfg.Secrets()...).Text
-	if r.Verdict != nil && r.Verdict.Report != "" {
-		report := strings.TrimSpace(clean(r.Verdict.Report))
-		if len(report) > maxDetail { // The journal stands at the beginning.
-			report = report[:strings.LastIndex(report[:maxDetail], "\n")+1] + "…"
-		}
-		parts = append(parts, report)
-	}
-	if next := runview.Of(*r).Next; !next.Empty() {
-		parts = append(parts, clean(prose.Sentence(next.Text)))
-	}
-	return strings.Join(parts, "\n\n")
 }

@@ -18,6 +18,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/model"
+	"alsbot/internal/text/printed"
 	"alsbot/notify"
 	"alsbot/runs"
 	"alsbot/store"
@@ -270,7 +271,7 @@ func TestTheServerHearsAFullName(t *testing.T) {
 	}
 }
 
-func TestTheMailOfAFailureHasTheJournalAndTheNextStep(t *testing.T) {
+func TestTheMailOfAFailureQuotesNoOutputAndNamesTheNextStep(t *testing.T) {
 	t.Parallel()
 	server := takeMail(t, "127.0.0.1", nil)
 	target := server.mailTo("", "ann@example.com")
@@ -280,8 +281,9 @@ func TestTheMailOfAFailureHasTheJournalAndTheNextStep(t *testing.T) {
 	h.start()
 	next := model.Offer("To put the old versions back, type %s.", model.Typed("os undo abc shop --node web1 @web"))
 	r := runs.Run{ID: "abc", Text: "os patch @web", Request: model.Request{Operation: "os patch", Cluster: "web"}, By: runs.System,
-		State: runs.Failed, Effect: model.Restart, Next: next, Verdict: &model.Verdict{Summary: "web1 got shop 1 → 2.", Next: next,
-			Report: "The journal ends with:\n  shop[7]: can't log in with password=hunter2hunter2\n\n" + strings.Repeat("web9  untouched\n", 999)}}
+		State: runs.Failed, Effect: model.Restart, Next: next, Verdict: &model.Verdict{Next: next,
+			Summary: "web1 got shop 1 → 2" + printed.LastLine([]byte("the ”word“ is hunter2")),
+			Report:  "The journal ends with:\n  shop[7]: can't log in with hunter2\n"}}
 	h.write(func(tx store.Tx) error { return notify.Ended(cfg)(tx, &r) })
 	h.sent("")
 	_, mails := server.heard()
@@ -289,12 +291,12 @@ func TestTheMailOfAFailureHasTheJournalAndTheNextStep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"web1 got shop 1 → 2", "shop[7]: can't log in", "os undo abc shop --node web1 @web"} {
+	for _, want := range []string{"web1 got shop 1 → 2", "`run abc`", "os undo abc shop --node web1 @web"} {
 		if !strings.Contains(string(body), want) {
 			t.Errorf("the mail lacks %q: %s", want, body)
 		}
 	}
-	if strings.Contains(string(body), "hunter2") || len(body) > 5000 {
-		t.Errorf("the mail has a password, or the whole of a long report: %s", body)
+	if strings.Contains(mails[0]+string(body), "hunter2") {
+		t.Errorf("the mail quotes the host: %s", mails[0])
 	}
 }

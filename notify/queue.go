@@ -153,20 +153,6 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 	return nf.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return errors.Join(runs.Notified(tx, n), nf.tellReached(tx, n)) })
 }
 
-// shown returns a notification as people get it.
-func (nf *Notifier) shown(n runs.Notification) runs.Notification {
-	n.Text = shorten(nf.Clean(n.Text))
-	if n.Report != "" { // A report has its own date.
-		n.Report = nf.CleanLines(n.Report)
-		return n
-	}
-	isPing := n.Signal != ""
-	if !isPing {
-		n.Text += runs.AsOf(n.At)
-	}
-	return n
-}
-
 // giveUp deletes an unsent notification, and records that. With tell, it also reports it in the channel, because nobody else would
 // notice a dead monitor or webhook.
 func (nf *Notifier) giveUp(ctx context.Context, n runs.Notification, why string, tell bool) error {

@@ -60,6 +60,10 @@ type Cluster struct {
 	Places int `json:"places"`
 	// Locations has those locations.
 	Locations []string `json:"locations,omitempty"`
+	// Undecided is true if the config hasn't chosen whether to encrypt the copies.
+	Undecided bool `json:"-"`
+	// Broken has the cluster's schedules that don't run.
+	Broken []problem.Mistake `json:"-"`
 	// Band sets the normal range: a size or duration below Band times the usual value, or above the usual value divided by Band, is
 	// reported.
 	Band float64 `json:"band,omitempty"`
@@ -215,7 +219,8 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 // It also returns the current records of the cluster's backups.
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unheard string, now time.Time) (Cluster, []runs.Backup, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band, Unheard: unheard,
-		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch}
+		MaxFixAge: in.OS.MaxAge, Locations: in.Backup.Fetch, Undecided: !in.Backup.HasChosenEncryption(),
+		Broken: brokenSchedules(cfg, in.Name)}
 	var err error
 	c.Met, _, err = Met.Get(tx, c.Name)
 	errs := []error{err} // A record that can't be read doesn't hide the others.

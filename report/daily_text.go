@@ -39,7 +39,7 @@ func (d Daily) Text() string {
 			say("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
 		}
 		for _, a := range c.Others {
-			say("  run by others: %s on %s, %s %s", printed.Printable(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),
+			say("  run by others: %s on %s, %s %s", printed.Quotation(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),
 				printed.Printable(a.Status, 40), printed.Printable(a.When, 40))
 		}
 	}

@@ -72,9 +72,10 @@ func (c Cluster) answering() Cluster {
 
 // recordedFacts returns the facts that follow from the store's records, without any reading.
 func (c Cluster) recordedFacts(now time.Time) problem.Facts {
-	f := problem.Facts{Cluster: c.Name, Hosts: c.Hosts, Now: now, Unheard: c.Unheard, Items: withoutOutlook(c.items()), OldCode: c.OldCode,
+	f := problem.Facts{Cluster: c.Name, Hosts: c.Hosts, Now: now, Unheard: c.Unheard, Broken: c.Broken,
+		Items: withoutOutlook(c.items()), OldCode: c.OldCode,
 		Backups: problem.Backups{Standing: c.Standing(now), Take: c.BackUp(), Places: c.Places, Former: c.Former, Damage: c.Archives,
-			IsFirstDay: now.Sub(c.Met) < firstDay}}
+			IsUndecided: c.Undecided, IsFirstDay: now.Sub(c.Met) < firstDay}}
 	if c.Backup != nil {
 		f.Backups.Size, f.Backups.Duration = c.unusualFigures()
 	}
@@ -144,4 +145,20 @@ func (c Cluster) withPeoplesFacts(f problem.Facts, h Health) problem.Facts {
 		f.Check, f.DoubtsUpdates = h.Patches.Check, true
 	}
 	return f
+}
+
+// brokenSchedules returns the first mistake of each of a cluster's schedules. One that names no known cluster counts for the first.
+func brokenSchedules(cfg *config.Config, cluster string) (all []problem.Mistake) {
+	isOwn := func(name string) bool {
+		c, isKnown := cfg.Cluster(name)
+		return c.Name == cluster || !isKnown && cluster == cfg.Clusters[0].Name
+	}
+
+	for _, b := range cfg.Broken {
+		isListed := slices.ContainsFunc(all, func(m problem.Mistake) bool { return m.Schedule == b.Name })
+		if !isListed && slices.ContainsFunc(cfg.ClustersOf(b.Schedule), isOwn) {
+			all = append(all, problem.Mistake{Schedule: b.Name, Text: b.Problem.String()})
+		}
+	}
+	return all
 }

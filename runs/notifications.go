@@ -17,8 +17,11 @@ type Notification struct {
 	Cluster string    `json:"cluster,omitempty"`
 	Text    string    `json:"text"`
 	Report  string    `json:"report,omitempty"` // Report is a text of many lines, such as the daily report. Text is its title then.
-	Detail  string    `json:"detail,omitempty"` // Detail follows Text in a mail: what a node has said, and the next steps.
+	Detail  string    `json:"detail,omitempty"` // Detail follows Text in a mail: the next steps.
 	At      time.Time `json:"at"`
+
+	// HasOutput is true if the run's record has details that the notification leaves out, such as the end of a journal.
+	HasOutput bool `json:"has_output,omitempty"`
 }
 
 // Signal is what a ping says of a scheduled run.

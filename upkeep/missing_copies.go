@@ -55,9 +55,17 @@ func (u *Upkeep) makeUpNext(ctx context.Context, c config.Cluster, complete map[
 		if err != nil || digest == complete[c.Name] {
 			return err
 		}
+		closed, err := offsite.ClosedToCopies(tx, u.cfg, c)
+		if err != nil {
+			return err
+		}
+
 		complete[c.Name] = digest
 		all, err = runs.Backups(tx, c.Name)
 		for _, where := range c.Backup.Fetch {
+			if slices.Contains(closed, where) {
+				continue
+			}
 			gaps, unread := followup.Gaps(tx, c, all, where, time.Now())
 			due[where] = followup.Due(gaps, time.Now())
 			if err = errors.Join(err, unread); err != nil || len(gaps) > 0 {

@@ -14,7 +14,7 @@ import (
 
 // offload starts the prune that backup.keep_on_host needs, if one is due. It may come days after its backup, so it obeys a freeze.
 func (u *Upkeep) offload(ctx context.Context, c config.Cluster) error {
-	if c.Backup.FilesOnHost() == 0 {
+	if u.cfg.KeepOnHostNow(c) == 0 {
 		return nil
 	}
 	id := ""

@@ -24,19 +24,16 @@ import (
 
 func (c *cli) backup() *cobra.Command {
 	cmd := &cobra.Command{Use: "backup", Short: "take a backup now; also print or decrypt an archive",
-		Long: "Take a backup now. Without any argument, alsbot asks first, and takes none if there is no terminal.\n" +
+		Long: "Take a backup now. On a terminal, alsbot asks first if there is no argument.\n" +
 			"It takes @CLUSTER, --node HOST, --yes and --dry-run. `alsbot backups` lists the backups.\n" +
 			"The subcommands print the archive of a backup, or decrypt a copy.",
 		Example: "  alsbot backup @prod\n  alsbot backup --yes\n  alsbot backup cat k3v9t2m4qd >backup.tgz"}
 	family(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ask := newAsker(cmd, false)
-		if !ask.hasTerminal { // Up to release 1.5.0, this only printed the help, so a script may rely on that.
-			show(cmd.ErrOrStderr(), "alsbot took no backup. To take one, run `alsbot backup --yes`.")
-			return cmd.Help()
-		}
-		if err := ask.agree(cmd.Context(), "Take a backup now?"); err != nil {
-			return err
+		if ask := newAsker(cmd, false); ask.hasTerminal {
+			if err := ask.agree(cmd.Context(), "Take a backup now?"); err != nil {
+				return err
+			}
 		}
 		return c.runShort(cmd, []string{cmd.Name()}, shortFlags{wait: true})
 	}

@@ -211,7 +211,11 @@ func (c *configFile) load() (*config.Config, error) {
 
 // loadBare is like load but needs no secrets: people who type commands on the
 // alsbot host don't have them, and these commands don't use them.
-func (c *configFile) loadBare() (*config.Config, error) { return c.loadBy(config.LoadWithoutSecrets) }
+func (c *configFile) loadBare() (*config.Config, error) {
+	return c.loadBy(func(path string, environ []string) (*config.Config, error) {
+		return config.LoadWithoutSecrets(path, environ)
+	})
+}
 
 func (c *configFile) loadBy(load func(string, []string) (*config.Config, error)) (*config.Config, error) {
 	// Leave out the variables that are meant for cobra and not for the config.

@@ -8,6 +8,9 @@ import (
 	"os"
 	"time"
 
+	"alsbot/config"
+	"alsbot/jobs"
+
 	"github.com/spf13/cobra"
 )
 
@@ -15,9 +18,13 @@ import (
 func (c *cli) reload() *cobra.Command {
 	return &cobra.Command{
 		Use: "reload", Short: "make the running bot reload its config", Args: cobra.NoArgs,
+		Long: "Make the running bot reload its config. If the config has a mistake, the bot keeps the old one.\n" +
+			"A mistake in a schedule stops only that schedule. The exit status is 2 in both cases.",
 		Example: "  alsbot check && alsbot reload",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadBy(func(path string, environ []string) (*config.Config, error) {
+				return config.LoadWithoutSecrets(path, environ, jobs.CheckCommands)
+			})
 			if err != nil {
 				return err
 			}
@@ -40,9 +47,11 @@ func (c *cli) reload() *cobra.Command {
 			for _, b := range cfg.Broken {
 				show(cmd.ErrOrStderr(), b.Says())
 			}
-			// The bot has accepted the config, so a slow start doesn't change the exit status.
 			if !l.awaitSuccessor(cmd.Context(), old) {
-				show(cmd.ErrOrStderr(), "alsbot doesn't answer yet. Its log says why: `journalctl -u alsbot -n 50`.")
+				return advised{errors.New("alsbot has accepted the config, but doesn't answer yet"), "Its log says why: `journalctl -u alsbot -n 50`"}
+			}
+			if len(cfg.Broken) > 0 {
+				return exitError(exitConfig)
 			}
 			return err
 		},

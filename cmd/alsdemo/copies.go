@@ -30,7 +30,7 @@ func (d *director) keepCopiesIn(ctx context.Context, dir string) error {
 	if strings.Contains(web, dir) {
 		return nil
 	}
-	withCopies := strings.Replace(web, "{sources", fmt.Sprintf("{fetch: [%q], sources", dir), 1)
+	withCopies := strings.Replace(web, "{sources", fmt.Sprintf("{encrypt: false, fetch: [%q], sources", dir), 1)
 	config := before + "- name: web\n" + withCopies
 	unwritten := os.WriteFile(d.scene.Config, []byte(config), 0o600) //nolint:gosec // The path is the demo's own.
 	if err := errors.Join(unwritten, os.Mkdir(dir, 0o700)); err != nil {

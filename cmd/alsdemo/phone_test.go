@@ -87,6 +87,7 @@ func newPhone(t *testing.T) phone {
 	p.ageFirstBackup()
 	d.bot.env = []string{
 		"ALSBOT_APPROVAL__EFFECTS=change,restart,destroy", "ALSBOT_CLUSTERS__0__BACKUP__FETCH=" + t.TempDir(),
+		"ALSBOT_CLUSTERS__0__BACKUP__ENCRYPT=false",
 		"ALSBOT_CLUSTERS__0__BACKUP__KEEP__DAILY=1", "ALSBOT_CLUSTERS__0__BACKUP__KEEP__WEEKLY=0", "ALSBOT_CLUSTERS__0__BACKUP__KEEP__MONTHLY=0",
 	}
 	p.must(p.Workspace.Wait(p.ctx, func() bool { return p.Workspace.Sockets() == 0 }))

@@ -27,7 +27,8 @@ import (
 type Flags struct {
 	Cluster, Copies, Patch, Zone, Mail, SMTP, MailFrom, Ping, Restic string
 	Staging, Ignore, Paths, Remove                                   []string
-	Slack, NoSlack, AcceptsHostKeys, NewKey, Encrypt                 bool
+	Slack, NoSlack, AcceptsHostKeys, NewKey                          bool
+	Encrypt, NoEncrypt, KeysSaved                                    bool
 	All                                                              *bool
 }
 
@@ -53,7 +54,7 @@ type Setup struct {
 	place   service.Place
 	// keys has the new private key for each file that --new-key replaces.
 	keys map[string]string
-	// archive is the file with those keys, which the person has saved elsewhere.
+	// archive is the file with all new keys, which the person has to save elsewhere.
 	archive      string
 	hasTriedMail bool
 }
@@ -127,7 +128,7 @@ func (s *Setup) plan(ctx context.Context) error { return s.try(ctx, func(*change
 
 func (s *Setup) confirm(ctx context.Context) error {
 	s.showPlan()
-	if s.TakesDefaults {
+	if s.TakesDefaults || s.onlyConfirmsKeys() {
 		return nil
 	}
 	if !s.HasTerminal() {
@@ -166,7 +167,7 @@ func (s *Setup) carryOut(ctx context.Context) (isDone bool, err error) {
 	for _, l := range s.visit.Nodes {
 		in.Authorized = append(in.Authorized, machine.IDOf(l.Addr, l.Via))
 	}
-	if err := s.haveKeysSaved(ctx, in); err != nil {
+	if err := s.haveKeysSaved(ctx, &in); err != nil {
 		return false, err
 	}
 	if s.isFirst() {

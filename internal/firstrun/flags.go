@@ -63,13 +63,10 @@ func (s *Setup) takeFlags(ctx context.Context) (err error) {
 	return ofFlag("ping", s.takePing(ctx))
 }
 
-// takeLateFlags takes --all and --encrypt, which need a time to patch and a location. On the first call, questions may supply those.
-func (s *Setup) takeLateFlags(ctx context.Context) (err error) {
-	if s.Encrypt {
-		s.wishes.Encrypt, err = newIdentity()
-	}
-	if err != nil || !s.Encrypt && s.All == nil {
-		return err
+// takeAll takes --all, which needs a time to patch. On the first call, a question may supply that.
+func (s *Setup) takeAll(ctx context.Context) error {
+	if s.All == nil {
+		return nil
 	}
 	return s.try(ctx, func(w *change.Wishes) { w.All = s.All })
 }
@@ -84,6 +81,9 @@ func (s *Setup) checkFlags() error {
 	}
 	if s.Slack && s.NoSlack {
 		return ofFlag("slack", errors.New("it contradicts --no-slack. Leave one of them out"))
+	}
+	if err := s.checkEncryptionFlags(); err != nil {
+		return err
 	}
 	if s.NewKey && len(s.Remove) > 0 {
 		return ofFlag("new-key", errors.New("a host that leaves needs the old key once more. Use --remove first, in a call of its own"))

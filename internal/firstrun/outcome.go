@@ -3,7 +3,6 @@ package firstrun
 import (
 	"os"
 	"slices"
-	"strings"
 
 	"alsbot/internal/firstrun/change"
 	"alsbot/internal/firstrun/service"
@@ -117,6 +116,7 @@ func (s *Setup) gaps() []string {
 	add(len(bare) > 0, "All data on "+prose.NameOrCount(bare, "host")+", for which the config has no source.")
 	add(len(s.preview.Config.Ignore) > 0, "Left out on purpose: "+prose.List(s.preview.Config.Ignore)+".")
 	add(len(s.hostsWhere(change.Host.HasBackups)) > 0, "Other files, such as those in /home. To add a path:\n  alsbot setup --paths HOST:PATH")
+	add(s.preview.Config.KeysUnsaved, "The copies, if this machine is lost, until you have saved their key elsewhere.")
 	add(s.place.IsBesideStore, "alsbot's history, if this machine's disk fails. The copies are on that disk too.")
 	return lines
 }
@@ -131,15 +131,22 @@ func (s *Setup) chores() (lines []string) {
 	now := s.preview.Config
 	offers := s.isAboutAll()
 	_, gone := os.Stat(s.archive)
-	add(gone == nil, "The file with the new keys is still here. Once it is on another machine, delete it:", "rm "+shell.Quote(s.archive))
-	add(!s.hasKeysToSave() && (offers || len(s.preview.Lines) > 0 || s.preview.HasSecrets),
-		"Save alsbot's keys and config after each change, and move that file to a safe place on another machine:",
-		saveKeys)
+	switch {
+	case now.KeysUnsaved && gone == nil:
+		add(true, "Move "+s.archive+" to a safe place on another machine. Without it, nobody can read the copies after the loss of "+
+			"this machine. Then confirm that:", confirmKeys)
+	case now.KeysUnsaved:
+		add(true, "Pack alsbot's keys, move that file to a safe place on another machine, and confirm that:", saveKeys+"\n  "+confirmKeys)
+	case gone == nil:
+		add(true, "The file with the new keys is still here. Once it is on another machine, delete it:", "rm "+shell.Quote(s.archive))
+	case !s.hasKeysToSave() && !s.KeysSaved:
+		add(offers || len(s.preview.Lines) > 0 || s.preview.HasSecrets,
+			"Save alsbot's keys and config after each change, and move that file to a safe place on another machine:", saveKeys)
+	}
 	add(len(s.besideCopies()) > 0 || s.place.IsBesideStore, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
 	add(!now.HasSlack && !now.HasTarget, "A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
 	add(len(now.Patches) == 0, "No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
-	add(strings.HasPrefix(now.Copies, "s3://") && !now.IsEncrypted, "The copies in the bucket aren't encrypted. To change that:",
-		"alsbot setup --encrypt")
+	add(now.IsUndecided, "The config hasn't chosen whether to encrypt the copies. To encrypt them:", "alsbot setup --encrypt")
 	add(offers && !now.HasPing, "If this machine dies, nobody hears of it. A monitor such as healthchecks.io notices that:",
 		"alsbot setup --ping URL")
 	add(offers && s.ownGap() != "", s.ownGap(), "alsbot setup localhost")
@@ -191,7 +198,10 @@ func (s *Setup) offerRestores(commands []string) {
 	s.Say(append(lines, "If its host key is new, save alsbot's keys again:", "  "+saveKeys)...)
 }
 
-const saveKeys = "(umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)"
+const (
+	saveKeys    = "(umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)"
+	confirmKeys = "alsbot setup --keys-saved"
+)
 
 func (s *Setup) showFarewell() {
 	done := "alsbot is set up."

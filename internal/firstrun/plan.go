@@ -64,7 +64,8 @@ func (s *Setup) steps() (steps []string) {
 		add(h.IsLocal && h.User == service.LoginHere, "make the account "+h.User+" on this machine, with sudo, and let the service log in to it.")
 		add(h.IsLocal && h.User != service.LoginHere, "let the service log in to this machine as "+h.User+".")
 	}
-	add(s.hasKeysToSave(), "give you a file with the new keys, and wait until you have saved it elsewhere.")
+	add(s.mustSaveKeysFirst(), "give you a file with the new keys, and wait until you have saved it elsewhere.")
+	add(s.hasKeysToSave() && !s.mustSaveKeysFirst(), "give you a file with the new keys, which you have to save elsewhere.")
 	add(len(s.keys) > 0, "add a new SSH key on every host. Once that works everywhere, it removes the old one.")
 	add(s.makesDirectory(), "give the service the directory "+s.place.Directory+".")
 	add(s.preview.HasSecrets, "save the secrets in "+firstconfig.Directory+", for root and the service alone.")

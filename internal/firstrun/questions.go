@@ -14,8 +14,8 @@ import (
 // This file asks the questions of the first call. Each answer is tried at once, so a wrong one loses no other.
 
 func (s *Setup) ask(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{s.takeMail, s.takeCopies, s.plan, s.askStaging, s.askIgnore, s.askMerge, s.askCopies,
-		s.askRestic, s.askPatch, s.takeLateFlags, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
+	for _, step := range []func(context.Context) error{s.chooseEncryption, s.takeMail, s.takeCopies, s.plan, s.askStaging, s.askIgnore,
+		s.askMerge, s.askCopies, s.askRestic, s.askPatch, s.takeAll, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -58,6 +58,8 @@ type Cluster struct {
 	// Ignore has its backup.ignore, and MaxPause its backup.max_pause, for the same operations.
 	Ignore   []string      `json:"ignore,omitempty"`
 	MaxPause time.Duration `json:"max_pause,omitempty"`
+	// Secrets has alsbot's own secrets, which stay out of every backup of files.
+	Secrets source.Secrets `json:"-"`
 	// Unprotected has the hosts whose backup has failed earlier in the run's night.
 	Unprotected []string `json:"-"`
 	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. Only os.reboot_self lets a node with that ID reboot.

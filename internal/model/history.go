@@ -61,6 +61,8 @@ type Host struct {
 	Point string `json:"point,omitempty"`
 	// Silent is true if its disk didn't answer. Nothing else is known then.
 	Silent bool `json:"silent,omitempty"`
+	// Undecided is true if it gets no copies until the config chooses whether to encrypt them.
+	Undecided bool `json:"undecided,omitempty"`
 	// Parts has the sizes, in bytes, of unfinished copies, by the names of the
 	// whole files.
 	Parts map[string]int64 `json:"parts,omitempty"`

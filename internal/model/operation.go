@@ -208,6 +208,8 @@ type Operation struct {
 	// asks. It then needs an operator even if it only reads, and cannot be
 	// scheduled.
 	Private bool
+	// Confidential is true for a read whose answer may have secrets that no mask knows. It needs an operator or an approver.
+	Confidential bool
 	// Leaves reports whether the checks of a request leave the cluster, for a
 	// machine that the request names; nil stands for no. Such a request needs an
 	// operator even if it only runs the checks.

@@ -58,6 +58,10 @@ func (r *recovery) readLocation(ctx context.Context, l *location, where string) 
 	if l.Location, err = offsite.Open(r.Config, where); err != nil {
 		return err
 	}
+	if err := l.CheckMount(ctx); err != nil { // The bare mount point would pass for an empty location.
+		return err
+	}
+
 	sizes, err := l.Files(ctx)
 	if err != nil {
 		return err

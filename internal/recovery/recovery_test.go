@@ -350,3 +350,13 @@ func TestASnapshotWhoseCheckHasNoResultIsNotPassedOver(t *testing.T) {
 	s.recover(recovery.Options{}, "was ended from outside", "a snapshot can't be read, so nothing was changed")
 	s.recover(recovery.Options{}, "Snapshot: "+regexp.QuoteMeta(newest))
 }
+
+func TestAnOlderSnapshotNeedsItsNameWhileALocationIsAway(t *testing.T) {
+	s := newSite(t)
+	older := s.snapshot(aRun("old", runs.Planned))
+	s.cfg.Store.Snapshots.To = append(s.cfg.Store.Snapshots.To, filepath.Join(t.TempDir(), "away"))
+
+	s.recover(recovery.Options{}, "away can't be read, and may have the newest snapshot, so nothing was changed",
+		"--snapshot "+regexp.QuoteMeta(filepath.Base(older)))
+	s.recover(recovery.Options{Snapshot: filepath.Base(older)}, "Restored the snapshot")
+}

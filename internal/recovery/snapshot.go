@@ -83,6 +83,10 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	if err != nil {
 		return nil, err
 	}
+	if l := r.silentLocation(); l != nil && r.Snapshot == "" {
+		return nil, errors.New(l.Where + " can't be read, and may have the newest snapshot, so nothing was changed. " + insteadOfNewest(all))
+	}
+
 	var unread *candidate // unread may be sound, so only the same snapshot in another location may take its place.
 	for _, c := range all {
 		if unread != nil && c.name != unread.name {
@@ -98,16 +102,33 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 			unread = c
 		}
 	}
-	const without = "To go on without a snapshot, add --snapshot none"
 	switch {
 	case unread != nil:
 		return nil, errors.New("a snapshot can't be read, so nothing was changed. Try again, or name an older one with --snapshot")
 	case r.seen[badSnapshot], r.hasNewerSnapshots():
-		return nil, errors.New("no snapshot opens, so nothing was changed. Check store.snapshots.age_identity. " + without)
-	case slices.ContainsFunc(r.locations, func(l *location) bool { return l.hasSnapshots && !l.isReadable }):
-		return nil, errors.New("a location of snapshots can't be read, so nothing was changed. " + without)
+		return nil, errors.New("no snapshot opens, so nothing was changed. Check store.snapshots.age_identity. " +
+			"To go on without a snapshot, add --snapshot none")
 	}
 	return nil, nil
+}
+
+// silentLocation returns a location of snapshots that couldn't be listed, or nil.
+func (r *recovery) silentLocation() *location {
+	for _, l := range r.locations {
+		if l.hasSnapshots && !l.isReadable {
+			return l
+		}
+	}
+	return nil
+}
+
+// insteadOfNewest says how to go on with the snapshots of the other locations.
+func insteadOfNewest(others []*candidate) string {
+	if len(others) == 0 {
+		return "Repair that, and try again. To go on without a snapshot, add --snapshot none"
+	}
+	return "Repair that, and try again. To take the newest of the other locations, of " + moment(others[0].at) + ", add --snapshot " +
+		others[0].name
 }
 
 // hasNewerSnapshots reports whether a snapshot was left out, because its record is of a newer version.

@@ -39,6 +39,11 @@ const (
 
 // Due returns the locations that need a new snapshot now.
 func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err error) {
+	closed, err := offsite.ClosedToSnapshots(tx, cfg)
+	if err != nil {
+		return nil, err
+	}
+
 	status, err := snapshotstore.Get(tx)
 	hasRuns, unread := HasRuns(tx)
 	isBusy := false
@@ -47,6 +52,9 @@ func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err erro
 		return nil
 	}))
 	for _, where := range cfg.Store.Snapshots.To {
+		if slices.Contains(closed, where) {
+			continue
+		}
 		l := status.Locations[where]
 		age := now.Sub(l.Good)
 		// A negative age comes from a clock that was ahead.
@@ -86,10 +94,25 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 	case <-ctx.Done():
 		return taken, ctx.Err()
 	}
+
+	var closed []string
+	err = st.View(ctx, func(tx store.Tx) (err error) {
+		closed, err = offsite.ClosedToSnapshots(tx, cfg)
+		return err
+	})
+	if err != nil {
+		return taken, err
+	}
+
 	s := snapshot{cfg: cfg, dir: cfg.Store.Path + ".snapshot"}
 	defer os.RemoveAll(s.dir) //nolint:errcheck // The next snapshot removes what is left.
 	unmade := s.make(ctx, st, by, to)
 	for _, where := range to {
+		if slices.Contains(closed, where) {
+			u := offsite.Undecided{Undecided: config.Undecided{Location: where}}
+			err = errors.Join(err, fmt.Errorf("%s. %s", u, backups.ChooseEncryption(u.Section())))
+			continue
+		}
 		failure := unmade
 		if failure == nil {
 			failure = s.store(ctx, where)
@@ -220,7 +243,7 @@ func (s *snapshot) note(tx store.Tx, where string, failure error) error {
 	l := status.Locations[where]
 	switch about := s.record.Snapshot; {
 	case failure == nil:
-		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: s.point}
+		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: s.point, Encrypted: len(s.record.Keys) > 0}
 	case l.Failing.IsZero():
 		l.Failing = about.Time
 		fallthrough

@@ -34,6 +34,7 @@ func (h *Rig) Vault(keep config.Keep) *Vault {
 	v := &Vault{Rig: h, Dir: h.T.TempDir()}
 	v.Stop()
 	v.Config.Clusters[0].Backup.Keep = keep
+	v.Config.Clusters[0].Backup.Encrypt = new(false)
 	v.Config.Clusters[0].Backup.Directory = v.Cluster.Path(Filesystem, "/mnt/nas")
 	v.Open()
 	return v

@@ -87,7 +87,7 @@ func Play(t *testing.T, o Options, test func(*testing.T, *Team)) {
 const fullConfig = `  - {name: staging, hosts: [<stage1>], approval: {effects: [destroy]}} #slack
   - name: production
     hosts: [<web1>, <db1>]
-    backup: {fetch: NAS, sources: [{postgresql: all, on: db1}, {paths: [/etc]}], ignore: [/srv/shop]} #backups
+    backup: {encrypt: false, fetch: NAS, sources: [{postgresql: all, on: db1}, {paths: [/etc]}], ignore: [/srv/shop]} #backups
 defaults:
   kind: hosts
   user: USER
@@ -122,7 +122,7 @@ func (m *Team) Config() bubble.Config {
 	if m.NoBackups {
 		edits = append(edits, `.* #backups\n`, "")
 	} else {
-		c.Store = fmt.Sprintf("snapshots: {to: [%q]}", m.NAS)
+		c.Store = fmt.Sprintf("snapshots: {to: [%q], encrypt: false}", m.NAS)
 	}
 	c.Clusters = func(b *bubble.Bubble) string {
 		b.Web.ReplayApt()

@@ -36,6 +36,7 @@ func backups(b *testing.B, f *figures) {
 		run := func(to, key string) (rate, grew float64) {
 			must(b, os.MkdirAll(filepath.Join(dir, to), 0o700))
 			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__FETCH", filepath.Join(dir, to))
+			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__ENCRYPT", "false")
 			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__AGE_RECIPIENTS", key)
 			syscall.Sync() // nobody waits for what another has written
 			h.start()

@@ -32,7 +32,7 @@ func recovered(b *testing.B, bin string, series, nights int) (recovery float64, 
 store: {path: %[1]s/alsbot.db}
 clusters:
   - {name: web, kind: hosts, user: u, identity_file: %[1]s/key, known_hosts: %[1]s/known, hosts: [{name: db1, address: "127.0.0.1:1"}],
-     backup: {sources: [{postgresql: all}], fetch: %[2]s}}`, dir, where), 0o600))
+     backup: {sources: [{postgresql: all}], encrypt: false, fetch: %[2]s}}`, dir, where), 0o600))
 	cfg, err := config.Load(file, nil)
 	must(b, err)
 	location, err := offsite.Open(cfg, where)

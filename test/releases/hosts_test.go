@@ -3,6 +3,8 @@ package releases
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,6 +49,42 @@ func TestTheWayBackOutlastsAnUpgrade(t *testing.T) {
 			s.onWeb("restore latest --node web3", "succeeded", "/srv/shop")
 		})
 	}
+}
+
+// The last release has written plain copies, and its config says nothing about encryption.
+func TestPlainCopiesOutlastAnUpgrade(t *testing.T) {
+	sweep.Slow(t)
+	s := play(t, "1.6.0")
+	onlyWarns := func() {
+		t.Helper()
+		if said, _ := s.cli("check"); !regexp.MustCompile(`warn +clusters [^:]*web[^:]*: the copies in \S+ aren't encrypted`).MatchString(said) {
+			t.Errorf("check says:\n%s", said)
+		}
+	}
+	onlyWarns()
+	s.start()
+	onlyWarns()
+
+	copies := func(ending string) int {
+		files, _ := filepath.Glob(s.path("copies/alsbot-backup-web-*" + ending))
+		return len(files)
+	}
+	stored, _ := s.cli("do", "backups --of /srv/shop --node web3 @web")
+	old := regexp.MustCompile(`(?m)^\W*([a-z0-9]{10}) `).FindStringSubmatch(stored)
+	before := copies("gz")
+	if old == nil || before == 0 {
+		t.Fatalf("the fixture has %d copies, and these backups:\n%s", before, stored)
+	}
+	s.onWeb("backup --node web2", "succeeded", "verified")
+	s.await("another plain copy", func() bool { return copies("gz") > before })
+
+	s.editConfig("[/srv/shop]}], fetch:", scene.WithAgeKey(`[/srv/shop]}], age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key", fetch:`))
+	s.succeeds("reload")
+	s.onWeb("backup --node web2", "succeeded", "verified")
+	s.await("an encrypted copy", func() bool { return copies(".age") > 0 })
+
+	s.check(os.RemoveAll(s.Web.Path("web3", "/var/backups/alsbot")))
+	s.onWeb("restore "+old[1], "succeeded", "/srv/shop")
 }
 
 // hasBaselineAndKeptPackages looks for the broken host's state in the store, with today's migrations and types.

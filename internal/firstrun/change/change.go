@@ -115,7 +115,7 @@ func Apply(p Present, w Wishes) (Result, error) {
 		return Result{}, fmt.Errorf("setup can't edit %s: %w", firstconfig.ConfigFile, err)
 	}
 	for _, step := range []func() error{e.addServers, e.moveStaging, e.removeHosts, e.setZone, e.setCopies, e.addSources, e.addSchedules,
-		e.setSlack, e.setPatching, e.setAll, e.setMail, e.setPing, e.encrypt, e.replaceKeys} {
+		e.setSlack, e.setPatching, e.setAll, e.setMail, e.setPing, e.setEncryption, e.replaceKeys} {
 		err = step()
 		if err == nil {
 			err = e.reload()

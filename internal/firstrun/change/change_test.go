@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/age"
 	"github.com/google/go-cmp/cmp"
 
 	"alsbot/config"
@@ -70,15 +71,19 @@ var (
 
 func firstDay() Wishes {
 	return Wishes{Servers: []Server{server("stage1"), server("web1"), server("web2"), server("db1", shop)},
-		Staging: Names{Adds: []string{"stage1"}}, Copies: "/mnt/nas/alsbot", Patch: new("0 3 * * Thu"), Zone: "Europe/Berlin"}
+		Staging: Names{Adds: []string{"stage1"}}, Copies: "/mnt/nas/alsbot", Patch: new("0 3 * * Thu"), Zone: "Europe/Berlin",
+		Encrypt: ageKey.String()}
 }
+
+var ageKey, _ = age.GenerateX25519Identity()
 
 func readme(t *testing.T) string {
 	text, err := os.ReadFile("../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(text)[1])
+	config := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(text)[1]
+	return strings.ReplaceAll(string(config), "age1…", ageKey.Recipient().String())
 }
 
 func rulesOf(cfg *config.Config) (all []string) {
@@ -87,9 +92,9 @@ func rulesOf(cfg *config.Config) (all []string) {
 	}
 	for _, c := range cfg.Clusters {
 		all = append(all, fmt.Sprintln(c.Name, c.HostNames(), c.Backup.Sources, c.Backup.Fetch, c.OS.OnFailure, c.OS.RemoveOldKernels, c.Channel,
-			cfg.ApprovalOf(c.Name).Effects))
+			cfg.ApprovalOf(c.Name).Effects, c.Backup.AgeRecipients))
 	}
-	return slices.Sorted(slices.Values(append(all, cfg.Store.Snapshots.To...)))
+	return slices.Sorted(slices.Values(slices.Concat(all, cfg.Store.Snapshots.To, cfg.Store.Snapshots.AgeRecipients)))
 }
 
 // Other tests play many weeks with the README's config. They speak for setup only while both are alike.
@@ -103,7 +108,8 @@ func TestSetupWritesTheConfigOfTheReadmeInOneCallOrInMany(t *testing.T) {
 	for name, calls := range map[string][]Wishes{
 		"at once": {atOnce},
 		"step by step": {
-			{Servers: []Server{server("web1")}, Copies: "/srv/copies", Zone: "UTC"}, {Patch: new("0 4 * * Mon")}, {Slack: team},
+			{Servers: []Server{server("web1")}, Copies: "/srv/copies", Zone: "UTC", Encrypt: ageKey.String()},
+			{Patch: new("0 4 * * Mon")}, {Slack: team},
 			{Servers: []Server{server("web2"), server("old1", site), server("stage1"), server("db1", shop)}}, {Remove: []string{"old1"}},
 			{Staging: Names{Adds: []string{"stage1"}}}, {Copies: "/mnt/nas/alsbot", Zone: "Europe/Berlin", Patch: new("0 3 * * Thu")},
 		},
@@ -178,7 +184,7 @@ func TestACallChangesOnlyTheLinesThatItAsksFor(t *testing.T) {
 >- {name: patching, cluster: production, cron: "0 3 * * Thu", command: os patch, report: daily}`},
 		"ALS and a bastion": {Wishes{Servers: []Server{core, far}}, `>- name: als*>identity_file: /etc/alsbot/id_ecdsa*>- name: production-2*` +
 			`>via: ["ops@gate:22"]*backup-production-2*backup-als*patch install*--tested-on staging*`},
-		"this machine": {Wishes{Servers: []Server{own}}, `>- ops*>- {paths: [/etc], exclude: [/etc/alsbot]}
+		"this machine": {Wishes{Servers: []Server{own}}, `>- ops*
 >os: {reboot_self: true}`},
 	} {
 		p := present(t, day.Text)
@@ -206,24 +212,15 @@ func TestWithYesAnEditedConfigGetsNoSourceForAKnownHost(t *testing.T) {
 }
 
 func TestALaterCallKeepsWhatAnEarlierOneProtects(t *testing.T) {
-	own := server("ops")
-	own.IsOwn = true
-	for want, calls := range map[string][]Wishes{
-		"{paths: [/etc], on: [web2, db1, web3]}": {{Ignore: Names{Adds: []string{"web1:/etc"}}}, {Servers: []Server{server("web3")}}},
-		"{paths: [/etc], exclude: [/etc/alsbot]}": {{Servers: []Server{own}, Staging: Names{Adds: []string{"ops"}}},
-			{Servers: []Server{own}, Staging: Names{Clears: true, Adds: []string{"stage1"}}}},
-	} {
-		r := applied(t, present(t, ""), firstDay())
-		for _, w := range calls {
-			r = applied(t, present(t, r.Text), w)
-		}
-		if !strings.Contains(r.Text, want) {
-			t.Errorf("%q is missing in:\n%s", want, r.Text)
-		}
+	r := applied(t, present(t, ""), firstDay())
+	r = applied(t, present(t, r.Text), Wishes{Ignore: Names{Adds: []string{"web1:/etc"}}})
+	r = applied(t, present(t, r.Text), Wishes{Servers: []Server{server("web3")}})
+	if want := "{paths: [/etc], on: [web2, db1, web3]}"; !strings.Contains(r.Text, want) {
+		t.Errorf("%q is missing in:\n%s", want, r.Text)
 	}
 
 	spared := strings.Replace(readme(t), "  - name: production\n", "  - name: production\n    os: {never_reboot: [web2]}\n", 1)
-	r := applied(t, present(t, spared), Wishes{Staging: Names{Adds: []string{"web2"}}, Paths: Names{Adds: []string{"/etc"}}})
+	r = applied(t, present(t, spared), Wishes{Staging: Names{Adds: []string{"web2"}}, Paths: Names{Adds: []string{"/etc"}}})
 	if staging, _ := r.Config.Cluster("staging"); !slices.Equal(staging.OS.NeverReboot, []string{"web2"}) || len(r.NamedPaths) > 0 {
 		t.Errorf("`--paths none` would remove %q from:\n%s", r.NamedPaths, r.Text)
 	}

@@ -2,12 +2,8 @@ package change
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
-
-	"filippo.io/age"
 
 	"alsbot/config"
 	"alsbot/internal/machine/coverage"
@@ -17,7 +13,7 @@ import (
 	"alsbot/internal/setup/yamledit"
 )
 
-// This file says where copies and snapshots go, and encrypts them.
+// This file says where copies and snapshots go.
 
 // copiesOf returns the first location of a config's copies or snapshots, or "".
 func copiesOf(cfg *config.Config) string {
@@ -121,48 +117,4 @@ func (e *editor) setBucket() {
 		e.doc.Delete(at("s3", "secret_key"))
 	}
 	e.deleteIfEmpty(at("s3"))
-}
-
-// encrypt gives a key to the copies and the snapshots that have none. The service keeps the identity, so that restores need no person.
-func (e *editor) encrypt() error {
-	if e.Encrypt == "" {
-		return nil
-	}
-	if copiesOf(e.Config) == "" {
-		return errors.New("the config has no copies to encrypt. Add --copies")
-	}
-	var plain []yamledit.Path
-	for _, cl := range e.Config.Clusters {
-		if len(cl.Backup.AgeRecipients) == 0 && len(cl.Backup.Fetch) > 0 {
-			plain = append(plain, e.pathOf(cl, "backup"))
-		}
-	}
-	hasKey := func(cl config.Cluster) bool { return len(cl.Backup.AgeRecipients) > 0 }
-	if len(plain) > 0 && !slices.ContainsFunc(e.Config.Clusters, hasKey) { // Later clusters then inherit the key.
-		plain = []yamledit.Path{at("defaults", "backup")}
-	}
-	if snapshots := e.Config.Store.Snapshots; len(snapshots.To) > 0 && len(snapshots.AgeRecipients) == 0 {
-		plain = append(plain, at("store", "snapshots"))
-	}
-	if len(plain) == 0 {
-		return nil
-	}
-	identities, err := age.ParseIdentities(strings.NewReader(cmp.Or(e.present.Identity, e.Encrypt)))
-	if err != nil {
-		return fmt.Errorf("%s has no age identity. Move it away", firstconfig.OfAge)
-	}
-	identity, isUsual := identities[0].(*age.X25519Identity)
-	if !isUsual {
-		return fmt.Errorf("%s has a kind of key that setup doesn't know. Go on by hand, as docs/reference/copies.md shows", firstconfig.OfAge)
-	}
-	for _, path := range plain {
-		if e.doc.Get(path) == nil {
-			e.doc.Set(path, "\nage_recipients: []")
-		}
-		e.doc.Set(path.To("age_recipients"), yamledit.List(identity.Recipient().String()))
-		e.doc.Set(path.To("age_identity"), "file:"+firstconfig.OfAge)
-	}
-	e.Secrets[firstconfig.OfAge] = cmp.Or(e.present.Identity, e.Encrypt+"\n")
-	e.Notes = append(e.Notes, "New copies and snapshots are encrypted. Earlier ones stay as they are, until retention removes them.")
-	return nil
 }

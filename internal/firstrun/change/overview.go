@@ -29,7 +29,9 @@ type Overview struct {
 	Ignore       []string
 	Copies, Zone string
 
-	HasSlack, HasTarget, HasPing, IsEncrypted bool
+	HasSlack, HasTarget, HasPing bool
+	// IsUndecided is true if a location waits for a choice about encryption. KeysUnsaved is admin.keys_unsaved.
+	IsUndecided, KeysUnsaved bool
 }
 
 // Host is a plain host or a core.
@@ -74,12 +76,11 @@ func (o Overview) Host(s firstconfig.Server) (h Host, isKnown bool) {
 // Describe returns the overview of a config. isOwn recognizes the alsbot host.
 func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 	o := Overview{Copies: copiesOf(cfg), Zone: cfg.Clusters[0].Zone, HasSlack: cfg.HasSlack(), HasTarget: len(cfg.Notify) > 0,
-		IsEncrypted: true}
+		IsUndecided: len(cfg.Undecided()) > 0, KeysUnsaved: cfg.Admin.KeysUnsaved}
 	o.HasPing = slices.ContainsFunc(cfg.Schedules, func(s config.Schedule) bool { return s.Ping != "" })
 	for _, cl := range cfg.Clusters {
 		staging := isStaging(cfg, cl)
 		o.Ignore = prose.Unique(append(o.Ignore, cl.Backup.Ignore...))
-		o.IsEncrypted = o.IsEncrypted && (len(cl.Backup.Fetch) == 0 || len(cl.Backup.AgeRecipients) > 0)
 		for _, s := range routines(cfg, cl) {
 			o.Patches = append(o.Patches, Patch{Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: staging,
 				IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: flagAll.MatchString(s.Command)})

@@ -10,7 +10,6 @@ import (
 	"alsbot/internal/machine/coverage"
 	"alsbot/internal/machine/source"
 	"alsbot/internal/planning/configured"
-	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/setup/yamledit"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs"
@@ -66,7 +65,7 @@ func (e *editor) sourceList(cl config.Cluster) yamledit.Path {
 
 func (e *editor) addSources() error {
 	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.ignore, e.merge, e.addFinds, e.useRestic, e.fitDisks,
-		e.excludeOwnFiles, e.findTrees} {
+		e.excludeCopies, e.findTrees} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -197,8 +196,8 @@ func (e *editor) writeSources(cl config.Cluster, sources []source.Source) {
 	}
 }
 
-// excludeOwnFiles keeps the key to all hosts, and the copies themselves, out of the backups of the alsbot host.
-func (e *editor) excludeOwnFiles() error {
+// excludeCopies keeps the copies out of the backups of the alsbot host.
+func (e *editor) excludeCopies() error {
 	for _, cl := range e.backedUp() {
 		own := e.ownHosts(cl)
 		for k, s := range configured.Sources(cl) {
@@ -208,10 +207,10 @@ func (e *editor) excludeOwnFiles() error {
 			if !slices.ContainsFunc(hostsOf(cl, s), isDue) {
 				continue
 			}
-			for _, dir := range append([]string{firstconfig.Directory}, cl.Backup.Fetch...) {
+			for _, dir := range cl.Backup.Fetch {
 				if hasBelow(s, dir) && s.ExcludedBy(dir) == "" {
 					e.include(e.sourceList(cl).To(k, "exclude"), dir)
-					e.Notes = prose.Unique(append(e.Notes, dir+" stays out of the backups, because it has alsbot's own keys or copies."))
+					e.Notes = prose.Unique(append(e.Notes, dir+" stays out of the backups, because it has alsbot's copies."))
 				}
 			}
 		}

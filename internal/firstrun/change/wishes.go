@@ -25,8 +25,11 @@ type Wishes struct {
 	Bucket *Bucket
 	// Exports has HOST:PATH for each host on whose disk the copies are.
 	Exports []string
-	// Encrypt has a new age identity. It is used unless the service has one.
-	Encrypt string
+	// Encrypt has a new age identity. It is used unless the service has one. NoEncrypt allows plain copies.
+	Encrypt   string
+	NoEncrypt bool
+	// KeysUnsaved lets that identity take effect before it is saved elsewhere. KeysSaved confirms that it is.
+	KeysUnsaved, KeysSaved bool
 
 	Zone string
 	// Patch is a cron line, or "" for never. All says whether the schedules install all updates.

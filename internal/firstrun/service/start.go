@@ -23,6 +23,7 @@ import (
 	"alsbot/internal/planning/configured"
 	"alsbot/internal/setup/firstconfig"
 	"alsbot/internal/text/printed"
+	"alsbot/jobs"
 	"alsbot/runs"
 )
 
@@ -57,7 +58,7 @@ func CanRun(ctx context.Context) error {
 
 // start goes on after a failed check, so that a wrong mail server doesn't keep the hosts without a backup.
 func (root Root) start(ctx context.Context, known []string) error {
-	cfg, err := Load()
+	cfg, err := config.LoadWithoutSecrets(firstconfig.ConfigFile, environment(), jobs.CheckCommands)
 	if err != nil {
 		return err
 	}
@@ -71,7 +72,10 @@ func (root Root) start(ctx context.Context, known []string) error {
 		return failure
 	}
 	for _, verb := range []string{"enable", "reload-or-restart"} {
-		if exec.CommandContext(ctx, "systemctl", verb, Name).Run() != nil {
+		err := exec.CommandContext(ctx, "systemctl", verb, Name).Run()
+		// A mistake in a schedule fails the check and the reload, but the service takes the config.
+		hasOnlyBrokenSchedule := len(cfg.Broken) > 0 && exec.CommandContext(ctx, "systemctl", "is-active", Name).Run() == nil
+		if err != nil && !hasOnlyBrokenSchedule {
 			log, _ := exec.CommandContext(ctx, "journalctl", "--unit", Name, "--lines", "8", "--output",
 				"cat").Output() // The advice stands without it.
 			return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s", strings.Join(printed.Lines(log), "\n  "))

@@ -8,6 +8,7 @@ type NoteKind string
 // The notes about a backup.
 const (
 	NoPath       NoteKind = "path"         // A path of the source didn't exist.
+	Secret       NoteKind = "secret"       // A path of the source is one of alsbot's own secrets, which no backup has.
 	Emptied      NoteKind = "emptied"      // A path had no files, and an earlier backup has some.
 	Empty        NoteKind = "empty"        // A path had no files, and nothing is wrong with that.
 	MayBeEmpty   NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
@@ -96,6 +97,8 @@ var meanings = []meaning{
 		fix: "Repair the replication, or back up the primary."},
 	{kind: NoPath, class: Gap, words: "it lacks these paths, which didn't exist: %s",
 		fix: "If a path is lost, restore it. Otherwise correct `paths` or `on` in backup.sources."},
+	{kind: Secret, class: Gap, words: "it lacks these paths, because alsbot's own secrets stay out of every backup: %s",
+		fix: "Remove them from backup.sources, and save them as docs/host-backups.md#save-alsbots-own-keys shows."},
 	{kind: Emptied, class: Gap, words: "it lacks the files of these paths, which had become empty: %s",
 		fix: "Mount or restore what is missing, and back up again."},
 	{kind: Unmounted, class: Gap, words: "it lacks the files of %s, where no disk is mounted",

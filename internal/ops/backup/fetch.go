@@ -51,7 +51,7 @@ func fetchOperation(
 			"It also does this automatically after every verified backup.\n" +
 			"A copy gets its final name only when its SHA-256 matches the archive's. " +
 			"If an unencrypted copy to a directory is interrupted, alsbot resumes it.\n" +
-			"If backup.age_recipients is set, alsbot encrypts each copy before writing it.\n" +
+			"alsbot encrypts each copy to backup.age_recipients before writing it, unless the config has `encrypt: false`.\n" +
 			"On plain hosts, the ID of a run stands for all verified files of that run.",
 		Proof:   "the copy has the recorded size and SHA-256.",
 		Example: "backups fetch k3v9t2 @prod",
@@ -180,6 +180,10 @@ func fetchFindings(c model.Cluster, a backups.Archive, rs model.Results) []model
 
 // destinationProblem says why a place can't take a copy now.
 func destinationProblem(c model.Cluster, a backups.Archive, to model.Host) (model.Finding, bool) {
+	if to.Undecided {
+		return model.Finding{Level: model.Stop, Text: "no copies go to " + to.Dir + " until the config chooses whether to encrypt them",
+			Fix: model.Advice{Text: backups.ChooseEncryption("`backup` of @" + c.Name)}}, true
+	}
 	if to.Silent {
 		return model.Finding{Level: model.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
 			Fix: model.Advise("Check its server.")}, true

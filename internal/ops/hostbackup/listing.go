@@ -81,7 +81,7 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 		}
 	}
 	if hasStacks(sources) {
-		l.addStacks(sources, lastLayouts(recorded), h.ownDirectories(c))
+		l.addStacks(sources, lastLayouts(recorded), append(h.ownDirectories(c), c.Secrets.On(h.isOwn).Paths...))
 	}
 	l.claimDataDirectories(sources)
 

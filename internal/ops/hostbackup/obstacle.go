@@ -32,12 +32,14 @@ var makeRoom = model.Advise("Make room there. alsbot leaves a tenth of each disk
 
 // problems has the words for each problem that the scripts print. What the script has printed as `why` follows them.
 var problems = map[string]obstacle{
-	"sudo":       {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
-	"directory":  {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
-	"cleanup":    {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
-	"throwaway":  {"the throw-away container couldn't be removed", model.Advise("Check Docker there. The next backup tries again.")},
-	"path":       {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
-	"inside":     {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
+	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
+	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
+	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
+	"throwaway": {"the throw-away container couldn't be removed", model.Advise("Check Docker there. The next backup tries again.")},
+	"path":      {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
+	"inside":    {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
+	"secret": {"alsbot's own secrets stay out of every backup",
+		model.Advise("Remove that path from backup.sources, and save it as docs/host-backups.md#save-alsbots-own-keys shows.")},
 	"excluded":   {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
 	"switch":     {why: "it couldn't be put in its place"},
 	"set_beside": {why: "it couldn't get its name"},

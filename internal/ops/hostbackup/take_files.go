@@ -58,6 +58,8 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 			}
 		}
 	}
+	secrets := c.Secrets.On(l.isOwn)
+	patterns = append(patterns, secrets.Patterns(part.Paths)...)
 	part.Layout.Excluded = patterns
 	for _, pattern := range patterns {
 		args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
@@ -74,7 +76,10 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 	}
 	for _, listed := range part.Paths {
 		mayBeHollow := slices.ContainsFunc(apart, func(c claim) bool { return source.IsWithin(c.path, l.facts.Real(listed)) })
-		if !l.followsServer(*part) && !mayBeHollow {
+		switch {
+		case secrets.Has(listed):
+			args = append(args, "--secret")
+		case !l.followsServer(*part) && !mayBeHollow:
 			args = append(args, l.ifEmpty(listed)...)
 		}
 		args = append(args, listed)

@@ -20,12 +20,12 @@ var journalScript = nodescript.Load("host/journal.sh")
 var stepJournal = model.StepID{Key: "journal", Label: "read the journal"}
 
 var logsOnHosts = model.Operation{
-	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true,
+	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true, Confidential: true,
 	Summary: "show the end of a service's journal or a container's log, with passwords hidden",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the end of a service's journal"},
 	Detail: "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host.\n" +
 		"If a unit and a container have the same name, NAME means the unit, and NAME.container the container. " +
-		"NAME.site means the web server's error log for that site.",
+		"NAME.site means the web server's error log for that site.\n" + forWhom,
 	Example: "logs nginx --node web1 @prod",
 	Params:  []model.Param{{Name: "UNIT", Kind: model.KindUnit, Help: "a unit of systemd or a container of Docker, such as nginx"}},
 	Flags:   []model.Flag{{Name: model.FlagNode, Kind: model.KindHost, Help: "only this host; default: all hosts"}},

@@ -16,16 +16,18 @@ import (
 
 var stepLogs = model.StepID{Key: "logs", Label: "read the end of the logs"}
 
+const forWhom = "A log may have secrets that alsbot doesn't recognize, so you need operator or approver access."
+
 // Logs is the operation `logs`, which shows the end of the logs of a role or a process, or of a service's journal.
 var Logs = model.Both(logsOnALS, logsOnHosts)
 
 var logsOnALS = model.Operation{
-	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true,
+	Name: "logs", Family: familySupport, Effect: model.FixedEffect(model.Read), Survey: true, Confidential: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
 	Listing: model.Listing{Topic: model.TopicCheck, Rank: 20, Text: "the last lines of a log"},
 	Detail: "Without --node, alsbot reads up to three nodes that have the process or role, and prefers nodes where it is down. " +
 		"It reads all other logs on the core.\n" +
-		"The answer shows the last lines. The run's output has up to 200 lines from each node.",
+		"The answer shows the last lines. The run's output has up to 200 lines from each node.\n" + forWhom,
 	Example: "logs dea @prod",
 	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Optional: true,
 		Help: "a process or a role; default: the eight newest logs"}},

@@ -122,8 +122,6 @@ func incompleteOutput(r model.Result) string {
 	return "the answer from " + model.NodeName(r.Node) + " is incomplete: " + err.Error()
 }
 
-var quotations = regexp.MustCompile(`“[^”]*”`)
-
 // firstUnmet has the rules of an Expect. reason is "" if the result meets e and all of e.Also. If reason is the Else of one of
 // them, unmet is that one.
 func firstUnmet(e model.Expect, r model.Result) (reason string, unmet model.Expect) {
@@ -131,7 +129,7 @@ func firstUnmet(e model.Expect, r model.Result) (reason string, unmet model.Expe
 	// Not everyone may see this output, so the reason quotes none of it.
 	if e.Private {
 		last = ""
-		r.Trouble = quotations.ReplaceAllString(r.Trouble, "“…”")
+		r.Trouble = printed.WithoutQuotations(r.Trouble)
 	}
 	switch {
 	// A step that didn't run has the zero Result.

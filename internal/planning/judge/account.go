@@ -29,7 +29,7 @@ func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []
 			bad = true
 		// The step has no exit status, for example after a timeout. If it hung at a prompt, the text about the prompt says more.
 		case result.Trouble != "" && !cause.AtPrompt:
-			first = model.Finding{Text: "The run stopped at “" + step.Name + "”: " + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
+			first = model.Finding{Text: `The run stopped at "` + step.Name + `": ` + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
 			bad = true
 		default:
 			first = model.Finding{Text: prose.Capitalized(cause.Text), Fix: cause.Fix}

@@ -175,7 +175,7 @@ func failedCheck(checks []model.Step, rs model.Results) Health {
 		case isContact(s):
 			return Health{Why: f.Reason, Fix: f.Fix, Silent: true}
 		default:
-			return Health{Why: "the check “" + s.Name + "” failed (" + f.Reason + ")", Fix: f.Fix, Unasked: r.Unreachable}
+			return Health{Why: `the check "` + s.Name + `" failed (` + f.Reason + ")", Fix: f.Fix, Unasked: r.Unreachable}
 		}
 	}
 	return Health{}

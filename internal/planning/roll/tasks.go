@@ -85,7 +85,7 @@ func stopIfForNobody(p *model.Plan, c model.Cluster) {
 	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
 		for _, word := range t.For {
 			if !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return isFor(c, model.Task{For: []string{word}}, node) }) {
-				p.Findings.Stop("The roll's step “"+t.Name+"” is for "+word+", and @"+c.Name+" has no such node",
+				p.Findings.Stop(`The roll's step "`+t.Name+`" is for `+word+", and @"+c.Name+" has no such node",
 					model.Advise("Correct its `for` in the config. To see the nodes, type %s.", c.Command("nodes")))
 			}
 		}

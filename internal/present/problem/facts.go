@@ -32,6 +32,8 @@ type Facts struct {
 	Unreviewed []Review
 	// Freeze describes the freeze that holds, if any.
 	Freeze string
+	// Broken has the schedules that don't run because of a mistake, with one entry for each.
+	Broken []Mistake
 	// Maintenance is true if the last reading has found that mode on.
 	Maintenance bool
 	// Watched has what the hourly watch has found. Only a kind that the other facts lack is added.
@@ -78,6 +80,11 @@ type Contact struct {
 	Fix string
 }
 
+// Mistake is what keeps a schedule from running.
+type Mistake struct {
+	Schedule, Text string
+}
+
 // Review is a run that has started without an approval.
 type Review struct {
 	ID, By, Command string
@@ -91,6 +98,8 @@ type Backups struct {
 	// Take is the command that backs the cluster up, and Places the number of locations for copies.
 	Take   model.Typed
 	Places int
+	// IsUndecided is true if the config hasn't chosen whether to encrypt the copies.
+	IsUndecided bool
 	// Former is set if only a former core has a good backup.
 	Former *backups.Archive
 	// IsFirstDay is true while a new cluster may be without a backup.

@@ -219,6 +219,9 @@ func (s *search) findMissingCopies() {
 	behind := first.Behind(b.Now)[0]
 	w := Words{Text: fmt.Sprintf("backup %s has %s%s", first.Good.Run, count, andMore(lacking)), Brief: "a backup has " + count,
 		Next: model.Typed(next + " @" + s.Cluster), ByHand: "Check that " + behind.Place + " is reachable, and has room."}
+	if b.IsUndecided && behind.Newest.IsZero() {
+		w.ByHand = backups.ChooseEncryption("`backup` of @" + s.Cluster)
+	}
 	if !behind.Newest.IsZero() {
 		w.Text += fmt.Sprintf(", and the newest copy in %s is %s old", behind.Place, prose.Age(b.Now, behind.Newest))
 	}

@@ -42,6 +42,14 @@ func findFreeze(s *search) {
 	}
 }
 
+func findBrokenSchedules(s *search) {
+	for _, m := range s.Broken {
+		brief := "the schedule " + m.Schedule + " doesn't run"
+		s.add(BrokenSchedule, "", m.Schedule, Words{Text: brief + ": " + m.Text, Brief: brief,
+			ByHand: "Correct the config, then run `alsbot reload` on the alsbot host.", Next: s.command("schedule", "list")})
+	}
+}
+
 // findWatched adds what only the hourly watch knows, and dates the rest by it.
 func findWatched(s *search) {
 	for _, w := range s.Watched {

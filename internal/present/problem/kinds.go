@@ -49,6 +49,10 @@ const (
 	Snapshots    Kind = "snapshots"
 	MailRefused  Kind = "mail-refused"
 	TokenRefused Kind = "token-refused"
+
+	Unencrypted    Kind = "unencrypted"
+	KeysUnsaved    Kind = "keys-unsaved"
+	BrokenSchedule Kind = "broken-schedule"
 )
 
 // Rank orders problems everywhere, the lowest first.
@@ -181,6 +185,10 @@ func init() {
 			over: "alsbot's store has a snapshot again"},
 		MailRefused:  {word: "mail", level: NeedsYou, rank: RankRest, telling: ByRun},
 		TokenRefused: {word: "token", level: NeedsYou, rank: RankUnreachable, over: "Slack accepts alsbot's token again"},
+
+		Unencrypted:    {word: "encryption", level: NeedsYou, rank: RankLoss, over: "the config has chosen about encryption"},
+		KeysUnsaved:    {word: "keys", level: NeedsYou, rank: RankLoss, over: "alsbot's keys are saved elsewhere"},
+		BrokenSchedule: {word: "schedule", level: NeedsYou, rank: RankBackup, over: "no schedule has a mistake any more", join: joinTexts},
 	}
 }
 
@@ -195,8 +203,10 @@ func (k Kind) Screen() Screen { return kinds[k].screen }
 // Telling returns how people learn of the kind.
 func (k Kind) Telling() Telling { return kinds[k].telling }
 
-// CanBeMuted is false for a kind that keeps changes waiting until a person has acted.
-func (k Kind) CanBeMuted() bool { return !kinds[k].blocks && k != Frozen && k != Doubt }
+// CanBeMuted is false for a kind that keeps changes waiting until a person has acted, and for keys whose loss would cost all copies.
+func (k Kind) CanBeMuted() bool {
+	return !kinds[k].blocks && k != Frozen && k != Doubt && k != KeysUnsaved
+}
 
 // IsReminded reports whether the channel hears of the kind once a day where there is no daily report. What is down gets no reminder,
 // and the scheduled reads speak for the updates.

@@ -151,8 +151,9 @@ func Alone(f Facts, kind Kind, w Words) List {
 
 // finders has a function for each family of kinds. Their order is that of problems with the same rank.
 var finders = []func(*search){
-	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns, findBackups,
-	findOldCode, findSilentNode, findWatched, findMaintenance, findUpdates, findUnrated, findReleases, findLosses, findDoubts,
+	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns,
+	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findWatched, findMaintenance, findUpdates, findUnrated, findReleases,
+	findLosses, findDoubts,
 }
 
 // search collects the problems of one cluster.
@@ -206,7 +207,7 @@ func (s *search) finish() List {
 		p := &s.all[i]
 		p.Words = s.withRepair(p.Kind, p.Words)
 		p.Since = cmp.Or(p.Since, s.FirstTold[p.Subject])
-		if until := s.mutedUntil(*p); !until.IsZero() && p.Level != Chosen && !kinds[p.Kind].blocks {
+		if until := s.mutedUntil(*p); !until.IsZero() && p.Level != Chosen && !kinds[p.Kind].blocks && p.Kind != KeysUnsaved {
 			p.Level, p.MutedUntil = Known, until
 		}
 	}

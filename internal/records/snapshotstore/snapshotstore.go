@@ -21,6 +21,8 @@ type Location struct {
 	Good  time.Time `json:"good,omitzero"`
 	Size  int64     `json:"size,omitempty"`
 	Empty bool      `json:"empty,omitempty"`
+	// Encrypted is true if that snapshot is encrypted.
+	Encrypted bool `json:"encrypted,omitempty"`
 	// Point is where the filesystem of a directory was mounted then; "" if that was /.
 	Point string `json:"point,omitempty"`
 	// Failing is the time of the first attempt that has failed since, and Why the reason for the last one.

@@ -23,7 +23,7 @@ admin: {socket: %[2]s}
 store:
   path: %[1]s
   # With a daily snapshot on another machine, "alsbot recover" brings these records back: see docs/recovery.md.
-  # snapshots: {to: [/mnt/nas/alsbot], keep: 14}
+  # snapshots: {to: [/mnt/nas/alsbot], age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key"}
 
 # What restarts something needs the approval of a second person, in Slack: see docs/slack.md.
 # Until Slack is connected, remove the # from the last line here to patch and reboot without approval.
@@ -47,6 +47,8 @@ const healthCheck = `    # alsbot updates one host at a time, and continues only
 const backupSources = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/host-backups.md.
     # backup:
     #   fetch: /mnt/nas/alsbot   # copies that outlast the hosts
+    #   age_recipients: [age1…]  # their key, from "age-keygen -o backup.key"; or write "encrypt: false"
+    #   age_identity: file:/etc/alsbot/backup.key
     #   sources:
     #     - {paths: [/etc]}
     #     - {postgresql: all, on: %s}
@@ -58,11 +60,11 @@ const schedules = `
 #   - {name: %s, cluster: %s, cron: "30 6 * * *", command: %s}
 #   - {name: morning, cron: "0 8 * * *", command: daily}
 
-# Alerts go into the log. This target also gets some of them by mail, and the daily report: see docs/notices.md.
+# Alerts go into the log. This target also gets them by mail, and the daily report: see docs/notices.md.
 # notify:
 #   - name: me
 #     url: "smtp://localhost:25/?from=alsbot@example.com&to=me@example.com"
-#     on: [daily, failed, lost, unconfirmed, missed, overdue, unreachable, roles_down]
+#     on: [daily, failed, lost, unconfirmed, missed, overdue, unreachable, roles_down, problem]
 `
 
 // Text returns the config.

@@ -73,6 +73,14 @@ func Quotation(s string, n int) string {
 	return "“" + quotes.ReplaceAllString(strings.Map(plainQuote, s), "'") + "”"
 }
 
+// quotation matches the result of Quotation, also if a cut has taken its end.
+var quotation = regexp.MustCompile(`“[^”\n]*”?`)
+
+// WithoutQuotations returns a text in which each result of Quotation is empty, for readers who may not see what a node has printed.
+func WithoutQuotations(text string) string {
+	return quotation.ReplaceAllLiteralString(text, "“…”")
+}
+
 // quotes matches apostrophes in a row, which look like the mark that ends a quotation.
 var quotes = regexp.MustCompile(`'{2,}`)
 

@@ -190,6 +190,11 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 	if err := rs.RequireRole(ctx, by, role, req.Cluster); err != nil {
 		return err
 	}
+	if op.Confidential && !req.Dry {
+		if err := rs.requireOperatorOrApprover(ctx, by, req.Cluster); err != nil {
+			return err
+		}
+	}
 	if ok, err := rs.MayRequest(ctx, by, op, Cached); err != nil {
 		return rs.LookupFailed(by, err)
 	} else if !ok {
@@ -210,6 +215,14 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 			Next: model.Advise("Add --reason \"…\"")}
 	}
 	return nil
+}
+
+func (rs *Rights) requireOperatorOrApprover(ctx context.Context, by runs.Principal, cluster string) error {
+	refusal := rs.RequireRole(ctx, by, reply.Operator, cluster)
+	if refusal == nil || rs.RequireRole(ctx, by, reply.Approver, cluster) == nil {
+		return nil
+	}
+	return refusal
 }
 
 // MayRequest reports whether a person is on the `who` list of a procedure. An operation without that list is open to everybody.

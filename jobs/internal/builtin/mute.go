@@ -141,7 +141,7 @@ func (c call) muteEnd(s subject) (until time.Time, err error) {
 	again := exampleOf(c.req, "14d")
 	switch {
 	case s.isBlocking:
-		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " can't be muted, because a person has to decide about that run",
+		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " can't be muted, because only a person can end it",
 			Next: model.Advise("To see the next step, type %s", model.Typed("problems"))}
 	case c.req.Has(flagFor) == c.req.Has(flagUntil):
 		return until, &model.Refusal{Text: needsEnd, Next: again}

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"alsbot/internal/text/dpkglines"
 
 	"alsbot/internal/model"
+	"alsbot/internal/present/mask"
 	"alsbot/internal/present/runview"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/promotion"
@@ -80,6 +82,7 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+	r = c.readable(ctx, r)
 	waits, err := c.Queues.Waiting(ctx, r.ID)
 	others, unread := promotion.Finder{Config: c.Config, Store: c.Store, Rights: c.Rights, Commands: c.Commands}.Of(ctx, r)
 	if unread != nil { // The record says so, and is shown anyway.
@@ -118,20 +121,47 @@ const maxOutputShown = 6000
 // mayRead refuses the output of a read to a person who may not request that read. Local users are exempt, because `alsbot output`
 // prints it for them anyway.
 func (h *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
-	if r.Effect != model.Read || by.Source == runs.FromLocal || h.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
+	op, isKnown := h.Commands.Find(r.Request.Operation)
+	isOwn := h.Rights.SamePerson(by, r.By) && !op.Confidential
+	if r.Effect != model.Read || by.Source == runs.FromLocal || isOwn || reply.ForAllClusters(r.Request) {
 		return nil
 	}
-	if r.OnGroup() { // The person sees all its clusters, so only a procedure's list `who` can be in the way.
-		r.Request.Cluster = r.Members[0].Cluster
-		if c, known := h.Config.Cluster(r.Request.Cluster); known {
-			r.Request.Cluster = c.Name
+
+	clusters := []string{r.Request.Cluster}
+	if r.OnGroup() {
+		clusters = nil
+		for _, m := range r.Members {
+			c, _ := h.Config.Cluster(m.Cluster) // The cluster may have been renamed.
+			clusters = append(clusters, cmp.Or(c.Name, m.Cluster))
 		}
 	}
-	op, ok := h.Commands.Find(r.Request.Operation)
-	if !ok { // The operation is gone, so its access rules are unknown.
-		return h.Rights.RequireRole(ctx, by, reply.Operator, r.Request.Cluster)
+
+	for _, cluster := range clusters {
+		if !isKnown { // The operation is gone, so its access rules are unknown.
+			return h.Rights.RequireRole(ctx, by, reply.Operator, cluster)
+		}
+		r.Request.Cluster = cluster
+		if err := h.Rights.Authorize(ctx, by, op, r.Request); err != nil {
+			return err
+		}
 	}
-	return h.Rights.Authorize(ctx, by, op, r.Request)
+	return nil
+}
+
+// readable returns a run with masked secrets, and without the answer of a read that the person may not request.
+func (c call) readable(ctx context.Context, r runs.Run) runs.Run {
+	if r.Verdict != nil && c.mayRead(ctx, c.By, r) != nil {
+		r.Verdict = &model.Verdict{Outcome: r.Verdict.Outcome, Summary: "Only those who may request this command can see its answer."}
+		r.Members = slices.Clone(r.Members)
+		for i := range r.Members {
+			r.Members[i].Verdict = nil
+		}
+	}
+
+	if c.Config.HasProcedure(r.Request.Operation) {
+		return r
+	}
+	return mask.NewCleaner(c.Config.Secrets()...).Run(r)
 }
 
 func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
@@ -151,6 +181,9 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	}
 	if size == 0 {
 		return reply.Answer{Text: fmt.Sprintf("Run %s has printed nothing. To see its state, type `run %s`.", r.ID, r.ID)}, nil
+	}
+	if !c.Config.HasProcedure(r.Request.Operation) {
+		out = []byte(mask.NewCleaner(c.Config.Secrets()...).Secrets(string(out)))
 	}
 	var says []string
 	if c.By.Source != runs.FromLocal { // On the command line, programs read the output, so it gets no title.

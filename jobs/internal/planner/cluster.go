@@ -51,7 +51,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		Asked: r.Asked,
 		Now:   time.Now().UTC().Round(0), Starts: expectedStart(r),
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
-		MaxSize: int64(c.Backup.MaxSize), KeepOnHost: c.Backup.FilesOnHost(),
+		MaxSize: int64(c.Backup.MaxSize), KeepOnHost: p.Config.KeepOnHostNow(c),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 		Kind: configured.Kind(c), Nodes: reach.Hosts(c), Roll: rollOf(p.Config, c), OS: identity.OSOf(p.Config, c),
 		OwnBootID: ownhost.BootID(), SystemdBootID: ownhost.SystemdBootID(),
@@ -90,8 +90,9 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		cluster.Sources = configured.Sources(c)
 		cluster.Ignore, cluster.MaxPause = c.Backup.Ignore, c.Backup.MaxPause
 		cluster.Recipients = c.Backup.AgeRecipients
-		for _, dir := range c.Backup.Fetch {
-			cluster.CopyTo = append(cluster.CopyTo, offsite.Room(ctx, p.Config, dir))
+		cluster.Secrets = configured.Secrets(p.Config)
+		if cluster.CopyTo, err = p.destinations(ctx, c); err != nil {
+			return cluster, err
 		}
 	}
 	if err := p.findMissing(ctx, op, r); err != nil {
@@ -131,6 +132,25 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	}
 	cluster.Busy, err = p.holder(ctx, r)
 	return cluster, err
+}
+
+// destinations returns the state of each location of a cluster's copies.
+func (p *Planner) destinations(ctx context.Context, c config.Cluster) (all []model.Host, err error) {
+	var closed []string
+	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
+		closed, err = offsite.ClosedToCopies(tx, p.Config, c)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, dir := range c.Backup.Fetch {
+		to := offsite.Room(ctx, p.Config, dir)
+		to.Undecided = slices.Contains(closed, dir)
+		all = append(all, to)
+	}
+	return all, nil
 }
 
 // Promotions returns the finder of other clusters' patches.

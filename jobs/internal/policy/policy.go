@@ -129,7 +129,9 @@ func sendsBackup(cfg *config.Config, operation string) bool {
 // AnswersPrivately reports whether the result of a read is shown only to the person who typed it.
 func (p Rules) AnswersPrivately(a reply.Ask, req model.Request, effect model.Effect) bool {
 	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
-	if effect != model.Read && !req.Dry || !person || a.Origin.Thread != "" { // A mention is answered in its thread, which others see.
+	// A mention is answered in its thread, which others see.
+	isInThread := a.Origin.Thread != "" && !p.OperationOf(req).Confidential
+	if effect != model.Read && !req.Dry || !person || isInThread {
 		return false
 	}
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {

@@ -61,7 +61,7 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 		return false, err
 	}
 	in, _ := w.Config.Cluster(r.Request.Cluster)
-	if !isHeld && in.Backup.FilesOnHost() == r.Cluster.KeepOnHost && backup.HasCopies(a, in.Backup.Fetch, readings) {
+	if !isHeld && w.Config.KeepOnHostNow(in) == r.Cluster.KeepOnHost && backup.HasCopies(a, in.Backup.Fetch, readings) {
 		return false, nil
 	}
 	r.Steps[i].Started = time.Now().UTC().Round(0)

@@ -129,7 +129,7 @@ func TestASequenceHasARowForEachClusterThatItReached(t *testing.T) {
 
 func TestRoutineBackupsAreCountedAndTheirFailuresListed(t *testing.T) {
 	sweep.Slow(t)
-	config := bubble.Config{Backup: "fetch: " + t.TempDir(),
+	config := bubble.Config{Backup: "encrypt: false, fetch: " + t.TempDir(),
 		More: `schedules: [{name: nightly, cluster: prod, cron: "0 3 * * *", command: export cluster}]`}
 	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		b.Sleep(day)

@@ -21,7 +21,7 @@ func TestAProducedFileIsTheBackupOfHosts(t *testing.T) {
   - {name: load, summary: s, effect: change, params: [{name: DUMP, kind: backup, files: "*.dump"}],
      steps: [{name: a, on: web1, run: [cmp, /etc/passwd, "{DUMP}"]}], verify: [{name: v, on: web1, run: ["true"]}]}
 schedules: [{name: nightly, cluster: web, cron: "10 9 * * *", command: dump, catch_up: 1h}]`, dir))
-	options.Config.Cluster = fmt.Sprintf("backup: {directory: %q, fetch: %q}", dir, copies)
+	options.Config.Cluster = fmt.Sprintf("backup: {directory: %q, encrypt: false, fetch: %q}", dir, copies)
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		b.Web.SetDown("web2", true)
 		b.Sleep(40 * time.Minute)

@@ -193,7 +193,7 @@ func TestASearchOutlastsARestartAndEndsWithACancel(t *testing.T) {
 	t.Parallel()
 	nas := t.TempDir()
 	var isSlow atomic.Bool
-	options := oneHostWithSources(fmt.Sprintf("fetch: %q", nas), "")
+	options := oneHostWithSources(fmt.Sprintf("encrypt: false, fetch: %q", nas), "")
 	options.Between = func(nodes executor.Runner) executor.Runner { return lateAnswer{nodes, &isSlow} }
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		u := uploads{b, t}

@@ -194,7 +194,7 @@ func TestARetypedBackupProtectsAPatchOnlyWithAllItsHosts(t *testing.T) {
 func TestAHostThatDiesInItsBackupCostsNoOtherBackup(t *testing.T) {
 	sweep.Slow(t)
 	copies := t.TempDir()
-	keys := fmt.Sprintf("fetch: %q, keep: {last: 1, daily: 0, weekly: 0, monthly: 0}", copies)
+	keys := fmt.Sprintf("encrypt: false, fetch: %q, keep: {last: 1, daily: 0, weekly: 0, monthly: 0}", copies)
 	options := withSources("", keys, `schedules: [{name: backup, cluster: web, cron: "10 9,10 * * *", command: backup}]`)
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		b.Sleep(time.Hour)

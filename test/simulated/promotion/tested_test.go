@@ -85,7 +85,7 @@ func configOfTheManual(t *testing.T) bubble.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts := regexp.MustCompile("(?s)(defaults:.*)clusters:\n(.*?)```").FindStringSubmatch(string(page))
+	parts := regexp.MustCompile("(?s)(defaults:.*)clusters:\n(.*?)```").FindStringSubmatch(scene.WithAgeKey(string(page)))
 	return bubble.Config{More: "watch: {every: 0}", Clusters: func(b *bubble.Bubble) string {
 		b.Web.ReplayApt()
 		host := func(name string) string { return fmt.Sprintf("{name: %s, address: %q}", name, b.Web.Addr(name)) }

@@ -76,7 +76,7 @@ func TestAGroupGetsThePatchesOfARun(t *testing.T) {
 }
 
 func TestTheCopyOfAMembersBackupIsToldInTheThreadOfTheSequence(t *testing.T) {
-	o := bubble.Options{Config: bubble.Config{Backup: fmt.Sprintf("fetch: %q", t.TempDir())}}
+	o := bubble.Options{Config: bubble.Config{Backup: fmt.Sprintf("encrypt: false, fetch: %q", t.TempDir())}}
 	bubble.Test(t, o, func(t *testing.T, b *bubble.Bubble) {
 		id := b.Say(scene.Ann, "export cluster @all").Run
 		b.Ended(id, runs.Succeeded)

@@ -14,7 +14,7 @@ import (
 	"alsbot/store"
 )
 
-const inBucket = `fetch: "s3://als/web"`
+const inBucket = `encrypt: false, fetch: "s3://als/web"`
 
 // withBucket returns a host with nightly backups, a daily report and further keys of its section backup.
 func withBucket(s3 *s3test.Server, keys string) bubble.Config {
@@ -85,7 +85,7 @@ func TestALifecycleRuleRaisesOneAlert(t *testing.T) {
 func TestNoBackupLosesItsLastCopyInSilence(t *testing.T) {
 	sweep.Nightly(t)
 	dir := t.TempDir()
-	play(t, site(1, fmt.Sprintf("%s, fetch: %q, keep: {daily: 30}", shop, dir), nightly+reported), func(m team) {
+	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q, keep: {daily: 30}", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(3 * day)
 		all := m.recorded()
 		for _, b := range all[:2] {
@@ -133,7 +133,7 @@ func TestALockedBucketGetsOneWarningAndItsCopies(t *testing.T) {
 func TestThePlanSaysThatACopyIsInGlacier(t *testing.T) {
 	sweep.Nightly(t)
 	s3 := s3test.StartForBubble(t)
-	play(t, withBucket(s3, `fetch: ["s3://als/cold", "s3://als/warm"]`), func(m team) {
+	play(t, withBucket(s3, `encrypt: false, fetch: ["s3://als/cold", "s3://als/warm"]`), func(m team) {
 		m.Sleep(day)
 		b := m.recorded()[0]
 		m.loseOriginal(b)

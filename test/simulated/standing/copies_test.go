@@ -32,7 +32,7 @@ func (m team) makeUps(most int) {
 func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
 	sweep.Slow(t)
 	dir := filepath.Join(t.TempDir(), "copies")
-	play(t, site(2, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly+reported), func(m team) {
+	play(t, site(2, fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, dir), nightly+reported), func(m team) {
 		m.must(os.Mkdir(dir, 0o700))
 		m.Sleep(day)
 		m.matches(m.concerns(), "^$")
@@ -69,7 +69,7 @@ func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
 func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
 	sweep.Nightly(t)
 	dir := t.TempDir()
-	play(t, site(1, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly+reported), func(m team) {
+	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(2 * day)
 		before := len(m.Slack.Messages(scene.Prod))
 		first := m.files(1, dir+"/alsbot-*20270110T*")[0] // The health judges only the newest copy.
@@ -89,7 +89,7 @@ func TestACopyThatKeepsFailingIsTriedRarely(t *testing.T) {
 func TestNeitherCancelledNorOutdatedCopiesAreMadeUp(t *testing.T) {
 	sweep.Nightly(t)
 	dir := filepath.Join(t.TempDir(), "copies")
-	keys := fmt.Sprintf("%s, fetch: %q", shop, dir)
+	keys := fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, dir)
 	play(t, site(1, keys, nightly+reported), func(m team) {
 		m.Sleep(3 * day)
 		all := m.Runs()
@@ -110,7 +110,7 @@ func TestAnExportReachesABucketWhileADirectoryStaysAway(t *testing.T) {
 	s3 := s3test.StartForBubble(t)
 	dir := filepath.Join(t.TempDir(), "copies")
 	withKey := func(key string) bubble.Config {
-		return bubble.Config{Backup: fmt.Sprintf(`fetch: [%q, "s3://als/prod"]`, dir), More: fmt.Sprintf(
+		return bubble.Config{Backup: fmt.Sprintf(`encrypt: false, fetch: [%q, "s3://als/prod"]`, dir), More: fmt.Sprintf(
 			"watch: {every: 0}\ns3: {endpoint: %q, region: us-east-1, path_style: true, access_key: %s, secret_key: testsecret}",
 			s3.Config.Endpoint, key)}
 	}

@@ -35,7 +35,7 @@ func TestAnIncompleteBackupIsOneProblemAndStopsNothing(t *testing.T) {
 	sweep.Slow(t)
 	const thenRestart = `
   - {name: reboot, cluster: web, cron: "0 3 * * *", command: os reboot --all, report: daily}`
-	play(t, site(1, fmt.Sprintf("%s, fetch: %q", shop, t.TempDir()), nightly+thenRestart+reported), func(m team) {
+	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, t.TempDir()), nightly+thenRestart+reported), func(m team) {
 		m.moveUploads()
 		m.Sleep(2*day + time.Hour)
 
@@ -78,7 +78,7 @@ func TestAGroupGoesOnAfterAnIncompleteBackup(t *testing.T) {
 func TestDamagedCopiesAreFoundWithinAWeekAndReplaced(t *testing.T) {
 	sweep.Slow(t)
 	dir := t.TempDir()
-	play(t, site(1, fmt.Sprintf("%s, fetch: %q", shop, dir), nightly), func(m team) {
+	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, dir), nightly), func(m team) {
 		// The file server damages each new copy, and keeps its size.
 		damaged := map[string]bool{}
 		for range 8 {

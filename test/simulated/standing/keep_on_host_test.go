@@ -83,7 +83,7 @@ func TestASmallDiskLastsForTenWeeks(t *testing.T) {
 
 func playSmallDisk(t *testing.T, nights, copies int) {
 	dir := t.TempDir()
-	keys := fmt.Sprintf("%s, fetch: %q", shop, dir)
+	keys := fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, dir)
 	const schedules = nightly + rehearsedWeekly + reported
 	play(t, site(1, keys, schedules), func(m team) {
 		m.shrinkDisk()
@@ -112,7 +112,7 @@ func playSmallDisk(t *testing.T, nights, copies int) {
 
 func TestKeepOnHostFreesADiskThatIsAlreadyFull(t *testing.T) {
 	sweep.Nightly(t)
-	keys := fmt.Sprintf("%s, fetch: %q", shop, t.TempDir())
+	keys := fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, t.TempDir())
 	play(t, site(1, keys, nightly+reported), func(m team) {
 		m.shrinkDisk()
 		m.Sleep(4 * day)
@@ -133,7 +133,7 @@ func TestAFileStaysOnItsHostUntilEachCopyIsIntact(t *testing.T) {
 	sweep.Slow(t)
 	first, second := t.TempDir(), filepath.Join(t.TempDir(), "nas")
 	in := func(locations string) bubble.Config {
-		return site(1, shop+", keep_on_host: 1, fetch: "+locations, nightly+reported)
+		return site(1, shop+", keep_on_host: 1, encrypt: false, fetch: "+locations, nightly+reported)
 	}
 	play(t, in(first), func(m team) {
 		m.Sleep(day)
@@ -196,7 +196,7 @@ func TestAPruneDoesNotRelyOnWhatWasTrueAtItsStart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			keys := fmt.Sprintf("%s, fetch: %q", shop, dir)
+			keys := fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, dir)
 			options := bubble.Options{Now: time.Date(2027, 1, 9, 9, 0, 0, 0, time.UTC), Nodes: node.Options{Hosts: true},
 				Config: site(1, keys, nightly), Between: func(nodes executor.Runner) executor.Runner { return slowRemovals{nodes} }}
 			bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
@@ -268,17 +268,17 @@ func TestAnExportThatIsItsOwnCopyStays(t *testing.T) {
 	bubble.Test(t, bubble.Options{Config: bubble.Config{More: nightlyExport}}, func(t *testing.T, b *bubble.Bubble) {
 		m := team{b, t}
 		share := m.Nodes.Path(scene.Filesystem, "/mnt/nas")
-		m.Reload(bubble.Config{Backup: "keep_on_host: 1, fetch: " + share, More: nightlyExport})
+		m.Reload(bubble.Config{Backup: "keep_on_host: 1, encrypt: false, fetch: " + share, More: nightlyExport})
 		m.Sleep(2 * day)
 		info, err := os.Stat(m.files(2, share+"/helion-export-*")[0])
 		m.must(err)
 		m.See("seem to be the same directory")
 
-		m.Reload(bubble.Config{Backup: "fetch: " + t.TempDir(), More: nightlyExport})
+		m.Reload(bubble.Config{Backup: "encrypt: false, fetch: " + t.TempDir(), More: nightlyExport})
 		m.must(m.Nodes.Update(func(s *node.State) { s.Nodes[scene.Filesystem].DiskFree = 5 * info.Size() }))
 		m.Sleep(day)
 		m.See("(?s)Retention won't fit on .*keep_on_host: 2")
-		m.Reload(bubble.Config{Backup: "keep_on_host: 2, fetch: " + t.TempDir(), More: nightlyExport})
+		m.Reload(bubble.Config{Backup: "keep_on_host: 2, encrypt: false, fetch: " + t.TempDir(), More: nightlyExport})
 		m.Sleep(2 * day)
 		m.files(4, share+"/helion-export-*") // The first two are still the copies of the former location.
 	})

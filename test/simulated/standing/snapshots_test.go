@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,9 @@ import (
 )
 
 func withSnapshots(c bubble.Config, keys string) bubble.Config {
+	if !strings.Contains(keys, "age_recipients") {
+		keys += ", encrypt: false"
+	}
 	c.Store = "snapshots: {" + keys + "}"
 	return c
 }

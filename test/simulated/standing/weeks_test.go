@@ -107,7 +107,7 @@ func TestAFullDiskGetsRoomFromALowerKeep(t *testing.T) {
 func TestRecordsComeAndGoWithTheirCopies(t *testing.T) {
 	sweep.Slow(t)
 	dir := t.TempDir()
-	play(t, site(1, fmt.Sprintf("%s, fetch: %q, keep: {daily: 2, weekly: 0, monthly: 0}", shop, dir), nightly), func(m team) {
+	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q, keep: {daily: 2, weekly: 0, monthly: 0}", shop, dir), nightly), func(m team) {
 		m.Sleep(2 * day)
 		m.files(2, dir+"/.alsbot/alsbot-backup-web-web1-srv-shop-*Z.tgz.json")
 		m.must(os.RemoveAll(dir + "/.alsbot")) // The copies of an earlier release have no records.
@@ -132,11 +132,11 @@ func TestLatestNeverTakesAnotherHostsDataForALostOne(t *testing.T) {
 
 func TestABackupThatHasLeftItsHostGetsNoAdviceToFetchIt(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
-	play(t, site(1, fmt.Sprintf("%s, fetch: %q", shop, first), nightly), func(m team) {
+	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q", shop, first), nightly), func(m team) {
 		m.Sleep(day)
 		m.must(os.Remove(m.files(1, m.Web.Path("web1", "/var/backups/alsbot/web1-*"))[0]))
 		m.do("backups", runs.Succeeded)
-		m.Reload(site(1, fmt.Sprintf("%s, fetch: [%q, %q]", shop, first, second), nightly))
+		m.Reload(site(1, fmt.Sprintf("%s, encrypt: false, fetch: [%q, %q]", shop, first, second), nightly))
 		m.matches(m.concerns(), `has 1 of 2 copies \[backups take @web\]`)
 		m.do("backups take @web", runs.Succeeded)
 		m.files(1, second+"/alsbot-backup-*")

@@ -18,7 +18,7 @@ func (m team) shown(command string, want runs.State) string {
 
 func TestMessagesAboutBackupsSayWhatIsTheCase(t *testing.T) {
 	sweep.Slow(t)
-	keys := fmt.Sprintf("fetch: %q, sources: [{paths: /srv/shop}, {postgresql: all, on: web1}]", t.TempDir())
+	keys := fmt.Sprintf("encrypt: false, fetch: %q, sources: [{paths: /srv/shop}, {postgresql: all, on: web1}]", t.TempDir())
 	play(t, site(2, keys, ""), func(m team) {
 		m.must(m.Web.SetDatabase("web1", "blog", nil))
 		m.do("backup", runs.Succeeded)

@@ -35,7 +35,8 @@ func (m *team) filledIn(config string) string {
 
 // configOfReadme returns the README's config as the team has filled it in.
 func (m *team) configOfReadme() string {
-	return m.filledIn(yamlBlock.FindStringSubmatch(read(m.t, "README.md"))[1])
+	config := yamlBlock.FindStringSubmatch(read(m.t, "README.md"))[1]
+	return m.filledIn(strings.ReplaceAll(config, "age1…", m.machine.Run("age-keygen -y /etc/alsbot/backup.key")))
 }
 
 // adoptConfig gives the config that setup has written the zone of the guide's examples, and times that don't come during the test.

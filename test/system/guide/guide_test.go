@@ -50,7 +50,10 @@ func TestTheGuide(t *testing.T) {
 func TestTheStepsByHand(t *testing.T) {
 	sweep.Nightly(t)
 	t.Parallel()
-	newTeam(t).reader().follow("docs/reference/by-hand.md")
+	m := newTeam(t)
+	m.machine.AddPrograms("age", "age")
+	m.machine.Run("ln -s /opt/age/bin/age-keygen /usr/local/bin")
+	m.reader().follow("docs/reference/by-hand.md")
 }
 
 func (m *team) reader() *reader {

@@ -26,7 +26,8 @@ WantedBy=multi-user.target`
 // setUpOneServer has alsbot patch and reboot the machine that it runs on. It returns that host's name in the config.
 func (m *team) setUpOneServer() (host string) {
 	m.t.Helper()
-	m.script("alsbot setup localhost --no-slack --patch 'Thu 03:00' --mail ann@example.com --copies /mnt/nas/alsbot --yes", 0)
+	m.script("alsbot setup localhost --no-slack --patch 'Thu 03:00' --mail ann@example.com --copies /mnt/nas/alsbot --encrypt --yes", 0)
+	m.script("alsbot setup --keys-saved", 0)
 	return m.machine.Run("hostname -s")
 }
 

@@ -56,10 +56,11 @@ func (m *team) hasNotChanged(before string) {
 	}
 }
 
-// isProtected checks on the machines that each host has one key of alsbot, and that each of its backups has an equal copy.
+// isProtected checks on the machines that each host has one key of alsbot, and that each of its backups has an encrypted copy.
 func (m *team) isProtected(copies string) {
 	m.t.Helper()
-	sums := m.machine.Run(`systemctl is-enabled alsbot; systemctl is-active alsbot; sha256sum "$1"/alsbot-backup-*`, copies)
+	sums := m.machine.Run(`systemctl is-enabled alsbot; systemctl is-active alsbot
+		for copy in "$1"/alsbot-backup-*; do alsbot backup decrypt "$copy" | sha256sum; done`, copies)
 	for name := range m.servers {
 		m.server(name).Run(`[ "$(grep -c ' alsbot$' /home/deploy/.ssh/authorized_keys)" = 1 ]`)
 		for sum := range strings.SplitSeq(m.server(name).Run(`sha256sum /var/backups/alsbot/*`), "\n") {
@@ -111,7 +112,8 @@ func TestSetupAloneOnABadDay(t *testing.T) {
 	end := m.script(trusting, 0, "Protected", "/srv on web1", "Not protected", "Runs next", "backup @production", "reach nobody",
 		"No patch is scheduled", "unattended-upgrades .* web1")
 	m.isProtected("/srv/copies")
-	m.script(m.offered(end, "alsbot-keys")+"; tar -tf alsbot-keys.tgz", 0, "id_ed25519")
+	m.script(m.offered(end, "alsbot-keys")+"; tar -tf alsbot-keys.tgz", 0, "backup.key")
+	m.script(m.offered(end, "--keys-saved"), 0)
 	web.Run(m.offered(end, "Unattended"))
 
 	keys := m.machine.Run("cat /etc/alsbot/id_ed25519 /etc/alsbot/known_hosts")
@@ -175,6 +177,7 @@ func TestSetupWithSlackAndCtrlCAtEachStep(t *testing.T) {
 	m.server("web1").Write("/usr/local/bin/tar", "#!/bin/sh\ncase $* in *srv*) [ ! -e /run/hold ] || touch /run/held\n"+
 		"while [ -e /run/hold ]; do sleep 0.1; done; esac\nexec /usr/bin/tar \"$@\"\n")
 	term.answer("Go ahead?", "yes")
+	term.answer(savedIt, "yes")
 	term.await("Checking everything")
 	term.press(ctrlC)
 	term.ends(130, unfinished)
@@ -208,7 +211,7 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	m.script("alsbot setup web1 --no-slack --copies /mnt/web1", 2, `exclude: \[/srv/site/alsbot\]`, "is on a disk of web1", "add --yes")
 	m.machine.Run(`echo 127.0.1.99 self >>/etc/hosts`)
 	m.machine.Forward("127.0.1.99:22", func() string { return m.machine.Address })
-	term := m.open("alsbot setup self --no-slack --accept-host-keys --patch never --mail ann@example.com --smtp localhost:1")
+	term := m.open("alsbot setup self --no-encrypt --no-slack --accept-host-keys --patch never --mail ann@example.com --smtp localhost:1")
 	term.answer("copies go?", "/srv/a: #b")
 	term.await("can't use")
 	term.answer("copies go?", "")
@@ -234,7 +237,7 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	term.answer("Access key", bucket.Config.AccessKey.Reveal())
 	term.answer("Secret key", bucket.Config.SecretKey.Reveal())
 	term.answer("Go ahead?", "yes")
-	if text := term.ends(0, "Protected.*/etc on self", "aren't encrypted"); strings.Contains(text, "paths: [/srv/copies") {
+	if text := term.ends(0, "Protected.*/etc on self"); strings.Contains(text, "paths: [/srv/copies") {
 		t.Error("the former copies have become a source")
 	}
 	m.machine.Run(`mkdir /opt/shop /opt/old /srv/new; echo 1 | tee /opt/shop/data /opt/old/data /srv/new/data`)
@@ -270,7 +273,7 @@ func TestSetupOfALS(t *testing.T) {
 	m.script(call+" --accept-host-keys", 0, "Protected", "@prod", "Not protected", "External databases", "patch install @prod")
 	m.script(call, 0, "Protected", "@prod")
 	m.machine.Run("grep -q ecdsa /etc/alsbot/id_ecdsa.pub; ! test -e /etc/alsbot/id_ed25519")
-	m.machine.Run("tar -tzf /mnt/nas/alsbot/helion-export-prod-*.tgz")
+	m.machine.Run("alsbot backup decrypt /mnt/nas/alsbot/helion-export-prod-*.tgz.age | tar -tz")
 	if exports, err := cluster.Called("data", "export"); len(exports) != 1 {
 		t.Errorf("kato has made %d exports: %v", len(exports), err)
 	}

@@ -5,6 +5,8 @@ package guide
 import (
 	"fmt"
 	"io"
+	"mime"
+	"mime/quotedprintable"
 	"net"
 	"net/textproto"
 	"regexp"
@@ -142,7 +144,18 @@ func (m *team) says(line string) {
 }
 
 // mailbox is the mail server of the alsbot host.
-type mailbox struct{ received atomic.Int32 }
+type mailbox struct {
+	received atomic.Int32
+	mu       sync.Mutex
+	all      strings.Builder
+}
+
+// text returns all mails, without their transfer encoding.
+func (b *mailbox) text() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.all.String()
+}
 
 func (m *team) startMail() {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -163,7 +176,13 @@ func (b *mailbox) serve(conn *textproto.Conn) {
 	for line, err := conn.ReadLine(); err == nil && line != "QUIT"; line, err = conn.ReadLine() {
 		if line == "DATA" {
 			conn.PrintfLine("354 go on")
-			conn.ReadDotBytes()
+			raw, _ := conn.ReadDotBytes()
+			header, body, _ := strings.Cut(string(raw), "\n\n")
+			header, _ = new(mime.WordDecoder).DecodeHeader(header)
+			text, _ := io.ReadAll(quotedprintable.NewReader(strings.NewReader(body)))
+			b.mu.Lock()
+			b.all.WriteString(header + "\n\n" + string(text))
+			b.mu.Unlock()
 			b.received.Add(1)
 		}
 		conn.PrintfLine("250 ok")

@@ -23,7 +23,8 @@ const (
 func inUse(t *testing.T, hosts string, names ...string) *team {
 	t.Helper()
 	m := installed(t, names...)
-	m.script("alsbot setup "+hosts+" --no-slack --copies /mnt/nas --patch 'Thu 03:00' --yes", 0, "This machine gets no patches and no backups")
+	m.script("alsbot setup "+hosts+" --no-slack --no-encrypt --copies /mnt/nas --patch 'Thu 03:00' --yes", 0,
+		"This machine gets no patches and no backups")
 	m.machine.Run(`echo "$1" >>`+configFile, ownLine)
 	return m
 }
@@ -208,7 +209,7 @@ func TestLaterChoicesAndMistakesInTheConfig(t *testing.T) {
 		"access: {operator: ["+ann+"], approver: ["+bob+"]}", configFile)
 	warnings := m.script("sudo alsbot check", 2, "own_token: everyone", "approval.effects is empty")
 	m.script(wrapped(`sudo chgrp alsbot \S+ && sudo chmod \S+ \S+`).FindString(strings.Join(strings.Fields(warnings), " ")), 0)
-	m.script("sudo alsbot reload", 0, "Schedule report doesn't run", "channel")
+	m.script("sudo alsbot reload", 2, "Schedule report doesn't run", "channel")
 	if text := m.script("sudo alsbot check", 2); strings.Contains(text, "own_token") {
 		t.Errorf("the advice hasn't helped:\n%s", text)
 	}
@@ -239,6 +240,7 @@ func TestSetupOfLocalhost(t *testing.T) {
 	}
 	term.await("reboot_self: true.*from=bot@example.org.*may reboot this machine")
 	term.answer("Go ahead?", "yes")
+	term.answer(savedIt, "yes")
 	text := term.ends(0, "Protected.*/var/www on "+name, "Left out on purpose: "+name+":/var/www/cache")
 	if strings.Contains(text, "This machine gets no") || m.mail.received.Load() != 2 {
 		t.Errorf("%d mails were sent:\n%s", m.mail.received.Load(), text)

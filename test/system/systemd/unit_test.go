@@ -37,7 +37,7 @@ clusters:
     identity_file: /etc/alsbot/key
     known_hosts: /etc/alsbot/known_hosts
     hosts: [{name: web1, address: %q}]
-    backup: {sources: [{paths: [/etc/nginx]}], fetch: /srv/copies}
+    backup: {sources: [{paths: [/etc/nginx]}], encrypt: false, fetch: /srv/copies}
 `, hostbed.User, s.web1.Address))
 	s.web1.Run(`useradd --system alsbot; mkdir -m 700 /srv/copies; chown -R alsbot /etc/alsbot /srv/copies; chmod 600 /etc/alsbot/*
 		chmod 755 /usr/bin/alsbot; systemctl enable --now alsbot || ! journalctl -u alsbot`)

@@ -12,7 +12,7 @@ import (
 func setUpOneServer(t *testing.T, g *guest, deb []byte) (host string) {
 	t.Helper()
 	g.feed(t, "cat >/tmp/alsbot.deb; dpkg --install /tmp/alsbot.deb", deb)
-	t.Log(g.run(t, "alsbot setup localhost --no-slack --patch 'Thu 03:00' --yes"))
+	t.Log(g.run(t, "alsbot setup localhost --no-slack --encrypt --patch 'Thu 03:00' --yes"))
 	return g.name
 }
 

@@ -4,7 +4,7 @@
 # --place=PATH makes a path below the listed ones a place of its own, and
 # --divide=PATH does that for each direct child of a listed path. A stack may lack any of its paths.
 # --mount=PATH asks whether a disk is still mounted there. live.sh and start.pl describe the other options, which become marks too.
-# Each path may have one of the options of check_empty before it.
+# Each path may have one of the options of check_empty before it. With --secret before it, the path is left out.
 # shellcheck disable=SC2154,SC2016 # The files before this one set the variables, and perl and sh get programs in quotes.
 
 # measure writes the patterns into the file $temp/excluded, and what the paths lead to into $temp/paths. tar by itself would archive
@@ -30,10 +30,12 @@ measure() {
 	cp -- "$temp/patterns" "$temp/excluded"
 	next=
 	absent=
+	secret=
 	number=0
 	for path; do
 		case $path in --*) next=$path && continue ;; esac
 		number=$((number + 1)) option=$next next=
+		[ "$option" != --secret ] || { say note "secret $path" && secret=$path && continue; }
 		[ "$option" != --may-be-empty ] || say listed "may-be-empty $number"
 		real=$(as root readlink -e -- "$path") || { [ "$kind" = compose ] || say note "path $path"; absent="$absent $path" && continue; }
 		case $real/ in "$dir"/*) fail inside "$path" ;; esac
@@ -48,6 +50,7 @@ measure() {
 		[ -z "$skips_shares" ] || { exclude_shares "$real" && exclude_images "$real"; }
 		[ "$kind" = compose ] || check_empty "$number" "$real" "$option"
 	done
+	[ -s "$temp/paths" ] || [ -z "$secret" ] || fail secret "$secret"
 	[ -s "$temp/paths" ] || fail path "${absent# }"
 
 	# These directories have the unfinished work of runs, and the data that a restore has replaced.

@@ -1,0 +1,21 @@
+package scene
+
+import (
+	"strings"
+	"sync"
+
+	"filippo.io/age"
+)
+
+var ageKey = sync.OnceValue(func() *age.X25519Identity {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		panic(err)
+	}
+	return key
+})
+
+// WithAgeKey fills a key for the copies into a config of the manual. Each call uses the same key.
+func WithAgeKey(config string) string {
+	return strings.NewReplacer("age1…", ageKey().Recipient().String(), "file:/etc/alsbot/backup.key", ageKey().String()).Replace(config)
+}
