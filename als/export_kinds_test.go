@@ -245,8 +245,8 @@ func TestExportOfNothingInAFile(t *testing.T) {
 	}
 }
 
-// The first export of a new version of kato is compared with the last one of the old version. That
-// says so once, and what is missing stays on record.
+// The first export of a new version of kato is compared with the last one of the old version. It is
+// incomplete for as long as it lacks a part.
 func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 	c, whole, less := testCluster(), []string{"export/main-db.sql", "export/redis/b"}, []string{"export/redis/b"}
 	for i, tt := range []struct {
@@ -254,13 +254,13 @@ func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 		paths, lacks  []string
 	}{
 		{"3.2.1", "", whole, nil},
-		{"3.4.2", "It lacks parts that the last archive, made by kato 3.2.1, had: export/main-db.sql.", less, whole[:1]},
-		{"3.4.2", "", less, whole[:1]},
+		{"3.4.2", "export/main-db.sql", less, whole[:1]},
+		{"3.4.2", "export/main-db.sql", less, whole[:1]},
 		{"3.4.2", "", whole, nil},
 	} {
 		c.Version = tt.version
 		_, v := export(t, []string{"sh"}, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, holding(t, tt.paths...), 0o600)) })
-		if v.Outcome != model.Succeeded || !strings.Contains(v.Summary, tt.want) || strings.Contains(v.Summary, "It lacks") != (tt.want != "") || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
+		if (v.Outcome == model.Unconfirmed) != (tt.want != "") || !strings.Contains(v.Summary, tt.want) || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
 			t.Errorf("%d: %s: %s %q", i, v.Outcome, v.Summary, v.Archives[0].Lacks)
 		}
 		c.History.Earlier = append([]backups.Archive{earlier(strconv.Itoa(i), v.Archives[0])}, c.History.Earlier...)

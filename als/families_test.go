@@ -321,7 +321,7 @@ func TestRelocate(t *testing.T) {
 		{"not a DEA", "relocate containers /mnt/containers --node 10.0.0.11", testCluster(), good, "node 10.0.0.11 holds no containers", "", ""},
 		{"NFS", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "ext4", "nfs4", 1))}), "warn: /mnt/ebs/services is on NFS", model.Succeeded, ""},
 		{"no quotas", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(strings.Replace(place, "quotas=on", "quotas=off", 1))}), "warn: quotas are off for", model.Succeeded, ""},
-		{"until a reboot", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(place + "fstab=no\n")}), "warn: /etc/fstab doesn't mount /mnt/ebs after a reboot: the services would be missing then. Add it to /etc/fstab on the node first.", model.Succeeded, ""},
+		{"until a reboot", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(place + "fstab=no\n")}), "stop: /etc/fstab doesn't mount /mnt/ebs after a reboot: the services would be missing then. Add it to /etc/fstab on the node first.", "", ""},
 		{"not empty", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out(full)}), "stop: /mnt/ebs/services on 10.0.0.11 isn't empty", "", ""},
 		{"missing", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"place": out("state=missing\n")}), "stop: there is no directory", "", ""},
 		{"the system's", "relocate services /usr/share", testCluster(), good, "is part of the node's operating system", "", ""},

@@ -298,7 +298,11 @@ func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 				reasons = append(reasons, rule)
 			}
 		}
-		keepIfNewest("verified", "the last verified", true)
+		if a.IsIncomplete() {
+			keepIfNewest("verified", "the last usable", true)
+		} else {
+			keepIfNewest("verified", "the last verified", true)
+		}
 		if since.IsZero() {
 			since = keep.since(a.Taken())
 		}

@@ -62,6 +62,18 @@ func (v Verdict) WithAccount() Verdict {
 	return v
 }
 
+// ReportGap says that the result of a run lacks something. A run that has succeeded becomes unconfirmed, and the first gap gives it its
+// next step.
+func (v *Verdict) ReportGap(what string, fix Advice) {
+	if v.Outcome == Succeeded {
+		v.Outcome, v.Next = Unconfirmed, fix.And(v.Next)
+		v.Account.IsIncomplete = true
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, v.Account.Result)
+	}
+	v.Concern = true
+	v.Account.Wrong = append(v.Account.Wrong, prose.Capitalized(what))
+}
+
 // AddRemark adds something that people should know to the account, and marks the verdict as a Concern.
 func (v *Verdict) AddRemark(text string, next Advice) {
 	v.Warnings = append(v.Warnings, text)

@@ -84,8 +84,3 @@ func (f Find) rank() int {
 	}
 	return 2
 }
-
-// NeedsYou reports whether somebody has to decide about a find.
-func (c Cluster) NeedsYou(now time.Time) bool {
-	return slices.ContainsFunc(c.Finds, func(f Find) bool { return f.NeedsYou(now) })
-}

@@ -24,16 +24,11 @@ type Find struct {
 	hasDatabase bool // The find is a stack with a running database server.
 }
 
-// newFor is how long a find needs a person, unless it is a database.
+// newFor is how long a host may be unsearchable before that needs a person.
 const newFor = 24 * time.Hour
 
-// IsLasting reports whether the find needs a person until the config covers it.
+// IsLasting reports whether the find has a running database.
 func (f Find) IsLasting() bool { return f.Kind == Database && !f.IsStopped || f.hasDatabase }
-
-// NeedsYou reports whether somebody has to decide about the find.
-func (f Find) NeedsYou(now time.Time) bool {
-	return f.IsLasting() || f.Since.IsZero() || now.Sub(f.Since) < newFor
-}
 
 // include dates a find by another part of its data.
 func (f *Find) include(since time.Time) {

@@ -125,9 +125,9 @@ func TestWhenDataIsNews(t *testing.T) {
 	var known coverage.Survey
 	now := time.Date(2030, 1, 1, 7, 0, 0, 0, time.UTC)
 	for day, c := range []struct {
-		found    coverage.Survey
-		keys     string
-		needsYou bool
+		found coverage.Survey
+		keys  string
+		isNew bool
 	}{
 		{coverage.Survey{Items: files("/srv/a")}, "", true},
 		{coverage.Survey{Items: files("/srv/a")}, "", false},
@@ -144,8 +144,8 @@ func TestWhenDataIsNews(t *testing.T) {
 		now = now.Add(24 * time.Hour)
 		known = c.found.After(known, terms, now)
 		all := coverage.OfCluster([]string{"web1"}, map[string]coverage.Survey{"web1": known}, map[string]coverage.Terms{"web1": terms})
-		if all.NeedsYou(now) != c.needsYou {
-			t.Errorf("on day %d, it is %t that %v needs somebody", day, !c.needsYou, all.Finds)
+		if isNew := slices.ContainsFunc(all.Finds, func(f coverage.Find) bool { return f.Since.Equal(now) }); isNew != c.isNew {
+			t.Errorf("on day %d, it is %t that one of %v is new", day, isNew, all.Finds)
 		}
 	}
 }

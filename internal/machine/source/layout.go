@@ -18,6 +18,8 @@ type Layout struct {
 	Excluded []string `json:"excluded,omitempty"`
 	// Parents has the folders above the places.
 	Parents []Folder `json:"parents,omitempty"`
+	// Users has the owners of the files, up to MaxUsers. It is empty for a stack, because a container knows its users by number.
+	Users []User `json:"users,omitempty"`
 	// Accepted is the backup of the series whose small size somebody has last accepted.
 	Accepted *Accepted `json:"accepted,omitempty"`
 	// BeginsAnew is true if the archive has shrunk because whole places have gone. Earlier sizes then no longer count.
@@ -32,6 +34,15 @@ type Folder struct {
 	Names string `json:"names,omitempty"`
 	Mode  string `json:"mode"`
 }
+
+// User is an account of a host.
+type User struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+}
+
+// MaxUsers limits the users of a layout. Those with the lowest numbers count, which include the accounts of services.
+const MaxUsers = 50
 
 // Accepted is a size that stays normal for a series.
 type Accepted struct {

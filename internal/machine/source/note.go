@@ -47,6 +47,14 @@ const (
 	History      NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
 )
 
+// The notes about an export of ALS.
+const (
+	NoPart    NoteKind = "part"       // An earlier version of kato has exported a part that this export lacks.
+	OtherNode NoteKind = "other-node" // Another node has the filesystem service too, and kato reads only its own node's files.
+	Readable  NoteKind = "readable"   // The archive's filesystem ignores file modes. The subject is the mode.
+	InMemory  NoteKind = "in-memory"  // The archive's filesystem is in memory, and the archive gets no copy.
+)
+
 // The notes about a restore or a rehearsal.
 const (
 	Broken     NoteKind = "broken"     // An object has failed the load.
@@ -63,6 +71,9 @@ const (
 	Reader     NoteKind = "reader"     // An account can read the database beside the live one.
 	Tablespace NoteKind = "tablespace" // The server lacks one of these tablespaces.
 	Guessed    NoteKind = "guessed"    // A parent folder was created, and its backup has no owner and mode for it.
+	Unlinked   NoteKind = "unlinked"   // A path of the config was a link to a place, and no longer leads there.
+	NoUser     NoteKind = "no-user"    // The host lacks a user who has owned files.
+	Renumbered NoteKind = "renumbered" // Such a user has another number, and restic restores by number.
 	TarWarning NoteKind = "tar"
 )
 
@@ -141,7 +152,15 @@ var meanings = []meaning{
 		fix: "Check that root can run that program there."},
 	{kind: Uncompared, class: Gap, words: "it wasn't compared with the tables of %s, because their list couldn't be read",
 		fix: "Check the server's log, and back up again."},
+	{kind: NoPart, class: Gap, words: "it lacks these parts, which an earlier version of kato has exported: %s",
+		fix: "Check with `tar -tzf` whether the archive has them under other names."},
+	{kind: OtherNode, class: Gap, words: "it lacks the filesystem service's files on %s, because kato reads only those of one node",
+		fix: "Schedule `export node --node IP` for each of those nodes."},
 
+	{kind: Readable, class: Concern, words: "other users of its node may be able to read it, because its mode is %s",
+		fix: "Mount that filesystem so that only its owner can read it (for CIFS: file_mode=0600,dir_mode=0700), or choose another directory."},
+	{kind: InMemory, class: Concern, words: "a reboot would erase it, because %s is in memory",
+		fix: "Choose a directory on a disk, or set backup.fetch."},
 	{kind: SameDisk, class: Concern, words: "its repository would be lost together with %s, because both are on one disk",
 		fix: "Move the repository to another machine, and change backup.restic.repository."},
 	{kind: Idle, class: Concern, words: "its server receives no data from %s"},
@@ -164,6 +183,12 @@ var meanings = []meaning{
 	{kind: LeftOut, class: Gap, words: "left out: %s", fix: "Create what is missing by hand."},
 	{kind: Unfilled, class: Gap, words: "these materialized views are empty until you refresh them: %s", fix: "Refresh them."},
 	{kind: Skipped, class: Gap, words: "skipped: %s", fix: "Run those statements by hand, if you still need them."},
+	{kind: Unlinked, class: Gap, words: "the files are back, but these links to them are not: %s",
+		fix: "Move aside what is in the place of each link, and make the link with `sudo ln -sT TARGET LINK`."},
+	{kind: NoUser, class: Gap, words: "the host lacks these users, so their files belong to nobody or to somebody else: %s",
+		fix: "Create those users, and give them their files with chown."},
+	{kind: Renumbered, class: Gap, words: "these users have other numbers now, so their files belong to nobody or to somebody else: %s",
+		fix: "Give them their files with `sudo chown -R --from=OLD_NUMBER USER: FOLDER`."},
 	{kind: Reader, class: Concern, words: "these accounts can read it too, because their rights cover many databases: %s"},
 	{kind: Tablespace, class: Concern, words: "all data is in the default tablespace, because the server doesn't have all of these: %s"},
 	{kind: Moved, class: Concern, words: "these tables had a DATA DIRECTORY, and are in the server's own directory now: %s"},
@@ -195,3 +220,6 @@ func (k NoteKind) Class() Class {
 	m, _ := k.meaning()
 	return m.class
 }
+
+// IsExposure reports whether a note of this kind says that a backup is in an unsafe place. That is a problem, although the backup is whole.
+func (k NoteKind) IsExposure() bool { return k == SameDisk || k == Readable || k == InMemory }

@@ -85,7 +85,7 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 		Flags:  append(flags, archives.ContentFlags()...),
 		Checks: exportChecks,
 		Plan:   planExport,
-		Judge:  judge.ByWants(exportWording),
+		Judge:  judgeExport,
 
 		LeavesPartialChange: model.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
 	}

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/internal/machine/source"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/text/printed"
@@ -88,26 +89,47 @@ func withoutRole(c model.Cluster, part string) bool {
 	return len(c.Nodes) > 0 && !unread && slices.Contains(archives.Services, name) && len(c.NodesWith(name)) == 0
 }
 
-// exportGaps warns of data that may be missing from an archive although it is verified.
-func exportGaps(r model.Request, c model.Cluster, a backups.Archive) (gaps []model.Finding) {
-	gap := func(fix model.Advice, format string, args ...any) {
-		gaps = append(gaps, model.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
+// noteExport gives a new archive its notes, and the gaps that somebody has accepted for its series.
+func noteExport(a *backups.Archive, r model.Request, c model.Cluster, rs model.Results) {
+	for _, part := range a.Lacks {
+		a.Notes.Add(source.NoPart, part)
 	}
-	inspect := model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
-	if lacks := servicesWithoutData(r, c, a.Services); len(comparableHistory(r, c).Sizes) == 0 && len(lacks) > 0 {
-		gap(inspect, "It seems to hold no data of %s, although the cluster has such roles", prose.List(lacks))
+	for _, node := range otherFilesystemNodes(r, c) {
+		a.Notes.Add(source.OtherNode, node)
 	}
-	last := lastVerifiedOn(c.History, a.Node)
-	// Lacks has the parts that are missing since an earlier version of kato. Only those that have just disappeared are reported.
-	if news := slices.DeleteFunc(slices.Clone(a.Lacks), func(m string) bool { return !slices.Contains(last.Members, m) }); len(news) > 0 {
-		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", printed.QuotedName(last.Version, 60),
-			prose.List(printed.QuotedNames(news)))
+	if mode := openMode(rs); mode != "" {
+		a.Notes.Add(source.Readable, mode)
 	}
-	if others := otherFilesystemNodes(r, c); len(others) > 0 {
-		gap(model.Advise("To export them, type %s.", c.Command("export", "node", "--node", others[0])),
-			"It may lack the filesystem service's files on %s: kato reads only those of the node where it runs", prose.List(others))
+	if a.Mount != nil && a.Mount.InMemory() && len(c.CopyTo) == 0 {
+		a.Notes.Add(source.InMemory, a.Mount.Point)
 	}
-	return gaps
+
+	if i := slices.IndexFunc(c.History.Earlier, func(old backups.Archive) bool { return old.Verdict == backups.Verified }); i >= 0 {
+		a.AcceptedGaps = c.History.Earlier[i].AcceptedGaps
+	}
+	a.Notes = a.Notes.MarkIntended(a.AcceptedGaps, func(string) bool { return false })
+}
+
+// openMode returns the archive's mode if it lets other users in, which happens on a filesystem that ignores file modes.
+func openMode(rs model.Results) string {
+	for _, id := range []model.StepID{model.StepPrepare, stepSettle} {
+		r, _ := rs.Of(id, "")
+		// The mode looks like -rw-------, whose last six characters are the rights of the group and of others.
+		if mode := model.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
+			return mode
+		}
+	}
+	return ""
+}
+
+// doubtOfFirstExport names the services of which a first archive seems to have no data, or returns "". That is only a guess by the
+// names in the archive, and a service that nobody uses has no data.
+func doubtOfFirstExport(r model.Request, c model.Cluster, a backups.Archive) string {
+	lacks := servicesWithoutData(r, c, a.Services)
+	if len(lacks) == 0 || len(comparableHistory(r, c).Sizes) > 0 {
+		return ""
+	}
+	return "It seems to hold no data of " + prose.List(lacks) + ", although the cluster has such roles."
 }
 
 // lastVerifiedOn returns the last verified archive of a node whose parts are known.

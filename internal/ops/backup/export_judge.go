@@ -65,6 +65,7 @@ func newArchive(r model.Request, c model.Cluster, rs model.Results) (a backups.A
 	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Want.Subject.Kind == factSize
 	if a.Verdict == backups.Verified || a.OnlySmall {
 		a.Lacks = lackingParts(c, a)
+		noteExport(&a, r, c, rs)
 	}
 	return a, found
 }
@@ -186,6 +187,26 @@ func exportFigures(r model.Request, c model.Cluster, rs model.Results) []int64 {
 	return keepFigures(a, prose.ParseBytes(model.KeyValues(settle.Output)["stamp"]))
 }
 
+// judgeExport adds the notes about a verified archive to the verdict on an export.
+func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	v := judge.ByWants(exportWording)(r, c, p, rs)
+	if len(v.Archives) == 0 || v.Archives[0].Verdict != backups.Verified {
+		return v
+	}
+
+	notes := v.Archives[0].Notes
+	for _, gap := range notes.Gaps() {
+		accept := model.Advise("If the gap is intended, type %s.", c.Command("backups", "accept", c.Run))
+		v.ReportGap("Incomplete backup: "+gap.String(), model.Advice{Text: gap.Advice()}.And(accept))
+	}
+	for _, n := range notes {
+		if n.Kind.IsExposure() {
+			v.AddRemark(prose.Capitalized(n.String()), model.Advice{Text: n.Advice()})
+		}
+	}
+	return v.WithSummary()
+}
+
 // exportWording judges the archive, and words the result of the export.
 func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
 	a, found := newArchive(r, c, rs)
@@ -223,16 +244,18 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		end.Report = exportReport(a)
 		end.Archives = displacedArchives(c, a, p.Before[file].Value, named["aside"])
 		end.Done = fmt.Sprintf("Backup %s is good: %s", c.Run, prose.Size(a.Size))
-		end.More, end.Next = permissionWarning(rs)
+		if a.IsIncomplete() {
+			end.Done = fmt.Sprintf("Backup %s has %s", c.Run, prose.Size(a.Size))
+		}
 		if aside := named["aside"]; aside != "" {
 			end.More = " The file that was there is now " + printed.QuotedName(aside, 400) + "." + end.More
 		}
 		if a.Mount != nil {
 			end.More += strings.TrimSuffix(" "+archives.OtherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
 		}
-		for _, gap := range exportGaps(r, c, a) {
-			end.More += " " + gap.Text + "."
-			end.Next = gap.Fix.And(end.Next)
+		if doubt := doubtOfFirstExport(r, c, a); doubt != "" {
+			end.More += " " + doubt
+			end.Next = model.Advise("Check its contents with %s.", model.Typed("tar -tzf"))
 			end.Concern = true
 		}
 	}
@@ -302,22 +325,8 @@ func displacedArchives(c model.Cluster, a backups.Archive, was, aside string) (n
 
 // exportReport is the table of a verified archive.
 func exportReport(a backups.Archive) string {
-	return prose.Table([][]string{{"verdict", a.Verdict}, {"archive", a.Path}, {"node", model.NodeName(a.Node)},
+	return prose.Table([][]string{{"verdict", a.VerdictWord()}, {"archive", a.Path}, {"node", model.NodeName(a.Node)},
 		{"size", prose.Size(a.Size)}, {"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
-}
-
-// permissionWarning warns that other users may be able to read the archive, which happens on a filesystem that ignores file modes.
-func permissionWarning(rs model.Results) (note string, fix model.Advice) {
-	for _, id := range []model.StepID{model.StepPrepare, stepSettle} {
-		r, _ := rs.Of(id, "")
-		// The mode looks like -rw-------, whose last six characters are the rights of the group and of others.
-		if mode := model.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
-			return " Other users of its node may be able to read it: its mode is " + printed.QuotedName(mode, 10) + ".",
-				model.Advise("Mount that filesystem so that only its owner can read it (for CIFS: " +
-					"file_mode=0600,dir_mode=0700), or name a FILE in another directory.")
-		}
-	}
-	return "", model.Advice{}
 }
 
 // earlierExportWants derives the wants of an old plan from its request.

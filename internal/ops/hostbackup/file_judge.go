@@ -183,7 +183,11 @@ func (s *searched) succeed(v *model.Verdict, p model.Plan, seen map[string]strin
 	}
 	member := strings.TrimPrefix(fromHex(seen["unpacked"]), into)
 	for _, n := range slices.Concat(notesAbout(a, s.file, member), notes.AtLeast(source.Concern)) {
-		v.AddRemark("Backup "+a.Run+": "+n.String(), model.Advice{})
+		if text := "Backup " + a.Run + ": " + n.String(); n.Kind.Class() == source.Gap && !n.IsIntended {
+			v.ReportGap(text, model.Advice{})
+		} else {
+			v.AddRemark(text, model.Advice{})
+		}
 	}
 }
 

@@ -102,7 +102,7 @@ func (l *listing) remarkOnEnded(sources []source.Source) {
 		case !isWanted || l.has(part):
 		case part.Kind == source.Compose && slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() }):
 			stacks = append(stacks, part.Name())
-		case part.Database == "" || l.isClosed(part) || l.hasMoved(part):
+		case part.Database == "" || l.hasMoved(part):
 		case part.Stack != "" && !l.has(source.Part{Kind: source.Compose, Stack: part.Stack}):
 		case slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Part.Archives(part.Container()) }):
 			l.remark(findingLeftOut, "The %s on %s has the files of %s in the place of a dump", source.StackName(part.Stack), h.host, part.Container())
@@ -185,7 +185,7 @@ func (l *listing) addServer(s source.Source, one server) {
 			l.add(part, obstacle{"the user " + source.Quoted(one.login.user) + " can't read it",
 				givePassword(one.Part).And(model.Advise("Or leave the database out in backup.sources."))})
 		case isAll && l.isClosed(part):
-			l.remark(findingEnded, "The database %s on %s accepts no connections, and has no new backup", part.Name(), l.host.host)
+			l.add(part, obstacle{"it accepts no connections", model.Advise("Allow connections to it, or add it to `exclude` in backup.sources.")})
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 			part.Database = strings.ToValidUTF8(name, "?")
 			l.add(part, obstacle{"its name has a character that can't be printed", model.Advise("Rename the database, or exclude it.")})

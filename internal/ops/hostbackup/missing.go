@@ -163,7 +163,7 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	f.noteLostBackups(rs)
 	for _, work := range f.plan.Series {
 		if a, err := archives.Recorded(c, work.Backup); err == nil {
-			warnOfSnapshot(&f.plan, a, a.AdoptedFrom != "" || f.plan.Noted(notedLost) != "")
+			warnOfSnapshot(&f.plan, a, a.AdoptedFrom != "" || f.plan.Noted(notedLost) != "", isInPlace)
 		}
 	}
 	f.brief()
@@ -259,11 +259,12 @@ func (f *refill) brief() {
 		p.Findings = slices.Insert(p.Findings, 0, finding)
 	}
 	if len(coming) == 0 {
-		v.Account.Result = "No data is missing on " + f.wanted.host
-		if len(f.waits) > 0 {
-			v.Account.Result = "No data can come back on " + f.wanted.host + " yet"
-		}
-		if len(v.Account.Wrong) == 0 {
+		switch waiting := stillMissing(*p); {
+		case len(v.Account.Wrong) > 0:
+		case waiting != "":
+			p.Findings.Stop("No data can come back on "+f.wanted.host+" yet. "+waiting, p.Next)
+		default:
+			v.Account.Result = "No data is missing on " + f.wanted.host
 			p.Nothing = v.WithSummary().Summary
 		}
 		return
@@ -284,15 +285,10 @@ func (f *refill) brief() {
 	p.Brief = model.Brief{What: "Put back " + countGaps(coming) + " on " + f.wanted.host + " of @" + c.Name,
 		Risk:   "Each is absent or empty now. Nothing is overwritten.",
 		Extent: "From " + describeTimes(c, used) + ": " + prose.List(prose.Unique(names)) + "."}
-	if later := f.waiting(); len(later) > 0 {
+	if later := waitingIn(*p); len(later) > 0 {
 		p.Brief.Extent += " A second request is needed for " + countGaps(later) + "."
 	}
 	p.IfLost = model.Advise("Nothing was overwritten. To put back what is still missing, type %s.", RestoreMissing(c.Name, f.wanted.host))
-}
-
-// waiting returns the entries that wait for their containers.
-func (f *refill) waiting() []model.SeriesWork {
-	return slices.DeleteFunc(slices.Clone(f.plan.Series), func(work model.SeriesWork) bool { return work.Skip != model.SkipWaiting })
 }
 
 // describeTimes says when some backups were taken.

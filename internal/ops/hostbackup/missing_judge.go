@@ -32,9 +32,7 @@ func leftOf(p model.Plan) model.Verdict {
 		case !entries[o.why][0].IsSkipped:
 			v.Outcome, v.Next = model.Failed, v.Next.Or(o.fix)
 			v.Account.Wrong = append(v.Account.Wrong, "No restore of "+list+" on "+p.Series[0].Node+": "+o.why)
-		case entries[o.why][0].Skip == model.SkipWaiting:
-			v.Concern = true
-			v.Account.Remarks = slices.Insert(v.Account.Remarks, 0, "Still missing, until their containers exist: "+countGaps(entries[o.why]))
+		case entries[o.why][0].Skip == model.SkipWaiting: // The callers word these.
 		case entries[o.why][0].Skip == model.SkipPresent:
 			v.Account.Remarks = append(v.Account.Remarks, "Already there, and not touched: "+countGaps(entries[o.why]))
 		default:
@@ -84,7 +82,9 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	default:
 		v.Next = v.Next.And(p.Next)
 	}
-	remarkOnLinks(&v, done)
+	if waiting := stillMissing(p); waiting != "" {
+		v.ReportGap(waiting, model.Advice{})
+	}
 	notes := readNotes(rs...)
 	if kept, ok := notes.Of(source.Aside); ok {
 		v.AddRemark("The database "+kept.Names()+" has what was there for a moment", model.Advice{})
@@ -152,13 +152,15 @@ func takenPlaces(res model.Result) (paths []string) {
 	return paths
 }
 
-// remarkOnLinks names the places whose paths in the config were links. An archive has only what such a link has led to.
-func remarkOnLinks(v *model.Verdict, done []model.SeriesWork) {
-	for _, work := range done {
-		for _, p := range work.Part.Layout.Places {
-			if p.Link != "" {
-				v.AddRemark(source.Quoted(p.Link)+" led to "+source.Quoted(p.Path)+", and the files are back there. Check that link", model.Advice{})
-			}
-		}
+// waitingIn returns the entries of a plan that wait for their containers.
+func waitingIn(p model.Plan) []model.SeriesWork {
+	return slices.DeleteFunc(slices.Clone(p.Series), func(work model.SeriesWork) bool { return work.Skip != model.SkipWaiting })
+}
+
+// stillMissing says what waits for its containers, or returns "".
+func stillMissing(p model.Plan) string {
+	if waiting := waitingIn(p); len(waiting) > 0 {
+		return "Still missing, until their containers exist: " + countGaps(waiting)
 	}
+	return ""
 }

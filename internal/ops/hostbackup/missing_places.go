@@ -382,6 +382,16 @@ func (f *refill) put(b *batch, id model.StepID, further ...string) model.Step {
 			words = append(words, m.prelude)
 		}
 		words = append(words, "put="+url.QueryEscape(m.Path)+":"+url.QueryEscape(m.target))
+		if m.Link != "" {
+			words = append(words, "link="+url.QueryEscape(m.Link)+":"+url.QueryEscape(m.target))
+		}
+	}
+
+	for _, user := range b.backup.Source.Layout.Users {
+		words = append(words, "user="+url.QueryEscape(user.Name)+":"+user.ID)
+	}
+	if archives.HasSnapshot(b.backup) {
+		words = append(words, "owners=numbers")
 	}
 
 	for _, parent := range b.backup.Source.Layout.Parents {

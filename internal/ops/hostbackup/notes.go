@@ -96,20 +96,9 @@ func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Not
 		if len(v.Account.Wrong) >= model.MaxProblems || gap.IsCut() {
 			w.list(leadOfGap, gap)
 		}
-		reportGap(v, leadOfGap+gap.String(), adviceOn(gap))
+		v.ReportGap(leadOfGap+gap.String(), adviceOn(gap))
 	}
 
 	isReported := func(n source.Note) bool { return n.Kind.Class() == source.Gap && !n.IsIntended }
 	w.write(v, lead, slices.DeleteFunc(slices.Clone(notes), isReported))
-}
-
-// reportGap says that the result of a run lacks something. The first gap gives the run its next step.
-func reportGap(v *model.Verdict, what string, fix model.Advice) {
-	if v.Outcome == model.Succeeded {
-		v.Outcome, v.Next = model.Unconfirmed, fix.And(v.Next)
-		v.Account.IsIncomplete = true
-		v.Account.Touched = slices.Insert(v.Account.Touched, 0, v.Account.Result)
-	}
-	v.Concern = true
-	v.Account.Wrong = append(v.Account.Wrong, prose.Capitalized(what))
 }

@@ -475,7 +475,7 @@ func (f *replacer) brief(r model.Request) {
 		Extent: fmt.Sprintf("Backup %s: %s, %s old, with %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
 			cmp.Or(countGaps(p.Series), "no files"))}
 	p.Findings.Add(archives.Doubts(a)...)
-	warnOfSnapshot(p, a, !f.isHome() || a.AdoptedFrom != "")
+	warnOfSnapshot(p, a, !f.isHome() || a.AdoptedFrom != "", isInPlace)
 	if lost, lacks := a.Notes.Of(source.Departed); lacks && f.what.only == "" {
 		addOnce(p, model.Finding{Level: model.Warn, Key: findingGap, Text: "Backup " + a.Run + ": " + lost.String(),
 			Fix: model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node))})

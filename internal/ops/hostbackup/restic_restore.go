@@ -68,13 +68,20 @@ func probesOfRepository(c model.Cluster, from string, all ...backups.Archive) []
 }
 
 // warnOfSnapshot says what a restore from a snapshot may get wrong. isNewHost is true unless the host still has its users.
-func warnOfSnapshot(p *model.Plan, a backups.Archive, isNewHost bool) {
+// A restore that puts files in place compares their users with the host's, if the backup has recorded them.
+func warnOfSnapshot(p *model.Plan, a backups.Archive, isNewHost, isInPlace bool) {
 	s := cmp.Or(archives.SnapshotOf(a), &source.Snapshot{})
 	if s.State == source.Flawed {
 		p.Findings.Warn("The repository "+s.Repository+" is damaged, so the restore may fail", model.Advice{})
 	}
-	if s.ID != "" && isNewHost && a.Source.Kind != source.Compose { // A container knows its users by number.
+	if s.ID == "" || !isNewHost || a.Source.Kind == source.Compose { // A container knows its users by number.
+		return
+	}
+	if isCompared := isInPlace && len(a.Source.Layout.Users) > 0; !isCompared {
 		warnOnce(p, "restic restores owners by their numbers, which may be other users on a new host",
 			model.Advise("Check the owners afterwards, and correct them with chown."), "owners")
 	}
 }
+
+// isInPlace names the last argument of warnOfSnapshot.
+const isInPlace = true

@@ -84,7 +84,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	}); i >= 0 {
 		better = model.Advise("The newest backup without that fault is %s, of %s.", older[i].Run, c.FormatTime(older[i].Taken()))
 	}
-	warnOfSnapshot(p, a, a.Node != t.site.host || a.Cluster != c.Name || a.AdoptedFrom != "")
+	warnOfSnapshot(p, a, a.Node != t.site.host || a.Cluster != c.Name || a.AdoptedFrom != "", !isInPlace)
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}

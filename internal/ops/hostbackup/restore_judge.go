@@ -170,7 +170,7 @@ func repeatWarnings(v *model.Verdict, p model.Plan) {
 		isRepeated := f.Key == findingRepeated || f.Key == archives.FindingAdopted
 		switch {
 		case hasWorked && f.Key == findingGap:
-			reportGap(v, f.Text, f.Fix)
+			v.ReportGap(f.Text, f.Fix)
 		case hasWorked && isRepeated:
 			v.AddRemark(f.Text, f.Fix)
 		}

@@ -197,12 +197,26 @@ func readParents(res model.Result, kind source.Kind) (parents []source.Folder) {
 	return parents
 }
 
+// readUsers returns the owners of a new archive's files.
+func readUsers(res model.Result, kind source.Kind) (users []source.User) {
+	if kind == source.Compose {
+		return nil
+	}
+
+	for _, value := range valuesOf(res, "user") {
+		words := decodedWords(value)
+		users = append(users, source.User{ID: words[0], Name: words[1]})
+	}
+	return users[:min(len(users), source.MaxUsers)]
+}
+
 // describePlaces gives a new archive its layout. It reports whether the loss of whole places explains why the archive is too small.
 func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) (isExplained bool) {
 	layout := a.Source.Layout
 	var divided []string
 	layout.Places, divided = readPlaces(work, res.Output, c)
 	layout.Parents = readParents(res, work.Part.Kind)
+	layout.Users = readUsers(res, work.Part.Kind)
 
 	night := source.Night{At: c.PlannedAt(), HasShrunk: archives.DataSize(*a) < work.MinSize, IsOfStack: work.Part.Kind == source.Compose}
 	for _, value := range valuesOf(res, "unmounted") {

@@ -288,7 +288,7 @@ func placeFindings(probe model.Result, seen map[string]string, path, what string
 		add(model.Warn, model.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
 	}
 	if seen["fstab"] == "no" {
-		add(model.Warn, model.Advise("Add it to /etc/fstab on the node first."),
+		add(model.Stop, model.Advise("Add it to /etc/fstab on the node first."),
 			"/etc/fstab doesn't mount %s after a reboot: the %s would be missing then",
 			printed.QuotedName(seen["mount"], 100), what)
 	}

@@ -31,7 +31,7 @@ func readingStep(t model.Task, s model.Step, file string) model.Step {
 // ProducedFiles returns the files that a run's commands have made. It skips the file of a failed command, which may be partial or
 // old. The doubts report files that are too large, failed their verification, or are suspiciously small. A small file can mean
 // that the first command of a pipe failed, which a shell doesn't report.
-func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backups.Archive, doubts []string) {
+func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backups.Archive, doubts []model.Finding) {
 	for i, s := range p.Steps {
 		// Produces marks the step that reads a file. The step before it has made that file.
 		if s.Produces == "" || i == 0 {
@@ -47,7 +47,8 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 			continue
 		}
 		if c.MaxSize > 0 && bytes > c.MaxSize {
-			doubts = append(doubts, fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, prose.Size(bytes)))
+			doubts = append(doubts, model.Finding{Fix: model.Advise("If the size is right, raise backup.max_size."),
+				Text: fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, prose.Size(bytes))})
 			continue
 		}
 		a := backups.Archive{File: ConfiguredName(maker), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
@@ -63,15 +64,16 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 		if least := archives.MinSize(c); bytes < least {
 			a.Verdict = backups.Suspect
 			a.OnlySmall = !refuted
-			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
-				s.Produces, bytes, least))
+			doubt := model.Finding{Text: fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
+				s.Produces, bytes, least)}
 			if a.OnlySmall {
-				doubts = append(doubts, fmt.Sprintf("If the data has shrunk permanently, an approver can type %s.",
-					c.Command("backups accept", ids.OfFile(c.Run, a.Node, a.Path))))
+				doubt.Fix = model.Advise("If the data has shrunk permanently, an approver can type %s.",
+					c.Command("backups accept", ids.OfFile(c.Run, a.Node, a.Path)))
 			}
+			doubts = append(doubts, doubt)
 		} else if refuted {
 			a.Verdict = backups.Suspect
-			doubts = append(doubts, fmt.Sprintf("%s is suspect, and replaces no earlier backup.", s.Produces))
+			doubts = append(doubts, model.Finding{Text: s.Produces + " is suspect, and replaces no earlier backup."})
 		}
 		out = append(out, a)
 	}

@@ -39,7 +39,7 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	files, doubts := procedure.ProducedFiles(p, c, rs)
 	v.Archives = append(v.Archives, files...)
 	for _, doubt := range doubts {
-		v.AddRemark(doubt, model.Advice{})
+		v.ReportGap(doubt.Text, doubt.Fix)
 	}
 	for _, f := range p.Findings {
 		if slices.Contains(v.Account.Remarks, f.Text) {

@@ -87,6 +87,13 @@ func became(s series.State) string {
 	return "is " + s.Last
 }
 
+func lastBackupOf(s series.State) string {
+	if s.IsWhole() {
+		return "its last backup"
+	}
+	return "the last backup of " + s.String()
+}
+
 // andMore returns the end of a clause about the first of some series.
 func andMore(all []series.State) string {
 	switch len(all) {
@@ -125,14 +132,16 @@ func failedWords(failed, incomplete []series.State) Words {
 		first := incomplete[0]
 		gap := gapsOf(first)[0]
 		if len(clauses) == 0 {
-			w.Next = model.Typed(first.Command + " --node " + first.Host + " @" + first.Good.Cluster)
 			w.ByHand = gap.Advice()
+		}
+		if len(clauses) == 0 && !first.IsWhole() {
+			w.Next = model.Typed(first.Command + " --node " + first.Host + " @" + first.Good.Cluster)
 		}
 		if len(clauses) == 0 && gap.CanBeAccepted() {
 			w.Also = model.Typed("backups accept " + first.Good.Run + " @" + first.Good.Cluster)
 			w.ByHand = model.Advice{Text: w.ByHand}.And(model.Advise("If the gap is intended, type %s.", w.Also)).Text
 		}
-		clauses = append(clauses, fmt.Sprintf("the last backup of %s is incomplete%s: %s", first, andMore(incomplete), gap))
+		clauses = append(clauses, fmt.Sprintf("%s is incomplete%s: %s", lastBackupOf(first), andMore(incomplete), gap))
 	}
 
 	w.Text = strings.Join(clauses, "; ")

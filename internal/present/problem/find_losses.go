@@ -3,6 +3,7 @@ package problem
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"alsbot/internal/machine/coverage"
@@ -18,9 +19,25 @@ func findLosses(s *search) {
 	s.findVanished()
 	s.findFailedRehearsals()
 	s.findUnprotected()
+	s.findExposedBackups()
 	if host := s.Stored.Exposed; host != "" {
 		s.add(CopiesExposed, host, "", Words{Text: "the only copies of " + host + "'s backups are on the same disk as its data",
 			Next: s.command("backups"), ByHand: "Add a bucket, or a directory on another machine, to backup.fetch."})
+	}
+}
+
+// findExposedBackups finds the series whose last backup is in an unsafe place.
+func (s *search) findExposedBackups() {
+	for _, one := range s.Backups.Series {
+		if one.Good == nil {
+			continue
+		}
+
+		if i := slices.IndexFunc(one.Good.Notes, func(n source.Note) bool { return n.Kind.IsExposure() }); i >= 0 {
+			note := one.Good.Notes[i]
+			s.addSeries(CopiesExposed, one, Words{Text: lastBackupOf(one) + " isn't safe: " + note.String(), Next: s.command("backups"),
+				ByHand: note.Advice()})
+		}
 	}
 }
 
@@ -89,7 +106,7 @@ func joinRehearsals(_ List, all []Problem) Words {
 	return w
 }
 
-// findUnprotected finds the data without a backup. A find that had become quiet before alsbot followed problems stays so.
+// findUnprotected finds the data without a backup.
 func (s *search) findUnprotected() {
 	for _, f := range s.Coverage.Finds {
 		host := ""
@@ -99,9 +116,6 @@ func (s *search) findUnprotected() {
 		p := s.add(NoBackup, host, nameOfFind(f), Words{Text: "no backup of " + f.String(), Cause: f.Cure(), Next: s.command("backups"),
 			ByHand: f.BySetup(), IsAlwaysShown: true})
 		p.Since, p.row = f.Since, f.String()
-		if !f.NeedsYou(cmp.Or(s.Stored.Began, s.Now)) {
-			p.Level = Noted
-		}
 	}
 	for _, d := range s.Coverage.Doubts {
 		if d.NeedsYou(s.Now) {

@@ -170,7 +170,7 @@ func init() {
 		NoBackup: {word: "no-backup", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the config covers %s now",
 			join: joinFinds},
 		Unsearched:    {word: "search", level: NeedsYou, rank: RankRest, screen: OnBackups, over: "%s can be searched again", join: joinTexts},
-		CopiesExposed: {word: "exposed", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the copies are on another disk"},
+		CopiesExposed: {word: "exposed", level: NeedsYou, rank: RankLoss, screen: OnBackups, over: "the backups are in a safe place"},
 
 		Updates:     {word: "updates", level: NeedsYou, rank: RankUpdates, screen: OnUpdates, monitored: "patches"},
 		UpdatesHeld: {word: "held", level: NeedsYou, rank: RankRest, screen: OnUpdates, monitored: "patches"},

@@ -105,7 +105,7 @@ func TestFiveStacksComeBackFromEncryptedCopiesAfterARecovery(t *testing.T) {
 	n.Run("mkdir /srv/blog; echo 'to do' >/srv/blog/README")
 	n.Run("docker volume create --label com.docker.compose.project=paper --label com.docker.compose.volume=media paper_media")
 	s.do("backup", runs.Failed, "there is no container shop-db-1", "Gone from web1: stack forge, stack proxy and stack shop")
-	first := s.do(lacksOnWeb1, runs.Succeeded, "until their containers exist: 1 volume and 3 databases", "never puts /etc in place")
+	first := s.do(lacksOnWeb1, runs.Unconfirmed, "until their containers exist: 1 volume and 3 databases", "never puts /etc in place")
 	s.follow(first)
 	s.equal("the running containers", n.Run("docker ps --format '{{.Names}}' | sort | xargs"), "blog-db-1 paper-db-1 shop-db-1")
 	n.AwaitStacks()

@@ -350,7 +350,7 @@ func TestStacksComeBackFromRestic(t *testing.T) {
 	s.ends(runs.NewID(s.do("backup", runs.Succeeded, `stack shop +verified.* in restic`).ID+"/backups fetch"), runs.Succeeded)
 	s.do("backups rehearse latest", runs.Succeeded, `stack blog +restic has read all data`)
 	s.wipe()
-	s.follow(s.do(lacksOnWeb1, runs.Succeeded, "until their containers exist: 1 volume and 3 databases"))
+	s.follow(s.do(lacksOnWeb1, runs.Unconfirmed, "until their containers exist: 1 volume and 3 databases"))
 	n.AwaitStacks()
 	s.follow(s.do(lacksOnWeb1, runs.Succeeded, "Put back 1 volume and 3 databases"))
 	s.equal("what the applications see", n.DataOfStacks(), before)

@@ -164,7 +164,7 @@ func TestALargeTreeHasTenNightsAndComesBack(t *testing.T) {
 	s.Restart()
 	s.do(lacksOnWeb1, runs.Failed, "restic isn't installed")
 	n.Run("mv /root/restic /usr/bin")
-	s.do(lacksOnWeb1, runs.Succeeded, "Put back 1 folder on web1", "owners by their numbers")
+	s.do(lacksOnWeb1, runs.Succeeded, "Put back 1 folder on web1")
 	s.equal("the tree", n.Run(photos), before)
 	s.night(runs.Succeeded)
 	s.equal("what is left", n.Run("find /srv /var/backups -maxdepth 2 -name '.alsbot-*'"), "")

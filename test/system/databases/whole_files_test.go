@@ -184,3 +184,66 @@ func TestAFolderIsReplacedWithoutWhatItsArchiveLeavesOut(t *testing.T) {
 	s.do("restore "+r.Request.Arg(0)+" --of /var/www/blog --replace --node web2", runs.Succeeded, "on web2")
 	s.equal("the blogs", n.Run("cat /var/www/blog/post")+" "+s.Nodes[1].Run("cat /var/www/blog/post"), "own post")
 }
+
+func TestALinkOfTheConfigComesBackOrTheRestoreSaysSo(t *testing.T) {
+	sweep.Nightly(t)
+	s := newSite(t, 1, "sources: [{paths: [/opt/site]}]")
+	n := s.web1
+	n.Run("mkdir -p /data/site; echo welcome >/data/site/index.html; ln -s /data/site /opt/site")
+	s.do("backup", runs.Succeeded)
+
+	n.Run("rm -r /data/site /opt/site")
+	s.do(lacksOnWeb1, runs.Succeeded, "Put back 1 folder")
+	s.equal("the site", n.Run("cat /opt/site/index.html"), "welcome")
+
+	n.Run("rm -r /data/site /opt/site; mkdir /opt/site; echo default >/opt/site/index.html")
+	s.do(lacksOnWeb1, runs.Unconfirmed, "/opt/site -> /data/site")
+}
+
+func TestARestoreNamesTheUsersWhoDoNotGetTheirFiles(t *testing.T) {
+	sweep.Nightly(t)
+	t.Parallel()
+
+	nights := func(s site, ofRenumbered runs.State, words string) {
+		n := s.web1
+		n.Run("useradd --uid 4001 app; mkdir -p /srv/photos; echo 1 >/srv/photos/own; chown app /srv/photos/own")
+		s.do("backup", runs.Succeeded)
+
+		n.Run("rm -r /srv/photos; userdel app")
+		s.do(lacksOnWeb1, runs.Unconfirmed, "lacks these users.*app")
+		n.Run("rm -r /srv/photos; useradd --uid 4002 app")
+		s.do(lacksOnWeb1, ofRenumbered, words)
+	}
+
+	t.Run("tar", func(t *testing.T) {
+		s := siteWith(t, options(1, "sources: [{paths: [/srv/photos]}]"))
+		nights(s, runs.Succeeded, "Put back")
+		s.equal("the owner", s.web1.Run("stat -c %U /srv/photos/own"), "app")
+	})
+	t.Run("restic", func(t *testing.T) {
+		s := newTwoHosts(t)
+		s.change(ofTheGuide(t))
+		nights(s.site, runs.Unconfirmed, `app \(was 4001, is 4002\)`)
+	})
+}
+
+func TestAClosedDatabaseFailsUntilItIsExcluded(t *testing.T) {
+	sweep.Nightly(t)
+	s := newSite(t, 1, "sources: [{postgresql: all}]")
+	s.web1.Run("cd /; runuser -u postgres -- psql -c 'create database old allow_connections false'")
+	s.do("backup", runs.Failed, "old.*accepts no connections", "exclude")
+
+	s.Reconfigure(options(1, "sources: [{postgresql: all, exclude: [old]}]"))
+	s.do("backup", runs.Succeeded)
+}
+
+func TestASourceThatNamesAlsbotsSecretsGetsTheRest(t *testing.T) {
+	sweep.Nightly(t)
+	s := newSite(t, 1, "sources: [{paths: [/etc/alsbot, /opt/site]}]")
+	s.web1.Run("mkdir -p /etc/alsbot /opt/site; echo key >/etc/alsbot/id; echo welcome >/opt/site/index.html")
+	r := s.do("backup", runs.Unconfirmed, "own secrets stay out of every backup: /etc/alsbot")
+	s.equal("the archive", s.archived(r), "opt/site/index.html")
+
+	s.Reconfigure(options(1, "sources: [{paths: [/etc/alsbot/id]}]"))
+	s.do("backup", runs.Failed, "own secrets stay out of every backup")
+}

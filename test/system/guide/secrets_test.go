@@ -110,8 +110,8 @@ func TestASingleServerKeepsItsKeysOutAndComesBack(t *testing.T) {
 
 	m.machine.Run("rm -r /var/www")
 	m.loseAlsbotAndRecover()
-	restore := m.offered(m.script("alsbot setup localhost --yes", 0, "taken no new backup"), "--missing")
-	m.script(restore+" --yes", 0, "Put back")
+	m.script("alsbot setup localhost --yes", 0, "/var/www doesn't exist")
+	m.script("sudo alsbot restore latest --missing --yes", 0, "Put back")
 	if back := m.machine.Run("cat /var/www/shop/.env"); back != mark {
 		t.Errorf("the site has %q", back)
 	}

@@ -61,7 +61,7 @@ func TestAHostWithFiveStacksIsSetUpChangedAndLost(t *testing.T) {
 	m.script("ssh-keygen -R web1", 0)
 	m.script("sudo ssh-keygen -f /etc/alsbot/known_hosts -R web1 && sudo chmod 644 /etc/alsbot/known_hosts", 0)
 	restore := m.offered(m.script("alsbot setup web1 --accept-host-keys --yes", 0, "taken no new backup"), "--missing") + " --yes"
-	m.pasteOnWeb1(m.script(restore, 0, "Put back", "until their containers exist: 1 volume and 3 databases"))
+	m.pasteOnWeb1(m.script(restore, 5, "until their containers exist: 1 volume and 3 databases", "Put back"))
 	m.server("web1").AwaitStacks()
 	m.pasteOnWeb1(m.script(restore, 0, "Put back 1 volume and 3 databases"))
 

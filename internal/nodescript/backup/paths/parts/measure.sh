@@ -118,8 +118,8 @@ check_empty() {
 # survey walks what tar will read. It writes the places into $temp/places, and "UID GID PATH" for each SQLite database into $temp/databases.
 survey() {
 	# shellcheck disable=SC2046 # The files' texts come in quotes.
-	walk -printf '%d %y %s %p\0' <"$temp/paths" | as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/paths/perl/contents.pl) \
+	walk -printf '%d %y %s %U %p\0' <"$temp/paths" | as root perl -e $(cat backup/perl/walk.pl) -e $(cat backup/paths/perl/contents.pl) \
 		"$(cat "$temp/covered")" "$(cat "$temp/marks")" "$kind" >"$temp/contents" || note unsurveyed perl
-	sed -En '/^(place|parent|others|unmounted)=/p' "$temp/contents" >"$temp/places"
+	sed -En '/^(place|parent|user|others|unmounted)=/p' "$temp/contents" >"$temp/places"
 	sed -n 's/^sqlite=//p' "$temp/contents" >"$temp/databases"
 }

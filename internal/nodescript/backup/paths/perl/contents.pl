@@ -1,9 +1,10 @@
-# Reads "DEPTH TYPE SIZE PATH" for all that tar will read, in the order of find. The arguments are the paths of all sources, the
+# Reads "DEPTH TYPE SIZE UID PATH" for all that tar will read, in the order of find. The arguments are the paths of all sources, the
 # lines place=PATH and divide=PATH, and the kind of the source.
 #
 # It prints "place=PATH TYPE FILES BYTES MOUNT INODE" for each place, without the places below it. A place is a listed path, a marked one,
 # a mount point, or a child of a divided path. "others=PATH COUNT" counts the children of such a path that are no places, and
 # "parent=PATH UID:GID MODE USER:GROUP" describes each folder above a place. "unmounted=PATH" answers a line mount=PATH.
+# "user=UID NAME" names each owner of a file.
 #
 # It notes the links that lead out of all sources, apart from those into the system's own directories, and the places that a restore
 # has left unfinished. It prints "sqlite=UID GID PATH" for each SQLite database. Such a file has whole pages, so few files are opened.
@@ -23,11 +24,12 @@ sub can_divide {
   return;
 }
 
-my (@places, @open, $is_root, $divides);
+my (@places, @open, $is_root, $divides, %is_owner);
 $/ = "\0";
 while (<STDIN>) {
   chomp;
-  my ($depth, $type, $size, $path) = split / /, $_, 4;
+  my ($depth, $type, $size, $owner, $path) = split / /, $_, 5;
+  $is_owner{$owner} = 1;
   pop @open while @open and $open[-1]{depth} >= $depth;
   if ($depth == 0) {
     $is_root = $is_marked{"divide=$path"};
@@ -79,6 +81,11 @@ for my $path (sort keys %is_parent) {
   my ($mode, $uid, $gid) = (lstat $path)[2, 4, 5] or next;
   my $names = join ":", map encoded($_), scalar getpwuid $uid, scalar getgrgid $gid;
   printf "parent=%s %d:%d %o %s\n", encoded($path), $uid, $gid, $mode & 07777, $names;
+}
+
+for my $uid (sort { $a <=> $b } keys %is_owner) {
+  my $name = getpwuid $uid;
+  print "user=$uid ", encoded($name), "\n" if defined $name;
 }
 
 print "unmounted=", encoded($_), "\n" for grep { !$filesystem{$_} } map /^mount=(.*)/, keys %is_marked;
