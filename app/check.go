@@ -122,8 +122,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 
 // connect checks Slack and all clusters at once, and reports the results in the order of the config.
 func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
-	warnings := &connectionWarnings{nodes: map[string][]string{}}
-	exec := executor.New(slog.New(warnings))
+	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // the process ends here
 	results := make([]chan findings, len(cfg.Clusters))
 	for i, cl := range cfg.Clusters {
@@ -139,9 +138,6 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 	}
 	for _, found := range results {
 		c.retell(<-found)
-	}
-	for _, text := range warnings.lines() {
-		c.say("warn", "ssh", "%s", text)
 	}
 }
 

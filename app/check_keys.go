@@ -45,7 +45,7 @@ func keysOnly(file string, identities *config.Identities) executor.Target {
 }
 
 // key checks the keys of a target. A problem with the content of an identity_file is only a warning, because only a
-// login can prove it. --connect tries that login.
+// login can prove it. --connect tries that login. A DSA key is known never to work.
 func (c *checker) key(ctx context.Context, what string, keys executor.Target) {
 	if err := canOpenKey(keys.IdentityFile); err != nil {
 		c.bad(what, fmt.Errorf("identity_file: %w", err))
@@ -53,7 +53,7 @@ func (c *checker) key(ctx context.Context, what string, keys executor.Target) {
 	}
 	login, err := keys.Login(ctx)
 	switch {
-	case err != nil && keys.IdentityFile == "":
+	case err != nil && keys.IdentityFile == "", errors.Is(err, executor.ErrDSAKey):
 		c.bad(what, err)
 	case err != nil:
 		c.say("warn", what, "%v", err)

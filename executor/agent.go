@@ -54,17 +54,40 @@ func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) 
 			return !sameKey(plainKey(s.PublicKey()), plainKey(public)) && !certifies(s.PublicKey(), public)
 		})
 	}
-	l.signers = signers
-	if len(signers) > 0 {
+	l.signers = l.withoutDSA(signers)
+	if len(l.signers) > 0 {
 		return nil
 	}
+
 	l.close()
+	if len(signers) > 0 {
+		return refuseDSALogin(l.file, "the SSH agent at "+socket+" has only DSA keys for this login")
+	}
+
 	file := "KEY"
 	if l.file != "" {
 		file = privateFile(l.file)
 	}
 	return keyError(l.file, fmt.Sprintf("%s, and the SSH agent at %s %s", why, socket, lacks), nil).
 		advised("run %s with that socket in SSH_AUTH_SOCK; alsbot needs no restart", "ssh-add "+file)
+}
+
+// withoutDSA returns the agent's keys that alsbot may offer. If it leaves out a DSA key, a failed login and `alsbot check` say so.
+func (l *login) withoutDSA(held []ssh.Signer) []ssh.Signer {
+	var usable []ssh.Signer
+	for _, s := range held {
+		if !isDSA(s.PublicKey()) {
+			usable = append(usable, s)
+		}
+	}
+
+	wouldBeOffered := l.identities == nil || !l.identities.Only
+	if len(usable) < len(held) && wouldBeOffered {
+		skipped := refuseDSALogin("", "it is a DSA key")
+		skipped.Doing = "skipping a key of the SSH agent at " + l.agent.socket
+		l.skipped = append(l.skipped, skipped)
+	}
+	return usable
 }
 
 // askAgent connects to the agent and returns its keys.

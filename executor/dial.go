@@ -116,12 +116,7 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 	var keyShown atomic.Bool
 	checkHost := func(_ string, _ net.Addr, key ssh.PublicKey) error {
 		keyShown.Store(true)
-		err := hosts.checkHost(ep.Addr, key)
-		if cert, ok := key.(*ssh.Certificate); ok && err == nil && len(cert.ValidPrincipals) == 0 && len(hosts.authorities(ep.Addr)) > 0 {
-			p.log.Warn("the host certificate names no host, so its key could pass for every host of that authority", "node", ep.Addr,
-				"fix", "sign it again with `ssh-keygen -h -n NAME`")
-		}
-		return err
+		return hosts.checkHost(ep.Addr, key)
 	}
 	greeted := &greetedConn{Conn: nc}
 	conn, channels, requests, err := ssh.NewClientConn(greeted, ep.Addr, &ssh.ClientConfig{

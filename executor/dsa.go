@@ -2,22 +2,20 @@ package executor
 
 import (
 	"bytes"
-	"crypto/dsa"  //nolint:staticcheck // Releases have logged in with such keys.
-	"crypto/sha1" //nolint:gosec // SSH defines DSA only with this hash.
-	"encoding/asn1"
 	"encoding/base64"
 	"encoding/pem"
-	"io"
-	"math/big"
-	"slices"
+	"errors"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 )
 
-// This file keeps logins with DSA keys working, which the SSH library has dropped. The library only passes a login's public key on, so
-// such a key stays bytes. It has to parse a host's key, so DSA no longer proves a host.
+// DSA proves neither a login nor a host. The SSH library can't parse such keys, so this file recognizes them, and words the refusals.
+// A user certificate for another kind of key still works if its authority has DSA, because only the host judges that signature.
+
+// ErrDSAKey is the cause of an Error about a login key of the type DSA.
+var ErrDSAKey = errors.New("the login key is a DSA key")
 
 const dsaType = "ssh-dss"
 
@@ -48,59 +46,33 @@ func parsePublicKey(text []byte) (ssh.PublicKey, error) {
 	return key, err
 }
 
-// readDSA reads a private key if that is of DSA. No release could sign with one in OpenSSH's own format.
-func readDSA(text []byte) (_ keyFile, isOfDSA bool) {
+// isDSAFile reports whether a file has a DSA key: a private one in either format, a public one, or its certificate.
+func isDSAFile(text []byte) bool {
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return keyFile{}, false
+		public, err := parsePublicKey(text)
+		return err == nil && isDSA(public)
 	}
-	var plain struct {
-		Version       int
-		P, Q, G, Y, X *big.Int
+	if block.Type == "DSA PRIVATE KEY" {
+		return true
 	}
-	if _, err := asn1.Unmarshal(block.Bytes, &plain); err == nil && block.Type == "DSA PRIVATE KEY" && plain.Q.BitLen() == 8*dsaNumberSize {
-		s := dsaSigner{&dsa.PrivateKey{X: plain.X}}
-		s.key.Parameters, s.key.Y = dsa.Parameters{P: plain.P, Q: plain.Q, G: plain.G}, plain.Y
-		return keyFile{public: s.PublicKey(), signer: s}, true
-	}
+
+	// In OpenSSH's own format, the public half is never encrypted.
 	var own struct {
 		Cipher, KDF, Options string
 		Count                uint32
 		Public               []byte
 		Rest                 []byte `ssh:"rest"`
 	}
-	if ssh.Unmarshal(bytes.TrimPrefix(block.Bytes, []byte("openssh-key-v1\x00")), &own) != nil {
-		return keyFile{}, false
-	}
-	public := withDSA(own.Public)
-	return keyFile{public: public, whyAgent: "it is a DSA key in OpenSSH's own format"}, public != nil
+	err := ssh.Unmarshal(bytes.TrimPrefix(block.Bytes, []byte("openssh-key-v1\x00")), &own)
+	return err == nil && withDSA(own.Public) != nil
 }
 
-// dsaNumberSize is the size of each of the two numbers in a signature (RFC 4253, section 6.6).
-const dsaNumberSize = 20
-
-type dsaSigner struct{ key *dsa.PrivateKey }
-
-func (s dsaSigner) PublicKey() ssh.PublicKey {
-	return &agent.Key{Format: dsaType, Blob: ssh.Marshal(struct {
-		Type       string
-		P, Q, G, Y *big.Int
-	}{dsaType, s.key.P, s.key.Q, s.key.G, s.key.Y})}
-}
-
-func (s dsaSigner) Sign(rand io.Reader, data []byte) (*ssh.Signature, error) {
-	digest := sha1.Sum(data) //nolint:gosec // SSH defines DSA only with this hash.
-	first, second, err := dsa.Sign(rand, s.key, digest[:])
-	if err != nil {
-		return nil, err
-	}
-	return &ssh.Signature{Format: dsaType,
-		Blob: slices.Concat(first.FillBytes(make([]byte, dsaNumberSize)), second.FillBytes(make([]byte, dsaNumberSize)))}, nil
-}
-
-// SignWithAlgorithm has only one algorithm to choose from.
-func (s dsaSigner) SignWithAlgorithm(rand io.Reader, data []byte, _ string) (*ssh.Signature, error) {
-	return s.Sign(rand, data)
+// refuseDSALogin returns the error for a login with DSA. file is "" for the keys of an agent, and cause is a clause about the key.
+func refuseDSALogin(file, cause string) *Error {
+	return keyError(file, cause+", and alsbot doesn't log in with DSA, which is weak", ErrDSAKey).
+		advised("make a key with %s, add its public half to authorized_keys on each host, and use it in place of the DSA key",
+			"ssh-keygen -t ecdsa")
 }
 
 // certifiedSigner offers a certificate that the library can't parse.

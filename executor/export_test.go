@@ -36,6 +36,3 @@ func ReadReply(r io.Reader, nonce string, emit func([]byte) error) (state string
 	sum, err = reply.body(h.len, emit)
 	return h.state, h.rc, sum, err
 }
-
-// CheckSigned checks a host certificate, apart from its principals and its authority.
-var CheckSigned = checkSigned

@@ -1,7 +1,6 @@
 package executor
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -97,11 +96,17 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 		return refuse(problem, errCertificate).advised(renew)
 	}
 	host, _, _ := net.SplitHostPort(addr)
-	if len(cert.ValidPrincipals) > 0 && !slices.ContainsFunc(cert.ValidPrincipals, func(name string) bool { return covers(name, host) }) {
+	if len(cert.ValidPrincipals) == 0 {
+		return refuse("has no principals, so it could pass for every host of its authority", errCertificate).
+			advised("sign the host's key again with %s, and reload its sshd",
+				"ssh-keygen -s AUTHORITY -I NAME -h -n "+strings.ToLower(host)+" KEY.pub")
+	}
+	if !slices.ContainsFunc(cert.ValidPrincipals, func(name string) bool { return covers(name, host) }) {
 		return refuse(fmt.Sprintf("is for %s, not for %s", principals(cert), strings.ToLower(host)), errCertificate).
 			advised("use one of those names in the config, or " + renew)
 	}
-	if err := checkSigned(cert); err != nil {
+	// The library checks the signature and the options. It knows no wildcards, so it gets one of the certificate's own principals.
+	if err := new(ssh.CertChecker).CheckCert(cert.ValidPrincipals[0], cert); err != nil {
 		return refuse("isn't valid ("+visible(err.Error())+")", errCertificate).advised(renew)
 	}
 	return nil
@@ -114,44 +119,6 @@ func covers(principal, host string) bool {
 }
 
 var onlyWildcards = strings.NewReplacer(`\`, `\\`, `[`, `\[`)
-
-// checkSigned has the library check all of a certificate but its principals. The library refuses one without any. So it gets a copy that
-// has a principal, and an authority that verifies the signature of the original.
-func checkSigned(cert *ssh.Certificate) error {
-	if len(cert.ValidPrincipals) > 0 {
-		return new(ssh.CertChecker).CheckCert(cert.ValidPrincipals[0], cert)
-	}
-	named := *cert
-	named.Signature = nil
-	signed := named.Marshal()
-	const emptySignature = 4 // An absent signature is written as its length of four bytes.
-	named.Signature, named.ValidPrincipals = cert.Signature, []string{"any"}
-	named.SignatureKey = authorityOf{cert.SignatureKey, signed[:len(signed)-emptySignature]}
-	return new(ssh.CertChecker).CheckCert("any", &named)
-}
-
-// authorityOf is the authority of one signed message.
-type authorityOf struct {
-	ssh.PublicKey
-	message []byte
-}
-
-// Verify asks for no touch of an authority on a hardware token. The library does the same for the types that it can see.
-func (a authorityOf) Verify(_ []byte, s *ssh.Signature) error {
-	onToken, ok := a.PublicKey.(ssh.CryptoPublicKey)
-	if !ok || !strings.HasPrefix(a.Type(), "sk-") || s.Format != a.Type() {
-		return a.PublicKey.Verify(a.message, s)
-	}
-	plain, err := ssh.NewPublicKey(onToken.CryptoPublicKey())
-	if err != nil {
-		return err
-	}
-	// Such a key has the fields of a plain one, and then the name of its application (OpenSSH's PROTOCOL.u2f).
-	const length = 4
-	application := sha256.Sum256(a.Marshal()[len(plain.Marshal())-len(plain.Type())+len(a.Type())+length:])
-	message := sha256.Sum256(a.message)
-	return plain.Verify(slices.Concat(application[:], s.Rest, message[:]), &ssh.Signature{Format: plain.Type(), Blob: s.Blob})
-}
 
 // noAddr stands in for the remote address that the library's callback requires. It matches no line of known_hosts, so only the
 // host's name is looked up.

@@ -83,7 +83,7 @@ func (l *login) heldKeys(ctx context.Context) []ssh.Signer {
 		l.skipped = append(l.skipped, &Error{Kind: Setup, Doing: "skipping the SSH agent at " + socket,
 			Cause: fmt.Sprintf("it doesn't answer: %v", innermost(err)), Next: "start it, or set identities.agent"})
 	}
-	return held
+	return l.withoutDSA(held)
 }
 
 // namedKeys returns the keys of the files for which alsbot or the agent can sign, each followed by its certificate.

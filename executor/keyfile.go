@@ -20,11 +20,14 @@ type keyFile struct {
 	whyAgent string
 }
 
-// readKeyFile reads a key. It refuses a private key that others can read.
+// readKeyFile reads a key. It refuses a DSA key, and a private key that others can read.
 func readKeyFile(file string) (keyFile, *Error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return keyFile{}, unreadableKey(file, err)
+	}
+	if isDSAFile(text) {
+		return keyFile{}, refuseDSALogin(file, "it is a DSA key")
 	}
 	if public, bad := parsePublicKey(text); bad == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		return keyFile{public: public, whyAgent: "it is a public key"}, nil
@@ -40,9 +43,6 @@ func readKeyFile(file string) (keyFile, *Error) {
 	signer, err := ssh.ParsePrivateKey(text)
 	if err == nil {
 		return keyFile{public: signer.PublicKey(), signer: signer}, nil
-	}
-	if key, isOfDSA := readDSA(text); isOfDSA {
-		return key, nil
 	}
 	locked, isLocked := errors.AsType[*ssh.PassphraseMissingError](err)
 	if !isLocked {

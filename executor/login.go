@@ -64,10 +64,6 @@ func (t Target) Login(ctx context.Context) (Login, error) {
 	for _, problem := range l.problems() {
 		told.Warnings = append(told.Warnings, problem+": "+l.renewal())
 	}
-	if slices.ContainsFunc(l.signers, func(s ssh.Signer) bool { return isDSA(s.PublicKey()) }) {
-		told.Warnings = append(told.Warnings, "a login with "+l.String()+" uses DSA, which is weak, and which OpenSSH 10 refuses. "+
-			"Replace that key with one from `ssh-keygen -t ecdsa`")
-	}
 	if l.identities != nil && len(l.signers) > usualAuthTries {
 		told.Warnings = append(told.Warnings, fmt.Sprintf("alsbot has %d keys to try, and sshd usually allows %d. If a login fails, %s",
 			len(l.signers), usualAuthTries, fewerKeys))

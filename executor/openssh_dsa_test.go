@@ -3,40 +3,44 @@
 package executor_test
 
 import (
+	"errors"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"alsbot/executor"
 )
 
-// Releases have logged in with DSA keys, which x/crypto refuses from 0.59 on.
+// The server accepts DSA, so each refusal is alsbot's own.
 func TestOpenSSHLoginsWithDSA(t *testing.T) {
 	authority, ofDSA := keygen(t, "ed25519"), keygen(t, "dsa")
 	authorities := filepath.Join(t.TempDir(), "authorities")
 	write(t, authorities, read(t, authority+".pub")+read(t, ofDSA+".pub"), 0o644)
 	s := startSSHD(t, "PubkeyAcceptedAlgorithms +ssh-dss,ssh-dss-cert-v01@openssh.com\nCASignatureAlgorithms +ssh-dss\n"+
 		"TrustedUserCAKeys "+authorities+"\n", "dsa", "ecdsa")
-	logsIn := func(file string, isWarned bool) {
-		t.Helper()
+	withKey := func(file string) executor.Target {
 		node := s.target()
 		node.IdentityFile = file
-		must(t, logIn(t, node))
-		login, err := node.Login(testContext(t))
-		if err != nil || slices.ContainsFunc(login.Warnings, func(w string) bool { return strings.Contains(w, "DSA") }) != isWarned {
-			t.Errorf("%v, and the warnings are %q", err, login.Warnings)
+		return node
+	}
+	isRefused := func(node executor.Target) {
+		t.Helper()
+		for _, node.Legacy = range []bool{false, true} {
+			checkRefused(t, logIn(t, node), executor.Setup, "DSA", "ssh-keygen -t ecdsa")
+		}
+		if _, err := node.Login(testContext(t)); !errors.Is(err, executor.ErrDSAKey) {
+			t.Errorf("%s: %v", node.IdentityFile, err)
 		}
 	}
-	t.Setenv("SSH_AUTH_SOCK", "")
-	logsIn(s.identity, true)
 
-	s.authorize(t)
+	t.Setenv("SSH_AUTH_SOCK", "")
+	isRefused(withKey(s.identity))
 	sign(t, authority, s.identity, "-n", s.target().User)
-	logsIn(s.identity, true)
+	isRefused(withKey(s.identity + "-cert.pub"))
+
 	rsa := keygen(t, "rsa")
 	sign(t, ofDSA, rsa, "-n", s.target().User)
-	logsIn(rsa, false)
+	must(t, logIn(t, withKey(rsa)))
 
 	locked, old := keygen(t, "dsa"), keygen(t, "dsa")
 	s.authorize(t, locked, old)
@@ -44,8 +48,18 @@ func TestOpenSSHLoginsWithDSA(t *testing.T) {
 	lock(t, locked)
 	lock(t, old, "-m", "PEM")
 	for _, file := range []string{"", locked, locked + ".pub", old} {
-		logsIn(file, true)
+		isRefused(withKey(file))
 	}
+	isRefused(withKey("").Offering(&executor.Identities{}))
+	isRefused(withKey("").Offering(&executor.Identities{Files: []string{locked}, Only: true}))
+
+	// Beside another key, a DSA key is skipped. The refusal of the host then names it.
+	weak, strong := keygen(t, "dsa"), keygen(t, "ecdsa")
+	startAgent(t, weak, strong)
+	s.authorize(t, weak)
+	checkRefused(t, logIn(t, withKey("")), executor.Denied, "DSA", "ssh-keygen -t ecdsa")
+	s.authorize(t, strong)
+	must(t, logIn(t, withKey("")))
 }
 
 func TestOpenSSHHostsWithDSA(t *testing.T) {

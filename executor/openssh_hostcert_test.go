@@ -4,15 +4,10 @@ package executor_test
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/sha256"
 	"net"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-
-	"golang.org/x/crypto/ssh"
 
 	"alsbot/executor"
 	"alsbot/internal/keylookup"
@@ -23,6 +18,7 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 	t.Setenv("SSH_AUTH_SOCK", "")
 	authority, stranger := keygen(t, "ed25519"), keygen(t, "ed25519")
 	const expired = "-h -n HOST -V " + longAgo
+	const noPrincipals = "has no principals"
 	for _, c := range []struct {
 		name, kind string
 		by, sign   string // the authority, "" for no certificate, and ssh-keygen's arguments
@@ -32,11 +28,9 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 	}{
 		{"of the authority's type", "ed25519", authority, "-h -n HOST", "@cert-authority NAME CA", "", executor.Trusted},
 		{"of another type", "ecdsa", authority, "-h -n HOST", "@cert-authority * CA", "", executor.Trusted},
-		{"for any host", "ecdsa", authority, "-h", "@cert-authority NAME CA", "", executor.Trusted},
-		{"for any host, and expired", "ecdsa", authority, "-h -V " + longAgo, "@cert-authority NAME CA", "expired at", executor.Unknown},
-		{"for any host, of another authority", "ecdsa", stranger, "-h", "@cert-authority NAME CA", "isn't its authority", executor.Unknown},
-		{"for any host, and revoked", "ecdsa", authority, "-h", "@cert-authority NAME CA\n@revoked * KEY", "is revoked", ""},
-		{"for any host, with a critical option", "ecdsa", authority, "-h -O critical:only=this", "@cert-authority NAME CA",
+		{"for any host", "ecdsa", authority, "-h", "@cert-authority NAME CA", noPrincipals, executor.Unknown},
+		{"for any host, of a listed key", "ecdsa", authority, "-h", "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
+		{"with a critical option", "ecdsa", authority, "-h -n HOST -O critical:only=this", "@cert-authority NAME CA",
 			"unsupported critical option", executor.Unknown},
 		{"of RSA", "rsa", authority, "-h -n HOST", "@cert-authority 127.* CA", "", executor.Trusted},
 		{"an authority without the port", "ecdsa", authority, "-h -n HOST", "@cert-authority HOST CA", "", executor.Trusted},
@@ -70,6 +64,11 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 			write(t, s.known, fill(c.known)+"\n", 0o644)
 			if strings.HasSuffix(c.sign, "-n 127.*") { // ssh does the same from 10.3 on.
 				must(t, logIn(t, s.target()))
+			} else if c.refusal == noPrincipals { // Older versions of ssh accept such a certificate.
+				node := s.target()
+				checkRefused(t, logIn(t, node), executor.HostKey, noPrincipals, "-h -n "+host, "alsbot sent nothing")
+				node.Legacy = true
+				checkRefused(t, logIn(t, node), executor.HostKey, noPrincipals)
 			} else if c.refusal == "" {
 				likeSSH(t, s.target(), "")
 			} else {
@@ -84,48 +83,6 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 				t.Errorf("the note is %q", keys[0].Note)
 			}
 		})
-	}
-}
-
-// sshd doesn't load a forged certificate, so this test has no server.
-func TestACertificateForAnyHostNeedsItsSignature(t *testing.T) {
-	t.Parallel()
-	key := keygen(t, "ecdsa")
-	sign(t, keygen(t, "rsa"), key, "-h")
-	for name, forge := range map[string]func(*ssh.Certificate){
-		"nothing":      func(*ssh.Certificate) {},
-		"the key":      func(c *ssh.Certificate) { c.Key = c.SignatureKey },
-		"the validity": func(c *ssh.Certificate) { c.ValidAfter++ },
-		"a principal":  func(c *ssh.Certificate) { c.ValidPrincipals = []string{"any"} },
-	} {
-		parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(read(t, key+"-cert.pub")))
-		must(t, err)
-		cert := parsed.(*ssh.Certificate)
-		forge(cert)
-		if err := executor.CheckSigned(cert); (err == nil) != (name == "nothing") {
-			t.Errorf("with %s changed: %v", name, err)
-		}
-	}
-}
-
-// The test signs as a hardware token does. The library judges the same signature on a certificate that has a principal.
-func TestAnAuthorityOnATokenNeedsNoTouch(t *testing.T) {
-	t.Parallel()
-	public, private, err := ed25519.GenerateKey(nil)
-	must(t, err)
-	authority, err := ssh.ParsePublicKey(ssh.Marshal(struct{ Type, Key, Application string }{ssh.KeyAlgoSKED25519, string(public), "ssh:"}))
-	must(t, err)
-	for _, principals := range [][]string{{"web1"}, nil} {
-		cert := &ssh.Certificate{Key: authority, SignatureKey: authority, CertType: ssh.HostCert, ValidBefore: ssh.CertTimeInfinity,
-			ValidPrincipals: principals}
-		signed, untouched := cert.Marshal(), make([]byte, 5)
-		application, message := sha256.Sum256([]byte("ssh:")), sha256.Sum256(signed[:len(signed)-4])
-		cert.Signature = &ssh.Signature{Format: authority.Type(), Rest: untouched,
-			Blob: ed25519.Sign(private, slices.Concat(application[:], untouched, message[:]))}
-		must(t, executor.CheckSigned(cert))
-		if cert.Serial++; executor.CheckSigned(cert) == nil {
-			t.Error("a changed certificate has passed")
-		}
 	}
 }
 

@@ -28,7 +28,7 @@ exec /usr/sbin/sshd -D -E "$dir/log" -f /dev/null "$@"`
 func cmdSSHD(ts *testscript.TestScript, _ bool, args []string) {
 	st := stageOf(ts)
 	if len(args) == 0 {
-		ts.Fatalf("usage: sshd NAME|IP [signed-by=KEY|unnamed-by=KEY] [OPTION=VALUE…]")
+		ts.Fatalf("usage: sshd NAME|IP [signed-by=KEY] [OPTION=VALUE…]")
 	}
 	if _, err := os.Stat("/usr/sbin/sshd"); err != nil || os.Getuid() != 0 {
 		st.t.Fatal("a real sshd with a user of its own needs root, and what scripts/setup installs")
@@ -42,10 +42,6 @@ func cmdSSHD(ts *testscript.TestScript, _ bool, args []string) {
 		if authority, ok := strings.CutPrefix(arg, "signed-by="); ok {
 			host, _, _ := net.SplitHostPort(addr)
 			ts.Check(ts.Exec("ssh-keygen", "-q", "-s", authority, "-h", "-I", name, "-n", host, dir+"/key.pub"))
-			arg = "HostCertificate=" + dir + "/key-cert.pub"
-		}
-		if authority, ok := strings.CutPrefix(arg, "unnamed-by="); ok {
-			ts.Check(ts.Exec("ssh-keygen", "-q", "-s", authority, "-h", "-I", name, dir+"/key.pub"))
 			arg = "HostCertificate=" + dir + "/key-cert.pub"
 		}
 		options = append(options, arg)

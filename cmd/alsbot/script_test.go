@@ -52,7 +52,7 @@ import (
 //	stand-by                           start a second replica, which stands by, in the directory standby; in HTTP mode, Slack
 //	                                   calls that one from now on
 //	take-over                          wait until the second replica serves; from now on it is the bot
-//	sshd NAME|IP [signed-by=KEY|unnamed-by=KEY] [OPTION=VALUE…]
+//	sshd NAME|IP [signed-by=KEY] [OPTION=VALUE…]
 //	                                   start a real sshd with its files in sshd-NAME. With a node's IP, it takes that node's place
 //	                                   in the config; else it is a bastion at $NAME. KEY signs its host certificate
 //	ssh-agent                          start a real ssh-agent for the script and the bot, before start
