@@ -166,7 +166,7 @@ func TestImportOfABackup(t *testing.T) {
 	}
 	there := filepath.Join(filepath.Dir(a.Path), "helion-export-old-"+id+"-20261122T030000Z.tgz") // people named the archive there
 	must(t, os.Rename(a.Path, there))
-	plan, _ := b.planned(t, map[string]model.Result{}, "import cluster "+id)
+	plan, _ := b.planned(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
 	if got := keys(plan); got != "same-archive import " || !strings.Contains(plan.Text(), there) {
 		t.Errorf("where it is there: %s\n%s %+v", got, plan.Text(), plan.Findings)
 	}
@@ -176,13 +176,13 @@ func TestImportOfABackup(t *testing.T) {
 	garbage := make([]byte, a.Size)
 	must(t, os.WriteFile(there, garbage, 0o600))
 	b.c.History.Archives[0].SHA256 = fmt.Sprintf("%x", sha256.Sum256(garbage)) // as the node that made it has said
-	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id)
+	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
 	b.c.History.Archives[0].SHA256 = a.SHA256
 	if f, stopped := plan.Stopped(); !stopped || !strings.Contains(f.Text, "the core can't read "+there+" in full: “gzip failed") {
 		t.Errorf("where the maker lied: %+v", plan.Findings)
 	}
 	must(t, os.Remove(there))
-	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id)
+	plan, _ = b.planned(t, map[string]model.Result{}, "import cluster "+id+" --no-backup")
 	if got := keys(plan); got != "prepare put import clean " {
 		t.Fatalf("%s: %+v", got, plan.Findings)
 	}
@@ -283,7 +283,7 @@ func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 		"prepare": "Nothing was imported, and nothing was wiped. Make a private directory on the core ended with status 1: “mkdir: cannot”",
 		"clean":   "Remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
 	} {
-		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa", good.with(said{step: failed(1, "mkdir: cannot\n")}))
+		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa --no-backup", good.with(said{step: failed(1, "mkdir: cannot\n")}))
 		if (v.Outcome == model.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {
 			t.Errorf("%s: %s: %s %s", step, v.Outcome, v.Summary, v.Next.Text)
 		}

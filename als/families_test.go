@@ -150,13 +150,14 @@ func tellAll(t *testing.T, cases []telling) {
 
 func TestImport(t *testing.T) {
 	sum := strings.Repeat("ab", 32)
-	archive := "size=1000\nfiles=12\ntar=0\nholds=mysql mongodb \nsha256=" + sum + "\nunpacked=40000\nstate=read\n"
+	archive := "size=1000\nfiles=12\ntar=0\nholds=mysql \nsha256=" + sum + "\nunpacked=40000\nstate=read\n"
 	good := said{"room": out("free=50000\nmemory=1\n"), "old-data": out("30\t/var/helion/services/\n10\t/var/helion/droplets/\n"), "jobs": out(idle), "archive": out(archive), "roles": out(running), "admins": out("- a@example.com\n"),
 		"maintenance": out("false\n"), "ssh": out("bad=\n"), "put-target": place("/home/helion"), "prepare": out(""), "same-archive": out(""), "clean": out(""),
 		"sudo": out(""), "history": out(started), "history-after": out(imported("succeeded")),
 		"import": out("10.0.0.11: importing mysql...    ok\nredeploying web...   ok\nImport complete.\n"), "roles-after": out(running),
 		"old-core": out("ssh=ok\nsudo=ok\n"), "old-version": out("3.4.2\n"), "old-nodes": out("10.1.0.1 base primary mysql\n"),
 		"old-roles": out("Node 10.1.0.1\n  base RUNNING\n  primary RUNNING\n  mysql RUNNING\n")}
+	withMongoDB := good.with(said{"archive": out(strings.Replace(archive, "holds=mysql ", "holds=mysql mongodb memcached ", 1))})
 	core := func(reach string) said { return good.with(said{"old-core": out(reach)}) }
 	two := said{"old-nodes": out("10.1.0.1 base primary\n10.1.0.2 base mysql\n")}
 	known := func(operation, contents, sum string) model.Cluster {
@@ -184,12 +185,12 @@ func TestImport(t *testing.T) {
 	free := func(n string) said {
 		return good.with(said{"room": out("free=" + n + "\nmemory=1\n")})
 	}
-	tellAll(t, []telling{
+	cases := []telling{
 		{"good", "import cluster /mnt/nas/b.tgz", testCluster(), good, "core$ kato data import --cluster /mnt/nas/b.tgz\n", model.Succeeded, "succeeded:"},
 		{"the archive is a fact", "import cluster /mnt/nas/b.tgz", testCluster(), good, "sha256=" + sum, model.Succeeded, ""},
 		{"of another run", "import cluster /mnt/nas/b.tgz", known("export cluster", "", sum), good, "archive=of run k3v9t2, begun 2026-11-22 03:00 UTC\n", model.Succeeded, ""},
 		{"of one node", "import cluster /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive doesn't cover the whole cluster: it was made by export node of 10.0.0.11, and the import also wipes data that the archive doesn't have", model.Succeeded, ""},
-		{"of another node", "import node /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive has the data of 10.0.0.11, and the import wipes that of the core. Name the node with `--node 10.0.0.11`.", model.Succeeded, ""},
+		{"of another node", "import node /mnt/nas/b.tgz", known("export node", "", sum), good, "warn: the archive has the data of 10.0.0.11, and the import wipes that of the core. Name the node with `--node 10.0.0.11`.", model.Failed, ""},
 		{"of the same node", "import node /mnt/nas/b.tgz --node 10.0.0.11", known("export node", "", sum), good, "begun 2026-11-22 03:00 UTC\n", model.Succeeded, ""},
 		{"of less", "import cluster /mnt/nas/b.tgz", known("export cluster", "--exclude-mysql", sum), good, "it was made by export cluster --exclude-mysql, and the import also wipes data that the archive doesn't have", model.Succeeded, ""},
 		{"not what was left there", "import cluster /mnt/nas/b.tgz", known("export cluster", "", "cd"), good, "warn: /mnt/nas/b.tgz has changed since run k3v9t2 made it", model.Succeeded, ""},
@@ -207,7 +208,8 @@ func TestImport(t *testing.T) {
 		{"not all can be read there", "import cluster old.example.com", testCluster(), good.with(said{"old-data": out("30\t/var/helion/services/\npartly\n")}), "The old core holds at least 30 KiB of services and droplets: alsbot can't read all of it.", model.Succeeded, ""},
 		{"sizes that overflow", "import cluster old.example.com", testCluster(), good.with(said{"old-data": out(strings.Repeat("1099511627775\t/var/helion/services/\n", 8193))}), "alsbot couldn't measure the old core's data: it returned too many sizes.", model.Succeeded, ""},
 		{"it cannot be measured there", "import cluster old.example.com", testCluster(), good.with(said{"old-data": failed(255, "")}), "alsbot couldn't measure the old core's data: check there with `du`.\n49 KiB of disk space is free", model.Succeeded, ""},
-		{"a service without its role", "import cluster /mnt/nas/b.tgz", testCluster(), good, "warn: the archive seems to hold mongodb data, but no node here has that role", model.Succeeded, ""},
+		{"a service without its role", "import cluster /mnt/nas/b.tgz", testCluster(), withMongoDB, "warn: the archive seems to hold mongodb data, but no node here has that role", model.Failed, "data of mongodb wasn't imported"},
+		{"such a service is excluded", "import cluster /mnt/nas/b.tgz --exclude-mongodb", testCluster(), withMongoDB, "", model.Succeeded, "succeeded:"},
 		{"from a core", "import cluster old.example.com", testCluster(), good, "core$ kato data import --cluster old.example.com\n", model.Succeeded, ""},
 		{"its version", "import cluster old.example.com", testCluster(), good, "old core's version=3.4.2\n", model.Succeeded, ""},
 		{"from a core that is away", "import cluster old.example.com", testCluster(), core("said=connect to host old.example.com port 22: Connection refused\nssh=away\n"), "stop: the old core old.example.com is unreachable by SSH from the core: “connect to host", "", ""},
@@ -224,13 +226,13 @@ func TestImport(t *testing.T) {
 		{"a node of the old cluster, by its name", "import cluster old.example.com", testCluster(), core("at=10.1.0.2\nssh=ok\nsudo=ok\n").with(two), "stop: old.example.com isn't the core of the old cluster, 10.1.0.1 is", "", ""},
 		{"one node's data from another node", "import node 10.0.0.12 --node 10.0.0.11", testCluster(), good, "10.0.0.11$ kato data import --only-this-node 10.0.0.12\n", model.Succeeded, ""},
 		{"sudo there asks", "import cluster old.example.com", testCluster(), core("ssh=ok\nsudo=asks\n"), "warn: sudo on old.example.com asks for a password", model.Succeeded, ""},
-		{"a service there without its role", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": out("10.1.0.1 base rabbit\n")}), "no node here has that role: it won't be imported. Data of RabbitMQ 2.4 needs the role rabbit", model.Succeeded, "Not imported, because a role is missing: rabbit."},
+		{"a service there without its role", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": out("10.1.0.1 base rabbit\n")}), "no node here has that role: the run will skip that data, and fail. Data of RabbitMQ 2.4 needs the role rabbit", model.Failed, "data of rabbit"},
 		{"a role there is down", "import cluster old.example.com", testCluster(), good.with(said{"old-roles": out("Node 10.1.0.1\n  base RUNNING\n  primary RUNNING\n  mysql FATAL\n")}), "warn: on the old cluster mysql on 10.1.0.1 is FATAL", model.Succeeded, ""},
 		{"kato there is unreadable", "import cluster old.example.com", testCluster(), good.with(said{"old-nodes": failed(127, "bash: kato: command not found\n")}), "warn: the old cluster's nodes couldn't be listed: kato not found", model.Succeeded, ""},
 		{"a time limit", "import cluster /mnt/nas/b.tgz --timeout 600", testCluster(), good, "core$ kato data import --cluster --timeout 600 /mnt/nas/b.tgz\n", model.Succeeded, "succeeded:"},
 		{"one node", "import node /mnt/nas/b.tgz --node 10.0.0.11 --mysql", testCluster(), good, "10.0.0.11$ kato data import --only-this-node --mysql /mnt/nas/b.tgz\n", model.Succeeded, "succeeded:"},
 		{"a role without its data", "import cluster /mnt/nas/b.tgz", testCluster(), good, "warn: the archive seems to hold no data of filesystem, postgresql, redis, although this cluster has such roles: these services will be empty", model.Succeeded, ""},
-		{"a node whose roles nobody could read", "import cluster /mnt/nas/b.tgz", unread, good, "warn: the archive seems to hold mongodb data, and alsbot found no node here with that role", model.Succeeded, "succeeded:"},
+		{"a node whose roles nobody could read", "import cluster /mnt/nas/b.tgz", unread, withMongoDB, "warn: the archive seems to hold mongodb data, and alsbot found no node here with that role", model.Succeeded, "succeeded:"},
 		{"one node's roles", "import node /mnt/nas/b.tgz --node 10.0.0.12", testCluster(), good, "warn: the archive seems to hold mysql data", model.Succeeded, ""},
 		{"sudo asks", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"sudo": failed(1, "")}), "warn: sudo on the core asks for a password", model.Succeeded, ""},
 		{"SSH asks", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"ssh": out("bad=10.0.0.12\n")}), "warn: the core can't reach 10.0.0.12 by SSH without a password", model.Succeeded, ""},
@@ -255,7 +257,30 @@ func TestImport(t *testing.T) {
 		{"apps lost", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"import": out("redeploying web...     failed\nThe following apps could not be redeployed:\n  web\n  shop\nImport complete.\n")}), "", model.Failed, "failed applications not deployed again/@:"},
 		{"a role is down afterwards", "import cluster /mnt/nas/b.tgz", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "dea RUNNING", "dea FATAL", 1))}), "", model.Failed, "failed role/dea@10.0.0.12:"},
 		{"unknown node", "import node /mnt/nas/b.tgz --node 10.9.9.9", testCluster(), good, "no node 10.9.9.9", "", ""},
-	})
+	}
+
+	// These cases are about the import itself. The next ones are about the export before it.
+	for i := range cases {
+		if strings.HasPrefix(cases[i].text, "import cluster") {
+			cases[i].text += " --no-backup"
+		}
+	}
+
+	const restore = "import cluster /mnt/nas/b.tgz"
+	const offer = restore + " --no-backup`"
+	kept := func(verdict string) model.Result { return out("path=/home/helion/x.tgz\nverdict=" + verdict + "\n") }
+	exported := good.with(said{"target": place("/home/helion"), "export": out("Export complete.\n"),
+		"prepare:before-restore": out(""), "clean:before-restore": out(""), "keep:before-restore": kept("verified"),
+		"settle:before-restore": out("size=10\nfiles=3\nsha256=" + strings.Repeat("cd", 32) + "\n")})
+	large := known("export cluster", "", sum)
+	large.History.Backup.Size = 1 << 50
+	tellAll(t, append(cases, []telling{
+		{"the export comes first", restore, testCluster(), exported, "10.0.0.11$ kato data export --cluster", model.Succeeded, "succeeded:"},
+		{"a new cluster lacks the directory", restore, testCluster(), exported.with(said{"target": out("dir=/mnt/nas\nstate=missing\n")}), offer, "", ""},
+		{"the last backup wouldn't fit", restore, large, exported, offer, "", ""},
+		{"the export's node gives no answer", restore, testCluster(), exported.with(said{"target": failed(255, "")}), offer, "", ""},
+		{"kato can't export", restore, testCluster(), exported.with(said{"export": failed(1, "Export failed.\n"), "settle:before-restore": failed(1, "why=the export left no archive\n")}), "", model.Failed, "nothing was wiped"},
+	}...))
 }
 
 // started is kato's history before an operation, and imported after an import.

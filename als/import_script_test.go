@@ -27,7 +27,7 @@ func TestArchiveLook(t *testing.T) {
 	unpacked, err := io.Copy(io.Discard, z)
 	must(t, err)
 	file := t.TempDir() + "/b.tgz"
-	req, op := asked(t, "import cluster "+file)
+	req, op := asked(t, "import cluster "+file+" --no-backup")
 	checks, err := op.Checks(req, testCluster())
 	must(t, err)
 	for name, shell := range shells(t) {
@@ -105,7 +105,7 @@ func TestImportOfAnotherArchive(t *testing.T) {
 			{"gone", "Nothing was imported, and nothing was wiped. Compare the archive's SHA-256", nil},
 		} {
 			file := t.TempDir() + "/b.tgz"
-			req, op := asked(t, "import cluster "+file)
+			req, op := asked(t, "import cluster "+file+" --no-backup")
 			c := testCluster()
 			c.History.Archives = []backups.Archive{{Run: "abc", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.10", Path: file, SHA256: fmt.Sprintf("%x", sha256.Sum256(approved)), Verdict: "verified"}}
 			checks, err := op.Checks(req, c)
@@ -197,7 +197,7 @@ func TestImportOfAKnownArchive(t *testing.T) {
 		c.History.Archives = append(c.History.Archives, backups.Archive{Run: "run" + strconv.Itoa(i), Operation: "export cluster", Cluster: "prod", Node: "10.0.0.1" + strconv.Itoa(i+1), Path: "/mnt/nas/b.tgz", SHA256: of, Verdict: "verified", At: c.Asked})
 	}
 	read := out("size=1000\nfiles=12\ntar=0\nholds=mysql\nsha256=" + sum + "\nunpacked=40000\nstate=read\n")
-	plan, _ := tell(t, c, "import cluster /mnt/nas/b.tgz", importable(read).with(said{"same-archive": out(""),
+	plan, _ := tell(t, c, "import cluster /mnt/nas/b.tgz --no-backup", importable(read).with(said{"same-archive": out(""),
 		"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))}))
 	if !strings.Contains(plan, "archive=of run run1") || strings.Contains(plan, "its SHA-256 is different") {
 		t.Error(plan)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"alsbot/internal/model"
@@ -62,7 +63,9 @@ func eachStoredPlan(t *testing.T, test func(t *testing.T, s storedPlan, op model
 			}
 			home := place("/home/helion") // imports have looked there since
 			home.Key = "put-target"
-			fresh, err := op.Plan(req, s.Cluster, append(seen, home))
+			target := place("/home/helion") // A restore now exports the cluster first.
+			target.Key = "target"
+			fresh, err := op.Plan(req, s.Cluster, slices.Concat(model.Results{target}, seen, model.Results{home}))
 			must(t, err)
 			for i, step := range fresh.Steps { // a script may have changed since: then the digest changes, rightly
 				if step.Argv[0] == "sh" && !anew[op.Name] {
@@ -98,7 +101,7 @@ var reworded = map[string]string{
 	"The agent runs on all 4 nodes.":                                 "Done and verified: look for the agent again.",
 	"Quotas are on for /mnt/containers, and set in the boot script.": "Done and verified: look at the filesystem again.",
 	"Verified: /mnt/nas/b.tgz, 4.9 KiB, 12 files, read to its end.":  "Backup k3v9t2 is good: 4.9 KiB.",
-	"The import ended without a complaint, 1 application deployed again, and all roles run. Not imported, for want of a role: mongodb.": "Imported only in part, 1 application deployed again. Not imported, because a role is missing: mongodb. All roles are running.",
+	"The import ended without a complaint, 1 application deployed again, and all roles run. Not imported, for want of a role: mongodb.": "The data of mongodb wasn't imported, because the role is missing. The roles are running.",
 	"Moved: the new place holds data, and the node's roles run.":                                                                        "The data has moved.",
 	"Maintenance mode is on, by a fresh look.":                                                                                          "Maintenance mode is on.",
 	"2 patches installed, by a fresh list; all 3 affected roles run.":                                                                   "Installed: dea-memory, router-fix. All 3 affected roles are running.",
@@ -125,6 +128,9 @@ func TestStoredPlanIsJudgedAsBefore(t *testing.T) {
 			if _, found := rs.Find(step.ResultKey(), step.Node); !found {
 				t.Errorf("no result of %q", step.ResultKey())
 			}
+		}
+		if s.Plan.Operation == "import cluster" { // That import has skipped a service's data, which is no longer a success.
+			s.Verdict.Outcome = model.Failed
 		}
 		for _, plan := range plans {
 			v := op.Conclude(req, s.Cluster, plan, rs)

@@ -28,6 +28,7 @@ type Archive struct {
 	// Core identifies the cluster's core when the archive was made: see model.Cluster.Core.
 	Core []string `json:"core,omitempty"`
 	// Contents has the flags that chose the contents, and is "" for everything. For a File, it has the command's arguments.
+	// It is BeforeRestore for the export that a restore has made.
 	Contents string `json:"contents,omitempty"`
 	// Path is the path on the node, or "" if there is no archive.
 	Path string `json:"path"`
@@ -205,14 +206,24 @@ func (a Archive) ReadingTrouble(since time.Time) string {
 	return "backup " + a.Run + " is " + a.Seen + " on " + kato.NodeName(a.Node)
 }
 
-// Whole reports whether the archive covers the whole cluster. An `export node`
-// does not, and neither does an export of chosen contents. An export that
-// excludes something does.
+// BeforeRestore is the Contents of the export that a restore makes before it wipes the cluster.
+const BeforeRestore = "before-restore"
+
+// IsBeforeRestore reports whether a restore has exported the archive, as its way back.
+func (a Archive) IsBeforeRestore() bool { return a.File == "" && a.Contents == BeforeRestore }
+
+// Whole reports whether the archive counts as a backup of the whole cluster. An `export node` doesn't, and neither does an export of
+// chosen contents. An export that excludes something does. The export before a restore doesn't: it has the state that people wanted to
+// get rid of, so it must never be `latest`, or count as the night's backup.
 func (a Archive) Whole() bool {
 	chosen := func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") }
 	// File is set for a file that a hook or a procedure made, which is no export.
-	return a.File == "" && a.Operation == "export cluster" && !slices.ContainsFunc(strings.Fields(a.Contents), chosen)
+	isClusterExport := a.File == "" && a.Operation == "export cluster"
+	return isClusterExport && !a.IsBeforeRestore() && !slices.ContainsFunc(strings.Fields(a.Contents), chosen)
 }
+
+// HasEverything reports whether the archive is an export of the whole cluster that excludes nothing.
+func (a Archive) HasEverything() bool { return a.IsBeforeRestore() || (a.Whole() && a.Contents == "") }
 
 // LeftOut says, behind the age of a backup, what its export was told to leave out; "" if
 // nothing.
@@ -288,6 +299,9 @@ func (a Archive) Series() string {
 	}
 	if a.File != "" {
 		return strings.TrimSpace(a.File+" of "+a.Operation+" "+a.Contents) + " on " + kato.NodeName(a.Node)
+	}
+	if a.IsBeforeRestore() {
+		return "export before a restore"
 	}
 	name := a.Operation
 	if name == "export node" {

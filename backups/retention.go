@@ -112,6 +112,9 @@ func (a Archive) isJustRequested(now time.Time) bool {
 	return !a.Scheduled && now.Sub(a.Taken()) < requestedStay
 }
 
+// wayBackStay is how long each export from before a restore stays. If people repeat a restore, the first export is the one that matters.
+const wayBackStay = 7 * 24 * time.Hour
+
 // suspectStay is how long a suspect archive is kept for people to look at.
 const suspectStay = 7 * 24 * time.Hour
 
@@ -134,6 +137,7 @@ type Fate struct {
 //   - an archive that a person requested, for a day: others may follow it while people look for
 //     what has gone wrong. Nor does it take the place of a schedule's or of another person's, which
 //     may be the last one from before that,
+//   - the export from before a restore, for a week. Such exports are a series of their own, so they replace no backup,
 //   - an archive that a person named; a name in a schedule's command doesn't count,
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
 //   - the last archive with a folder that the newest one of its series has lost,
@@ -325,6 +329,9 @@ func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fa
 		}
 		if a.Taken().After(since) {
 			reasons = append(reasons, within)
+		}
+		if len(reasons) == 0 && a.IsBeforeRestore() && now.Sub(a.Taken()) < wayBackStay {
+			reasons = append(reasons, "the way back from a restore, kept for a week")
 		}
 		if len(reasons) == 0 && a.isJustRequested(now) {
 			reasons = append(reasons, justRequested)

@@ -63,9 +63,7 @@ func recordResults(tx store.Tx, r *Run) error {
 	}
 	var seen, made []Backup
 	for _, b := range slices.Concat(r.archives(), r.failedFiles()) {
-		if r.By.ID != UnknownAccount {
-			b.By = string(r.By.Source) + " " + r.By.ID
-		}
+		b.By = r.backupOwner()
 		if !b.Restored.IsZero() && !r.Cluster.IsHosts() {
 			b.RestoreTook = took
 		}
@@ -85,6 +83,35 @@ func recordResults(tx store.Tx, r *Run) error {
 		err = errors.Join(err, backupstore.Index(tx, r.Request.Cluster))
 	}
 	return err
+}
+
+// backupOwner returns the value of Backup.By for the backups of a run.
+func (r *Run) backupOwner() string {
+	if r.By.ID == UnknownAccount {
+		return ""
+	}
+	return string(r.By.Source) + " " + r.By.ID
+}
+
+// AddExportBeforeRestore records the export that a restore has made, unless it is on record already.
+func AddExportBeforeRestore(tx store.Tx, r *Run, b Backup) error {
+	_, isRecorded, err := backupstore.Find(tx, r.Request.Cluster, r.ID)
+	if err != nil || isRecorded {
+		return err
+	}
+
+	b.Run = r.ID
+	b.Cluster = r.Request.Cluster
+	b.Core = r.Cluster.Core
+	b.Former = r.Former
+	b.By = r.backupOwner()
+	b.Begun = r.Started
+	b.At = time.Now().UTC().Round(0)
+	if err := backupstore.Add(tx, b); err != nil {
+		return err
+	}
+
+	return backupstore.Index(tx, b.Cluster)
 }
 
 // maxPause is the longest normal pause between two steps, or after the last step. A longer pause means that alsbot was down.
@@ -166,6 +193,10 @@ func idOf(r *Run, b Backup) string {
 // already missing or altered and somebody else made it, it stays on record in that state. after is added to the time, so that each
 // backup of one run has its own key.
 func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
+	if b.IsBeforeRestore() {
+		return AddExportBeforeRestore(tx, r, b)
+	}
+
 	b.Run = idOf(r, b)
 	b.Operation = r.Request.Operation
 	b.Cluster = r.Request.Cluster
@@ -279,8 +310,8 @@ func (r Run) checksumAt(word string) string {
 
 // heldBackups returns the IDs, checksums and paths of the backups that retention must keep. These are the arguments of every change
 // that is open, or lost and not acknowledged. Reads hold nothing. The last run that replaced a cluster's data holds its source, in
-// case it has to be repeated, and the last good backup before it, in case it has to be undone. An unfinished run of that kind holds
-// both until the same command succeeds or somebody acknowledges it.
+// case it has to be repeated. It holds its own export and the last good backup before it, in case it has to be undone. An unfinished
+// run of that kind holds them until the same command succeeds or somebody acknowledges it.
 func heldBackups(tx store.Tx) (map[string]bool, error) {
 	held := map[string]bool{}
 	hold := func(r Run) error {
@@ -302,8 +333,12 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 			bad = errors.Join(bad, err, hold(r), holdSearched(tx, r, held))
 		}
 	}
-	// A run that replaced data holds its source and the last good backup before its start.
+	// A run that replaced data holds its source, its own export, and the last good backup before its start.
 	holdReplaced := func(r Run) error {
+		if r.Plan != nil && backup.ExportsFirst(*r.Plan) {
+			held[r.ID] = true
+		}
+
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
 		return errors.Join(hold(r), backupstore.Scan(tx, before, clusterExports, func(_ string, b Backup) bool {

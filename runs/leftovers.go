@@ -103,6 +103,10 @@ func completeness(tx store.Tx, r *Run, source string) (func(earlier string) bool
 			contents[b.Run] = b.Contents
 			contents[b.SHA256] = b.Contents
 		}
+		if b.Verdict == "verified" && b.IsBeforeRestore() {
+			contents[b.Run] = ""
+			contents[b.SHA256] = ""
+		}
 		return true
 	})
 	return func(earlier string) bool {

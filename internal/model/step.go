@@ -151,7 +151,10 @@ func (s Step) Halves(operation string, effect Effect) bool {
 // RemovesTemporary reports whether the step only removes temporary files that
 // its run has made. It may then run after the end of a run whose outcome was
 // unknown, once a person has acknowledged it.
-func (s Step) RemovesTemporary() bool { return s.Always && s.ResultKey() == StepClean.Key }
+func (s Step) RemovesTemporary() bool {
+	key, _, _ := strings.Cut(s.ResultKey(), ":") // StepID.For adds a part to the key.
+	return s.Always && key == StepClean.Key
+}
 
 // Line returns the step's command for people. A script is shown by its name
 // instead of its text.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 
+	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/archives"
 )
@@ -25,13 +26,16 @@ func archiveName(c model.Cluster, unique bool) string {
 
 // timedName matches a path that ends in such a name. Its group is the name without the extension, with which the names of
 // a suspect archive and of a file that is kept aside begin too.
-var timedName = regexp.MustCompile(`/(helion-export-[a-z0-9._-]+-\d{8}T\d{6}Z)\.tgz$`)
+var timedName = regexp.MustCompile(`/(helion-export-[a-z0-9._-]+-\d{8}T\d{6}Z)(?:-` + backups.BeforeRestore + `)?\.tgz$`)
 
 // withArchiveNameOf returns an export's plan with the archive's name of a later plan for the same request, so that the time in
 // the name is no difference between them. A plan whose request names the file is returned as it is.
-func withArchiveNameOf(p, later model.Plan) model.Plan {
-	was := timedName.FindStringSubmatch(p.FactByKey("archive").Value)
-	is := timedName.FindStringSubmatch(later.FactByKey("archive").Value)
+func withArchiveNameOf(p, later model.Plan) model.Plan { return withTimedName("archive", p, later) }
+
+// withTimedName is withArchiveNameOf for the archive whose path is the fact with a key.
+func withTimedName(key string, p, later model.Plan) model.Plan {
+	was := timedName.FindStringSubmatch(p.FactByKey(key).Value)
+	is := timedName.FindStringSubmatch(later.FactByKey(key).Value)
 	if was == nil || is == nil || was[1] == is[1] {
 		return p
 	}

@@ -124,6 +124,9 @@ func fileRow(c model.Cluster, a backups.Archive) model.Line {
 
 // partOf returns the command that has made an archive, unless that is a plain export of the cluster.
 func partOf(a backups.Archive) string {
+	if a.IsBeforeRestore() {
+		return a.Series()
+	}
 	if command := strings.TrimSpace(a.Operation + " " + a.Contents); command != "export cluster" {
 		return command
 	}

@@ -201,6 +201,10 @@ func badCopyAdvice(c model.Cluster, a backups.Archive, bad *backups.Copy, state 
 	case bad != nil && a.OnNode():
 		return next.And(model.Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.Command("backups", "fetch", a.Run)))
 	}
+	if a.IsBeforeRestore() { // No new export has that data, and a retry of its run would wipe the cluster.
+		return next
+	}
+
 	again := c.Command("export", "cluster")
 	// A backup of one node, of chosen contents or of a file is made again by repeating its run.
 	if a.Series() != "export cluster" {

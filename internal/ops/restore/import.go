@@ -13,6 +13,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/backups"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/backup"
 	"alsbot/internal/planning/archives"
 	"alsbot/internal/planning/failure"
 	"alsbot/internal/planning/judge"
@@ -24,15 +25,19 @@ import (
 
 // `kato data import` wipes the cluster's data and replaces it with that of an archive or of a running old core.
 
-const opImportNodeName = "import node"
+const (
+	opImportClusterName = "import cluster"
+	opImportNodeName    = "import node"
+)
 
 var (
 	probeAdmins = model.StepID{Key: "admins", Label: "see that the first user is set up"}
 	stepImport  = model.StepID{Key: "import", Label: "import"}
 )
 
-const importDetail = "The import deletes the cluster's current data before it restores anything. " +
-	"To keep that data, back it up with `export cluster`, or import into a new cluster.\n" +
+const importLoses = "This deletes current users, apps and service data. External databases aren't restored"
+
+const importDetail = "The import deletes the cluster's current data before it restores anything.\n" +
 	"SOURCE is one of these:\n" +
 	"- A .tgz file on the core, or on the node for `import node`.\n" +
 	"- The ID of a backup. It may be a backup of another cluster, if you are an operator of both.\n" +
@@ -45,10 +50,12 @@ const importDetail = "The import deletes the cluster's current data before it re
 	"alsbot checks this first, because a prompt during the import would leave the cluster wiped.\n" +
 	"If the disk is too small for the unpacked archive, or for the old core's services and droplets, alsbot warns but " +
 	"doesn't refuse.\n" +
+	"If no node has the role of a service in SOURCE, kato skips that service's data, and the run fails. " +
+	"To leave the data out on purpose, use an option such as --exclude-redis.\n" +
 	"An import doesn't include external databases or DEAs. " +
 	"Applications that got database settings when they were built must be built again (restaged). A restart isn't enough."
 
-const importProof = "kato reports no failed part or application, " + probe.NewEntryWords +
+const importProof = "kato reports no failed part or application, no service's data is skipped, " + probe.NewEntryWords +
 	", and the roles are running. If alsbot can read neither the log nor the history, the run ends as not confirmed."
 
 var legacyFlags = []model.Flag{
@@ -59,18 +66,20 @@ var legacyFlags = []model.Flag{
 
 // ImportCluster is `import cluster`, which wipes the cluster's data and replaces it with that of a backup or an old core.
 var ImportCluster = model.OnHostsAs(archives.RestoreSource,
-	importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil)).
+	importOp(opImportClusterName, "replace the whole cluster's data with data from a backup or an old core", "", exportFirstDetail,
+		[]model.Flag{noBackup})).
 	WithAlias("restore").
 	WithListing(model.TopicBackup, 30, "WIPE and restore")
 
 // ImportNode is `import node`, which wipes one node's data and replaces it with that of a backup or an old core.
 var ImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core", "export node",
+	"To keep the node's current data, first back it up with `export node`.\n",
 	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"}}).
 	WithListing(model.TopicBackup, 50, "WIPE and restore one node")
 
 // importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only
-// the owners of the applications can check more.
-func importOp(name, summary, restores string, flags []model.Flag) model.Operation {
+// the owners of the applications can check more. wayBack begins the help, and says how people keep the current data.
+func importOp(name, summary, restores, wayBack string, flags []model.Flag) model.Operation {
 	flags = slices.Concat(flags, []model.Flag{importFrom}, legacyFlags)
 	return model.Operation{
 		Name: name, Also: "restore recover", Shell: archives.KatoData(name), Family: archives.Family,
@@ -80,8 +89,8 @@ func importOp(name, summary, restores string, flags []model.Flag) model.Operatio
 		Leaves: func(r model.Request) bool {
 			return !model.FromArchive(r) && !model.FromBackup(r) && r.Arg(0) != model.Latest
 		},
-		Summary: summary, Detail: importDetail,
-		Loses:   "This deletes current users, apps and service data. External databases aren't restored",
+		Summary: summary, Detail: wayBack + importDetail,
+		Loses:   importLoses,
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
 		Asks:    "WIPE {target} and restore {backup}",
@@ -95,6 +104,7 @@ func importOp(name, summary, restores string, flags []model.Flag) model.Operatio
 		Judge:  judge.ByWants(importWording),
 
 		ChooseLatest: chooseImport, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
+		ComputeFigures: backup.FiguresBeforeRestore, AlignPlan: backup.AlignBeforeRestore,
 	}
 }
 
@@ -130,7 +140,11 @@ func importChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 	probes := append(source, precheck.RoomProbe(on), probe.Kato(c, probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
 	probes = append(probes, probe.HistoryBefore(c, on)...)
-	return append(probes, precheck.Probes(c, importNeeds(r, c))...), nil
+	probes = append(probes, precheck.Probes(c, importNeeds(r, c))...)
+	if exportsFirst(r) {
+		probes = model.UniqueSteps(append(probes, backup.ChecksBeforeRestore(c)...))
+	}
+	return probes, nil
 }
 
 func archiveProbe(node, file string) model.Step {
@@ -174,6 +188,16 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+
+	var export backup.BeforeRestore
+	if exportsFirst(r) {
+		export = planExportFirst(r, c, rs, &p)
+	}
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+
+	size.archive = prose.AddSizes(size.archive, export.CoreBytes)
 	checkImportRoom(&p, c, importNode(r, c), size, rs)
 	mode := "--cluster"
 	if !wholeCluster(r) || c.Micro() {
@@ -194,8 +218,8 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	if cleanup < 0 {
 		cleanup = len(delivery)
 	}
-	p.Steps = slices.Insert(delivery, cleanup, p.Steps...)
-	if !isRehearsal(r) {
+	p.Steps = slices.Concat(export.Steps, slices.Insert(delivery, cleanup, p.Steps...))
+	if !isRehearsal(r) && !exportsFirst(r) {
 		p.Findings.Add(wipeWarning(c))
 	}
 	p.Verify = append([]model.Step{probe.Kato(c, probe.RolesAfterID, "status")}, probe.HistoryAfter(c, rs, judge.SubjectImport)...)
@@ -217,8 +241,7 @@ func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 	return p, nil
 }
 
-// wipeWarning warns of what an import wipes, and tells whether a backup could
-// restore it.
+// wipeWarning warns of what an import without an export wipes, and says whether a backup could restore it.
 func wipeWarning(c model.Cluster) model.Finding {
 	f := model.Finding{Level: model.Warn, Key: "wipe-without-backup", Text: "@" + c.Name + " has no verified backup",
 		Fix: model.Advise("To back up first, type %s.", c.Command("export", "cluster"))}
@@ -285,7 +308,7 @@ func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan)
 type importSize struct {
 	bytes   int64  // A lower bound of the data's size; 0 if unknown.
 	words   string // A note that says what was measured and what was not.
-	archive int64  // The size of the archive, if it must first be copied to the same disk.
+	archive int64  // The size of the archives that are first written to the same disk.
 }
 
 // checkImportRoom compares the free disk of the node on which kato runs with

@@ -122,8 +122,7 @@ func coverageFindings(r model.Request, a backups.Archive, c model.Cluster) []mod
 		return []model.Finding{{Level: model.Warn,
 			Text: "the archive has the data of " + model.NodeName(a.Node) + ", and the import wipes that of " + model.NodeName(node), Fix: fix}}
 	}
-	// Contents is empty if the export had no flag that chooses or excludes data.
-	if !wholeCluster(r) || a.Whole() && a.Contents == "" {
+	if !wholeCluster(r) || a.HasEverything() {
 		return nil
 	}
 	return []model.Finding{{Level: model.Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() +

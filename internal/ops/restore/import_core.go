@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 	"alsbot/internal/model"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/archives"
@@ -218,7 +219,8 @@ func serviceFindings(r model.Request, c model.Cluster, held []string, who string
 			model.Advise("If anyone needs their data, use an archive that has it."))
 	}
 	for _, service := range held {
-		if !slices.Contains(archives.Services, service) || here(service) {
+		hasWantedData := slices.Contains(archives.Services, service) && service != "memcached" && archives.Covers(r, service)
+		if !hasWantedData || here(service) {
 			continue
 		}
 		fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+shell.Names(service)))
@@ -228,11 +230,25 @@ func serviceFindings(r model.Request, c model.Cluster, held []string, who string
 				fix)
 			continue
 		}
+		// Whoever imports one node from a source with the whole cluster doesn't ask for the data of the other nodes.
+		if len(c.NodesWith(service)) > 0 && !isExportOfNode(c, *p) {
+			p.Findings.Warn(who+" seems to hold "+service+" data, which belongs to another node: it won't be imported", model.Advice{})
+			continue
+		}
+
 		p.Note(judge.SubjectWithout, strings.TrimSpace(p.Noted(judge.SubjectWithout)+" "+service))
 		if service == "rabbit" {
 			fix = model.Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
 				c.Command("role", "add", "rabbit", "--node", "IP"))
 		}
-		p.Findings.Warn(who+" seems to hold "+service+" data, but no node here has that role: it won't be imported", fix)
+		p.Findings.Warn(who+" seems to hold "+service+" data, but no node here has that role: the run will skip that data, and fail", fix)
 	}
+}
+
+// isExportOfNode reports whether a plan imports a recorded archive that `export node` has made.
+func isExportOfNode(c model.Cluster, p model.Plan) bool {
+	sum := p.FactByKey("sha256").Value
+	return sum != "" && slices.ContainsFunc(c.History.Archives, func(a backups.Archive) bool {
+		return a.SHA256 == sum && a.Operation == "export node"
+	})
 }

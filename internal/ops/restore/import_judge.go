@@ -57,7 +57,7 @@ func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		unread = "kato named nothing that it imported"
 	}
 	end := judge.Wording{Done: "Imported", More: " All roles are running.",
-		Report: importReport(r, p, imported), Again: importAdvice(r, said, imported),
+		Report: importReport(r, imported), Again: importAdvice(r, said, imported),
 		Next: model.Advise("Ask the owners to check their applications. " +
 			"Those that got database settings when they were built must be built again (restaged).")}
 	end.Facts = state.State{{Kind: judge.SubjectImport}: said, {Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(unread)},
@@ -65,11 +65,6 @@ func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		{Kind: judge.SubjectApps}:  {Value: prose.ListOrNone(printed.QuotedNames(imported.Lost))}}
 	if said.Value == probe.CommandFailed || len(imported.Failed) > 0 {
 		end.Touched = "The cluster may have only part of the data"
-	}
-	skipped := strings.Fields(p.Noted(judge.SubjectWithout))
-	if len(skipped) > 0 {
-		end.Done += " only in part"
-		end.More = " Not imported, because a role is missing: " + prose.List(skipped) + "." + end.More
 	}
 	if n := len(imported.Redeployed); n > 0 {
 		end.Done += ", " + prose.Count(n, "application") + " deployed again"
@@ -79,9 +74,33 @@ func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		end.More += " alsbot doesn't know the layout of kato's report."
 		end.Next = model.Advise("Read the output of this run for applications that weren't deployed again.").And(end.Next)
 	}
+
 	addSourceOutcome(&end, c, p, rs)
-	end.Concern = end.Concern || len(skipped) > 0
+	addExportOutcome(&end, r, c, p, rs)
+
+	// A rehearsal has its own words for skipped data.
+	if said.Value != probe.CommandFailed && end.Halted == "" && !isRehearsal(r) {
+		addSkippedServices(&end, c, strings.Fields(p.Noted(judge.SubjectWithout)), imported)
+	}
 	return end
+}
+
+// addSkippedServices fails an import that has skipped the data of services, because no node has their roles.
+func addSkippedServices(end *judge.Wording, c model.Cluster, skipped []string, imported kato.Imported) {
+	if len(skipped) == 0 {
+		return
+	}
+
+	want := judge.WantNone(judge.SubjectRestored, false)
+	end.Wants = append(end.Wants, want)
+	end.Facts[want.Subject] = state.Fact{Value: "the data of " + prose.List(skipped) + " wasn't imported, because the role is missing"}
+
+	addRole := model.Advise("Add the role with %s, and import again. If nobody needs that data, type %s.",
+		c.Command("role", "add", skipped[0], "--node", "IP"), model.Typed("acknowledge "+c.Run))
+	if len(imported.Failed)+len(imported.Lost) > 0 {
+		addRole = addRole.And(end.Again)
+	}
+	end.Again = addRole
 }
 
 // importAdvice says what to do after an import that didn't succeed.
@@ -101,11 +120,10 @@ func importAdvice(r model.Request, said state.Fact, in kato.Imported) model.Advi
 }
 
 // importReport returns the table of what was imported and what was not.
-func importReport(r model.Request, p model.Plan, in kato.Imported) string {
+func importReport(r model.Request, in kato.Imported) string {
 	return prose.Table([][]string{
 		{"source", r.Arg(0)},
 		{"imported", partList(in.Done)},
-		{"skipped, role missing", prose.ListOrNone(strings.Fields(p.Noted(judge.SubjectWithout)))},
 		{"deployed again", partList(in.Redeployed)},
 		{"never imported", "external databases; DEAs"},
 		{"to be built again", "applications that got database settings when they were built"},

@@ -29,3 +29,23 @@ func TestHistoryThatRepeatsItself(t *testing.T) {
 		t.Errorf("%d MiB for %s: %s", took, v.Outcome, v.Summary)
 	}
 }
+
+// An earlier release has planned no export, although the request has no --no-backup. Its run goes on, and names no export as its way back.
+func TestARestoreThatWasPlannedWithoutAnExport(t *testing.T) {
+	op, _ := als.Operations.Find("import cluster")
+	req := model.Request{Operation: op.Name, Args: []string{"/mnt/nas/b.tgz"}}
+	c := model.Cluster{Name: "prod", Run: "r1", Kato: "kato", Nodes: []kato.Node{{IP: model.Core}}}
+	plan := model.Plan{
+		Steps:  []model.Step{{Key: "import", Node: model.Core, Argv: []string{"kato", "data", "import", "/mnt/nas/b.tgz"}}},
+		Before: state.State{{Kind: "kato's history"}: {Value: "0: "}},
+		Wants:  []state.Want{{Subject: state.Subject{Kind: "data import"}, Value: "done"}},
+	}
+
+	v := op.Judge(req, c, plan, model.Results{
+		{Key: "import", Node: model.Core, Output: []byte("10.0.0.11: importing mysql...    ok\nImport complete.\n")},
+		{Key: "history-after", Node: model.Core, Output: []byte(`[{"command":"kato data import","status":"succeeded"}]`)},
+	})
+	if v.Outcome != model.Succeeded || len(v.Archives) > 0 || strings.Contains(v.Next.Text, "way back") {
+		t.Errorf("%s: %s Next: %s", v.Outcome, v.Summary, v.Next)
+	}
+}

@@ -156,7 +156,7 @@ func (t Delivery) Secrets(c model.Cluster) []model.Finding {
 	if n, _ := c.Node(t.Node); len(n.Roles) > 0 {
 		who += " (" + prose.List(n.Roles) + ")"
 	}
-	if t.Archive.Whole() {
+	if t.Archive.Whole() || t.Archive.IsBeforeRestore() {
 		has = "has"
 	}
 	return []model.Finding{{Level: model.Warn, Key: "secrets", Subjects: []string{t.Node},

@@ -36,6 +36,7 @@ type Wording struct {
 	Cause   string       // Cause explains a failure, if the operation knows more than the failed step shows.
 	Told    bool         // Told is true if these texts already describe the failed step.
 
+	WayBack  model.Advice      // WayBack says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
 	Remarks  []string          // Remarks are added whatever the outcome is.
 	Concern  bool              // Concern is true if something needs attention even after a success.
 	Archives []backups.Archive // Archives are the changes to store in the backup records.
@@ -89,13 +90,22 @@ func ByWants(
 		if v.Outcome == model.Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(undoAdvice(r, c, p))
 		}
-		// Restore is set if only a backup can undo the plan, and a rehearsal was timed. The backup that the run has just imported is no
-		// way back.
-		if last := c.History.Backup; p.Restore > 0 && last != nil && last.Run != r.Arg(0) && !v.Idle {
-			v.Next = v.Next.And(model.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p)))
+		v.Next = v.Next.And(wording.WayBack)
+		if wording.WayBack.Empty() && !v.Idle {
+			v.Next = v.Next.And(lastBackupAdvice(r, c, p))
 		}
 		return v.WithSummary()
 	}
+}
+
+// lastBackupAdvice names the last backup as the way back. Plan.Restore is set if only a backup can undo the plan, and a rehearsal was
+// timed. The backup that the run has just imported is no way back.
+func lastBackupAdvice(r model.Request, c model.Cluster, p model.Plan) model.Advice {
+	last := c.History.Backup
+	if p.Restore <= 0 || last == nil || last.Run == r.Arg(0) {
+		return model.Advice{}
+	}
+	return model.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p))
 }
 
 // WithFacts returns a state with some more facts.

@@ -108,6 +108,10 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		case lost != nil:
 			return w.markLost(ctx, r, *lost)
 		}
+
+		if err := w.recordWayBack(ctx, r, first); err != nil {
+			return ignoreIfDone(ctx, err)
+		}
 		first = end
 	}
 	return w.judge(ctx, d, op, r, ahead)
