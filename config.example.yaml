@@ -294,7 +294,8 @@ schedules:
     # Default: false.
     ping_private: false
     # For a group: true takes the clusters in the group's order, and stops at the first one that
-    # doesn't succeed. Default: false, which starts all clusters at once.
+    # doesn't succeed. false starts all clusters at once. Default: true for a command that restarts
+    # something, if the clusters share a time zone. See docs/reference/several-clusters.md.
     one_at_a_time: false
   # This schedule installs security updates on Thursday, and asks for approval a day before.
   - {name: patching, cluster: production, cron: "0 3 * * Thu", command: os patch, ask: 24h}

@@ -35,12 +35,15 @@ func (c *checker) schedules(cfg *config.Config) {
 		if entry.Ask > 0 && entry.CatchUp > 0 {
 			c.say("warn", what, "`catch_up` has no effect with `ask`, because an approval is for its time. Remove the key")
 		}
-		if entry.OneAtATime && !members[0].IsMember() {
+		if entry.TakesOneAtATime() && !members[0].IsMember() {
 			c.say("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)
 		}
-		if len(members) > 1 && !entry.OneAtATime && slices.ContainsFunc(members, func(s config.Schedule) bool { return jobs.Restarts(cfg, s) }) {
-			c.say("warn", what, "`%s` can restart services, and starts on all %d clusters at once, unless their zones or windows differ. "+
-				"A failure on one doesn't stop the others. To take one at a time, set `one_at_a_time: true`", command, len(members))
+		if entry.TakesOneAtATime() && len(members) > 1 {
+			c.say("ok", what, "takes one cluster at a time, and stops at the first that doesn't succeed")
+		}
+		if entry.OneAtATime == nil && jobs.InterruptsSeveral(cfg, members) {
+			c.say("warn", what, "`%s` can restart services, and the zones or windows of its %d clusters differ, so none waits for another. "+
+				"To stop at the first failure, set `one_at_a_time: true`. To end this warning, set it to `false`", command, len(members))
 		}
 	}
 }

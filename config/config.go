@@ -244,8 +244,9 @@ type Schedule struct {
 	// does. PingPrivate allows an address that isn't on the internet.
 	Ping        Secret `koanf:"ping"`
 	PingPrivate bool   `koanf:"ping_private"`
-	// OneAtATime makes each cluster of a group wait until the clusters before it have succeeded.
-	OneAtATime bool `koanf:"one_at_a_time" json:",omitempty"`
+	// OneAtATime makes each cluster of a group wait until the clusters before it have succeeded. It is nil if the config doesn't have
+	// the key, unless a check of Load has set the default, which depends on the command. Call TakesOneAtATime.
+	OneAtATime *bool `koanf:"one_at_a_time" json:",omitempty"`
 	// Ask is how long before each time the schedule requests approval. With 0, its runs need none.
 	Ask time.Duration `koanf:"ask" json:",omitempty"`
 	// Group is set by Load if the config names a group as the schedule's cluster. See Expand.

@@ -11,6 +11,9 @@ import (
 // IsMember reports whether the schedule is one cluster's part of a schedule on a group.
 func (s Schedule) IsMember() bool { return s.Group != "" && s.Cluster != "" }
 
+// TakesOneAtATime reports whether each cluster of the schedule's group waits for the clusters before it.
+func (s Schedule) TakesOneAtATime() bool { return s.OneAtATime != nil && *s.OneAtATime }
+
 // Key returns the name under which the store keeps the schedule. People can type it too: a member's key is `nightly @prod-eu`.
 func (s Schedule) Key() string {
 	if s.IsMember() {
@@ -36,7 +39,7 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 	}
 	for _, m := range members {
 		zone := m.Zone
-		if s.OneAtATime { // The members share each scheduled time.
+		if s.TakesOneAtATime() { // The members share each scheduled time.
 			zone = members[0].Zone
 		}
 		one := s

@@ -136,7 +136,9 @@ func CheckCommands(cfg *config.Config) []config.Problem {
 	for i, s := range cfg.Schedules {
 		if err := scheduleProblem(cfg, all, s); err != nil {
 			bad = append(bad, config.Problem{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
+			continue
 		}
+		cfg.Schedules[i] = withDefaultOrder(cfg, all, s)
 	}
 	return bad
 }

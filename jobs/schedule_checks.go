@@ -111,10 +111,3 @@ func unknownHosts(req model.Request, c config.Cluster) error {
 	_, err := roll.Choose(req, model.Cluster{Name: c.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(c)})
 	return err
 }
-
-// Restarts reports whether the runs of a schedule restart something.
-func Restarts(cfg *config.Config, s config.Schedule) bool {
-	all, _ := Commands(cfg) // Loading the config has reported the mistakes.
-	r, err := policy.ScheduledRun(cfg, all, s)
-	return err == nil && r.Effect == model.Restart && !r.Request.Dry
-}

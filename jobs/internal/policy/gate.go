@@ -61,7 +61,7 @@ func (p Rules) ScheduleOf(r runs.Run) int {
 // TakesOneAtATime reports whether a run belongs to a schedule that takes one cluster of a group at a time.
 func (p Rules) TakesOneAtATime(r runs.Run) bool {
 	i := p.ScheduleOf(r)
-	return i >= 0 && p.Config.Schedules[i].OneAtATime
+	return i >= 0 && p.Config.Schedules[i].TakesOneAtATime()
 }
 
 // BackupAt returns a schedule that takes a backup of a cluster at exactly a time.

@@ -109,7 +109,7 @@ func TestAScheduledPatchDoesNotStartAfterTheBackupOfItsTimeFailed(t *testing.T) 
 	})
 }
 
-// Without one_at_a_time, one bad update would take a host out of every cluster at once, with nobody watching.
+// one_at_a_time is the default here. Otherwise one bad update would take a host out of every cluster at once, with nobody watching.
 func TestAScheduledRollOnAGroupStopsAtTheFirstFailure(t *testing.T) {
 	sweep.Slow(t)
 	const roll = `roll: {drain: [{name: leave, run: [touch, draining]}], undrain: [{name: join, run: [rm, -f, draining]}],
@@ -117,7 +117,7 @@ func TestAScheduledRollOnAGroupStopsAtTheFirstFailure(t *testing.T) {
 	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}}, func(t *testing.T, b *bubble.Bubble) {
 		config := trio(b, map[string]string{"eu": roll, "us": roll}, "us", "eu")
 		config.More = strings.Replace(config.More, "[us, eu]", "[eu, us]", 1) // The order of the group counts, not that of the clusters.
-		config.More += "\n" + `schedules: [{name: nightly, cluster: trio, cron: "20 9 * * *", command: os patch, one_at_a_time: true}]`
+		config.More += "\n" + `schedules: [{name: nightly, cluster: trio, cron: "20 9 * * *", command: os patch}]`
 		b.Reload(config)
 		must(t, b.Web.Fault("boot@web1", "unhealthy"))
 		must(t, b.Web.Fault("boot@web2", "unhealthy"))

@@ -1,0 +1,80 @@
+package jobs
+
+import (
+	"slices"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/model"
+	"alsbot/internal/timetable"
+	"alsbot/jobs/internal/policy"
+)
+
+// withDefaultOrder returns an entry of the config's schedules with the default of one_at_a_time. The default moves no scheduled time,
+// and makes no cluster miss its window.
+func withDefaultOrder(cfg *config.Config, all model.Catalogue, entry config.Schedule) config.Schedule {
+	members := cfg.Expand(entry)
+	if entry.OneAtATime != nil || !interruptsSeveral(cfg, all, members) {
+		return entry
+	}
+
+	zone := members[0].Timezone
+	hasOtherZone := func(s config.Schedule) bool { return s.Timezone != zone }
+	if slices.ContainsFunc(members, hasOtherZone) || !windowsOpenInOrder(policy.Rules{Config: cfg, Commands: all}, members) {
+		return entry
+	}
+
+	entry.OneAtATime = new(true)
+	entry.Timezone = zone // Otherwise the group's first cluster would set the zone, even if the schedule leaves that cluster out.
+	return entry
+}
+
+// InterruptsSeveral reports whether the members of one schedule are several clusters, and its command can interrupt their service.
+func InterruptsSeveral(cfg *config.Config, members []config.Schedule) bool {
+	all, _ := Commands(cfg) // Loading the config has reported the mistakes.
+	return interruptsSeveral(cfg, all, members)
+}
+
+func interruptsSeveral(cfg *config.Config, all model.Catalogue, members []config.Schedule) bool {
+	rules := policy.Rules{Config: cfg, Commands: all}
+	return len(members) > 1 && slices.ContainsFunc(members, func(s config.Schedule) bool {
+		r, err := policy.ScheduledRun(cfg, all, s)
+		if err != nil || r.Request.Dry {
+			return false
+		}
+
+		// A command that brings service back must not wait for another cluster. One that destroys data takes no group.
+		return r.Effect == model.Restart && !rules.OperationOf(r.Request).Resumes
+	})
+}
+
+// slotsCompared is the number of scheduled times at which windowsOpenInOrder compares the windows. They cover a week of an hourly line.
+const slotsCompared = 7 * 24
+
+// windowsOpenInOrder reports whether no member's window opens earlier than that of a member before it. Such a cluster would spend its
+// window waiting, each time.
+func windowsOpenInOrder(rules policy.Rules, members []config.Schedule) bool {
+	times, err := timetable.Parse(members[0].Cron, members[0].Timezone)
+	if err != nil {
+		return false // The config reports that mistake.
+	}
+
+	var clusters []config.Cluster
+	for _, s := range members {
+		clusters = append(clusters, rules.WithWindows(s.Cluster))
+	}
+
+	// The day is fixed, so that each start of alsbot and each replica gets the same answer.
+	slot := times.Next(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC))
+	for i := 0; i < slotsCompared && !slot.IsZero(); i++ {
+		var waits []time.Duration
+		for _, c := range clusters {
+			waits = append(waits, c.Opens(slot))
+		}
+		if !slices.IsSorted(waits) {
+			return false
+		}
+		slot = times.Next(slot)
+	}
+	return true
+}
