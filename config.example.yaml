@@ -466,8 +466,8 @@ freezes:
     reason: holidays
     # The frozen clusters or groups. Default: all.
     clusters: [production]
-    # true lets backups run during the freeze. Default: false.
-    allow_backups: false
+    # false stops the backups too. Default: true.
+    allow_backups: true
 
 # alsbot runs `status` on each cluster at an interval, and alerts the cluster's channel if something
 # is down. See docs/reference/reports.md.

@@ -36,7 +36,7 @@ func (c *checker) freezes(cfg *config.Config) {
 		if len(f.Clusters) > 0 {
 			on = "@" + strings.Join(f.Clusters, ", @")
 		}
-		if f.AllowBackups {
+		if f.AllowsBackups() {
 			backups = "backups go on"
 		}
 		span := fmt.Sprintf("from %s to %s (%s)", begin.Format(form), end.Add(-time.Second).Format(form), count(days, "day"))

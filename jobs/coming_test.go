@@ -37,7 +37,7 @@ func planNight(b *bubble.Bubble) (ids []string) {
 		}
 		ids = append(ids, id)
 	}
-	b.Say(scene.Ann, `freeze --until "Tue 01:30" --reason audit`)
+	b.Say(scene.Ann, `freeze --until "Tue 01:30" --stop-backups --reason audit`)
 	return ids
 }
 

@@ -30,8 +30,8 @@ func TestTheDailyReportSuggestsNothingThatAFreezeForbids(t *testing.T) {
 			command string
 			want    []string
 		}{
-			{`freeze --until "in 3 days" --reason closing`, nil},
-			{`freeze --until "in 3 days" --reason closing --allow-backups`, []string{backup}},
+			{`freeze --until "in 3 days" --reason closing --stop-backups`, nil},
+			{`freeze --until "in 3 days" --reason closing`, []string{backup}},
 			{"unfreeze", []string{backup, patch}},
 		} {
 			b.Say(scene.Ann, step.command)

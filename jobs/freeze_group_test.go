@@ -31,8 +31,8 @@ func TestAFreezeOfAGroupHoldsOnAllItsClustersOrOnNone(t *testing.T) {
 		textHas(t, say("freeze --until 'in 2h' --reason audit @pair"), "of @pair, you operate only @c10.*freeze .* @c10")
 		textHas(t, say("unfreeze @c10"), "Nothing is frozen on @c10")
 
-		say("freeze --until 'in 5h' --reason move @c2")
-		textHas(t, say("freeze --until 'in 2h' --reason audit --allow-backups @many"), `^⛔ @many is frozen.*@c1, @c2, @c3 and 7 more`,
+		say("freeze --until 'in 5h' --stop-backups --reason move @c2")
+		textHas(t, say("freeze --until 'in 2h' --reason audit @many"), `^⛔ @many is frozen.*@c1, @c2, @c3 and 7 more`,
 			"Another freeze stops backups on @c2", `unfreeze --id \w+ @many`, "!\n.*\n")
 		h.Pass(time.Minute)
 		if n := strings.Count(strings.Join(h.Posted(), "\n"), "audit"); n != 1 {

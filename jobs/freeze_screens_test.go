@@ -49,11 +49,11 @@ func TestScreensKnowWhatAFreezeForbids(t *testing.T) {
 		b.Sleep(time.Minute)
 		textHas(t, b.Home(scene.Ann), "Back up", "Run now", "!"+wontStart)
 
-		textHas(t, b.Say(scene.Ann, "freeze until friday --reason audit").Text, "restart router.* won.t start")
+		textHas(t, b.Say(scene.Ann, "freeze until friday --reason audit --stop-backups").Text, "restart router.* won.t start")
 		b.See("(?s)" + wontStart + ".*audit.*Approve")
 		textHas(t, b.Home(scene.Ann), "!Back up", "!Run now", wontStart)
 
-		b.Say(scene.Ann, "freeze until friday --reason audit --allow-backups")
+		b.Say(scene.Ann, "freeze until friday --reason audit")
 		textHas(t, b.Home(scene.Ann), "Back up", "Run now", wontStart)
 
 		b.Say(scene.Ann, "unfreeze")

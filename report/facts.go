@@ -104,6 +104,7 @@ func (c Cluster) monitoredFacts(now time.Time) problem.Facts {
 	}
 	if len(c.Freezes) > 0 {
 		f.Freeze = c.Freezes[0].String()
+		f.AreBackupsFrozen = slices.ContainsFunc(c.Freezes, func(one Freeze) bool { return !one.Backups })
 	}
 	// A reading's Since names a run that may have switched the mode after the reading.
 	f.Maintenance = c.Mode != nil && c.Mode.Data.Maintenance == "on" && c.Mode.Since == ""

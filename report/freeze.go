@@ -121,8 +121,11 @@ func isKeyOf(cluster, key string) bool {
 // freezeOf returns the freeze for an entry of the config and the end of its period. The ID is the same in every zone, and differs
 // from year to year.
 func freezeOf(entry config.Freeze, end time.Time) Freeze {
-	id := runs.NewID(fmt.Sprintf("freeze/%s/%t/%s", end.Format(time.DateOnly), entry.AllowBackups, entry.Reason))
-	return Freeze{ID: id, Until: end, By: ByConfig, Reason: entry.Reason, Backups: entry.AllowBackups}
+	// The store has this ID if somebody has ended the freeze. So it depends on what the config says, and not on the key's default.
+	saysAllow := entry.AllowBackups != nil && *entry.AllowBackups
+	id := runs.NewID(fmt.Sprintf("freeze/%s/%t/%s", end.Format(time.DateOnly), saysAllow, entry.Reason))
+
+	return Freeze{ID: id, Until: end, By: ByConfig, Reason: entry.Reason, Backups: entry.AllowsBackups()}
 }
 
 // liftedBy reports whether a stored record says that somebody has ended this freeze of the config.

@@ -118,6 +118,8 @@ type Flag struct {
 	Label string
 	// Common is true of a flag that every change takes. It says how the run starts, not what it does.
 	Common bool
+	// IsDefault is true of a switch that only says what happens without it. Forms leave it out.
+	IsDefault bool
 	// Since is the first Stackato whose kato has the flag; "" if all have it.
 	Since string
 }

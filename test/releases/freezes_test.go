@@ -31,7 +31,7 @@ func TestFreezesOfSchema2StillHold(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := &config.Config{Freezes: []config.Freeze{{From: "2020-01-01", To: "2099-12-31", Reason: "audit"}}}
-	const audit = "frozen until Fri 2100-01-01 00:00 UTC by the config: `audit`, backups false"
+	const audit = "frozen until Fri 2100-01-01 00:00 UTC by the config: `audit`, backups true"
 	for cluster, want := range map[string][]string{
 		"prod":  {"frozen until Sun 2098-06-01 08:00 UTC by @ann: `closing`, backups true"},
 		"fresh": {audit, "frozen until Fri 2097-03-01 00:00 UTC by @ann: `demo`, backups false"},

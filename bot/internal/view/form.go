@@ -265,6 +265,9 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 	boxes := map[string][]*slack.OptionBlockObject{}
 	about := map[string]string{ungrouped: "Options"}
 	for _, flag := range op.Flags {
+		if flag.IsDefault {
+			continue
+		}
 		takesValue := flag.Kind != ""
 		if takesValue {
 			id := partFlag + " " + flag.Name + " " + op.Name

@@ -11,12 +11,16 @@ import (
 // Freeze is a span of days on which no change starts.
 type Freeze struct {
 	// From is the first day, such as 2026-12-20 or 20 Dec 2026. Without a year, the freeze is yearly.
-	From         string   `koanf:"from"`
-	To           string   `koanf:"to"` // To is the last day.
-	Reason       string   `koanf:"reason"`
-	Clusters     []string `koanf:"clusters"` // An empty list means all clusters.
-	AllowBackups bool     `koanf:"allow_backups"`
+	From     string   `koanf:"from"`
+	To       string   `koanf:"to"` // To is the last day.
+	Reason   string   `koanf:"reason"`
+	Clusters []string `koanf:"clusters"` // An empty list means all clusters.
+	// AllowBackups is nil if the config doesn't have the key. Call AllowsBackups.
+	AllowBackups *bool `koanf:"allow_backups"`
 }
+
+// AllowsBackups reports whether backups go on during the freeze, as they do by default.
+func (f Freeze) AllowsBackups() bool { return f.AllowBackups == nil || *f.AllowBackups }
 
 // Covers reports whether the freeze applies to a cluster.
 func (f Freeze) Covers(cluster string) bool {

@@ -86,7 +86,7 @@ func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 	for _, step := range []model.Typed{first.Next, first.Also} {
 		switch {
 		case step == "":
-		case list.Facts.Freeze != "" && isChange(step):
+		case isFrozen(step, list.Facts):
 			m.ByHand = "Lift the freeze, or wait for its end. Then type " + step.String() + "."
 		default:
 			m.Steps = append(m.Steps, step)
@@ -110,11 +110,16 @@ func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 	return m
 }
 
-// isChange reports whether a command is one of alsbot's operations that a freeze may refuse.
-func isChange(command model.Typed) bool {
+// isFrozen reports whether a command is one of alsbot's operations that the cluster's freezes refuse.
+func isFrozen(command model.Typed, facts problem.Facts) bool {
+	if facts.Freeze == "" {
+		return false
+	}
+
 	req, err := grammar.Parse(string(command), als.Operations)
 	op, isKnown := als.Operations.Find(req.Operation)
-	return err == nil && isKnown && op.Effect != nil && op.Effect(req) != model.Read
+	isChange := err == nil && isKnown && op.Effect != nil && op.Effect(req) != model.Read
+	return isChange && (facts.AreBackupsFrozen || !als.BacksUp(req))
 }
 
 func (f *follower) tellBeginning(a *problemstore.Alert, list problem.List) error {

@@ -30,8 +30,9 @@ type Facts struct {
 	Way        *machine.Way
 	OldCode    []model.OldCode
 	Unreviewed []Review
-	// Freeze describes the freeze that holds, if any.
-	Freeze string
+	// Freeze describes the freeze that holds, if any. AreBackupsFrozen is true if a freeze stops the backups too.
+	Freeze           string
+	AreBackupsFrozen bool
 	// Broken has the schedules that don't run because of a mistake, with one entry for each.
 	Broken []Mistake
 	// Maintenance is true if the last reading has found that mode on.

@@ -22,26 +22,37 @@ import (
 
 var freezeCommand = definition{reply: call.freeze, effect: model.Change, op: model.Operation{
 	Name:        "freeze",
-	Summary:     "block all changes until a given time",
+	Summary:     "block all changes but backups until a given time",
 	Listing:     model.Listing{Topic: model.TopicSchedules, Rank: 50, Text: "block changes until a time"},
 	Overridable: true,
 	Detail: "During a freeze, no change starts. Changes that are already running finish, and reads still work. " +
 		"Scheduled changes are skipped. A waiting run is no longer valid if its turn comes during the freeze.\n" +
+		"Backups, their copies and their retention go on, unless you add --stop-backups.\n" +
 		"Without a cluster, or with @all, this freezes all clusters that you operate, in whichever channel you type it. " +
 		"To freeze a group, you must operate all its clusters. TIME is in each cluster's time zone.\n" +
 		"A cluster can have several freezes, and the strictest applies. " +
-		"To extend your own freeze or to change --allow-backups, repeat the command with the same reason or the same end.",
+		"To extend your own freeze or to change --stop-backups, repeat the command with the same reason or the same end.",
 	Example:  `freeze --until Monday --reason "year-end closing" @prod`,
 	Reasoned: true,
 	Flags: []model.Flag{
 		{Name: "until", Kind: model.KindTime, Required: true, Help: `when the freeze ends: "Monday", "Mon 08:00", "in 2h"`},
-		{Name: "allow-backups", Help: "allow backups during the freeze"},
+		{Name: flagStopBackups, Help: "stop the backups too"},
+		{Name: flagAllowBackups, Help: "let backups go on, which is the default", IsDefault: true},
 	},
 }}
+
+const (
+	flagStopBackups  = "stop-backups"
+	flagAllowBackups = "allow-backups"
+)
 
 // freeze adds a freeze to all clusters that the call means, or to none. A channel doesn't narrow the command to its cluster:
 // people rely on a bare `freeze` to stop everything.
 func (c call) freeze(ctx context.Context) (reply.Answer, error) {
+	if c.req.Has(flagStopBackups) && c.req.Has(flagAllowBackups) {
+		return reply.Answer{}, model.Refuse(model.Advise("Leave one of them out."), "--stop-backups and --allow-backups contradict each other")
+	}
+
 	operated, err := c.operated(ctx)
 	if err != nil {
 		return reply.Answer{}, err
@@ -63,7 +74,7 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 			}
 			news, err := c.addFreeze(tx, in, report.Freeze{
 				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason,
-				Backups: c.req.Has("allow-backups"),
+				Backups: !c.req.Has(flagStopBackups),
 			})
 			if err != nil {
 				return err

@@ -240,8 +240,8 @@ func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 	ans := reply.Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(found))}
 	for i, f := range found[:min(len(found), freezesListed)] {
 		backups := ""
-		if f.Backups {
-			backups = " It allows backups."
+		if !f.Backups {
+			backups = " It stops backups."
 		}
 		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.part(namesOf(f.on)), f.Freeze, backups)
 		req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}

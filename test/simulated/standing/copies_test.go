@@ -46,7 +46,7 @@ func TestAMissingCopyStaysAProblemUntilItIsMade(t *testing.T) {
 		m.makeUps(0)
 		m.told(2, "tries missing copies again by itself")
 
-		m.Say(scene.Ann, `freeze --until Friday --reason sale`)
+		m.Say(scene.Ann, `freeze --until Friday --stop-backups --reason sale`)
 		m.Sleep(time.Minute)
 		m.See("froze")
 		m.Web.SetDown("web2", true)

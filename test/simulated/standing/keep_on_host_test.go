@@ -117,7 +117,7 @@ func TestKeepOnHostFreesADiskThatIsAlreadyFull(t *testing.T) {
 		m.shrinkDisk()
 		m.Sleep(4 * day)
 		m.See("(?s)too little room.*keep_on_host: 1")
-		m.Say(scene.Ann, `freeze --until "in 2h" --reason audit`)
+		m.Say(scene.Ann, `freeze --until "in 2h" --stop-backups --reason audit`)
 		m.Reload(site(1, keys+", keep_on_host: 1", nightly+reported))
 		m.Sleep(time.Minute)
 		m.onWeb1(3)

@@ -410,7 +410,7 @@ func frozenChange(w *week) {
 	const lasts = 2 * time.Hour
 	frozen := w.anyCluster()
 	w.approachWindows()
-	w.say("freeze --until 2h --reason audit @%s", frozen.name)
+	w.say("freeze --until 2h --stop-backups --reason audit @%s", frozen.name)
 	w.freezes = append(w.freezes, freeze{frozen, time.Now(), time.Now().Add(lasts - time.Minute)})
 	over := time.Now().Add(lasts)
 	r, answer := w.ask(w.newJob(w.neighbour(frozen)))

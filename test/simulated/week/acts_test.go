@@ -114,8 +114,8 @@ func (w *week) review(r *request) {
 
 func (w *week) freeze(person string, f *freeze) {
 	text := fmt.Sprintf("freeze --until %s --reason %s", w.typed(f.until), f.reason)
-	if f.backups {
-		text += " --allow-backups"
+	if !f.backups {
+		text += " --stop-backups"
 	}
 	if strings.Contains(w.say(person, text).Text, "is frozen") {
 		f.from = time.Now()

@@ -204,7 +204,7 @@ func (f *fleet) reload(edit func(*fleetSettings)) {
 }
 
 func (f *fleet) freeze(group string, fr *freeze) {
-	answer := f.say(scene.Ann, fmt.Sprintf("freeze @%s --until %s --reason %s", group, f.typed(fr.until), fr.reason))
+	answer := f.say(scene.Ann, fmt.Sprintf("freeze @%s --until %s --stop-backups --reason %s", group, f.typed(fr.until), fr.reason))
 	if !strings.Contains(answer.Text, "frozen until") {
 		return
 	}

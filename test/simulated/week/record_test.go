@@ -33,7 +33,7 @@ func newRecord(s settings) record {
 	r := record{settings: s, requests: map[string]*request{}, followers: map[string]bool{}, away: map[part]int{},
 		groups: map[string][]string{operatorGroup: slices.Clone(operators), approverGroup: slices.Clone(approvers)}}
 	if !s.holiday.IsZero() {
-		r.freezes = []*freeze{{reason: holidayReason, from: s.holiday, until: s.holiday.AddDate(0, 0, 1)}}
+		r.freezes = []*freeze{{reason: holidayReason, from: s.holiday, until: s.holiday.AddDate(0, 0, 1), backups: true}}
 	}
 	return r
 }
