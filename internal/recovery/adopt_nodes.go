@@ -165,6 +165,9 @@ func (n named) applyTo(a backups.Archive) backups.Archive {
 		a.Operation = "export cluster"
 		a.Unsorted = true // The export of one node or of chosen contents has the same kind of name.
 	}
+	if n.isExport && n.isBeforeRestore {
+		a.Contents, a.Unsorted = backups.BeforeRestore, false
+	}
 	return a
 }
 

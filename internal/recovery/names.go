@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/internal/offsite"
 	"alsbot/internal/planning/archives"
@@ -30,6 +31,8 @@ type named struct {
 	at         time.Time
 	isSuspect  bool
 	isExport   bool
+	// isBeforeRestore is true for the export that a restore has made first.
+	isBeforeRestore bool
 }
 
 func parseCopyName(cfg *config.Config, name string) (n named, ok bool) {
@@ -39,6 +42,7 @@ func parseCopyName(cfg *config.Config, name string) (n named, ok bool) {
 	}
 	at, err := time.Parse(archives.ExportTime, m[3])
 	n = named{at: at, isSuspect: m[4] != "", isExport: m[1] == "helion-export" && m[5] == ".tgz"}
+	n.isBeforeRestore = strings.Contains(name, m[3]+"-"+backups.BeforeRestore)
 	if err != nil || !offsite.IsPast(at) {
 		return named{}, false
 	}

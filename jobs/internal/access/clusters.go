@@ -171,11 +171,17 @@ func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.
 // Offered returns a filter for the operations to offer to a person: all of them to an operator of any cluster, and only reads to
 // others.
 func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(model.Operation) bool {
-	operator := slices.ContainsFunc(seen, func(c config.Cluster) bool {
-		ok, err := rs.May(ctx, by, reply.Operator, c.Name, Cached)
-		return ok && err == nil
-	})
+	hasRole := func(role reply.Role) bool {
+		return slices.ContainsFunc(seen, func(c config.Cluster) bool {
+			ok, err := rs.May(ctx, by, role, c.Name, Cached)
+			return ok && err == nil
+		})
+	}
+	isOperator := hasRole(reply.Operator)
+	isApprover := !isOperator && hasRole(reply.Approver)
+
 	return func(op model.Operation) bool {
-		return operator || op.Effect(model.Request{Operation: op.Name}) == model.Read
+		isRead := op.Effect(model.Request{Operation: op.Name}) == model.Read
+		return isOperator || isRead && (isApprover || !op.Confidential)
 	}
 }

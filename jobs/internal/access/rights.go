@@ -218,10 +218,20 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 }
 
 func (rs *Rights) requireOperatorOrApprover(ctx context.Context, by runs.Principal, cluster string) error {
-	refusal := rs.RequireRole(ctx, by, reply.Operator, cluster)
-	if refusal == nil || rs.RequireRole(ctx, by, reply.Approver, cluster) == nil {
-		return nil
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	for _, role := range []reply.Role{reply.Operator, reply.Approver} {
+		hasRole, err := rs.May(ctx, by, role, cluster, Cached)
+		if err != nil {
+			return rs.LookupFailed(by, err)
+		}
+		if hasRole {
+			return nil
+		}
 	}
+
+	refusal := MissingRole(reply.Operator, cluster)
+	refusal.Text = "A log may contain secrets, so you need operator or approver access on @" + cluster
 	return refusal
 }
 
