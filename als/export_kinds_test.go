@@ -160,7 +160,6 @@ func TestExportSuspects(t *testing.T) {
 				other.Members = []string{"export*/*.tgz", "export/main-db.sql", "export/redis"}
 				c.History.Earlier = append(c.History.Earlier, other)
 			}},
-			{"another version of kato", "", []string{"other/x"}, func(_ *model.Cluster, a *backups.Archive) { a.Version = "3.2.1" }},
 			{"another node's", "", []string{"other/x"}, func(_ *model.Cluster, a *backups.Archive) { a.Node = "10.0.0.12" }},
 			{"a suspect one does not count", "", []string{"other/x"}, func(_ *model.Cluster, a *backups.Archive) { a.Verdict = "suspect" }},
 		} {

@@ -15,7 +15,7 @@ import (
 // hourly returns a setup with four hosts in @web and two in @edge. A schedule patches one cluster at each half hour.
 func hourly(cluster string) setup {
 	return setup{hosts: crowd.New().Add(4, "web").Add(2, "lb"), budget: "2",
-		more: `schedules: [{name: nightly, cluster: ` + cluster + `, cron: "30 * * * *", command: os patch}]` + "\n"}
+		more: `schedules: [{name: nightly, cluster: ` + cluster + `, cron: "30 * * * *", command: os patch, one_at_a_time: false}]` + "\n"}
 }
 
 // nextScheduled waits for the next time of that schedule, and returns its run.

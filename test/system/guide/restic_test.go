@@ -41,7 +41,7 @@ func TestSetupSendsATreeThatWontFitToRestic(t *testing.T) {
 	m.script("sudo alsbot restore latest --file /srv/photos/old", 0, "Unpacked /srv/photos/old")
 
 	// The password in the saved file opens the repository, and is nowhere else.
-	password := m.machine.Run("tar -xOf /home/*/alsbot-keys-*.tgz etc/alsbot/restic_password")
+	password := m.machine.Run("tar -xOf $(ls /home/*/alsbot-keys-*.tgz | tail -n 1) etc/alsbot/restic_password")
 	web.Run(`RESTIC_PASSWORD=$1 restic --no-cache -r /mnt/nas/restic/web1 dump latest /srv/photos/film | cmp - /srv/photos/film`, password)
 	for _, n := range []*hostbed.Node{m.machine, web} {
 		if n.Run(`{ journalctl -a; cat /var/lib/alsbot/alsbot.db /etc/alsbot/config.yaml; } 2>&1 | grep -acF "$1" || true`, password) != "0" {

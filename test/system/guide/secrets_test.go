@@ -51,7 +51,7 @@ func (m *team) saveKeys(advice string) {
 func (m *team) loseAlsbotAndRecover() {
 	m.t.Helper()
 	m.machine.Run(`alsbot snapshot; systemctl kill --signal KILL alsbot; systemctl stop alsbot; dpkg --purge alsbot; userdel alsbot
-		useradd --system other; rm -rf /etc/alsbot /var/lib/alsbot /var/backups/alsbot; systemctl daemon-reload`)
+		useradd --system other; rm -rf /etc/alsbot /var/lib/alsbot /var/lib/alsbot-login/.alsbot /var/backups/alsbot; systemctl daemon-reload`)
 	m.script("sudo apt install ./alsbot_*.deb && sudo tar -xzf /var/tmp/saved.tgz -C / && sudo chown -R alsbot /mnt/nas/alsbot", 0)
 	m.script("sudo alsbot recover", 1, "Restored the snapshot")
 	m.script("sudo systemctl enable --now alsbot", 0)
