@@ -158,7 +158,7 @@ func brokenSchedules(cfg *config.Config, cluster string) (all []problem.Mistake)
 	for _, b := range cfg.Broken {
 		isListed := slices.ContainsFunc(all, func(m problem.Mistake) bool { return m.Schedule == b.Name })
 		if !isListed && slices.ContainsFunc(cfg.ClustersOf(b.Schedule), isOwn) {
-			all = append(all, problem.Mistake{Schedule: b.Name, Text: b.Problem.String()})
+			all = append(all, problem.Mistake{Schedule: b.Name, Text: b.String()})
 		}
 	}
 	return all

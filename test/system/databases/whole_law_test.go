@@ -19,8 +19,13 @@ func (s site) followMissing() {
 	s.t.Helper()
 	const enoughRounds = 4
 	for range enoughRounds {
-		r := s.do(lacksOnWeb1, runs.Succeeded)
-		if len(r.Next.Commands) == 0 || !strings.HasPrefix(r.Next.Commands[0], "sudo ") {
+		r := s.End(s.Ask(lacksOnWeb1))
+		hasAdvice := len(r.Next.Commands) > 0 && strings.HasPrefix(r.Next.Commands[0], "sudo ")
+		waitsForContainers := hasAdvice && r.State == runs.Unconfirmed
+		if !waitsForContainers {
+			s.ends(r.ID, runs.Succeeded)
+		}
+		if !hasAdvice {
 			return
 		}
 
