@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
@@ -27,6 +28,7 @@ func TestOpenRunsGoOn(t *testing.T) {
 				}
 			}
 			slices.SortFunc(open, func(a, b record) int { return inTurn(a) - inTurn(b) })
+			s.mountAtBoot()
 			s.start()
 			paused := s.paused()
 			for _, r := range open {
@@ -39,6 +41,13 @@ func TestOpenRunsGoOn(t *testing.T) {
 				t.Errorf("the fixture has runs that are %s", states)
 			}
 		})
+	}
+}
+
+// mountAtBoot adds the disks of the open `relocate` requests to fstab. The fixtures have mounted them by hand, which alsbot now refuses.
+func (s *stage) mountAtBoot() {
+	for _, ip := range []string{"10.0.0.11", "10.0.0.12"} {
+		s.check(s.Cluster.Mount(ip, "/mnt/ebs", &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}))
 	}
 }
 

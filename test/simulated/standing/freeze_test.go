@@ -12,7 +12,7 @@ import (
 func TestBackupsGoOnInAFreezeUnlessItStopsThem(t *testing.T) {
 	sweep.Slow(t)
 	dir := t.TempDir()
-	keys := fmt.Sprintf("%s, fetch: %q, keep: {last: 2, daily: 0, weekly: 0, monthly: 0}", shop, dir)
+	keys := fmt.Sprintf("%s, encrypt: false, fetch: %q, keep: {last: 2, daily: 0, weekly: 0, monthly: 0}", shop, dir)
 	play(t, site(1, keys, nightly+reported), func(m team) {
 		m.matches(m.Say(scene.Ann, `freeze --until "in 14d" --reason sale`).Text, "backups go on")
 		m.Sleep(4 * day)
