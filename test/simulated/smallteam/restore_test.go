@@ -5,10 +5,13 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
+	"alsbot/backups"
 	"alsbot/runs"
 	"alsbot/sim/postgres"
+	"alsbot/sim/scene"
 )
 
 const backupDir = "/var/backups/alsbot"
@@ -38,6 +41,10 @@ func (m team) contents(files ...string) (all []string) {
 	for _, file := range files {
 		content, err := os.ReadFile(file)
 		m.must(err)
+		if strings.HasSuffix(file, backups.SealedSuffix) {
+			content, err = scene.Decrypt(content)
+			m.must(err)
+		}
 		all = append(all, string(content))
 	}
 	slices.Sort(all)

@@ -134,7 +134,7 @@ func configOfTheREADME(t *testing.T, nas string, edits ...string) bubble.Config 
 // withALS adds an ALS cluster to the README's clusters, with a nightly backup and a weekly patch.
 func withALS(b *bubble.Bubble, clustersAndSchedules, nas string) string {
 	addresses, _ := json.Marshal(b.Nodes.Addresses())
-	return fmt.Sprintf("  - {name: als, kind: als, core: %q, user: %s, identity_file: %q, known_hosts: %q, addresses: %s, backup: {encrypt: false, fetch: %q}}\n",
+	return fmt.Sprintf("  - {name: als, kind: als, core: %q, user: %s, identity_file: %q, known_hosts: %q, addresses: %s, backup: {fetch: %q}}\n",
 		b.Nodes.Addr(b.Nodes.Core), b.Nodes.User, b.Nodes.IdentityFile, b.Nodes.KnownHosts, addresses, nas) + clustersAndSchedules +
 		"  - {name: export, cluster: als, cron: '0 3 * * *', command: export cluster, report: daily}\n" +
 		"  - {name: patches, cluster: als, cron: '0 3 * * Thu', command: patch install, ask: 24h}\n"
