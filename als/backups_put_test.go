@@ -283,7 +283,8 @@ func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 		"prepare": "Nothing was imported, and nothing was wiped. Make a private directory on the core ended with status 1: “mkdir: cannot”",
 		"clean":   "Remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
 	} {
-		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa --no-backup", good.with(said{step: failed(1, "mkdir: cannot\n")}))
+		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa --no-backup",
+			good.with(said{step: failed(1, "mkdir: cannot\n")}))
 		if (v.Outcome == model.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {
 			t.Errorf("%s: %s: %s %s", step, v.Outcome, v.Summary, v.Next.Text)
 		}

@@ -30,7 +30,8 @@ func TestVerdictsAreBounded(t *testing.T) {
 		"logs nope": {"logs": failed(1, "no log nope in /s/logs; there are:\n"+names.String())},
 		"inspect":   {"kato:inspect": failed(1, tests.String())},
 		"history":   {"kato:history": out(actions.String())},
-		"import cluster /mnt/nas/b.tgz --no-backup": {"archive": out("size=1\nunpacked=1\nfiles=1\ntar=0\nholds=\nsha256=" + strings.Repeat("a", 64) + "\nstate=read\n"), "room": out("free=20000000000\nmemory=1\n"),
+		"import cluster /mnt/nas/b.tgz --no-backup": {"archive": out("size=1\nunpacked=1\nfiles=1\ntar=0\nholds=\nsha256=" + strings.Repeat("a", 64) + "\nstate=read\n"),
+			"room":   out("free=20000000000\nmemory=1\n"),
 			"admins": out("- a@b.c\n"), "sudo": out(""), "maintenance": out("false\n"), "roles": out(running), "jobs": out(idle), "ssh": out("bad=\n"), "clock": out("2026-11-23T03:30:00Z\n"),
 			"history": out(started), "put-target": place("/home/helion"), "prepare": out(""), "same-archive": out(""), "clean": out(""), "import": out(tasks.String()), "roles-after": out(running), "history-after": out(imported("succeeded"))},
 	} {

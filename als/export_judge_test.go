@@ -48,7 +48,8 @@ func TestAnExportOfOneOfTwoFilesystemNodes(t *testing.T) {
 		{Key: "target-after", Output: []byte("target=file\nsize=1000\n")}}
 	for flag, want := range map[string]bool{"": true, "exclude-filesystem": false, "mysql": false} {
 		v := op.Judge(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}}, c, p, rs)
-		if (v.Outcome == model.Unconfirmed) != want || strings.Contains(v.Summary, "files on 10.0.0.13") != want || v.Archives[0].IsIncomplete() != want {
+		namesNode := strings.Contains(v.Summary, "files on 10.0.0.13")
+		if (v.Outcome == model.Unconfirmed) != want || namesNode != want || v.Archives[0].IsIncomplete() != want {
 			t.Errorf("%q: %s %t %s", flag, v.Outcome, v.Concern, v.Summary)
 		}
 	}

@@ -259,7 +259,8 @@ func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 	} {
 		c.Version = tt.version
 		_, v := export(t, []string{"sh"}, c, "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, holding(t, tt.paths...), 0o600)) })
-		if (v.Outcome == model.Unconfirmed) != (tt.want != "") || !strings.Contains(v.Summary, tt.want) || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
+		hasRightOutcome := (v.Outcome == model.Unconfirmed) == (tt.want != "")
+		if !hasRightOutcome || !strings.Contains(v.Summary, tt.want) || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
 			t.Errorf("%d: %s: %s %q", i, v.Outcome, v.Summary, v.Archives[0].Lacks)
 		}
 		c.History.Earlier = append([]backups.Archive{earlier(strconv.Itoa(i), v.Archives[0])}, c.History.Earlier...)

@@ -20,11 +20,13 @@ func (c *checker) freezes(cfg *config.Config) {
 		if i := slices.IndexFunc(cfg.Clusters, func(cl config.Cluster) bool { return f.Covers(cl.Name) }); i >= 0 {
 			now = cfg.Clusters[i].Now()
 		}
+
 		begin, end := f.Next(now)
 		if end.IsZero() {
 			c.say("ok", what, "from %s to %s, which is over", f.From, f.To)
 			continue
 		}
+
 		const day, form = 24 * time.Hour, "Mon 2 Jan 2006"
 		days := int(end.Sub(begin).Round(day) / day)
 		holds := "holds now"
@@ -39,11 +41,13 @@ func (c *checker) freezes(cfg *config.Config) {
 		if f.AllowsBackups() {
 			backups = "backups go on"
 		}
+
 		span := fmt.Sprintf("from %s to %s (%s)", begin.Format(form), end.Add(-time.Second).Format(form), count(days, "day"))
 		if f.Yearly() {
 			span += " and every year"
 		}
 		c.say("ok", what, "%s, %s, on %s; %s", holds, span, on, backups)
+
 		if days >= mostOfAYear {
 			c.say("warn", what, "this freezes most of the year. Check that `from` (%s) is the first day and `to` (%s) is the last", f.From, f.To)
 		}

@@ -17,10 +17,12 @@ func (c *checker) schedules(cfg *config.Config) {
 	for _, b := range cfg.Broken {
 		c.bad("schedules "+b.Name, errors.New(b.String()))
 	}
+
 	for _, entry := range cfg.SchedulesAsWritten() {
 		members := slices.DeleteFunc(slices.Clone(cfg.Schedules), func(s config.Schedule) bool { return s.Name != entry.Name })
 		what := "schedules " + entry.Name
 		command := jobs.CommandOf(entry)
+
 		told := map[string]bool{}
 		for _, s := range members {
 			if !told[s.Timezone] {
@@ -29,12 +31,14 @@ func (c *checker) schedules(cfg *config.Config) {
 			}
 			told[s.Timezone] = true
 		}
+
 		if entry.Ask > 0 {
 			c.say("ok", what, "asks for approval %s before each time", prose.Duration(entry.Ask))
 		}
 		if entry.Ask > 0 && entry.CatchUp > 0 {
 			c.say("warn", what, "`catch_up` has no effect with `ask`, because an approval is for its time. Remove the key")
 		}
+
 		if entry.TakesOneAtATime() && !members[0].IsMember() {
 			c.say("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)
 		}

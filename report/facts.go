@@ -152,7 +152,10 @@ func (c Cluster) withPeoplesFacts(f problem.Facts, h Health) problem.Facts {
 func brokenSchedules(cfg *config.Config, cluster string) (all []problem.Mistake) {
 	isOwn := func(name string) bool {
 		c, isKnown := cfg.Cluster(name)
-		return c.Name == cluster || !isKnown && cluster == cfg.Clusters[0].Name
+		if !isKnown {
+			return cluster == cfg.Clusters[0].Name
+		}
+		return c.Name == cluster
 	}
 
 	for _, b := range cfg.Broken {

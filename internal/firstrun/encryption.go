@@ -52,7 +52,8 @@ func (s *Setup) chooseEncryption(context.Context) error {
 // hasOnlyKey reports whether the call is for a server that runs alsbot itself, and so would be lost together with the key.
 func (s *Setup) hasOnlyKey() bool {
 	return slices.ContainsFunc(s.wishes.Servers, func(server change.Server) bool {
-		return server.MayRebootSelf || server.IsOwn && len(s.wishes.Servers) == 1
+		isOnlyServer := server.IsOwn && len(s.wishes.Servers) == 1
+		return server.MayRebootSelf || isOnlyServer
 	})
 }
 

@@ -17,8 +17,9 @@ const fillTree = `cd /srv/tree; perl -e '($files, $nth) = @ARGV; open R, "/dev/u
 
 // nightOfALargeTree backs up 2 GiB in 100,000 files, of which 1 % has changed, beside the same commands of restic by hand.
 func nightOfALargeTree(b *testing.B, f *figures) {
-	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Cluster: fmt.Sprintf("backup: {encrypt: false, fetch: %q, "+
-		"restic: {repository: /mnt/alsbot, password: for-the-bench}, sources: [{paths: /srv/tree, incremental: true}]}", b.TempDir())})
+	cluster := fmt.Sprintf("backup: {encrypt: false, fetch: %q, restic: {repository: /mnt/alsbot, password: for-the-bench}, "+
+		"sources: [{paths: /srv/tree, incremental: true}]}", b.TempDir())
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Cluster: cluster})
 	n := bot.Nodes[0]
 	bot.Publish(hostbed.Main, n.DebianUpdates("bookworm", "restic")...)
 	const restic = "export HOME=/root RESTIC_PASSWORD=for-the-bench RESTIC_REPOSITORY=/mnt/hand; "

@@ -78,7 +78,8 @@ func TestPlainCopiesOutlastAnUpgrade(t *testing.T) {
 	s.onWeb("backup --node web2", "succeeded", "verified")
 	s.await("another plain copy", func() bool { return copies("gz") > before })
 
-	s.editConfig("[/srv/shop]}], fetch:", scene.WithAgeKey(`[/srv/shop]}], age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key", fetch:`))
+	s.editConfig("[/srv/shop]}], fetch:",
+		scene.WithAgeKey(`[/srv/shop]}], age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key", fetch:`))
 	s.succeeds("reload")
 	s.onWeb("backup --node web2", "succeeded", "verified")
 	s.await("an encrypted copy", func() bool { return copies(".age") > 0 })

@@ -37,6 +37,7 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 		if s.Produces == "" || i == 0 {
 			continue
 		}
+
 		maker := p.Steps[i-1]
 		made, _ := rs.Find(maker.Key, maker.Node)
 		read, ok := rs.Find(s.Key, s.Node)
@@ -46,11 +47,13 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 		if !complete || failure.Occurred(made, failure.ExpectationOf(maker)) {
 			continue
 		}
+
 		if c.MaxSize > 0 && bytes > c.MaxSize {
 			doubts = append(doubts, model.Finding{Fix: model.Advise("If the size is right, raise backup.max_size."),
 				Text: fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, prose.Size(bytes))})
 			continue
 		}
+
 		a := backups.Archive{File: ConfiguredName(maker), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
 			Verdict: backups.Verified}
 		c.History.Sizes = nil // The minimum size is derived from the earlier files of the same command and node.
@@ -59,6 +62,7 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 				c.History.Sizes = append(c.History.Sizes, old.Size)
 			}
 		}
+
 		// The plan's verifications are those of the operation, and say nothing about a hook's file.
 		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
 		if least := archives.MinSize(c); bytes < least {
@@ -75,6 +79,7 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (out []backu
 			a.Verdict = backups.Suspect
 			doubts = append(doubts, model.Finding{Text: s.Produces + " is suspect, and replaces no earlier backup."})
 		}
+
 		out = append(out, a)
 	}
 	return out, doubts

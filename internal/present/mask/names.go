@@ -78,7 +78,8 @@ func isSecretName(name string) bool {
 		isSecretKey := word == "key" && i > 0 && !slices.Contains(plainKeys, words[i-1])
 		// In lower case, "auth" is more often a part of a program, as in dovecot.auth or pam_unix(sshd:auth).
 		isProgram := word == "auth" && !isVariable
-		if isSecretKey || slices.Contains(secretWords, word) && !isProgram {
+		isSecretWord := slices.Contains(secretWords, word) && !isProgram
+		if isSecretKey || isSecretWord {
 			return true
 		}
 		if !isVariable && !slices.Contains(sameValue, word) {

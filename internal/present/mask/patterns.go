@@ -117,7 +117,8 @@ var patterns = []pattern{
 	// These secrets have a form of their own: the keys of some services, JSON web tokens, and hashes of passwords.
 	newPattern("akia|asia", `\bA[KS]IA[0-9A-Z]{16}\b`),
 	newPattern("k_live_|k_test_|whsec_", `\b(?:[sr]k_(?:live|test)|whsec)_\w{6,}`),
-	newPattern("ghp_|gho_|ghs_|ghu_|ghr_|github_pat_|glpat-|npm_|dop_v1_", `\b(?:(?:gh[posur]|npm|dop_v1)_[A-Za-z0-9]{30,}|(?:github_pat_|glpat-)[\w-]{20,})`),
+	newPattern("ghp_|gho_|ghs_|ghu_|ghr_|github_pat_|glpat-|npm_|dop_v1_",
+		`\b(?:(?:gh[posur]|npm|dop_v1)_[A-Za-z0-9]{30,}|(?:github_pat_|glpat-)[\w-]{20,})`),
 	newPattern("sk-|sg.|aiza|hvs.", `\b(?:sk-(?:[a-z]+-[\w-]{40,}|[A-Za-z0-9]{32,})|SG\.[\w-]{16,}\.[\w-]{16,}|AIza[\w-]{35}|hvs\.[\w-]{24,})`),
 	newPattern("age-secret-key-", `\bAGE-SECRET-KEY-[A-Z0-9-]{20,}`),
 	newPattern("eyj", `\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*`),

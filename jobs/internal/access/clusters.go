@@ -182,6 +182,8 @@ func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters)
 
 	return func(op model.Operation) bool {
 		isRead := op.Effect(model.Request{Operation: op.Name}) == model.Read
-		return isOperator || isRead && (isApprover || !op.Confidential)
+		maySee := isApprover || !op.Confidential
+		mayRead := isRead && maySee
+		return isOperator || mayRead
 	}
 }

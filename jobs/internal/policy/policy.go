@@ -131,9 +131,11 @@ func (p Rules) AnswersPrivately(a reply.Ask, req model.Request, effect model.Eff
 	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
 	// A mention is answered in its thread, which others see.
 	isInThread := a.Origin.Thread != "" && !p.OperationOf(req).Confidential
-	if effect != model.Read && !req.Dry || !person || isInThread {
+	isChange := effect != model.Read && !req.Dry
+	if isChange || !person || isInThread {
 		return false
 	}
+
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {
 		return (req.Cluster == "" || c.Name == req.Cluster) && c.Reads == config.ReadsPrivate
 	})

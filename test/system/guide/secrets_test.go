@@ -87,7 +87,8 @@ func TestOnlyTheTeamGetsEverythingBack(t *testing.T) {
 	m.script(restore+" --yes", 0, "Put back")
 	m.script("sudo alsbot restore latest --file /etc/ssl/shop.key", 0, "Unpacked")
 
-	back := m.sql("shop", "select number from cards") + m.server("db1").Run("cat /srv/shop/.env; find /var/backups -name shop.key -exec cat {} +")
+	back := m.sql("shop", "select number from cards") +
+		m.server("db1").Run("cat /srv/shop/.env; find /var/backups -name shop.key -exec cat {} +")
 	if strings.Count(back, mark) != 3 {
 		t.Errorf("the new host has %q", back)
 	}
