@@ -30,7 +30,7 @@ linters:
         - (io.ReadCloser).Close
     exhaustive:
       default-signifies-exhaustive: true
-      ignore-enum-types: ^reflect\.Kind$
+      ignore-types: ^reflect\.Kind$
     forbidigo:
       forbid:
         - pattern: ^print(ln)?$
@@ -55,7 +55,7 @@ linters:
       - path: _test\.go
         linters: [gosec, noctx, errcheck, bodyclose, errorlint, exhaustive]
       # Releases accept age's classic keys, which the replacements of these functions refuse.
-      - text: "SA1019: age\\.(ParseRecipients|GenerateX25519Identity) "
+      - text: "SA1019: filippo.io/age\\.(ParseRecipients|GenerateX25519Identity) "
         linters: [staticcheck]
       - path: ^sim/
         linters: [gosec]

@@ -98,9 +98,9 @@ func TestStoredPlanKeepsItsDigest(t *testing.T) {
 
 // reworded has today's words for summaries of the last version without keys.
 var reworded = map[string]string{
-	"The agent runs on all 4 nodes.":                                 "Done and verified: look for the agent again.",
-	"Quotas are on for /mnt/containers, and set in the boot script.": "Done and verified: look at the filesystem again.",
-	"Verified: /mnt/nas/b.tgz, 4.9 KiB, 12 files, read to its end.":  "Backup k3v9t2 is good: 4.9 KiB.",
+	"The agent runs on all 4 nodes.":                                                                                                    "Done and verified: look for the agent again.",
+	"Quotas are on for /mnt/containers, and set in the boot script.":                                                                    "Done and verified: look at the filesystem again.",
+	"Verified: /mnt/nas/b.tgz, 4.9 KiB, 12 files, read to its end.":                                                                     "Backup k3v9t2 is good: 4.9 KiB.",
 	"The import ended without a complaint, 1 application deployed again, and all roles run. Not imported, for want of a role: mongodb.": "The data of mongodb wasn't imported, because the role is missing. The roles are running.",
 	"Moved: the new place holds data, and the node's roles run.":                                                                        "The data has moved.",
 	"Maintenance mode is on, by a fresh look.":                                                                                          "Maintenance mode is on.",

@@ -82,7 +82,7 @@ func (p ping) send(ctx context.Context, n runs.Notification) error {
 		return errors.New("the ping's URL can't be read") // Loading the config has checked the URL.
 	}
 	if n.Signal != runs.SignalSuccess {
-		u = u.JoinPath(string(n.Signal))
+		u = u.JoinPath(url.PathEscape(string(n.Signal)))
 	}
 	return post(ctx, p.client, u.String(), "text/plain; charset=utf-8", n.Text)
 }

@@ -21,7 +21,7 @@ jobs:
     # The suites need Debian's packages, and the right to boot test hosts in namespaces.
     # Those hosts mount overlays, which can't write into the container's own overlay, so their folders are volumes.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
       volumes: [/tmp, /var/cache/tests]
     env:
@@ -32,10 +32,10 @@ jobs:
           persist-credentials: false
       - name: Let root use the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - name: Install Node.js, because Slack's Bolt needs a newer one than Debian 12 has
+      - name: Install Node.js, because the tests need a newer one than Debian 12 has
         uses: actions/setup-node@v6
         with:
-          node-version: "22"
+          node-version: "26"
           package-manager-cache: false
       - name: Install micromamba, for the database servers that Debian lacks
         uses: mamba-org/setup-micromamba@v2
@@ -58,6 +58,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: make vulncheck

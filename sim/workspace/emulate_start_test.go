@@ -43,10 +43,6 @@ slack:
 func emulate(t *testing.T) string {
 	t.Helper()
 	dir := packages(t, "emulate")
-	programs, err := filepath.Glob(filepath.Join(dir, "node_modules", "node-linux-*", "bin", "node"))
-	if err != nil || len(programs) == 0 {
-		t.Fatalf("no Node.js 22 for this machine in %s, %v", dir, err)
-	}
 	address := loopback.Free(t)
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug), // refused until emulate listens
@@ -62,7 +58,7 @@ func emulate(t *testing.T) string {
 	}
 	host, port, _ := net.SplitHostPort(address)
 	// With the proxy as its own address, emulate has files uploaded there, too.
-	cmd := exec.CommandContext(t.Context(), programs[0], filepath.Join(dir, "node_modules", "emulate", "dist", "index.js"), "start",
+	cmd := exec.CommandContext(t.Context(), "node", filepath.Join(dir, "node_modules", "emulate", "dist", "index.js"), "start",
 		"--service", "slack", "--host", host, "--port", port, "--seed", file, "--base-url", proxy.URL)
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	if err := cmd.Start(); err != nil {

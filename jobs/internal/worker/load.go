@@ -157,7 +157,7 @@ func (co Courier) feed(ctx context.Context, recorder *stepRecorder, l model.Load
 		}
 	case <-ctx.Done():
 		select { // Wait for the reader, which still uses the transfer and the recorder.
-		case <-done:
+		case <-done: //nolint:errcheck // The end of the context is the cause.
 		case <-time.After(time.Second): // A disk may never answer.
 		}
 		return 0, ctx.Err()
