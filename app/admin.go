@@ -248,8 +248,7 @@ func reply(w http.ResponseWriter, v any, err error) {
 		panic(http.ErrAbortHandler) // The bot is stopping or the client is gone, so there is no answer.
 	}
 	if err != nil {
-		var nf *runs.NotFoundError
-		if errors.As(err, &nf) { // The command line adds its own advice.
+		if nf, ok := errors.AsType[*runs.NotFoundError](err); ok { // The command line adds its own advice.
 			say(w, http.StatusNotFound, fmt.Sprintf("there is no run %q\n", nf.ID))
 			return
 		}

@@ -43,8 +43,7 @@ func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 // offerForm opens a form that is filled in with req. If that fails, the person gets the answer instead.
 func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req model.Request, instead reply.Answer) {
 	f, err := b.engine.Form(ctx, d.Principal(), req, d.Channel)
-	var no *model.Refusal
-	if errors.As(err, &no) {
+	if no, ok := errors.AsType[*model.Refusal](err); ok {
 		b.reply(ctx, d, reply.Answer{Bad: true, Text: no.Error()})
 		return
 	}

@@ -59,7 +59,7 @@ func (c *Config) resolveMachines() *resolved {
 func (c *Cluster) listings() (all []machine.Listing) {
 	add := func(node, address string) {
 		if address != "" {
-			all = append(all, machine.Listing{Name: machine.Name{Cluster: c.Name, Node: node}, ID: machine.IDOf(address, c.Via)})
+			all = append(all, machine.Listing{Cluster: c.Name, Node: node, ID: machine.IDOf(address, c.Via)})
 		}
 	}
 	add(onCore, c.Core)

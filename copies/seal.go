@@ -118,8 +118,7 @@ func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 	if raw.bad != nil {
 		return nil, raw.bad
 	}
-	var other *age.NoIdentityMatchError
-	if errors.As(err, &other) {
+	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
 		return nil, fmt.Errorf("it was encrypted for another key, and %w: set the identity that was in use when the copy was made", ErrNoKey)
 	}
 	if err != nil {

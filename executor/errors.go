@@ -109,8 +109,7 @@ func withNode(t Target, err error) error {
 
 // kindOf returns the kind of err, "" if err is not an Error.
 func kindOf(err error) Kind {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
 	return ""
@@ -227,8 +226,7 @@ func isFormat(r rune) bool {
 // marked as dead for all callers before sessionError returns.
 func sessionError(c *conn, err error) *Error {
 	e := &Error{Kind: Unreachable, Doing: openingSession, Err: err, symptom: noAnswer}
-	var refused *ssh.OpenChannelError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*ssh.OpenChannelError](err); ok {
 		e.Cause = "the node allows no more sessions: " + quoted(refused.Message)
 		e.Next = "see MaxSessions in its sshd_config"
 		return e

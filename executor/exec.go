@@ -107,8 +107,7 @@ func awaitBegin(r *replyReader) error {
 
 // loginError explains why a login did not get to the command.
 func loginError(t Target, s *stream, r *replyReader, err error) error {
-	var unknown *refusal
-	if errors.As(err, &unknown) {
+	if unknown, ok := errors.AsType[*refusal](err); ok {
 		e := &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Err: err}
 		e.Cause = fmt.Sprintf("the login shell of %s is %s, which alsbot doesn't know, so nothing ran", t.suUser(), unknown.text)
 		return e.advised("give that user a Bourne shell: on the node, %s", "chsh -s /bin/bash "+t.suUser())

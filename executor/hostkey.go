@@ -81,8 +81,7 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 			Cause: "its host certificate " + problem + sentNothing}
 	}
 	for _, key := range []ssh.PublicKey{cert.Key, cert.SignatureKey} {
-		var revoked *xknownhosts.RevokedError
-		if errors.As(k.HostKeyCallback()(addr, noAddr{}, key), &revoked) {
+		if revoked, ok := errors.AsType[*xknownhosts.RevokedError](k.HostKeyCallback()(addr, noAddr{}, key)); ok {
 			return refuse(fmt.Sprintf("has the key or authority %s, which is revoked in %s", ssh.FingerprintSHA256(key), k.path), revoked).
 				advised("find out why, then give the host a new key and certificate")
 		}

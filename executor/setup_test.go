@@ -73,8 +73,7 @@ func must(t testing.TB, err error) {
 }
 
 func kind(err error) executor.Kind {
-	var e *executor.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*executor.Error](err); ok {
 		return e.Kind
 	}
 	return ""

@@ -208,7 +208,7 @@ func TestAHalfChangedClusterIsNotFine(t *testing.T) {
 		h.Offline(func(tx store.Tx) error {
 			r, _, err := enginetest.Records.Get(tx, id)
 			r.State = state
-			item := machine.ClusterItem{Item: machine.Item{Run: id}, Operation: "maintenance on", Expires: time.Now().Add(time.Hour)}
+			item := machine.ClusterItem{Run: id, Operation: "maintenance on", Expires: time.Now().Add(time.Hour)}
 			return errors.Join(err, enginetest.Records.Put(tx, id, r), machinestore.ClusterItems.Put(tx, "prod", []machine.ClusterItem{item}))
 		})
 	}
@@ -244,7 +244,7 @@ func TestWhatFinishesAChange(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
 	half := func(tx store.Tx, about string) error {
-		return machinestore.ClusterItems.Put(tx, "prod", []machine.ClusterItem{{Item: machine.Item{Run: "x"}, Operation: "restart", Target: about}})
+		return machinestore.ClusterItems.Put(tx, "prod", []machine.ClusterItem{{Run: "x", Operation: "restart", Target: about}})
 	}
 	for command, left := range map[string]int{"restart router": 1, "restart dea": 0, "restart": 0} {
 		h.Offline(func(tx store.Tx) error { return half(tx, "dea") })

@@ -14,7 +14,7 @@ func TestTheTableOfTheDailyReport(t *testing.T) {
 	day := fortnight(map[int]func(*report.Daily, *report.Day){
 		14: func(_ *report.Daily, c *report.Day) { c.Newest.Size = 1111 << 20 },
 	})[13]
-	unread := report.Day{Cluster: report.Cluster{Name: "us", Met: eight}, Unread: []string{"it is unreachable"}}
+	unread := report.Day{Name: "us", Met: eight, Unread: []string{"it is unreachable"}}
 	troubled := unread
 	troubled.Name, troubled.Maintenance = "eu", "on"
 	troubled.Roles, troubled.Patches = &model.RoleCount{Down: 2}, &model.PatchCount{Waiting: 3, Urgent: 1}

@@ -31,7 +31,7 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 	var kept []backups.Archive
 	for day := 1; day <= 14; day++ {
 		to := eight.AddDate(0, 0, day)
-		c := report.Day{Cluster: report.Cluster{Name: "prod", Met: eight, Limit: 26 * time.Hour}, Roles: &model.RoleCount{}, Patches: &model.PatchCount{}, Maintenance: "off"}
+		c := report.Day{Name: "prod", Met: eight, Limit: 26 * time.Hour, Roles: &model.RoleCount{}, Patches: &model.PatchCount{}, Maintenance: "off"}
 		n := report.Daily{From: to.AddDate(0, 0, -1), To: to, Slots: report.Slots{Came: 1, Ran: 1}, Audit: "7:abc"}
 		made := backups.Archive{Run: fmt.Sprintf("run%d", day), Operation: "export cluster", Verdict: "verified", Path: "/a.tgz",
 			Size: int64(1000+day) << 20, Begun: to.Add(-5 * time.Hour), At: to.Add(-5*time.Hour + 10*time.Minute)}
@@ -92,7 +92,7 @@ func TestAFortnightOfReports(t *testing.T) {
 // A cluster without a backup isn't fine, not even on its first day.
 func TestNoBackupYet(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{To: eight, Clusters: []report.Day{{Cluster: report.Cluster{Name: "new", Met: eight}}}}
+	n := report.Daily{To: eight, Clusters: []report.Day{{Name: "new", Met: eight}}}
 	if v := n.Verdict(); v.Lines[1].Text != "@new: no backup" || !v.Concern || v.Next.Offers[0] != "export cluster @new" {
 		t.Errorf("%+v", v)
 	}
@@ -102,7 +102,7 @@ func TestNoBackupYet(t *testing.T) {
 // former core can be restored.
 func TestABackupOfAnotherCore(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{To: eight, Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Former: &backups.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}}
+	n := report.Daily{To: eight, Clusters: []report.Day{{Name: "prod", Former: &backups.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}
 	if v := n.Verdict(); !strings.Contains(message(n), "of another core") || !strings.Contains(n.Text(), "`import cluster abc`") ||
 		strings.Contains(v.Next.Text, "export") {
 		t.Errorf("%s\n%s", message(n), n.Text())
@@ -172,7 +172,7 @@ func TestOneCommandExplainsOneAction(t *testing.T) {
 // What is wrong with alsbot itself is in the message, however well the clusters are.
 func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod"}}}, Own: "another program uses its Slack app"}
+	n := report.Daily{Clusters: []report.Day{{Name: "prod"}}, Own: "another program uses its Slack app"}
 	if v := n.Verdict(); !v.Concern || !strings.Contains(message(n), "another program uses its Slack app") {
 		t.Errorf("concern: %v, %s", v.Concern, message(n))
 	}
@@ -181,7 +181,7 @@ func TestTheDailyReportTellsOfAlsbotItself(t *testing.T) {
 // What nodes said stays a quotation, and on its line.
 func TestDailyReportQuotesNodes(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod"}, Others: []kato.Action{{Command: "kato stop", Node: "10.0.0.10", Status: "ok\nAudit log: 1:abc"}}}}}
+	n := report.Daily{Clusters: []report.Day{{Name: "prod", Others: []kato.Action{{Command: "kato stop", Node: "10.0.0.10", Status: "ok\nAudit log: 1:abc"}}}}}
 	if text := n.Text(); strings.Count(text, "\nAudit log: ") != 1 {
 		t.Error(text)
 	}

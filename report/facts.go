@@ -112,7 +112,7 @@ func (c Cluster) monitoredFacts(now time.Time) problem.Facts {
 		isOver := w.Kind == Maintenance && c.Mode != nil && c.Mode.Data.Maintenance == "off" && c.Mode.At.After(w.Since)
 		if kind := problem.KindMonitoredAs(w.Kind); kind != "" && !isOver {
 			f.Watched = append(f.Watched, problem.Problem{Kind: kind, Since: w.Since,
-				Words: problem.Words{Text: w.Text, Next: w.Do, Critical: w.Critical, Reported: w.Reported}})
+				Text: w.Text, Next: w.Do, Critical: w.Critical, Reported: w.Reported})
 		}
 	}
 	if c.IsHosts() {

@@ -148,7 +148,7 @@ func neverReboots(cfg *config.Config, node machine.Name) bool {
 func (c Cluster) items() openitem.List {
 	all := slices.Clip(c.Items)
 	for _, r := range c.Unfinished {
-		all = append(all, machine.Shown{Item: machine.Item{Kind: machine.Unfinished, Run: r.ID}, RunText: r.Text, RunState: r.State})
+		all = append(all, machine.Shown{Kind: machine.Unfinished, Run: r.ID, RunText: r.Text, RunState: r.State})
 	}
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: all}
 }

@@ -85,7 +85,7 @@ func (u *Updates) adopt(kind machine.Kind, nodes []string) {
 	recorded := u.nodesWith(kind)
 	for _, node := range nodes {
 		if !slices.Contains(recorded, node) {
-			u.items.Items = append(u.items.Items, machine.Shown{Node: node, Item: machine.Item{Kind: kind, Since: u.At}})
+			u.items.Items = append(u.items.Items, machine.Shown{Node: node, Kind: kind, Since: u.At})
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (l *Reading) patches() *model.PatchCount {
 
 // RecordReading records the roles and patches that a run has read in passing, unless a newer reading is on record.
 func RecordReading(tx store.Tx, run string, c model.Cluster, d model.Data) error {
-	seen := readings.Seen{Event: readings.Event{Run: run}, Includes: c.Changed, Data: model.Data{Roles: d.Roles, Patches: d.Patches}}
+	seen := readings.Seen{Run: run, Includes: c.Changed, Data: model.Data{Roles: d.Roles, Patches: d.Patches}}
 	return errors.Join(readings.Cluster{Name: c.Name, Core: c.Core}.See(tx, seen),
 		recordInventories(tx, c.Name, d, source{at: time.Now().UTC().Round(0)}))
 }
@@ -70,7 +70,7 @@ func RecordLook(tx store.Tx, run string, c model.Cluster, d model.Data) error {
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
 func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
 	of, err := readingsOf(tx, cluster)
-	return errors.Join(err, of.See(tx, readings.Seen{Event: readings.Event{Run: run, At: began}, Data: model.Data{Maintenance: mode}}))
+	return errors.Join(err, of.See(tx, readings.Seen{Run: run, At: began, Data: model.Data{Maintenance: mode}}))
 }
 
 // RecordFailure records a failed attempt to read what a command shows. run is "" for alsbot's periodic checks.

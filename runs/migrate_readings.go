@@ -181,7 +181,7 @@ func moveOS(tx store.Tx, key string, look Run, change readings.Event) (err error
 		seen.Nodes, _ = hostsOfLooks.Get(tx, key) // Hosts whose reading is damaged count as not read.
 	}
 	cluster := readings.Cluster{Name: look.Request.Cluster, Core: look.Cluster.Core}
-	err = cluster.SeeSubject(tx, readings.OS, readings.Seen{Event: readings.Event{Run: look.ID, At: look.Started}})
+	err = cluster.SeeSubject(tx, readings.OS, readings.Seen{Run: look.ID, At: look.Started})
 	if change.Run == look.ID || change.Run == look.Cluster.Changed || !change.At.After(look.Started) {
 		change = readings.Event{}
 	}

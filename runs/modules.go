@@ -61,10 +61,10 @@ func (r *Run) modulesMetBy(tx store.Tx, own repair.Case) (met []repair.Failure, 
 		}
 		if len(met) == 0 || met[len(met)-1].Blame.From != u.Run {
 			b := earlier.blameOf(model.OSNode{}, own.Victim)
-			met = append(met, repair.Failure{Case: repair.Case{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
+			met = append(met, repair.Failure{Item: r.suspectItem(), Victim: own.Victim, Blame: machine.Blame{
 				From: u.Run, Kept: b.Kept, Sources: b.Sources, Installed: true, Silent: own.Blame.Silent,
 				Everywhere: r.undoesEverywhere(),
-			}}})
+			}})
 		}
 		c := &met[len(met)-1]
 		c.Blame.Lost = prose.Unique(append(c.Blame.Lost, u.Unit))

@@ -240,8 +240,7 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 // has locked stays for now.
 func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster string, b runs.Backup) (gone bool, err error) {
 	err = place.Remove(ctx, path.Base(b.Path), b.Copies[0])
-	var locked *copies.LockedError
-	if errors.As(err, &locked) {
+	if locked, ok := errors.AsType[*copies.LockedError](err); ok {
 		if u.logged.changed(b.Path, locked.Error()) {
 			u.log.Info("retention leaves a copy for now", "run", b.Run, "reason", locked.Error())
 		}

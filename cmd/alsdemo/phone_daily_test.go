@@ -70,7 +70,7 @@ func (p phone) ageBackups(d *director, cluster string, by time.Duration) {
 // On a bad day, the report on the demo's five clusters fits on one screen of a phone. The reference shows this report.
 func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 	sweep.Nightly(t)
-	p := phone{film: film{t: t}}
+	p := phone{t: t}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	// An automatic check between the faults and the report would change the report's words.
@@ -111,7 +111,7 @@ func TestTheConversationInPicturesOfABadDay(t *testing.T) {
 func TestTheDailyReportFitsOnTwoScreens(t *testing.T) {
 	const clusters = 12
 	d := &director{dir: t.TempDir()}
-	p := phone{film: film{t: t}}
+	p := phone{t: t}
 	var err error
 	d.scene, err = scene.Start(scene.Options{Dir: d.dir, Profile: node.ALS13, Patience: patience})
 	p.must(err)

@@ -16,7 +16,7 @@ import (
 // A request still fits on a phone when it also says where its patches are already installed.
 func TestPromotionsFitOnAPhone(t *testing.T) {
 	d := &director{dir: t.TempDir()}
-	p := phone{film: film{t: t}}
+	p := phone{t: t}
 	var err error
 	d.scene, err = scene.Start(scene.Options{Dir: d.dir, Profile: node.ALS13, Stages: true, Patience: patience})
 	p.must(err)

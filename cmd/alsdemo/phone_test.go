@@ -72,7 +72,7 @@ func (p phone) ask(command, state string) (run string, ok bool) {
 func newPhone(t *testing.T) phone {
 	t.Helper()
 	d := &director{dir: t.TempDir()}
-	p := phone{film: film{t: t}}
+	p := phone{t: t}
 	var err error
 	d.scene, err = scene.Start(scene.Options{Dir: d.dir, Profile: node.ALS13, Extra: monitoring, Patience: patience})
 	p.must(err)

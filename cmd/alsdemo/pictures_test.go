@@ -257,7 +257,7 @@ func TestTheConversationInPicturesOfALS(t *testing.T) {
 func filmOf(t *testing.T, options scene.Options, prepare func(*scene.Scene) error) film {
 	t.Helper()
 	d := &director{dir: t.TempDir()}
-	p := phone{film: film{t: t}}
+	p := phone{t: t}
 	options.Dir = d.dir
 	options.Pace, options.Patience = pace, patience
 	var err error

@@ -42,10 +42,10 @@ func (d *director) startReplicas(ctx context.Context) error {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
-		d.replicas = append(d.replicas, &replica{name: name, line: l, process: process{again: true, log: filepath.Join(d.dir, name+".log"), env: []string{
+		d.replicas = append(d.replicas, &replica{name: name, line: l, again: true, log: filepath.Join(d.dir, name+".log"), env: []string{
 			"ALSBOT_STORE__ENGINE=etcd", "ALSBOT_STORE__ETCD__ENDPOINTS=http://" + l.Addr().String(),
 			"ALSBOT_STORE__PATH=" + filepath.Join(dir, "alsbot.db"), "ALSBOT_ADMIN__SOCKET=" + filepath.Join(dir, "alsbot.sock"),
-		}}})
+		}})
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func pinsCoverWhatLiesBetween(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
 	in := func(version string) []hostbed.Package {
 		return []hostbed.Package{{Name: "shop", Version: version}, {Name: "cart++", Version: version, Fields: []string{"Source: shop"}}}
 	}
-	holds := []apt.Hold{{Package: apt.Package{Name: "shop", Old: "1:1.9", Version: "1:1.10"}, Source: "shop"}}
+	holds := []apt.Hold{{Name: "shop", Old: "1:1.9", Version: "1:1.10", Source: "shop"}}
 	pin := func(holds []apt.Hold, onlyAdds bool, want string) apt.PinFacts {
 		t.Helper()
 		read := run(t, n, apt.PinCommand(holds, onlyAdds))

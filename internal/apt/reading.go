@@ -205,7 +205,7 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m[5] != "" && heldWords[m[5]] == "" {
 			return false
 		}
-		u := Update{Package: Package{Name: m[1], Old: m[2], Version: m[3]}, Security: m[4] == "security"}
+		u := Update{Name: m[1], Old: m[2], Version: m[3], Security: m[4] == "security"}
 		u.holdBack(m[5])
 		r.Updates = append(r.Updates, u)
 	case "aside":

@@ -109,7 +109,7 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 	unmade := s.make(ctx, st, by, to)
 	for _, where := range to {
 		if slices.Contains(closed, where) {
-			u := offsite.Undecided{Undecided: config.Undecided{Location: where}}
+			u := offsite.Undecided{Location: where}
 			err = errors.Join(err, fmt.Errorf("%s. %s", u, backups.ChooseEncryption(u.Section())))
 			continue
 		}

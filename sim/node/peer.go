@@ -71,7 +71,7 @@ func (k *kato) fetch(host string) (names []string, data Data, wrong string) {
 	case !other.Nodes[other.Core].Sudo && k.ask("[sudo] password for "+other.User+": ") == "":
 		return nil, data, "sudo: 1 incorrect password attempt"
 	}
-	there := &kato{s: other, node: other.Core, parsed: parsed{flags: map[string]string{"cluster": ""}}}
+	there := &kato{s: other, node: other.Core, flags: map[string]string{"cluster": ""}}
 	names, _ = there.selected()
 	return names, other.Data, ""
 }

@@ -251,8 +251,7 @@ func TestSessionsAreLimited(t *testing.T) {
 		must(t, s.Start("sleep 1000"))
 	}
 	_, err := client.NewSession()
-	var refused *ssh.OpenChannelError
-	if !errors.As(err, &refused) {
+	if _, ok := errors.AsType[*ssh.OpenChannelError](err); !ok {
 		t.Errorf("the eleventh session: %v", err)
 	}
 }

@@ -111,8 +111,7 @@ func ack(t *testing.T, c *socketmode.Client, e socketmode.Event, payload ...any)
 }
 
 func slackError(err error) string {
-	var refused slack.SlackErrorResponse
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[slack.SlackErrorResponse](err); ok {
 		return refused.Err
 	}
 	if err == nil {

@@ -137,8 +137,7 @@ func TestValidateView(t *testing.T) {
 	} {
 		var got []string
 		for _, err := range workspace.ValidateView(c.view) {
-			var at *workspace.BlockError
-			if errors.As(err, &at) {
+			if at, ok := errors.AsType[*workspace.BlockError](err); ok {
 				got = append(got, at.Pointer)
 			}
 		}

@@ -58,7 +58,7 @@ func Join(ctx context.Context, cfg Config, self Replica) (*Session, error) {
 	self.Since = time.Now().UTC().Truncate(time.Second)
 	self.Host, _ = os.Hostname()
 	s := &Session{
-		term: term{keys: keys{cfg, client}, self: self, lost: make(chan struct{})},
+		keys: keys{cfg, client}, self: self, lost: make(chan struct{}),
 		done: make(chan struct{}), beaten: make(chan struct{}), poke: make(chan struct{}, 1),
 	}
 	err = s.checkOwner(ctx)

@@ -56,13 +56,13 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	}
 	known := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
 	c := &Client{
-		route:    route{proxy: http.ProxyFromEnvironment},
-		base:     base,
-		appToken: cfg.AppToken,
-		log:      log,
-		Outages:  OutageLog{log: log},
-		Cleaner:  mask.NewCleaner(known...),
-		identity: identity{identifiedOnce: make(chan struct{})},
+		route:          route{proxy: http.ProxyFromEnvironment},
+		base:           base,
+		appToken:       cfg.AppToken,
+		log:            log,
+		Outages:        OutageLog{log: log},
+		Cleaner:        mask.NewCleaner(known...),
+		identifiedOnce: make(chan struct{}),
 	}
 	c.web = &http.Client{Transport: c.route.transport(), CheckRedirect: noRedirects}
 	retry := slack.DefaultRetryConfig()

@@ -47,12 +47,10 @@ func Classify(err error) Failure {
 	if errors.Is(err, errSocketModeOff) {
 		return Failure{Class: Refused, Code: "socket_mode_off"}
 	}
-	var rate *slack.RateLimitedError
-	if errors.As(err, &rate) {
+	if rate, ok := errors.AsType[*slack.RateLimitedError](err); ok {
 		return Failure{Class: RateLimited, RetryAfter: max(rate.RetryAfter, time.Second)}
 	}
-	var status slack.StatusCodeError
-	if errors.As(err, &status) {
+	if status, ok := errors.AsType[slack.StatusCodeError](err); ok {
 		if status.Code == http.StatusTooManyRequests { // slack-go reports a rate limit in this way if the answer has no Retry-After.
 			return Failure{Class: RateLimited, RetryAfter: RetryMax}
 		}
@@ -61,8 +59,7 @@ func Classify(err error) Failure {
 		}
 		return Failure{Class: Refused, Code: fmt.Sprintf("http_%d", status.Code)}
 	}
-	var said slack.SlackErrorResponse
-	if errors.As(err, &said) {
+	if said, ok := errors.AsType[slack.SlackErrorResponse](err); ok {
 		return classifyCode(said.Err)
 	}
 	var op *net.OpError

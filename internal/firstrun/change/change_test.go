@@ -59,7 +59,7 @@ func applied(t *testing.T, p Present, w Wishes) Result {
 }
 
 func server(name string, items ...coverage.Item) Server {
-	return Server{Server: firstconfig.Server{Name: name, Address: name + ":22", User: "deploy"}, Data: coverage.Survey{Items: items}}
+	return Server{Name: name, Address: name + ":22", User: "deploy", Data: coverage.Survey{Items: items}}
 }
 
 var (

@@ -87,14 +87,14 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 		}
 		if !cl.IsHosts() {
 			o.Hosts = append(o.Hosts, Host{Cluster: cl.Name, KnownHosts: cl.KnownHosts,
-				Server: firstconfig.Server{Name: cl.Name, Address: cl.Core, User: cl.User, Via: cl.Via, KeyFile: cl.IdentityFile, IsCore: true}})
+				Name: cl.Name, Address: cl.Core, User: cl.User, Via: cl.Via, KeyFile: cl.IdentityFile, IsCore: true})
 		}
 		terms := configured.Terms(cfg, cl)
 		for _, h := range cl.Hosts {
 			t, _ := jobs.Target(cl, nil, h.Name) // The cluster has the host.
 			o.Hosts = append(o.Hosts, Host{Cluster: cl.Name, KnownHosts: cl.KnownHosts, Terms: terms[h.Name], IsStaging: staging,
 				IsOwn: isOwn(t), RebootsSelf: cl.OS.RebootSelf,
-				Server: firstconfig.Server{Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: t.IdentityFile}})
+				Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: t.IdentityFile})
 		}
 	}
 	return o

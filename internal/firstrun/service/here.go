@@ -109,7 +109,7 @@ func lookHere(ctx context.Context, _ struct{}) (h Here, err error) {
 	name, _ := os.Hostname() // Without a name, it is host-localhost.
 	short, _, _ := strings.Cut(cmp.Or(name, "localhost"), ".")
 	h.Server = change.Server{IsLocal: true, MayRebootSelf: true,
-		Server: firstconfig.Server{Name: firstconfig.NameOf(hostform.Host{Host: short}), Address: server.address(), User: LoginHere}}
+		Name: firstconfig.NameOf(hostform.Host{Host: short}), Address: server.address(), User: LoginHere}
 	var known change.Host
 	if cfg, err := Load(); err == nil {
 		var isKnown bool

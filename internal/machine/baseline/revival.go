@@ -51,7 +51,7 @@ func (w *Watch) OnProbation(lost []Loss) *Watch {
 		return slices.ContainsFunc(lost, func(loss Loss) bool { return loss.Name == name })
 	}
 	return &Watch{
-		Rules: Rules{Ignore: w.Ignore, Observe: max(w.Observe, Probation)},
+		Ignore: w.Ignore, Observe: max(w.Observe, Probation),
 		Baseline: Baseline{
 			Services:   slices.DeleteFunc(slices.Clone(w.Baseline.Services), func(s Service) bool { return !isLost(s.Name) }),
 			Sites:      w.Baseline.Sites.Where(func(s Site) bool { return isLost(s.Name) }),

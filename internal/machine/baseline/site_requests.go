@@ -183,7 +183,7 @@ func (l *Look) readSites(all sections) {
 		if m == nil || len(l.sites) >= 2*MaxRequests {
 			continue
 		}
-		s := Site{Request: Request{Name: m[1] + siteSuffix, Host: m[2], Address: m[3]}, Status: reasons[m[5]]}
+		s := Site{Name: m[1] + siteSuffix, Host: m[2], Address: m[3], Status: reasons[m[5]]}
 		s.Port, _ = strconv.Atoi(m[4]) // The pattern has matched a number.
 		if status, err := strconv.Atoi(m[5]); err == nil {
 			s.Status = Status(status)

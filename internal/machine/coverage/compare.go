@@ -172,7 +172,7 @@ func joinStacks(all []Find) (joined []Find) {
 		}
 		if _, isKnown := stacks[f.Stack]; !isKnown {
 			stacks[f.Stack] = len(joined)
-			joined = append(joined, Find{Item: Item{Kind: Stack, Stack: f.Stack}, Since: f.Since})
+			joined = append(joined, Find{Kind: Stack, Stack: f.Stack, Since: f.Since})
 		}
 		whole := &joined[stacks[f.Stack]]
 		whole.include(f.Since)
@@ -210,7 +210,7 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 	for _, root := range Roots {
 		inside := slices.DeleteFunc(slices.Clone(all), func(f Find) bool { return f.Kind != Files || path.Dir(c.Real(f.Path)) != c.Real(root) })
 		if len(inside) > fewEntries {
-			all = append(all, Find{Item: Item{Kind: Files, Path: root}, Since: inside[0].Since})
+			all = append(all, Find{Kind: Files, Path: root, Since: inside[0].Since})
 		}
 	}
 	byPath := map[string]int{}

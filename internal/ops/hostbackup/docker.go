@@ -66,7 +66,7 @@ func (d *dockerFacts) readDocker(key string, words [6]string) bool {
 		d.docker = containerState(words[0])
 	case "volume":
 		name := path.Base(strings.TrimSuffix(words[0], "/_data"))
-		d.volumes = append(d.volumes, volume{Volume: source.Volume{Name: name}, own: words[0], directory: words[0]})
+		d.volumes = append(d.volumes, volume{Name: name, own: words[0], directory: words[0]})
 	case "device":
 		isLocal := path.IsAbs(words[0]) && !strings.HasPrefix(words[0], "//")
 		lastVolume.isRemote = words[0] != "" && !isLocal

@@ -87,7 +87,7 @@ func (h *host) read(line string) {
 	case isAbsent:
 		h.absent = append(h.absent, absent)
 	case m != nil && source.Kind(m[1]).HasServers():
-		s := server{Part: source.Part{Kind: source.Kind(m[1]), Server: m[2]}, retired: m[3] == "retired", room: prose.ParseBytes(m[4]),
+		s := server{Kind: source.Kind(m[1]), Server: m[2], retired: m[3] == "retired", room: prose.ParseBytes(m[4]),
 			tables: map[string]int64{}, rows: map[string]rowCount{}}
 		if s.Container() != "" {
 			s.state = containerState(m[3])

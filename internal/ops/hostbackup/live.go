@@ -83,7 +83,7 @@ func readLiveServers(output []byte) (found []liveServer) {
 			continue
 		}
 
-		s := liveServer{Part: source.Part{Kind: source.Kind(m[1])}, isReachable: m[2] == "source", dir: m[4]}
+		s := liveServer{Kind: source.Kind(m[1]), isReachable: m[2] == "source", dir: m[4]}
 		switch name := m[3]; {
 		case s.isReachable:
 			s.Server = name

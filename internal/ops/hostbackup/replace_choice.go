@@ -63,7 +63,7 @@ func replacementOf(r model.Request, c model.Cluster) (replacement, error) {
 			"--replace is for a stack or a folder, and backup %s has the %s", a.Run, a.File)
 	}
 
-	w := replacement{wanted: wanted{host: host, projects: map[string]source.Project{}}, backup: a, only: folderOf(r)}
+	w := replacement{host: host, projects: map[string]source.Project{}, backup: a, only: folderOf(r)}
 	if a.Source.Kind == source.Compose {
 		w.projects[a.Source.Stack] = a.Source.Layout.Project
 	}

@@ -29,9 +29,9 @@ type weeks struct {
 
 func newWeeks(t *testing.T, bytes int64) *weeks {
 	t.Helper()
-	return &weeks{t: t, bytes: bytes, Cluster: model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}},
+	return &weeks{t: t, bytes: bytes, Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}},
 		BackupDir: "/backups", Scheduled: true, Keep: backups.Keep{Daily: 7, Weekly: 4}, Asked: time.Date(2027, 1, 4, 3, 0, 0, 0, time.UTC),
-		Sources: []source.Source{{Kind: source.Paths, Names: []string{"/srv"}, Incremental: true, Repository: "/nas/{HOST}"}}}}
+		Sources: []source.Source{{Kind: source.Paths, Names: []string{"/srv"}, Incremental: true, Repository: "/nas/{HOST}"}}}
 }
 
 // answer returns what the host prints for some steps.

@@ -108,7 +108,7 @@ const (
 )
 
 func readFacts(res model.Result) *facts {
-	f := &facts{Survey: coverage.Survey{Links: map[string]string{}}, dockerFacts: dockerFacts{networks: map[string]string{}},
+	f := &facts{Links: map[string]string{}, networks: map[string]string{},
 		places: map[string]placeState{}, projects: map[string]source.Project{}, services: map[string]string{}}
 	for _, line := range printed.Lines(res.Output) {
 		f.read(line)

@@ -22,7 +22,7 @@ func TestWhichContainersArePaused(t *testing.T) {
 		"container=/locked-db-1 11 postgres running",
 		"process=mongod /chat-db-1 /", "process=mongod /set-db-1 / replica", "process=redis-server /cache /data",
 		"process=postgres /shop-db-1 /data", "process=postgres /locked-db-1 /data", "process=mongod host /"))
-	refused := server{Part: source.Part{Kind: source.PostgreSQL, Server: source.ServerIn("locked-db-1")}, obstacle: obstacle{why: "refused"}}
+	refused := server{Kind: source.PostgreSQL, Server: source.ServerIn("locked-db-1"), obstacle: obstacle{why: "refused"}}
 	archive := source.Part{Kind: source.Paths, Paths: []string{"/srv"}}
 
 	for name, c := range map[string]struct {
@@ -40,7 +40,7 @@ func TestWhichContainersArePaused(t *testing.T) {
 		"too long last time":      {15 * time.Second, nil, 16 * time.Second, "--max-pause=15 --time=chat-db-1 --pause=locked-db-1"},
 		"the limit was raised":    {16 * time.Second, nil, 16 * time.Second, "--max-pause=16 --pause=chat-db-1 --pause=locked-db-1"},
 	} {
-		l := listing{host: host{site: site{host: "web1"}, facts: facts, servers: []server{refused}},
+		l := listing{site: site{host: "web1"}, facts: facts, servers: []server{refused},
 			verified: []backups.Archive{{File: archive.Name(), Overruns: map[string]time.Duration{"chat-db-1": c.overrun}}}}
 		if got := strings.Join(l.pauseOptions(archive, model.Cluster{MaxPause: c.limit, Ignore: c.ignore}), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
@@ -66,7 +66,7 @@ func TestWhenAllDatabasesOfAServerAreDumped(t *testing.T) {
 		"the named one is gone":      {named, "postgres", nil, false},
 	} {
 		s := server{Part: main, databases: strings.Fields(c.databases), closed: c.closed}
-		l := listing{host: host{servers: []server{s}}}
+		l := listing{servers: []server{s}}
 		l.addDatabases(c.source, l.servers)
 		if got := l.dumpsAll(s, []source.Source{c.source}); got != c.want {
 			t.Errorf("%s: got %v", name, got)

@@ -55,7 +55,7 @@ func isWorse(a, b model.FixState) bool {
 // answerOf judges a node by the changelogs of its updates, and by those of its installed packages. The worst answer counts.
 func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 	plain := func(state model.FixState, reason string) fixAnswer {
-		return fixAnswer{Finding: evidence.Finding{State: state}, node: n, reasons: []string{reason}}
+		return fixAnswer{State: state, node: n, reasons: []string{reason}}
 	}
 	for _, u := range n.Updates {
 		if slices.Contains(n.fixesOf(c, u.Package).CVEs, id) {
@@ -94,7 +94,7 @@ func mayHaveFix(c model.Cluster, n node, fixed []string) []string {
 
 // installedAnswer returns the worst answer of the installed packages that name an ID.
 func installedAnswer(n node, search apt.Search) fixAnswer {
-	worst := fixAnswer{Finding: evidence.Finding{State: model.FixUnnamed}, node: n}
+	worst := fixAnswer{State: model.FixUnnamed, node: n}
 	for i, hit := range search.Hits {
 		found := evidence.Judge(hit, search, n.StaleSources())
 		if i == 0 || isWorse(found.State, worst.State) {

@@ -180,7 +180,7 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 			v.Next = repair.Advice(repair.State{}.WithOffers(way, offered), model.Advice{})
 		}
 		for _, h := range n.restartHazards(c) {
-			item := machine.Shown{Node: n.listedName, Item: machine.Item{Kind: machine.OldCode}, Hazard: &h,
+			item := machine.Shown{Node: n.listedName, Kind: machine.OldCode, Hazard: &h,
 				Corrected: repair.Corrections(h.Versions(), offered, nil)}
 			if slices.ContainsFunc(n.Updates, func(u apt.Update) bool { return u.Security && slices.Contains(item.Corrected, u.Name) }) {
 				item.Schedule = c.PatchedBy

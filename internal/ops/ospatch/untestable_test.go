@@ -18,7 +18,7 @@ func TestOnlyWhatStagingSurelyLacksGoesWithoutATest(t *testing.T) {
 		"on-a-silent-host":                  {silent: true},
 		"on-an-unread-host":                 {partial: true},
 	} {
-		n := node{Reading: apt.Reading{Plan: []apt.Package{{Name: name, Version: "2", New: true}}}}
+		n := node{Plan: []apt.Package{{Name: name, Version: "2", New: true}}}
 		for _, release := range []string{n.Release.String(), "another release"} {
 			tested := &model.Tested{WithUntestable: true, Known: true, Silent: row.silent, Partial: row.partial,
 				Releases: map[string]model.Trials{release: {Has: has}}}

@@ -13,7 +13,7 @@ import (
 )
 
 func item(node string, kind machine.Kind, subjects ...string) machine.Shown {
-	return machine.Shown{Node: node, Item: machine.Item{Kind: kind, Subjects: subjects}}
+	return machine.Shown{Node: node, Kind: kind, Subjects: subjects}
 }
 
 func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {

@@ -38,7 +38,7 @@ func Fates(keep backups.Keep, onHost int, there, all []backups.Archive, now time
 	for id, fate := range backups.Retain(keep, existing, now) {
 		switch onNode, isThere := own[id]; {
 		case !isThere:
-			fates[id] = Fate{Fate: backups.Fate{Why: fate.Why}}
+			fates[id] = Fate{Why: fate.Why}
 		case fates[id].Go:
 		case onNode.Go:
 			fates[id] = Fate{Fate: fate, Leaves: !fate.Go}

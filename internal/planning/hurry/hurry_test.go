@@ -10,8 +10,8 @@ import (
 
 func TestTheNextStepFollowsStaging(t *testing.T) {
 	const release = "Debian 12"
-	nginx := hurry.Update{Software: model.Software{Name: "nginx", Version: "2"}, Source: "nginx", Release: release}
-	redis := hurry.Update{Software: model.Software{Name: "redis", Version: "2"}, Source: "redis", Release: release}
+	nginx := hurry.Update{Name: "nginx", Version: "2", Source: "nginx", Release: release}
+	redis := hurry.Update{Name: "redis", Version: "2", Source: "redis", Release: release}
 	elsewhere := nginx
 	elsewhere.Release = "Debian 13"
 	const tested = "os patch --no-reboot --skip db1 --tested-on staging"

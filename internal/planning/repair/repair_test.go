@@ -27,9 +27,9 @@ func second(names string) (versions []string) {
 
 // failure is a run in which web1 gets some packages and loses the service shop. The package shop owns that, and it loads libc6 and libssl3.
 func failure(run, names string, changes ...func(*Failure)) Failed {
-	f := Failure{Case: Case{Item: machine.Item{Kind: machine.Suspect, Run: run, Since: night, Subjects: second(names)}, Victim: "web1",
+	f := Failure{Kind: machine.Suspect, Run: run, Since: night, Subjects: second(names), Victim: "web1",
 		Blame: machine.Blame{Installed: true, Lost: list("shop.service"), Kept: list(names), Owners: list("shop"), Loaded: list("libc6 libssl3"),
-			Sources: map[string]string{"libc6": "glibc", "libssl3": "openssl"}}}}
+			Sources: map[string]string{"libc6": "glibc", "libssl3": "openssl"}}}
 	for _, change := range changes {
 		change(&f)
 	}

@@ -115,7 +115,7 @@ func shareMirror(tx store.Tx, cfg *config.Config, s config.Schedule, r runs.Run)
 		}
 	}
 	mailed := slices.DeleteFunc(cfg.Notified(string(runs.Failed), c.Name), func(target string) bool { return !IsMail(cfg, target) })
-	first = problemstore.Mirror{Hush: problemstore.Hush{Thread: r.ID, Mailed: mailed}, Schedule: s.Key()}
+	first = problemstore.Mirror{Thread: r.ID, Mailed: mailed, Schedule: s.Key()}
 	return h, false, errors.Join(err, problemstore.Mirrors.Put(tx, key, first))
 }
 

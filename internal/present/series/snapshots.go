@@ -23,7 +23,7 @@ type Snapshots struct {
 
 // ReadSnapshots returns the standing of the snapshots. It has one series, or none if the config wants no snapshots.
 func ReadSnapshots(tx store.Tx, cfg *config.Config, now time.Time) (Snapshots, error) {
-	all := Snapshots{Standing: Standing{Now: now, Limit: snapshotLimit}}
+	all := Snapshots{Now: now, Limit: snapshotLimit}
 	if len(cfg.Store.Snapshots.To) == 0 {
 		return all, nil
 	}

@@ -18,7 +18,7 @@ func TestWhichFaultsCountAgainstAVersion(t *testing.T) {
 		return at
 	}
 	fault := func(from, until int, needs ...string) machine.Fault {
-		return machine.Fault{Spell: machine.Spell{From: hour(from), Until: hour(until)}, First: hour(from), Needs: needs, NeedsAreKnown: true}
+		return machine.Fault{From: hour(from), Until: hour(until), First: hour(from), Needs: needs, NeedsAreKnown: true}
 	}
 	repeated := func(hours int, starts ...int) machine.Fault {
 		f := fault(starts[0], starts[0]+hours)

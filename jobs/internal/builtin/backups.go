@@ -152,10 +152,9 @@ func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 	if len(found) == 0 || c.req.Cluster != "" && c.req.Cluster != found[0].Cluster {
 		return r, unknown
 	}
-	var gone *runs.NotFoundError
 	makerID := cmp.Or(found[0].Of, id) // An archive has the ID of its run. The file of a hook or a procedure names its run in Of.
 	r, _, err = c.VisibleRun(ctx, c.By, makerID)
-	if errors.As(err, &gone) {
+	if _, ok := errors.AsType[*runs.NotFoundError](err); ok {
 		return r, unknown
 	}
 	return r, err

@@ -45,7 +45,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		// These times enclose the period whose records a restore of the store has lost.
 		lostFrom, lostTo, err := runs.Forgotten(tx, from)
 		for _, c := range seen {
-			day := report.Day{Cluster: report.Cluster{Name: c.Name}}
+			day := report.Day{Name: c.Name}
 			for _, channel := range rp.Config.ChannelsOf(c) {
 				if closed := rp.Rights.Directory.Closed(channel); closed != "" {
 					day.Closed = append(day.Closed, closed)

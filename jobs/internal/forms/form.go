@@ -52,7 +52,7 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 		return reply.Form{}, err
 	}
 	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
-		Names: reply.Names{Named: map[model.Named][]reply.Choice{}}}
+		Named: map[model.Named][]reply.Choice{}}
 	groups := b.groupsOf(seen)
 	within := seen
 	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })

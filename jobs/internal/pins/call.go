@@ -110,7 +110,7 @@ func (k *Keeper) stepsFor(ctx context.Context, due []host) (steps []model.Step, 
 func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
 	name, bad, _ := strings.Cut(version, " ")
 	bare, _, _ := strings.Cut(name, ":")
-	h := apt.Hold{Package: apt.Package{Name: name, Version: bad}, Source: cmp.Or(c.Blame.Sources[name], bare)}
+	h := apt.Hold{Name: name, Version: bad, Source: cmp.Or(c.Blame.Sources[name], bare)}
 	if r.Plan == nil {
 		return h
 	}

@@ -96,8 +96,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.Is(err, store.ErrTooLong) { // The driver ends the run.
 		return err
 	}
-	var ref *model.Refusal
-	if errors.As(err, &ref) {
+	if ref, ok := errors.AsType[*model.Refusal](err); ok {
 		why := ref.Cause
 		if why.Code != cause.NoAnswer && !ref.Next.Empty() { // Without advice, nobody would know how to reword the command.
 			why.Code = cause.Wording
@@ -111,8 +110,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	}
 	what := err.Error()
 	fix := model.Advice{}
-	var node *executor.Error
-	if errors.As(err, &node) {
+	if node, ok := errors.AsType[*executor.Error](err); ok {
 		bare, advice := reach.SplitAdvice(node)
 		what = bare.Error()
 		fix = advice.Ended()

@@ -162,7 +162,7 @@ func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, l
 	r, bad := q.Rules.RequestFor(s, slot)
 	r.Asked = slot.UTC()
 	if bad != nil {
-		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, position: q.Position(r)}, nil
+		return comingEntry{At: slot, Skipped: bad.Error(), position: q.Position(r)}, nil
 	}
 	e, err := q.forecastEntry(tx, r)
 	e.At = e.At.In(slot.Location())

@@ -137,8 +137,7 @@ func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step)
 	if errors.As(err, &broken) && slices.Contains([]executor.Kind{executor.HostKey, executor.Denied, executor.Setup}, broken.Kind) {
 		res.Cause = cause.NoLogin
 	}
-	var slow *model.Refusal
-	if errors.As(err, &slow) {
+	if slow, ok := errors.AsType[*model.Refusal](err); ok {
 		err = model.Unanswered(model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next})
 	}
 	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
