@@ -208,7 +208,7 @@ func exportCases(t *testing.T) []exportCase {
 		var b bytes.Buffer
 		z := gzip.NewWriter(&b)
 		w := tar.NewWriter(z)
-		zeros := make([]byte, 96<<20)
+		zeros := make([]byte, 160<<20)
 		must(t, w.WriteHeader(&tar.Header{Name: "zeros", Typeflag: tar.TypeReg, Mode: 0o600, Size: int64(len(zeros))}))
 		_, err := w.Write(zeros)
 		must(t, errors.Join(err, w.Close(), z.Close()))
