@@ -63,13 +63,19 @@ func newStage(t *testing.T, o workspace.Options) *stage {
 	return &stage{T: t, ctx: ctx, ws: ws, cfg: config.Slack{BotToken: botToken, AppToken: appToken, APIURL: ws.APIURL()}}
 }
 
+// connect waits for the end of the socket with which Connect has checked the app token. A command could still go to that socket.
 func (s *stage) connect() *stage {
 	s.Helper()
+	closed := func() int { return s.ws.Opened() - s.ws.Sockets() }
+	before := closed()
+
 	var err error
 	if s.session, err = Connect(s.ctx, s.cfg); err != nil {
 		s.Fatal(err)
 	}
 	s.Cleanup(s.session.Close)
+
+	s.until(func() bool { return closed() > before })
 	return s
 }
 
