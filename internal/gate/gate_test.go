@@ -28,11 +28,11 @@ func usual() *situation {
 		By: runs.Principal{Source: runs.FromSlack, ID: "U0ANN"}, Asked: asked, At: two, Queued: two, Joined: two, Waited: true, Plan: &plan,
 	}}
 	s.Facts = gate.Facts{
-		Moment:  gate.Queued,
-		Cluster: config.Cluster{Name: "prod"}, NeedsApproval: true, Quorum: 1,
+		Moment:   gate.Queued,
+		Policy:   gate.Policy{Cluster: config.Cluster{Name: "prod"}, NeedsApproval: true, Quorum: 1},
 		Approval: runs.Approval{Run: "own", State: runs.ApprovalGiven, Quorum: 1, Posted: asked, Votes: []runs.Decision{{At: asked}}},
 		Queue:    gate.Queue{Joined: true, Free: true},
-		Rights:   &gate.Rights{}, Reading: &gate.Reading{Plan: plan},
+		Found:    gate.Found{Rights: &gate.Rights{}, Reading: &gate.Reading{Plan: plan}},
 	}
 	return s
 }

@@ -15,8 +15,8 @@ func patchRoll(hosts, packages int) Plan {
 	p := Plan{Roll: &turn.Roll{}}
 	for i := range hosts {
 		host := fmt.Sprint("web", i)
-		s := Step{Key: "install", Node: host, Argv: make([]string, 5+packages), Turn: turn.Part{Node: host, Phase: turn.Work},
-			Finishes: true}
+		s := Step{Key: "install", Node: host, Argv: make([]string, 5+packages), Turn: turn.Part{Node: host, Phase: turn.Work}}
+		s.Finishes = true
 		p.Steps = append(p.Steps, s)
 	}
 	return p
@@ -43,7 +43,7 @@ func TestADurationIsOfTheSameAmountOfWork(t *testing.T) {
 		{"the same roll", patchRoll(2, 3).Scope(), patchRoll(2, 3), known},
 		{"more hosts", patchRoll(2, 3).Scope(), patchRoll(6, 1), ""},
 		{"more packages", patchRoll(2, 3).Scope(), patchRoll(2, 40), ""},
-		{"a reboot", patchRoll(1, 3).Scope(), with(patchRoll(1, 3), Step{Node: "web0", Reboots: true}), ""},
+		{"a reboot", patchRoll(1, 3).Scope(), with(patchRoll(1, 3), Step{Node: "web0", Conduct: Conduct{Reboots: true}}), ""},
 		{"a procedure on more hosts", procedure.Scope(), with(procedure, Step{Key: "step-1", Node: "web2"}), ""},
 		{"a procedure before its drain is added", with(procedure, drain).Scope(), procedure, known},
 		{"a stored restart", storedRestart, restart, known},

@@ -53,9 +53,9 @@ const AnyNode = ""
 // Find returns the last result of the step with this key, on any node if node
 // is "".
 func (rs Results) Find(key, node string) (Result, bool) {
-	for _, r := range slices.Backward(rs) {
-		if r.Key == key && (node == AnyNode || r.Node == node) {
-			return r, true
+	for i := len(rs) - 1; i >= 0; i-- {
+		if rs[i].Key == key && (node == AnyNode || rs[i].Node == node) {
+			return rs[i], true
 		}
 	}
 	return Result{}, false

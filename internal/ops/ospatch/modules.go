@@ -45,10 +45,10 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 		sourcesOn[host] = map[string][]string{}
 		found := apt.ReadSearch(results[host])
 		for _, hit := range found.Hits {
-			answer := fixAnswer{node: node{listedName: host},
-				In: slices.DeleteFunc(evidence.MayRunOldModules(hit), func(p apt.Process) bool {
-					return p.Job || !isService(p) && !strings.Contains(p.Unit, "/")
-				})}
+			answer := fixAnswer{node: node{listedName: host}}
+			answer.In = slices.DeleteFunc(evidence.MayRunOldModules(hit), func(p apt.Process) bool {
+				return p.Job || !isService(p) && !strings.Contains(p.Unit, "/")
+			})
 			if len(answer.In) == 0 {
 				continue
 			}

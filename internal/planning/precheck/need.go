@@ -69,7 +69,7 @@ type Need struct {
 // CommandNeed returns the precondition that a read-only step ends as its Expect says. If it doesn't, the finding has this level,
 // and its text begins with why. fix replaces the advice of the Expect. why and fix may be empty.
 func CommandNeed(s model.Step, level model.Level, why, fix string) Need {
-	return Need{Node: s.Node,
+	return Need{Node: s.Node, Check: Check{
 		Name: s.Name, Key: s.Key,
 		probes: func(model.Cluster, string) []model.Step { return []model.Step{s} },
 		read: func(_ model.Cluster, _ string, rs model.Results) model.Finding {
@@ -82,7 +82,8 @@ func CommandNeed(s model.Step, level model.Level, why, fix string) Need {
 				Level: level, Key: s.Key, Subjects: []string{model.NodeName(s.Node), f.Reason},
 				Text: strings.TrimPrefix(why+": ", ": ") + f.Text, Fix: model.Advice{Text: prose.Sentence(fix)}.Or(f.Fix),
 			}
-		}}
+		},
+	}}
 }
 
 // Probes returns the read-only steps whose results Finding needs.

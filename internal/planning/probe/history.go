@@ -222,8 +222,8 @@ func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Ac
 
 // lastMarked returns the last entry with this mark, or -1.
 func lastMarked(entries []kato.Action, mark string) int {
-	for i, entrie := range slices.Backward(entries) {
-		if entrie.Mark() == mark {
+	for i := len(entries) - 1; i >= 0; i-- {
+		if entries[i].Mark() == mark {
 			return i
 		}
 	}

@@ -35,9 +35,11 @@ func UpdatesOf(n model.OSNode, read Event) machine.UpdateReading {
 	return machine.UpdateReading{
 		Run: read.Run, At: read.At, Unknown: n.Unknown, Release: n.Release, Unsupported: n.Unsupported, ListsAge: n.ListsAge,
 		SupportEnd: model.SupportEnd(n),
-		Security:   n.Security, Other: n.Other, Held: n.Held, HeldSecurity: n.HeldSecurity, Unread: n.Unread, Names: n.Names,
-		Unsorted: n.Unsorted, Unrefreshed: n.Unrefreshed, Packages: n.SecurityNames, Pending: n.Fixes.Pending, Suspects: n.Suspects,
-		SuspectSecurity: n.SuspectSecurity,
+		UpdateList: machine.UpdateList{
+			Security: n.Security, Other: n.Other, Held: n.Held, HeldSecurity: n.HeldSecurity, Unread: n.Unread, Names: n.Names,
+			Unsorted: n.Unsorted, Unrefreshed: n.Unrefreshed, Packages: n.SecurityNames, Pending: n.Fixes.Pending, Suspects: n.Suspects,
+			SuspectSecurity: n.SuspectSecurity,
+		},
 	}
 }
 

@@ -36,8 +36,8 @@ type resticSite struct {
 // newResticSite starts some hosts. backup has more keys of that section, and {PASSWORD} in it stands for the secret.
 func newResticSite(t *testing.T, version string, hosts int, backup string) resticSite {
 	t.Helper()
-	s := resticSite{keys: t.TempDir(), copies: encryptedCopies(t), backup: backup, hosts: hosts,
-		t: t}
+	s := resticSite{keys: t.TempDir(), copies: encryptedCopies(t), backup: backup, hosts: hosts}
+	s.t = t
 	s.setPassword(resticPassword)
 	s.site = siteWith(t, s.options(backup))
 	for _, n := range s.Nodes {
